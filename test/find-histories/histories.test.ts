@@ -3,8 +3,8 @@ import { seed as first } from '../support/seed.js';
 import { historyOf, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
-/** A history takes two thirds of a second. `npm run bench -- histories --plain` runs thousands. */
-const HISTORIES = 45;
+/** A history takes about a second. `npm run bench -- histories --plain` runs thousands. */
+const HISTORIES = 30;
 /** Histories with rare cases: sweeps of sets, relays that host the id, bridges that know only one side, races. */
 const RARE = [58, 253, 350, 400, 1070, 1950, 20260398];
 

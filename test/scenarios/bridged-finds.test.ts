@@ -151,6 +151,29 @@ describe('a host that only dials, after its bridges were away', () => {
   });
 });
 
+describe('a host that only dials, after its relays were replaced', () => {
+  it('changes and ends its part of a set at the other transport', () => {
+    const world = new SimulatedNodes(1, { k: 8, ...gSet({ path: 'of', leases: true }) });
+    const { network, runtime } = world;
+    return world.run(async () => {
+      await startMixed(world, 6);
+      const transport = renamed(memory({ network, host: 'page', listen: false }), 'red');
+      const host = await world.start('page', [], { transport, seeds: [world.get('n0').contact] });
+      await runtime.sleep(60_000);
+      const { transport: relays } = await host.register({ name: 'room', data: { of: ['old'] } });
+      await runtime.sleep(5_000);
+      const isRelay = ({ id }: Disgover) => [relays].flat().some((address) => address?.via === id);
+      await Promise.all(world.all.filter(isRelay).map((node) => node.close()));
+      await runtime.sleep(40_000);
+      const found = () => runtime.sleep(31_000).then(() => world.get('n7').find({ name: 'room' }));
+      await host.register({ name: 'room', data: { of: ['new'] } });
+      expect((await found())?.data).to.deep.equal({ of: ['new'] });
+      await host.unregister({ name: 'room' });
+      expect(await found()).to.equal(undefined);
+    });
+  });
+});
+
 describe('a set with leases and a silent host of the other transport', () => {
   it('has the members of all hosts', () => {
     const world = new SimulatedNodes(1, { k: 4, ...gSet({ path: 'of', leases: true }) });

@@ -9,6 +9,7 @@ import { canonicalText, compareText } from '../../src/plugin.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf, keyOfName } from '../support/ids.js';
 import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { SimulatedProcess } from '../support/simulated-process.js';
 
 const id = idOf('db');
 const K = 4;
@@ -471,6 +472,27 @@ describe('a set', () => {
       for (const host of hosts) await nodes.kill(host);
       await nodes.runtime.sleep(40_000);
       expect(await nodes.found({ alive: true })).to.deep.equal([undefined]);
+    }));
+});
+
+describe('a holder that was paused', () => {
+  it('does not take an announce that has waited for it for a sign of life', () =>
+    world({}, async (nodes) => {
+      const { runtime } = nodes;
+      const process = new SimulatedProcess(runtime);
+      const name = nodes.byDistance[0] as string;
+      await nodes.get(name).close();
+      const holder = await nodes.start(name, [nodes.byDistance[1] as string], { runtime: process } as never);
+      const [host] = nodes.hosts();
+      await runtime.sleep(30_000);
+      // Only its timers stop, as if it had just resumed and read its input first.
+      const resume = process.pause();
+      await runtime.sleep(80_000);
+      await host.register({ id, data: 1 });
+      const others = nodes.byDistance.slice(1, K).map((other) => nodes.get(other));
+      await Promise.all([host, ...others].map((node) => nodes.kill(node)));
+      resume();
+      expect(await holder.find(id, { alive: true })).to.equal(undefined);
     }));
 });
 

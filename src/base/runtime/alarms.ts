@@ -8,6 +8,8 @@ const GRID_MS = 16;
 const STALL_MS = 100;
 /** After a stall this long, other nodes have given up on this one. */
 const ABSENCE_MS = 10_000;
+/** The time to read what has arrived during an absence. */
+const CATCH_UP_MS = 1_000;
 
 export interface Alarm {
   /** Idempotent. Does nothing once the alarm has rung. */
@@ -75,12 +77,19 @@ export class Alarms {
   #timer: Timer | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #ringing: Slot | undefined;
+  #caughtUpAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
   /** `onAbsence` is called after the process has stalled for 10 seconds or more. */
   constructor(runtime: Runtime, onAbsence: () => void = () => {}) {
     this.#runtime = runtime;
     this.#onAbsence = onAbsence;
+  }
+
+  /** Whether input may have waited through an absence of this process, so that its age is unknown. */
+  get isCatchingUp(): boolean {
+    const now = this.#runtime.now();
+    return now < this.#caughtUpAt || now >= this.#timerAt * GRID_MS + ABSENCE_MS;
   }
 
   /** Runs `ring` once at `deadline` (by the runtime's clock) or up to 16 ms later. */
@@ -142,7 +151,9 @@ export class Alarms {
       const lateMs = this.#runtime.now() - dueAt;
       if (isAfterStall || lateMs <= STALL_MS) return this.#onTimer(point);
       this.#setTimer(point, true);
-      if (lateMs >= ABSENCE_MS) this.#onAbsence();
+      if (lateMs < ABSENCE_MS) return;
+      this.#caughtUpAt = this.#runtime.now() + CATCH_UP_MS;
+      this.#onAbsence();
     });
   }
 

@@ -39,6 +39,7 @@ export interface ContactsParts {
   };
   /** Tells the host of a copy that it is outranked. */
   readonly notices: { tell(loser: Copy, afterMs?: number): void };
+  readonly alarms?: { readonly isCatchingUp: boolean };
   readonly routing?: { isAmongClosest(key: Key, count: number): boolean };
 }
 

@@ -68,17 +68,16 @@ export class Replicas {
     // A host of an earlier release sends no stamp, and a relay of one names no host.
     const stamp = contact.stamp ?? same?.stamp ?? Math.floor(wallClock(options.runtime));
     const host = hostOf(contact, sender) ?? same?.host;
-    // An announce that its host's withdrawal has overtaken looks like a new one, so the host is asked.
+    // An announce that a withdrawal has overtaken, or that our pause has delayed, looks new. So the host is asked.
     const mayBeLate =
       buried && haveSameAddresses(buried, contact) && this.#stores.isBuriedBy(buried, contact);
     // A third node's announce is not the host's word, and a loser's word must name the winner.
     const ageMs = foreign !== undefined || sender.knowsRival ? limits.registrationMs : 0;
-    const seenAt = mayBeLate ? NEVER : now - ageMs;
+    const seenAt = mayBeLate || this.#parts.alarms?.isCatchingUp ? NEVER : now - ageMs;
     const copy = { contact, until: now + lifetimeMsOf(contact), seenAt, stamp, host };
     const ended = verdict.isVouched ? undefined : held.tombstones.of(id);
     const previous = values.of(this.#stores.copiesOf(id));
-    const isReplaced = (other: Copy) => mayReplace(other, contact, sender) || this.#hasNewRelays(other, copy);
-    const value = this.#hold(copy, isReplaced, same === undefined);
+    const value = this.#hold(copy, (other) => mayReplace(other, contact, sender), same === undefined);
     // The new version should follow the withdrawn one, which caches may still have.
     if (previous === undefined)
       return ended && !ended.equals(contact) && arbitration.keeps(ended, contact) && !values.isSet(copy)
@@ -108,7 +107,7 @@ export class Replicas {
     const isBetter = (copy: Copy) => !arbitration.isPart(contact) && arbitration.keeps(copy.contact, contact);
     const before = held.of(id);
     const after = before.flatMap((copy) => {
-      if (!isOfSender(copy)) return copy;
+      if (!isOfSender(copy)) return doubted(copy, sender.host);
       return isBetter(copy) ? { ...copy, seenAt: isVouched ? copy.seenAt : NEVER } : [];
     });
     held.set(id, after);
@@ -186,12 +185,6 @@ export class Replicas {
     }
   }
 
-  /** Whether `next` is the same registration behind other relays. Any node may say so, but only by winning. */
-  #hasNewRelays(old: Copy, next: Copy): boolean {
-    const isSame = isRelayedOnly(old.contact) && old.stamp === next.stamp && isSameHost(old, next);
-    return isSame && !this.#stores.values.isSet(next) && this.#stores.values.of([old, next]) === next;
-  }
-
   #verdictOn(contact: EncodedContact, sender: Sender, isWithdrawal: boolean) {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
@@ -210,7 +203,7 @@ export class Replicas {
     const { held, cache, registrations, values } = this.#stores;
     const { contact } = copy;
     const { id } = contact;
-    const before = held.of(id);
+    const before = held.of(id).map((other) => doubted(other, copy.host));
     const isOwned = admission?.hasOwners === true;
     const copies = [...before.filter((other) => !(isOwned ? isOf(other, contact) : isReplaced(other))), copy];
     const isFull = copies.filter(({ isMerge }) => !isMerge).length > (isOwned ? 1 : limits.partsOfContact);
@@ -247,6 +240,11 @@ export class Replicas {
     const merge = isLasting ? { ...value, until: Infinity } : copies.findLast(({ isMerge }) => isMerge);
     held.set(id, merge === undefined ? hosted : [{ ...merge, seenAt: Infinity }, ...hosted]);
   }
+}
+
+/** A relay cannot end the copy that its host has behind other relays. But that copy now needs a confirmation. */
+function doubted(copy: Copy, host: ContactId | undefined): Copy {
+  return host && copy.host === host && isRelayedOnly(copy.contact) ? { ...copy, seenAt: NEVER } : copy;
 }
 
 /** Whether the copy is a host's copy of exactly this contact. */

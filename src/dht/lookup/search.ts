@@ -121,7 +121,7 @@ export class Search {
     if (value === undefined) this.#checkMiss(end, isStalled && this.#named.length > 0);
     if ((value === undefined || isEarly) && this.#awaitsBridge) throw unknown(NO_BRIDGE);
     // Only the closest nodes know whether a silent host's contact has ended, or whether others reach that host.
-    const mayLack = value?.silence === 'some' || (value && wanted.alive && contacts.values.isSet(value));
+    const mayLack = value?.silence === 'some' || (value && contacts.values.isSet(value));
     if (!value || value.silence === 'all' || (mayLack && isCut) || isEarly) this.#checkHeard(isCut, value);
     return value;
   }

@@ -89,7 +89,7 @@ export class RelayedHosts {
   ping(id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {
     const host = question?.host === undefined ? this.#hosts.get(id)?.session : this.#nodes.get(question.host);
     if (host === undefined || host === asker) return undefined;
-    const isTooMuch = asker !== undefined && this.#inFlightOf(asker) >= limits.requestsInFlightPerPeer;
+    const isTooMuch = asker && (this.#inFlight.get(asker) ?? 0) >= limits.requestsInFlightPerPeer;
     if (isTooMuch || host.pending.size >= limits.requestsInFlightPerPeer)
       return new Refusal('RATE_LIMITED', 'relayed PINGs');
     return this.#ask(host, id, asker, question);
@@ -118,12 +118,8 @@ export class RelayedHosts {
     }
   }
 
-  #inFlightOf(asker: Session): number {
-    return this.#inFlight.get(asker) ?? 0;
-  }
-
   #count(asker: Session, change: 1 | -1): void {
-    const count = this.#inFlightOf(asker) + change;
+    const count = (this.#inFlight.get(asker) ?? 0) + change;
     if (count > 0) this.#inFlight.set(asker, count);
     else this.#inFlight.delete(asker);
   }
