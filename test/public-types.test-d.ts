@@ -6,6 +6,7 @@ import {
   type Contact,
   type ContactId,
   type ContactInput,
+  type ContactWithData,
   Disgover,
   DisgoverError,
   type DisgoverEvents,
@@ -58,11 +59,24 @@ export async function data(): Promise<void> {
   anything?.data?.url;
 
   const registered = await node.register({ id, data: { url: 'http://127.0.0.1' } });
-  holds<Equals<typeof registered, Contact<{ url: string }>>>();
+  holds<Equals<typeof registered, ContactWithData<{ url: string }>>>();
+  registered.data.url satisfies string;
+  // @ts-expect-error: none was given
+  (await node.register<Service>({ id })).data.url;
+  (await node.ping<Service>({ name: 'billing' }))?.data?.url satisfies string | undefined;
+  (await node.ping(registered))?.data?.url satisfies string | undefined;
   await node.register<Service>({ data: { url: 'http://127.0.0.1' } });
   // @ts-expect-error: not the data that was declared
   await node.register<Service>({ data: { host: '127.0.0.1' } });
 }
+
+export const changing: Partial<DisgoverOptions> = {
+  arbiterDefaults(contact, { now }) {
+    contact.since = now;
+    contact.data ??= {};
+    return contact;
+  },
+};
 
 // Ids: plain strings go in, branded ones come out.
 

@@ -212,14 +212,19 @@ export const limits = Object.freeze({
   findsForOthersPerSession: 16,
   lookups: 64,
   lookupsQueued: 512,
+  /** Searches for values that run or wait for a lookup. Further ones wait, and leave room for announces. */
+  searches: 128,
+  searchesQueued: 20_000,
 
   // Caches, replicas and the routing table
   cacheEntries: 1_000,
   cacheBytes: 4 * 1_048_576,
   /** The default `maxAgeMs` of a find: how long a copy is used without asking its host. */
   cacheMs: 30_000,
-  heldEntries: 50_000,
+  /** The default of the option `heldBytes`, and the most replicas in that room. */
   heldBytes: 16 * 1_048_576,
+  heldEntries: 50_000,
+  heldBytesMost: 4_096 * 1_048_576,
   heldEntryOverheadBytes: 200,
   /** Hosts of one id, each with its own copy. Each change merges all copies again, in up to 10 ms. */
   partsOfContact: 128,

@@ -138,10 +138,22 @@ export interface DisgoverOptions {
   readonly dial?: DialOption;
 
   /**
-   * The bucket size and replication factor (Kademlia §2.3), from 1 to 20. A lower value saves memory and
-   * traffic, but loses entities more easily when nodes leave. Use one value in the whole group. Default: 20.
+   * The size of a bucket and of a reply (Kademlia §2.3), from 1 to 20. A lower value saves memory and
+   * traffic, but lookups fail more easily when nodes leave. Use one value in the whole group. Default: 20.
    */
   readonly k?: number;
+
+  /**
+   * How many nodes hold each entity, from 1 to k. A lower value makes many entities cheap, but one is missed
+   * for a while if all its holders fail at once. Use one value in the whole group. Default: k.
+   */
+  readonly replicas?: number;
+
+  /**
+   * Bytes of memory for the replicas of other nodes' entities, from 64 KiB to 4 GiB. A replica counts as its
+   * contact and 200 bytes, and as at least 336 bytes. Default: 16 MiB, which is room for 50,000.
+   */
+  readonly heldBytes?: number;
 
   /**
    * The maximum number of requests in flight in one lookup (alpha, Kademlia §2.3), from 1 to k. A higher
@@ -195,6 +207,8 @@ export interface ResolvedOptions {
   readonly arbiterText: string;
   readonly dial: DialRules;
   readonly k: number;
+  readonly replicas: number;
+  readonly heldBytes: number;
   readonly alpha: number;
   readonly hintBytes: number;
   readonly withdrawOnClose: boolean;
@@ -223,6 +237,8 @@ const KNOWN = [
   'arbiterName',
   'dial',
   'k',
+  'replicas',
+  'heldBytes',
   'concurrency',
   'hintBytes',
   'withdrawOnClose',
@@ -257,6 +273,9 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
   const { k = limits.contactsInReply, concurrency = Math.min(3, k), group = 'default', seeds = [] } = options;
   checkInteger('k', k, 1, limits.contactsInReply);
   checkInteger('concurrency', concurrency, 1, k);
+  const { replicas = k, heldBytes = limits.heldBytes } = options;
+  checkInteger('replicas', replicas, 1, k);
+  checkInteger('heldBytes', heldBytes, limits.frameBytes, limits.heldBytesMost);
   const { hintBytes = isPage ? 0 : limits.hintBytes, withdrawOnClose = true, logger, metrics } = options;
   checkInteger('hintBytes', hintBytes, 0, limits.hintBytesMost);
   checkType('withdrawOnClose', withdrawOnClose, 'boolean');
@@ -268,6 +287,8 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
     transports,
     runtime,
     k,
+    replicas,
+    heldBytes,
     alpha: concurrency,
     hintBytes,
     withdrawOnClose,

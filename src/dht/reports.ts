@@ -32,7 +32,7 @@ const processWarnings = new Set<string>();
 const adviceByCode: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'this node does not answer at its advertised address; see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
-  TOO_MANY_CONTACTS: `most holders have no room: they are full, or the id has ${limits.partsOfContact} hosts`,
+  TOO_MANY_CONTACTS: `most holders have no room: they need more heldBytes, or the id has ${limits.partsOfContact} hosts`,
   ID_KEY_MISMATCH: 'the id belongs to another key',
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };
@@ -139,6 +139,12 @@ export class Reports {
     const detail = `a peer uses the arbiter ${there}, this node ${here}: start all with the same arbiter`;
     const warning = new DisgoverError('ARBITER_MISMATCH', detail);
     this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');
+  }
+
+  otherReplicas(peer: EncodedContact, own: number, other: number): void {
+    const detail = `a peer has replicas: ${other}, this node ${own}: start all with the same value`;
+    const warning = new DisgoverError('REPLICAS_MISMATCH', detail);
+    this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another number of replicas');
   }
 
   /** Reports a bug, or a plugin or hook that breaks its contract. */

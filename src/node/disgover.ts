@@ -13,7 +13,7 @@ import {
   type RegisterOptions,
 } from '../base/call-options.js';
 import type { Seed } from '../base/contracts/bootstrap-source.js';
-import type { Contact, GivenContact } from '../base/contracts/contact.js';
+import type { Contact, ContactWithData, GivenContact } from '../base/contracts/contact.js';
 import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
 import type { Transport } from '../base/contracts/transport.js';
 import { DisgoverError, quote, typeName } from '../base/errors.js';
@@ -106,7 +106,7 @@ export class Disgover {
   }
 
   /**
-   * Makes an entity of this process findable. The contact is announced to its holders (the k nodes closest to
+   * Makes an entity of this process findable. The contact is announced to its holders (the nodes closest to
    * its id) and republished every 20 minutes until `unregister`; sooner with a short `ttlMs` or when holders
    * were away. If no other node is known, the call resolves at once and the announce follows later.
    *
@@ -121,11 +121,13 @@ export class Disgover {
    * again when that one ends.
    * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`, other contact errors; errors of `arbiterDefaults`.
    */
-  register<Data>(contact: GivenContact<Data>, options: RegisterOptions = NO_OPTIONS): Promise<Contact<Data>> {
+  register<Data>(contact: GivenContact<Data> & { readonly data: Data }, options?: RegisterOptions): Promise<ContactWithData<Data>>;
+  register<Data>(contact: GivenContact<Data>, options?: RegisterOptions): Promise<Contact<Data>>;
+  register(contact: GivenContact, options: RegisterOptions = NO_OPTIONS): Promise<Contact> {
     // Not `async`, which saves one promise per call (bench: `memory --loop`).
     try {
       this.#check(checkRegister(options).signal);
-      return this.#engine.registrar.register(contact, options) as Promise<Contact<Data>>;
+      return this.#engine.registrar.register(contact, options);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -212,10 +214,10 @@ export class Disgover {
    * `ERR_DIAL_DENIED`, `ERR_HOSTNAME_NOT_ALLOWED`, `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`; or the signal's
    * reason.
    */
-  ping(target: GivenContact | IdInput, call: CallOptions = NO_OPTIONS): Promise<Contact | undefined> {
+  ping<Data = unknown>(target: GivenContact<Data> | IdInput, call: CallOptions = NO_OPTIONS): Promise<Contact<Data> | undefined> {
     // Not `async`, which saves one promise per call (bench: `rpc`).
     try {
-      return this.#ping(target, checkCall('ping', call).signal);
+      return this.#ping(target, checkCall('ping', call).signal) as Promise<Contact<Data> | undefined>;
     } catch (error) {
       return Promise.reject(error);
     }

@@ -126,6 +126,7 @@ export class Engine {
     this.routing = new Routing({
       own: self.contact.key,
       k,
+      replicas: options.replicas,
       runtime,
       alarms,
       arbitrate: (incumbent, candidate) => this.arbitration.decide(incumbent, candidate),

@@ -11,6 +11,7 @@ import {
   type Claim,
   type FindNode,
   type HandedOver,
+  type Hello,
   NONCE_BYTES,
   type Question,
   type Request,
@@ -86,8 +87,9 @@ export class Inbound implements SessionHost, ReceiveParts {
       peerKeys,
       seenNonces,
       arbiter: options.arbiterText,
+      replicas: options.replicas === options.k ? undefined : options.replicas,
       greeting: (isForTwin) => extensions.greeting(isForTwin),
-      onArbiter: (peer, arbiter) => this.#compareArbiters(peer, arbiter),
+      onAdmitted: (hello) => this.#compareOptions(hello),
       onSignature: (what) => reports.count(what === 'made' ? 'signatureMade' : 'signatureChecked'),
     };
   }
@@ -131,11 +133,13 @@ export class Inbound implements SessionHost, ReceiveParts {
     this.#parts.reports.count('unknownPart');
   }
 
-  /** Warns if the peer uses another arbiter. Peers that cannot be dialled hold no replicas and are exempt. */
-  #compareArbiters(peer: EncodedContact, arbiter: string): void {
+  /** Warns if the peer has other options of the group. Peers that cannot be dialled hold nothing, and may. */
+  #compareOptions({ contact: peer, arbiter, replicas = this.k }: Hello): void {
     const { options, reports } = this.#parts;
-    if (peer.contact.transport === undefined || !areDifferentArbiters(options.arbiterText, arbiter)) return;
-    reports.otherArbiter(peer, options.arbiterText, arbiter);
+    if (peer.contact.transport === undefined) return;
+    if (arbiter !== undefined && areDifferentArbiters(options.arbiterText, arbiter))
+      reports.otherArbiter(peer, options.arbiterText, arbiter);
+    if (replicas !== options.replicas) reports.otherReplicas(peer, options.replicas, replicas);
   }
 
   // Requests

@@ -588,10 +588,10 @@ describe('Disgover', () => {
         expect(nodes.runtime.now() - startMs).to.be.within(300, 320);
       }));
 
-    it('rejects with ERR_BUSY when the queue of lookups is full', () =>
+    it('rejects with ERR_BUSY when the queue of finds is full', () =>
       withNodes(3, async (nodes, node) => {
         nodes.network.partition(['node-0'], ['node-1', 'node-2']);
-        const most = limits.lookups + limits.lookupsQueued;
+        const most = limits.searches + limits.searchesQueued;
         const all = Array.from({ length: most }, (_, i) =>
           reasonOf(node?.find(idOf(`x${i}`), { timeoutMs: 500 }) as Promise<unknown>),
         );

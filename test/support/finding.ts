@@ -44,7 +44,7 @@ export class Finding extends LookupNetwork {
       lookupRunner: this.lookupRunner,
       unreachable: this.unreachable,
       silentNodes: this.silentNodes,
-      options: { runtime: this.runtime, k: this.lookupRunner.k, expected: options.expected },
+      options: { runtime: this.runtime, replicas: this.lookupRunner.k, expected: options.expected },
       routing: { isTooFarToHold: () => this.isTooFar },
       bootstrap: { state: options.start.length === 0 ? 'alone' : 'joined' },
       outOfReach: { isDivided: false, hasNodes: async () => false },

@@ -21,6 +21,11 @@ export interface Contact<Data = unknown> {
   readonly [field: string]: unknown;
 }
 
+/** The contact of a call that was given `data`. */
+export interface ContactWithData<Data = unknown> extends Contact<Data> {
+  readonly data: Data;
+}
+
 /** A contact as the application writes it. */
 export interface ContactInput<Data = unknown, Id = string> {
   readonly id?: Id;

@@ -9,6 +9,8 @@ export class Semaphore {
   readonly #maxWaiting: number;
   readonly #what: string;
   readonly #waiting = new Set<() => void>();
+  // A new iterator would have to skip all waiters that have left.
+  #queue: Iterator<() => void> | undefined;
   #taken = 0;
 
   /** `what` names the holders of the permits in the message of `ERR_BUSY`, such as `lookups`. */
@@ -57,8 +59,10 @@ export class Semaphore {
 
   /** Hands the permit to the oldest waiter, or frees it. */
   #release(): void {
-    const [next] = this.#waiting;
+    this.#queue ??= this.#waiting.values();
+    const next = this.#queue.next().value;
     if (next === undefined) {
+      this.#queue = undefined;
       this.#taken--;
       return;
     }

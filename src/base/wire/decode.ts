@@ -136,6 +136,7 @@ function readHello(reader: ByteReader, onUnknownPart?: OnUnknownPart): Hello {
     else if (tag === HelloPart.secret) parts.provesSecret = true;
     else if (tag === HelloPart.arbiter) parts.arbiter = arbiterPart(bytes);
     else if (tag === HelloPart.visit) parts.isVisit = true;
+    else if (tag === HelloPart.replicas) parts.replicas = new ByteReader(bytes).u8('replicas');
     else onUnknownPart?.(tag, bytes);
   });
   return {

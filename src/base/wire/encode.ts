@@ -60,7 +60,7 @@ export function encode(message: Message): Uint8Array {
 }
 
 function encodeHello(hello: Hello): Uint8Array {
-  const { key, exchangeKey, remembered, provesSecret, arbiter, isVisit, extra } = hello;
+  const { key, exchangeKey, remembered, provesSecret, arbiter, isVisit, replicas, extra } = hello;
   writer.start(Kind.hello).raw(MAGIC).u32(hello.minVersion).u32(hello.maxVersion).raw(hello.nonce);
   writer
     .short(utf8(hello.group))
@@ -73,6 +73,7 @@ function encodeHello(hello: Hello): Uint8Array {
     [HelloPart.secret, provesSecret ? EMPTY : undefined],
     [HelloPart.arbiter, arbiter === undefined ? undefined : utf8(arbiter)],
     [HelloPart.visit, isVisit ? EMPTY : undefined],
+    [HelloPart.replicas, replicas === undefined ? undefined : Uint8Array.of(replicas)],
   ];
   return writeParts(parts, extra).frame();
 }

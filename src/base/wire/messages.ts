@@ -26,7 +26,7 @@ export const Kind = {
 } as const;
 
 /** The optional parts of HELLO, by tag. */
-export const HelloPart = { key: 1, exchangeKey: 2, remembered: 3, secret: 4, arbiter: 5, visit: 6 } as const;
+export const HelloPart = { key: 1, exchangeKey: 2, remembered: 3, secret: 4, arbiter: 5, visit: 6, replicas: 7 } as const;
 
 /** The optional parts of PING, and of PONG. */
 export const PingPart = { claims: 1, question: 2 } as const;
@@ -94,6 +94,8 @@ export interface Hello {
   readonly provesSecret?: boolean | undefined;
   /** The node's arbiter, from `arbiterText`. Earlier releases omit it. */
   readonly arbiter?: string | undefined;
+  /** The option `replicas`, unless it equals `k`. */
+  readonly replicas?: number | undefined;
   /** The link serves only the dialler's requests. Neither node adds the other to its routing table. */
   readonly isVisit?: boolean | undefined;
   /** Parts from extensions. `decode` sets this in no message: it passes the parts to `onUnknownPart`. */

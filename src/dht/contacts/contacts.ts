@@ -36,7 +36,7 @@ export class Contacts {
     this.#parts = parts;
     this.#now = () => runtime.now();
     this.registrations = new LocalRegistrations(this.#now, wallClock(runtime));
-    this.held = new HeldContacts(parts.self.contact.key, this.#now);
+    this.held = new HeldContacts(parts.self.contact.key, this.#now, parts.options.heldBytes);
     this.cache = new ContactCache(this.#now);
     this.values = new Values(parts);
     this.screening = new Screening(parts, this);

@@ -27,17 +27,21 @@ const EVICTED_SHARE = 0.05;
 
 export class HeldContacts {
   readonly tombstones: Tombstones;
+  readonly maxSize: number;
+  readonly #maxBytes: number;
   /** The first bits of our own key. */
   readonly #own: number;
   readonly #now: () => number;
-  // Bounded by limits.heldEntries and limits.heldBytes.
+  // Bounded by `maxSize` and `#maxBytes`.
   readonly #held = new Map<ContactId, Held>();
   #size = 0;
   #bytes = 0;
   /** The distance of the nearest key that the last eviction dropped. */
   #edge = Number.POSITIVE_INFINITY;
 
-  constructor(own: Key, now: () => number) {
+  constructor(own: Key, now: () => number, maxBytes: number = limits.heldBytes) {
+    this.maxSize = Math.floor((limits.heldEntries * maxBytes) / limits.heldBytes);
+    this.#maxBytes = maxBytes;
     this.#own = prefixOf(own);
     this.#now = now;
     this.tombstones = new Tombstones(now);
@@ -105,7 +109,7 @@ export class HeldContacts {
     mayHaveEnded: (copy: Pick<Copy, 'until' | 'host'>) => boolean,
     hasEnded: (copy: Copy) => boolean = mayHaveEnded,
   ): void {
-    // `forEach` allocates nothing; an iterator makes an array for each of up to 50,000 entries.
+    // `forEach` allocates nothing; an iterator makes an array for each entry.
     this.#held.forEach((first, id) => {
       let held: Held | undefined = first;
       while (held !== undefined && !mayHaveEnded(held)) held = held.next;
@@ -138,7 +142,7 @@ export class HeldContacts {
 
   /** Whether the store is fuller than `share` (0 to 1) of its limits. */
   #isFullerThan(share: number): boolean {
-    return this.#size > share * limits.heldEntries || this.#bytes > share * limits.heldBytes;
+    return this.#size > share * this.maxSize || this.#bytes > share * this.#maxBytes;
   }
 
   /** Whether to skip a new id: the store is almost full and has already evicted nearer keys. */

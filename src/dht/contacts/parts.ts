@@ -16,7 +16,7 @@ import type { LocalRegistrations } from './local-registrations.js';
 import type { Values } from './values.js';
 
 export interface ContactsParts {
-  readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'> };
+  readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'>; readonly heldBytes?: number };
   readonly self: { readonly contact: EncodedContact };
   readonly arbitration: Arbitration;
   /** Screens each remote contact before the arbiter sees it. Default: all are admitted. */

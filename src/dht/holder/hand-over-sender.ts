@@ -18,7 +18,7 @@ import { type Changes, newHoldersOf } from './new-holders.js';
 
 export interface HandOverSenderParts {
   readonly alarms: Alarms;
-  readonly options: Pick<ResolvedOptions, 'k' | 'runtime'>;
+  readonly options: Pick<ResolvedOptions, 'replicas' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact'>;
   readonly routing: Pick<Routing, 'closest' | 'known' | 'isAmongClosest'>;
   readonly contacts: Pick<Contacts, 'held'>;
@@ -38,7 +38,7 @@ const SERVING = 3;
  * lookup skips a holder without the contact, but accepts an incomplete set.
  */
 const SERVING_PARTS = 3;
-/** Only departures among the AROUND * k closest nodes matter. Others hardly share replicas with this node. */
+/** Only departures among the AROUND * replicas closest nodes matter. Others hardly share replicas with this node. */
 const AROUND = 3;
 /** A replica with less than this share of its lifetime left is not sent: its republish is due or late. */
 const MIN_LEFT = 0.5;
@@ -79,7 +79,7 @@ export class HandOverSender {
   left(node: EncodedContact): void {
     const { self, options, routing } = this.#parts;
     if (this.#gone.size >= limits.changesRemembered) return;
-    if (!routing.isAmongClosest(self.contact.key, AROUND * options.k, node.key)) return;
+    if (!routing.isAmongClosest(self.contact.key, AROUND * options.replicas, node.key)) return;
     this.#gone.set(node.id, node);
     this.#runSoon();
   }
@@ -127,7 +127,7 @@ export class HandOverSender {
 
   async #handOver(changes: Changes): Promise<void> {
     const { self, routing, contacts, alarms } = this.#parts;
-    const { k, runtime } = this.#parts.options;
+    const { replicas, runtime } = this.#parts.options;
     // Bounded by k nodes and SLICE contacts for each.
     const lists = new Map<EncodedContact, HandedOver[]>();
     let scanned = 0;
@@ -138,8 +138,8 @@ export class HandOverSender {
         const ttlMs = Math.min(until - runtime.now(), limits.registrationMs);
         if (ttlMs < MIN_LEFT * lifetimeMsOf(contact)) continue;
         const handedOver = { contact, ttlSeconds: Math.floor(ttlMs / 1_000), origin: { stamp, host } };
-        const closest = routing.closest(contact.key, k);
-        for (const node of newHoldersOf(contact, self.contact, closest, k, changes, servers))
+        const closest = routing.closest(contact.key, replicas);
+        for (const node of newHoldersOf(contact, self.contact, closest, replicas, changes, servers))
           lists.set(node, [...(lists.get(node) ?? []), handedOver]);
         contact.forgetParsed();
       }

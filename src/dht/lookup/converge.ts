@@ -19,11 +19,11 @@ export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | '
   readonly approachMs?: number;
 }
 
-/** Yields the answers and failures of the burst. `count` defaults to k. @throws as `LookupRunner.run`. */
+/** Yields the answers and failures of the burst. `count`: default the holders. @throws as `LookupRunner.run`. */
 export async function* converge(
   lookupRunner: LookupRunner,
   query: NodesQuery,
-  { count = lookupRunner.k, approachMs = limits.lookupMs, onNamed = () => {}, ...run }: ConvergeOptions = {},
+  { count = lookupRunner.replicas, approachMs = limits.lookupMs, onNamed = () => {}, ...run }: ConvergeOptions = {},
 ): AsyncGenerator<QueryStep, void, undefined> {
   const { target } = query;
   const nearest = lookupRunner.nearest('key' in target ? target.key : keyOf(target.id), count);

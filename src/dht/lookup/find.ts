@@ -5,7 +5,9 @@ import { DisgoverError } from '../../base/errors.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
 import { keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
-import type { Abortable } from '../../base/runtime/abort.js';
+import { type Abortable, withTimeout } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { Semaphore } from '../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Wanted } from '../../base/wire/messages.js';
 import { type Copy, NEVER } from '../contacts/copy.js';
@@ -19,6 +21,7 @@ import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
 
 export interface FinderParts extends SearchParts {
   readonly options: SearchParts['options'] & { readonly arbiterAdmission?: unknown };
+  readonly alarms: Alarms;
   /** The round-trip estimate over all peers. */
   readonly roundTrip: { readonly deadlineMs: number };
   /** Contacts that the application has reported as unreachable. */
@@ -34,6 +37,7 @@ interface Asked extends Omit<FindOptions, 'signal'> {
 export class Finder {
   readonly #parts: FinderParts;
   readonly #searches = new SingleFlight<Copy | undefined>();
+  readonly #turns = new Semaphore(limits.searches, limits.searchesQueued, 'finds');
 
   constructor(parts: FinderParts) {
     this.#parts = parts;
@@ -105,9 +109,17 @@ export class Finder {
     // Ids contain no spaces.
     const stamp = contacts.registrations.own(id)?.stamp;
     const key = `${id} ${stamp} ${agree} ${paths} ${timeoutMs} ${onBehalf} ${fresh} ${wanted.maxAgeMs} ${alive}`;
-    return this.#searches.join(key, asked.signal, (signal) =>
-      this.#search(id, { wanted, fresh, agree, paths, signal, onBehalf, timeoutMs }),
-    );
+    return this.#searches.join(key, asked.signal, async (signal) => {
+      const release = this.#turns.tryAcquire() ?? (await this.#turn(signal, asked.timeoutMs));
+      // The default deadline starts with the turn, so a long queue makes no find fail.
+      const leftMs = asked.timeoutMs === undefined ? timeoutMs : timeoutMs - (options.runtime.now() - now);
+      return this.#search(id, { wanted, fresh, agree, paths, signal, onBehalf, timeoutMs: leftMs }).finally(release);
+    });
+  }
+
+  #turn(signal: Abortable, ms: number | undefined): Promise<() => void> {
+    const reason = () => new DisgoverError('LOOKUP_TIMEOUT', `${ms} ms, behind ${this.size} other finds`);
+    return withTimeout({ timers: this.#parts.alarms, ms, signal, reason }, (stop) => this.#turns.acquire(stop));
   }
 
   /** Yields the steps of a lookup until one finds the id. Asks the network even if the id is known here. */
@@ -116,7 +128,7 @@ export class Finder {
     const query = { target: { id: bytesOfContactId(id) }, wanted };
     const key = keyOf(query.target.id);
     const copies = new AnsweredCopies(this.#parts, id, wanted, this.#parts.options.runtime.now());
-    const run = { ...options, onBehalf: true, oneWillDo: true, check: copies.check };
+    const run = { ...options, count: this.#parts.options.replicas, onBehalf: true, oneWillDo: true, check: copies.check };
     // A former holder gets no withdrawals.
     const foundIn = (step: QueryStep) => {
       const copy = copies.of(step);

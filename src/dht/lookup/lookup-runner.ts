@@ -53,6 +53,7 @@ export interface RunOptions {
 
 export interface LookupRunnerParts {
   readonly options: Pick<ResolvedOptions, 'k' | 'alpha'> & {
+    readonly replicas?: number;
     readonly runtime: Pick<Runtime, 'now'>;
     readonly transports: readonly { readonly name: string }[];
   };
@@ -88,6 +89,7 @@ const DIAL_ROUND_TRIPS = 2;
 
 export class LookupRunner {
   readonly k: number;
+  readonly replicas: number;
   readonly alpha: number;
   readonly #parts: LookupRunnerParts;
   /** The names of this node's transports. Absent if it has only one. */
@@ -99,9 +101,10 @@ export class LookupRunner {
   #closed: DisgoverError | undefined;
 
   constructor(parts: LookupRunnerParts) {
-    const { k, alpha, runtime, transports } = parts.options;
+    const { k, replicas = k, alpha, runtime, transports } = parts.options;
     this.#parts = parts;
     this.k = k;
+    this.replicas = replicas;
     this.alpha = alpha;
     this.#kinds = transports.length === 1 ? undefined : transports.map(({ name }) => name);
     this.#driver = {
@@ -241,7 +244,7 @@ export class LookupRunner {
   #holders(target: Key, denials: number | undefined): Holders {
     const { pool, routing } = this.#parts;
     return {
-      isLikely: likelyHolders(target, this.k, routing.networkSize),
+      isLikely: likelyHolders(target, this.replicas, routing.networkSize),
       isConnected: (contact) => pool.get(contact)?.isOpen === true,
       denials: routing.isCalm ? denials : undefined,
     };

@@ -21,7 +21,7 @@ import { isSilence, type SilentNodes } from './silent-nodes.js';
 export interface SearchParts extends AnsweredCopiesParts {
   readonly options: {
     readonly runtime: Pick<Runtime, 'now'>;
-    readonly k: number;
+    readonly replicas: number;
     readonly expected?: number | undefined;
   };
   readonly self: Pick<OwnNode, 'contact' | 'isDialOnly' | 'transportNames'>;
@@ -76,7 +76,7 @@ export class Search {
     this.#startedAt = this.#answeredAt = parts.options.runtime.now();
     this.#key = keyOf(bytesOfContactId(id));
     this.copies = new AnsweredCopies(parts, id, options.wanted, this.#startedAt);
-    const start = { key: this.#key, k: parts.options.k, agree: options.agree };
+    const start = { key: this.#key, k: parts.options.replicas, agree: options.agree };
     this.#tally = new FindTally(parts.contacts.values, start);
   }
 
@@ -103,8 +103,8 @@ export class Search {
     const oneWillDo = agree === 1;
     const denials = fresh || !oneWillDo ? undefined : DENIALS;
     const { check } = this.copies;
-    const timeoutMs = this.leftMs;
-    const run = { signal, timeoutMs, paths, onBehalf, asksBridges, oneWillDo, denials, check };
+    const [timeoutMs, count] = [this.leftMs, lookupRunner.replicas];
+    const run = { signal, timeoutMs, count, paths, onBehalf, asksBridges, oneWillDo, denials, check };
     try {
       end = await lookupRunner.run(query, run, (step) => this.#visit(step) && !isDivided);
     } catch (error) {
@@ -188,7 +188,7 @@ export class Search {
   /** @throws if most of the closest nodes of a transport are silent, or have not answered before the cut. */
   #checkHeard(isCut: boolean, value: Copy | undefined): void {
     const { options, silentNodes, self, lookupRunner } = this.#parts;
-    if (isCut) this.#silent.push(...this.#named.flat(), ...lookupRunner.nearest(this.#key, options.k).items);
+    if (isCut) this.#silent.push(...this.#named.flat(), ...lookupRunner.nearest(this.#key, options.replicas).items);
     const silent = silentNodes.among(this.#named.flat(), isCut && value ? -Infinity : options.runtime.now());
     if ([...self.transportNames].some((name) => this.#tally.isUnheard([...this.#silent, ...silent], name)))
       throw unknown('most of the closest nodes do not answer');

@@ -7,6 +7,8 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { RoutingTableOptions } from './routing-table.js';
 
 export interface RoutingParts extends RoutingTableOptions {
+  /** How many nodes hold an id. Default k. */
+  readonly replicas?: number;
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   /** The memory budget for hints. */

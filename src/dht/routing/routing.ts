@@ -296,10 +296,10 @@ export class Routing implements CheckedTable {
       : this.#quarantine.holdsContact(contact, now);
   }
 
-  /** Whether `times` k known nodes are closer to the key than we are. With `reach`, only those within it count. */
+  /** Whether `times` as many nodes as hold the key are closer to it. With `reach`, only those within it count. */
   isTooFarToHold(key: Key, reach?: Reach, times = 1): boolean {
-    const { own, k } = this.#parts;
-    return this.#table.areCloser(times * k, key, own, reach);
+    const { own, k, replicas = k } = this.#parts;
+    return this.#table.areCloser(times * replicas, key, own, reach);
   }
 
   /** Whether fewer than `count` known nodes are closer to the target than we are, or than `key` is. */

@@ -29,10 +29,12 @@ export interface HandshakeContext {
   readonly seenNonces: SeenNonces;
   /** The description of the node's arbiter that HELLO carries. */
   readonly arbiter?: string | undefined;
+  /** The number of replicas that HELLO carries. */
+  readonly replicas?: number | undefined;
   /** The parts that extensions add to HELLO. */
   readonly greeting?: (isForTwin: boolean) => readonly Part[] | undefined;
-  /** Called with the arbiter description of an admitted peer. */
-  readonly onArbiter?: (peer: EncodedContact, arbiter: string) => void;
+  /** Called with the HELLO of an admitted peer. */
+  readonly onAdmitted?: (hello: Hello) => void;
   /** Counts signatures, which are the main cost of a handshake. */
   readonly onSignature: (what: 'made' | 'checked') => void;
 }
@@ -91,7 +93,7 @@ export class Handshake {
 
   /** Encodes our HELLO. The dialled side calls `receiveHello` first, to find the peer's cached key. */
   makeHello(isVisit = false): Uint8Array {
-    const { identity, peerKeys, secrets, own, group, nonce, arbiter } = this.#context;
+    const { identity, peerKeys, secrets, own, group, nonce, arbiter, replicas } = this.#context;
     const peerId = this.#peer?.hello.contact.id ?? this.#dialledId;
     const extra = this.#context.greeting?.(peerId === own().id);
     // Choose the secret now: PROOF must match this HELLO, even if the secrets are replaced in between.
@@ -102,6 +104,7 @@ export class Handshake {
       remembered: identity && peerId && peerKeys.exchangeKeyOf(peerId),
       provesSecret: this.#prove !== undefined,
       arbiter,
+      replicas,
       isVisit,
       extra,
     };
@@ -148,9 +151,9 @@ export class Handshake {
 
   /** Call it after admission. Caches the peer's exchange key, if signed, and frees the large HELLOs. */
   finish(): void {
-    const { contact, exchangeKey, arbiter } = this.#peer?.hello ?? {};
+    const { contact, exchangeKey } = this.#peer?.hello ?? {};
     if (this.#hasSigned && contact && exchangeKey) this.#context.peerKeys.remember(contact.id, exchangeKey);
-    if (contact && arbiter !== undefined) this.#context.onArbiter?.(contact, arbiter);
+    if (this.#peer !== undefined) this.#context.onAdmitted?.(this.#peer.hello);
     this.#own = undefined;
     this.#peer = undefined;
     this.#transcript = undefined;

@@ -1,9 +1,8 @@
 import { expect } from 'chai';
 import { Identity } from '../../../src/base/identity/identity.js';
-import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { decode } from '../../../src/base/wire/decode.js';
 import { encode } from '../../../src/base/wire/encode.js';
-import type { Message, Proof } from '../../../src/base/wire/messages.js';
+import type { Hello, Message, Proof } from '../../../src/base/wire/messages.js';
 import { Handshake } from '../../../src/net/session/handshake.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { hear, type Passing, Shaking, type ShakingOptions, shake } from '../../support/handshakes.js';
@@ -38,9 +37,9 @@ describe('Handshake', () => {
   it('reports the arbiter of an admitted peer, and admits a peer that names none', () => {
     const { a, b } = pair();
     const told: unknown[] = [];
-    const onArbiter = (peer: EncodedContact, arbiter: string) => told.push([peer.id, arbiter]);
-    Object.assign(a.context, { arbiter: 'vector-clock', onArbiter });
-    Object.assign(b.context, { onArbiter });
+    const onAdmitted = ({ contact, arbiter }: Hello) => arbiter && told.push([contact.id, arbiter]);
+    Object.assign(a.context, { arbiter: 'vector-clock', onAdmitted });
+    Object.assign(b.context, { onAdmitted });
     const { dialler, dialled } = shake(a, b);
     expect([dialler.isSatisfied, dialled.isSatisfied]).to.deep.equal([true, true]);
     expect(told).to.deep.equal([[a.contact.id, 'vector-clock']]);

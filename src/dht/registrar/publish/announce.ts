@@ -1,4 +1,4 @@
-// Kademlia's STORE for one id: a lookup of its key, then one burst that carries the contact to the k closest.
+// Kademlia's STORE for one id: a lookup of its key, then one burst that carries the contact to the holders.
 
 import {
   type DisgoverError,
@@ -35,7 +35,7 @@ export function announceQuery(announced: readonly EncodedContact[]) {
 }
 
 /**
- * Announces a registration to its k holders, and handles the conflicts that they report.
+ * Announces a registration to its holders, and handles the conflicts that they report.
  * @throws `ERR_NO_NODES`, `ERR_LOOKUP_TIMEOUT`, `ERR_CLOSED`, or the signal's reason.
  */
 export async function announce(
@@ -79,11 +79,11 @@ export function announceFor(contact: EncodedContact, host: ContactId, parts: Par
 }
 
 /**
- * The number of nodes that get a withdrawal. It exceeds k because nodes that have joined since the announce
- * may have pushed some holders out of the k closest.
+ * The number of nodes that get a withdrawal. It exceeds the holders, because nodes that have joined since the
+ * announce may have pushed some of them out.
  */
-export function withdrawalFanout(k: number): number {
-  return Math.ceil(1.5 * k);
+export function withdrawalFanout(replicas: number): number {
+  return Math.ceil(1.5 * replicas);
 }
 
 /** How long an urgent send looks for holders. A closing node cannot wait until a silent one has failed. */
@@ -97,7 +97,7 @@ export function withdraw(
   host?: ContactId,
 ): Promise<AckLevel> {
   const query = { target: { id: own.idBytes }, withdrawn: [own], host };
-  const count = withdrawalFanout(parts.lookupRunner.k);
+  const count = withdrawalFanout(parts.lookupRunner.replicas);
   return sendToHolders(query, parts, { ...options, count, approachMs: PATIENCE_MS });
 }
 
@@ -115,7 +115,7 @@ async function sendToHolders(
   { onNodes, onRefused, onMissed }: Listeners = {},
 ): Promise<AckLevel> {
   const isOwn = (id: ContactId) => contacts.hosted(id) !== undefined;
-  const acks = new AckCounter(keyOf(query.target.id), lookupRunner.k, isOwn);
+  const acks = new AckCounter(keyOf(query.target.id), lookupRunner.replicas, isOwn);
   const gone = new Set<ContactId>(); // bounded by the requests of a lookup
   const onNamed = (nodes: readonly EncodedContact[]) => acks.add(nodes);
   try {

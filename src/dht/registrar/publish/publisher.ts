@@ -61,7 +61,7 @@ export class Publisher {
       arbitration,
       now,
       redelivery: this.#redelivery,
-      holderCount: () => Math.min(parts.options.k, parts.routing.size),
+      holderCount: () => Math.min(parts.options.replicas, parts.routing.size),
       count: (what) => reports.count(what),
       onBadAnswer: (from, refusal) => reports.refused(from.id, refusal),
       onNotHeld: (own, holder, code) => this.#reportRefusal(own, holder, code),
@@ -78,7 +78,7 @@ export class Publisher {
     if (count <= limits.announcesAtOnce || (self.isDialOnly && contacts.registrations.size > 0)) return false;
     // A sweep cannot send to a separate k holders for each transport.
     if ([...self.transportNames].some((name) => routing.isBeyond(new Set([name])))) return false;
-    return count * options.k >= MIN_IDS_PER_REGION * routing.networkSize;
+    return count * options.replicas >= MIN_IDS_PER_REGION * routing.networkSize;
   }
 
   /** @throws as the function `announce`. */

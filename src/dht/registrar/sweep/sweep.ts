@@ -92,8 +92,8 @@ export class Sweep {
     this.#parts = parts;
     this.#signal = signal;
     this.#inSlice = awaitedSlices(parts.runtime);
-    const { k } = parts.lookupRunner;
-    this.#holderCount = task.how === 'withdrawn' ? withdrawalFanout(k) : k;
+    const { replicas } = parts.lookupRunner;
+    this.#holderCount = task.how === 'withdrawn' ? withdrawalFanout(replicas) : replicas;
   }
 
   /** Sends all ids. Those that it gives up are not reported to `onSwept`. @throws the signal's reason. */
