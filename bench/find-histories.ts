@@ -30,7 +30,7 @@ export async function runPlain(parameters: Given<typeof flags>): Promise<void> {
   const { user, system } = process.cpuUsage(before);
   const kinds = [...byKind].sort(([, a], [, b]) => b.length - a.length);
   for (const [kind, wrong] of kinds.slice(0, trace || only.length > 0 ? 0 : shrink)) {
-    const smallest = wrong.map(historyOf).reduce((a, b) => (b.nodes < a.nodes ? b : a));
+    const smallest = wrong.map((seed) => historyOf(seed)).reduce((a, b) => (b.nodes < a.nodes ? b : a));
     console.log(`\n${await explain(smallest, kind)}`);
   }
   for (const [kind, wrong] of kinds) {

@@ -29,7 +29,7 @@ export async function runMixed(parameters: Given<typeof flags>, folder: string):
   const wrong: { seed: number; network: Network; kind: string; half: Half }[] = [];
   const suspects: { history: History; kind: string }[] = [];
   for (let seed = first; seed < first + seeds; seed++) {
-    const whole = historyOf(seed);
+    const whole = historyOf(seed, false);
     const history = {
       ...whole,
       steps: whole.steps.filter(({ index }) => only.length === 0 || only.includes(index)),

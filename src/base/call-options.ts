@@ -19,6 +19,13 @@ export interface RegisterOptions extends CallOptions {
   readonly ttlMs?: number;
 }
 
+export interface ClaimOptions extends RegisterOptions {
+  /** How long the present host must be silent before the claim takes its id, in milliseconds. Default 5000. */
+  readonly deadAfterMs?: number;
+  /** The deadline, from when the claim has its turn. Default `deadAfterMs` and 10000 more. */
+  readonly timeoutMs?: number;
+}
+
 export interface CloseOptions {
   /** Whether to withdraw the node's registrations. Default: the node's option `withdrawOnClose`. */
   readonly withdraw?: boolean;
@@ -54,6 +61,7 @@ export const NO_OPTIONS: CallOptions = Object.freeze({});
 
 const CALL = ['signal'] satisfies (keyof CallOptions)[];
 const REGISTER = [...CALL, 'ttlMs'] satisfies (keyof RegisterOptions)[];
+const CLAIM = [...REGISTER, 'deadAfterMs', 'timeoutMs'] satisfies (keyof ClaimOptions)[];
 const LOOKUP = [...CALL, 'timeoutMs', 'paths'] satisfies (keyof LookupOptions)[];
 const FIND = [...LOOKUP, 'fresh', 'agree', 'maxAgeMs', 'alive'] satisfies (keyof FindOptions)[];
 
@@ -67,6 +75,16 @@ export function checkRegister(options: RegisterOptions): RegisterOptions {
   if (options === NO_OPTIONS) return options;
   checkSignal('register', options, REGISTER);
   checkDuration('ttlMs', options.ttlMs, limits.registrationLeastMs, limits.registrationMs);
+  return options;
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
+export function checkClaim(options: ClaimOptions): ClaimOptions {
+  if (options === NO_OPTIONS) return options;
+  checkSignal('claim', options, CLAIM);
+  checkDuration('ttlMs', options.ttlMs, limits.registrationLeastMs, limits.registrationMs);
+  checkDuration('deadAfterMs', options.deadAfterMs, 1_000, limits.registrationMs);
+  checkDuration('timeoutMs', options.timeoutMs);
   return options;
 }
 

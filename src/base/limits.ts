@@ -293,6 +293,20 @@ export const limits = Object.freeze({
   /** Ended registrations that stay in a host's change log. */
   endedRemembered: 10_000,
 
+  // Claims and watches
+  /** The default of `deadAfterMs`. */
+  claimDeadMs: 5_000,
+  /** Calls of `claim` that run at once, and that wait their turn. */
+  claimCalls: 1_024,
+  claimCallsQueued: 100_000,
+  /** Ids that a holder has reserved for claims, 150 B each. */
+  reservations: 100_000,
+  /** Ids that a node watches. */
+  watches: 20_000,
+  /** Nodes that a holder sends notices to, each over a session; and the ids of all of them. */
+  watchers: 256,
+  watchedForOthers: 100_000,
+
   // Sweeps, which announce or withdraw many registrations in bulk
   /** The bytes of contacts in one request. The reply must fit as many bytes of conflicts, and k nodes. */
   sweepFrameBytes: 49_152,

@@ -2,8 +2,10 @@
 
 import {
   type CallOptions,
+  type ClaimOptions,
   type CloseOptions,
   checkCall,
+  checkClaim,
   checkFind,
   checkLookup,
   checkRegister,
@@ -26,6 +28,7 @@ import { haveSameAddresses } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { BootstrapView, JoinState } from '../dht/bootstrap/report.js';
 import { parseAddress } from '../dht/bootstrap/seed.js';
+import type { ClaimResult } from '../dht/claim/claims.js';
 import { withId } from '../dht/contact-input.js';
 import { type DisgoverEvents, eventNames } from '../dht/events.js';
 import { collectTrace, type LookupOutcome, type LookupStep, type LookupTrace } from '../dht/lookup/trace.js';
@@ -121,7 +124,10 @@ export class Disgover {
    * again when that one ends.
    * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`, other contact errors; errors of `arbiterDefaults`.
    */
-  register<Data>(contact: GivenContact<Data> & { readonly data: Data }, options?: RegisterOptions): Promise<ContactWithData<Data>>;
+  register<Data>(
+    contact: GivenContact<Data> & { readonly data: Data },
+    options?: RegisterOptions,
+  ): Promise<ContactWithData<Data>>;
   register<Data>(contact: GivenContact<Data>, options?: RegisterOptions): Promise<Contact<Data>>;
   register(contact: GivenContact, options: RegisterOptions = NO_OPTIONS): Promise<Contact> {
     // Not `async`, which saves one promise per call (bench: `memory --loop`).
@@ -131,6 +137,26 @@ export class Disgover {
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  /**
+   * Registers the contact only if no living host has its id. Of hosts that claim an id at once, one wins, and
+   * the others get its contact. A host is dead if it denies the id, or has been silent for `deadAfterMs`.
+   *
+   * It is no lock: a partition or a long pause can give an id two owners. When they meet, the arbiter keeps
+   * one. The other's registration ends, and its `lost` aborts.
+   * @throws DisgoverError `ERR_CLAIM_UNDECIDED`, `ERR_CLAIM_OF_SET`, `ERR_BUSY`; the holders' refusal; as
+   * `register`.
+   */
+  claim<Data>(
+    contact: GivenContact<Data> & { readonly data: Data },
+    options?: ClaimOptions,
+  ): Promise<ClaimResult<ContactWithData<Data>>>;
+  claim<Data>(contact: GivenContact<Data>, options?: ClaimOptions): Promise<ClaimResult<Contact<Data>>>;
+  async claim(contact: GivenContact, options: ClaimOptions = NO_OPTIONS): Promise<ClaimResult> {
+    this.#check(checkClaim(options).signal);
+    const { claims, registrar } = this.#engine;
+    return abortable(claims.claim(registrar.read(contact), options), this.#closed);
   }
 
   /**
@@ -174,6 +200,21 @@ export class Disgover {
   }
 
   /**
+   * Yields the value of an id, now and after each change; `undefined` while no living host has it. It may skip
+   * values, but never stays on an old one. It ends without an error when the signal aborts or the node closes.
+   * @throws DisgoverError `ERR_BAD_ID`, `ERR_BUSY`, `ERR_CLOSED`.
+   */
+  async *watch<Data = unknown>(
+    id: IdInput,
+    options: CallOptions = NO_OPTIONS,
+  ): AsyncGenerator<Contact<Data> | undefined, void, undefined> {
+    const { signal } = checkCall('watch', options);
+    this.#check(undefined);
+    for await (const value of this.#engine.watches.watch(contactIdOf(id), signal))
+      yield value?.contact as Contact<Data> | undefined;
+  }
+
+  /**
    * Runs a lookup and yields each step, up to the first reply that has the contact (`found`). It always asks
    * the network. Leaving the loop aborts the requests in flight. The generator returns why it ended.
    * @throws DisgoverError as `find`.
@@ -214,7 +255,10 @@ export class Disgover {
    * `ERR_DIAL_DENIED`, `ERR_HOSTNAME_NOT_ALLOWED`, `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`; or the signal's
    * reason.
    */
-  ping<Data = unknown>(target: GivenContact<Data> | IdInput, call: CallOptions = NO_OPTIONS): Promise<Contact<Data> | undefined> {
+  ping<Data = unknown>(
+    target: GivenContact<Data> | IdInput,
+    call: CallOptions = NO_OPTIONS,
+  ): Promise<Contact<Data> | undefined> {
     // Not `async`, which saves one promise per call (bench: `rpc`).
     try {
       return this.#ping(target, checkCall('ping', call).signal) as Promise<Contact<Data> | undefined>;
@@ -370,7 +414,10 @@ export class Disgover {
   }
 
   async #close(withdraw: boolean): Promise<void> {
-    this.#closed.abort(new DisgoverError('CLOSED', 'the node is closed'));
+    const closed = new DisgoverError('CLOSED', 'the node is closed');
+    this.#closed.abort(closed);
+    this.#engine.watches.close(closed);
+    this.#engine.claims.ownerships.close(closed);
     const pendingCloses = [
       this.#engine.extensions.closing(this.#engine.alarms, withdraw),
       this.#engine.registrar.withdrawAll(withdraw),

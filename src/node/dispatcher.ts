@@ -27,6 +27,7 @@ export interface DispatcherParts {
   readonly peers: Peers;
   readonly handOver: HandOver;
   readonly registrar: Registrar;
+  readonly reservations: { dropExpired(): void };
   readonly bootstrap: Bootstrap;
 }
 
@@ -57,8 +58,9 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   }
 
   onTick(): void {
-    const { contacts, registrar } = this.#parts;
+    const { contacts, registrar, reservations } = this.#parts;
     contacts.held.dropExpired();
+    reservations.dropExpired();
     registrar.triggers.onTick();
   }
 

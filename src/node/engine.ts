@@ -15,6 +15,8 @@ import { retainInterner } from '../base/wire/contact-interner.js';
 import type { Nodes } from '../base/wire/messages.js';
 import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
+import { Claims } from '../dht/claim/claims.js';
+import { Reservations } from '../dht/claim/reservations.js';
 import { Confirmer } from '../dht/confirm/confirmer.js';
 import { HostChecks } from '../dht/confirm/host-checks.js';
 import { Notices } from '../dht/confirm/notices.js';
@@ -37,6 +39,8 @@ import { RelayService } from '../dht/relay/relay-service.js';
 import { Reports } from '../dht/reports.js';
 import { Quarantine } from '../dht/routing/quarantine.js';
 import { Routing } from '../dht/routing/routing.js';
+import { Watchers } from '../dht/watch/watchers.js';
+import { Watches } from '../dht/watch/watches.js';
 import { Extensions } from '../net/extensions.js';
 import { type NodesQuery, type RequestOptions, RpcClient } from '../net/rpc/client.js';
 import { DialPolicy } from '../net/session/dial-policy.js';
@@ -85,6 +89,10 @@ export class Engine {
   readonly handOver: HandOver;
   readonly relayService: RelayService;
   readonly registrar: Registrar;
+  readonly reservations: Reservations;
+  readonly claims: Claims;
+  readonly watchers: Watchers;
+  readonly watches: Watches;
   readonly selfLookup: SelfLookup;
   readonly bootstrap: Bootstrap;
   readonly #releaseInterner: () => void;
@@ -151,6 +159,12 @@ export class Engine {
     this.handOver = new HandOver(this);
     this.relayService = new RelayService(this);
     this.registrar = new Registrar(this);
+
+    // Claims and watches
+    this.reservations = new Reservations(this);
+    this.claims = new Claims(this);
+    this.watchers = new Watchers(this);
+    this.watches = new Watches(this);
     // This comes last, so that a constructor that throws leaves nothing to release.
     this.#releaseInterner = retainInterner();
   }

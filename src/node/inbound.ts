@@ -12,11 +12,16 @@ import {
   type FindNode,
   type HandedOver,
   type Hello,
+  type News,
   NONCE_BYTES,
+  type Poll,
   type Question,
   type Request,
+  type Reserve,
+  type Vote,
   type Wanted,
 } from '../base/wire/messages.js';
+import type { Reservations } from '../dht/claim/reservations.js';
 import type { Contacts } from '../dht/contacts/contacts.js';
 import type { HandOver } from '../dht/holder/hand-over.js';
 import type { Holder } from '../dht/holder/holder.js';
@@ -28,6 +33,7 @@ import type { RelayService } from '../dht/relay/relay-service.js';
 import type { Reports } from '../dht/reports.js';
 import { reachOf } from '../dht/routing/reach.js';
 import type { Routing } from '../dht/routing/routing.js';
+import type { Watchers } from '../dht/watch/watchers.js';
 import type { Extensions } from '../net/extensions.js';
 import { type ReceiveParts, Receiver } from '../net/rpc/receive.js';
 import type { HandshakeContext } from '../net/session/handshake.js';
@@ -54,6 +60,8 @@ export interface InboundParts {
   readonly handOver: HandOver;
   readonly relayService: RelayService;
   readonly registrar: Registrar;
+  readonly reservations: Reservations;
+  readonly watchers: Watchers;
 }
 
 export class Inbound implements SessionHost, ReceiveParts {
@@ -211,6 +219,18 @@ export class Inbound implements SessionHost, ReceiveParts {
 
   withdrawn(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined {
     return this.#parts.holder.withdrawn(contact, session, request);
+  }
+
+  vote(reserve: Reserve, claimant: Session): Vote {
+    return this.#parts.reservations.vote(reserve, claimant);
+  }
+
+  watch(id: ContactId, { peer }: Session, answer: ReturnType<Holder['exact']>): number {
+    return this.#parts.watchers.add(id, (peer as EncodedContact).id, answer);
+  }
+
+  poll(poll: Poll, watcher: Session): Promise<News> {
+    return this.#parts.watchers.poll(poll, watcher);
   }
 
   joined({ peer }: Session): void {

@@ -1,6 +1,6 @@
 // Compares finds, the results of `register` and `displaced` events with the model.
 
-import { type Contact, DisgoverError } from '../../src/index.js';
+import { type ClaimResult, type Contact, DisgoverError } from '../../src/index.js';
 import type { Choose } from '../histories/history.js';
 import { BULK, names } from './history.js';
 import {
@@ -26,6 +26,8 @@ export interface Asked {
 
 /** A denial in the first seconds of a process counts as silence. */
 const YOUNG_PROCESS_MS = 10_000;
+/** In a calm network, a watch is at most this far behind. */
+const WATCH_MS = 3_000;
 const ways: Asked[] = [
   {},
   {},
@@ -79,6 +81,7 @@ function compare(
 ): void {
   const { kit, counts } = scene;
   const values = contact && kit.valuesOf(contact);
+  for (const value of values ?? []) scene.found.add(value);
   const want = expected(kit.rule, entries, view);
   const fault = faultOf(entries, want, values);
   // A miss of an id that no host has ever had proves little.
@@ -88,9 +91,8 @@ function compare(
   const least = isSet(kit.rule) ? `at least [${[...new Set([...want.must, ...want.kept])]}] of` : 'one of';
   const text = `${call} gives ${values ?? 'undefined'}; allowed: ${least} [${want.may}]${want.canMiss ? ' or a miss' : ''}`;
   if (fault === undefined) return scene.trace(machine, text);
-  const kind = call.startsWith('register')
-    ? `register: ${fault}`
-    : `${fault}${view.isCalm ? '' : ', during faults'}`;
+  const [verb = ''] = call.split(' ');
+  const kind = `${/find|ping/.test(verb) ? '' : `${verb}: `}${fault}${view.isCalm ? '' : ', during faults'}`;
   scene.fail(kind, machine, `${text}. Entries: ${entries.map((one) => describe(scene, one)).join(', ')}`);
 }
 
@@ -146,8 +148,44 @@ async function ping(scene: Scene, asker: Machine, { name, host, entry }: Registr
   compare(scene, asker, call, scene.entriesOf(name), viewOf(scene, asker, name, from, {}), contact);
 }
 
+/** Compares the last value of each watch whose node has been in the network for 30 s. */
+function checkWatches(scene: Scene): void {
+  const { world, now, history } = scene;
+  for (const { machine, name, from, last } of scene.watches) {
+    if (!world.running.includes(machine) || !(world.isCalm(now) || world.isSteady(machine, now))) continue;
+    // Across bridges, a watch polls with finds.
+    const maxAgeMs = history.isMixed ? MAX_AGE_MS : WATCH_MS;
+    const view = viewOf(scene, machine, name, now, { alive: true, maxAgeMs });
+    if (last !== undefined)
+      compare(scene, machine, `watch ${name}`, scene.entriesOf(name), view, last.contact);
+    else if (view.isCalm && from < now - WATCH_MS) scene.fail('watch without a value', machine, name);
+  }
+}
+
+/** In a calm network, a claim wins only if no living host has the id, and a loser gets a value that a find may. */
+export function checkClaimed(scene: Scene, own: Registration, from: number, result: ClaimResult): void {
+  const { name, host, entry } = own;
+  const view = viewOf(scene, host, name, from, { fresh: true, alive: true });
+  if (!view.isCalm) return;
+  const others = scene.entriesOf(name).filter((other) => other !== entry);
+  // The holders of two transports vote apart, and a `register` asks no one.
+  const hasRaced = (one: Registration) => !one.isClaim || scene.history.isMixed;
+  const rivals = [...scene.registrations].filter((one) => one !== own && one.name === name);
+  const isOwner = (one: Registration) =>
+    one.entry.endingAt === Infinity && one.entry.sureAt <= (hasRaced(one) ? from - SLACK_MS : scene.now);
+  const owner = rivals.find(isOwner);
+  if (result.isMine && owner !== undefined)
+    scene.fail('claim wins against a living host', host, `${name} ${describe(scene, owner.entry)}`);
+  if (result.isMine) return;
+  const mayHaveWon =
+    scene.history.isMixed || others.some((one) => one.calledAt >= from - SLACK_MS && !one.isClaim);
+  if (scene.found.has(entry.values[0] as number) && !mayHaveWon) scene.fail('loser was found', host, name);
+  compare(scene, host, `claim ${name}`, others, view, result.contact);
+}
+
 /** Finds after a step. They are few, because a find also mends the copies that it meets. */
 export function probe(scene: Scene, choose: Choose): void {
+  checkWatches(scene);
   for (let left = choose([0, 1, 2, 4]); left > 0; left--) {
     const [finder, name, asked] = [choose(scene.world.running), choose(names), choose(ways)];
     if (finder === undefined) continue;
@@ -223,6 +261,14 @@ export async function checkSettled(scene: Scene, choose: Choose): Promise<void> 
   for (const { machine, text, from } of scene.calls)
     if (machine.stoppedAt === Infinity && from < scene.now - MAX_AGE_MS)
       scene.fail('call does not end', machine, text);
+  checkWatches(scene);
+  for (const name of names) {
+    const owners = [...scene.registrations].filter(
+      (one) => one.name === name && one.isClaim && one.entry.sureAt < scene.now - MAX_AGE_MS,
+    );
+    if (owners.length > 1)
+      scene.fail('two owners', undefined, owners.map(({ entry }) => describe(scene, entry)).join(', '));
+  }
   // Before the finds, which could tell a host of its rival.
   const settled = [...scene.registrations].filter(({ entry }) => entry.from < scene.now - MAX_AGE_MS);
   for (const { name, host, entry, wasDisplaced } of settled) {

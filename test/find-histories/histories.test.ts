@@ -11,7 +11,9 @@ const RARE = [58, 253, 350, 400, 1070, 1950, 20260398];
 describe('plain nodes under faults', function () {
   this.timeout(600_000);
 
-  for (const history of [...RARE, ...Array.from({ length: HISTORIES }, (_, i) => first + i)].map(historyOf)) {
+  for (const history of [...RARE, ...Array.from({ length: HISTORIES }, (_, i) => first + i)].map((seed) =>
+    historyOf(seed),
+  )) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       const [kind] = (await run(history)).failures.keys();
       if (kind !== undefined) expect.fail(await explain(history, kind));

@@ -9,12 +9,13 @@ const operations = { register: 6, change: 3, move: 3, race: 2, unregister: 4, un
 const faults = { kill: 4, close: 4, restart: 9, join: 3, pause: 4, cut: 8, loss: 2, replace: 1, resize: 2 };
 
 export type Operation = keyof typeof operations;
+export type DirectoryOperation = 'claim' | 'watch';
 export type Fault = keyof typeof faults;
 
 export interface Step {
   /** The position in the whole history. */
   readonly index: number;
-  readonly kind: Operation | Fault | 'settle';
+  readonly kind: Operation | DirectoryOperation | Fault | 'settle';
   /** Seeds the choices of the step: node, name, options. */
   readonly seed: number;
   readonly waitMs: number;
@@ -25,6 +26,8 @@ export interface History {
   readonly arbiter: ArbiterName;
   readonly nodes: number;
   readonly k: number;
+  /** Absent if it equals k. */
+  readonly replicas?: number;
   /** The nodes in the first slots are the seeds of all. */
   readonly seeds: number;
   /** Whether there are two transports. The seeds have both, and most other nodes have one. */
@@ -65,7 +68,26 @@ function roundOf(choose: Choose): Pick<Step, 'kind' | 'waitMs'>[] {
   ];
 }
 
-export function historyOf(seed: number): History {
+/** `hasDirectory`: whether nodes claim and watch, and may have fewer replicas. Earlier releases cannot. */
+export function historyOf(seed: number, hasDirectory = true): History {
+  const history = plainHistoryOf(seed);
+  if (!hasDirectory) return history;
+  const choose = chooser(seed + 0.5e9);
+  const steps = history.steps.flatMap((step) => {
+    const kind = choose(['claim', 'claim', 'watch', undefined, undefined, undefined, undefined] as const);
+    const index = 500 + step.index;
+    return kind
+      ? [{ index, kind, seed: 1_000 * seed + index, waitMs: choose([0, 0, 20, 1_000]) }, step]
+      : step;
+  });
+  return {
+    ...history,
+    steps,
+    ...(choose([false, true]) && history.k === 20 && { replicas: choose([4, 5]) }),
+  };
+}
+
+function plainHistoryOf(seed: number): History {
   const choose = chooser(seed);
   const arbiter = arbiterNames[seed % arbiterNames.length] as ArbiterName;
   const [nodes, k] = choose(sizes).split(' ').map(Number) as [number, number];
@@ -88,8 +110,18 @@ export function historyOf(seed: number): History {
   };
 }
 
-export function titleOf({ arbiter, nodes, k, isMixed, hasDialOnly, hasKeys, hasBulk }: History): string {
+export function titleOf({
+  arbiter,
+  nodes,
+  k,
+  replicas,
+  isMixed,
+  hasDialOnly,
+  hasKeys,
+  hasBulk,
+}: History): string {
   const traits = [
+    replicas && `${replicas} replicas`,
     isMixed && 'mixed',
     hasDialOnly && 'dial-only',
     hasKeys && 'keys',

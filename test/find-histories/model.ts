@@ -22,6 +22,7 @@ export interface Entry<Host = unknown> {
   endedAt: number;
   /** The end of the last `register` that kept or made the entry. It bounds the order of registration. */
   calledAt: number;
+  readonly isClaim?: boolean;
 }
 
 /** One find, and the state of the network as its node has seen it. */

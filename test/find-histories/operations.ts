@@ -10,8 +10,8 @@ import type { Machine } from './world.js';
 
 export type Action = (scene: Scene, choose: Choose) => void | Promise<void>;
 
-const HOUR_MS = 3_600_000;
-const numbers = Array.from({ length: 8_000 }, (_, i) => i);
+export const HOUR_MS = 3_600_000;
+export const numbers = Array.from({ length: 8_000 }, (_, i) => i);
 
 /** Ends the entry now, unless it has ended before. */
 export function end(scene: Scene, entry: Entry): void {
@@ -30,7 +30,7 @@ export function registering(scene: Scene, choose: Choose, name: string): (host: 
 
   async function register(host: Machine): Promise<void> {
     const known = scene.registrationOf(host, name);
-    if (known?.isBusy || host.stoppedAt <= scene.now || host.process.isPaused) return;
+    if (known?.isBusy || known?.isClaim || host.stoppedAt <= scene.now || host.process.isPaused) return;
     const from = scene.now;
     const old = known?.entry;
     const values = old !== undefined && kit.rule === 'set' ? [...old.values, value] : [value];

@@ -4,6 +4,7 @@ import { idOf } from '../../src/index.js';
 import { chooser, shrink } from '../histories/history.js';
 import type { Print } from '../histories/scene.js';
 import { checkDisplacements, checkSettled, probe } from './checks.js';
+import { directoryOperations } from './claims.js';
 import { faults, join } from './faults.js';
 import { type History, names, type Step, titleOf } from './history.js';
 import { MAX_AGE_MS, SLACK_MS } from './model.js';
@@ -33,7 +34,7 @@ const settle: Action = async (scene, choose) => {
   await checkSettled(scene, choose);
 };
 
-const actions: Record<Step['kind'], Action> = { ...operations, ...faults, settle };
+const actions: Record<Step['kind'], Action> = { ...operations, ...directoryOperations, ...faults, settle };
 
 async function play(scene: Scene, until: string | undefined): Promise<void> {
   const { world, history } = scene;

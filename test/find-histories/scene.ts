@@ -18,6 +18,16 @@ export interface Registration {
   /** Whether a call of `register` or `unregister` runs. */
   isBusy: boolean;
   wasDisplaced: boolean;
+  readonly isClaim?: boolean;
+}
+
+export interface Watch {
+  readonly machine: Machine;
+  readonly name: string;
+  readonly from: number;
+  readonly stop: AbortController;
+  /** The last value, once there is one. */
+  last?: { readonly contact: Contact | undefined };
 }
 
 const nameOf = new Map<string, string>(names.map((name) => [idOf(name), name]));
@@ -27,6 +37,9 @@ export class Scene {
   readonly world: World;
   readonly kit: Kit;
   readonly registrations = new Set<Registration>();
+  readonly watches = new Set<Watch>();
+  /** The values that finds and watches have given. */
+  readonly found = new Set<number>();
   /** The `displaced` events that are not yet checked. */
   readonly displacements: { name: string; host: Machine; own: Contact; at: number }[] = [];
   /** The faults and the calls that have not ended. */

@@ -96,7 +96,7 @@ export class World {
     optionsOf: (machine: Machine) => Partial<DisgoverOptions>,
   ): Promise<Machine> {
     const { network } = this;
-    const { seed, seeds, k } = this.#history;
+    const { seed, seeds, k, replicas } = this.#history;
     const { slot, address: host, key, transports, isDialOnly } = place;
     const process = new SimulatedProcess(this.runtime);
     const times = { startedAt: Infinity, stoppedAt: Infinity };
@@ -125,6 +125,7 @@ export class World {
         ? { identity: new Identity(createHash('sha256').update(`${seed} ${key}`).digest()) }
         : { id: idOf(`node ${seed} ${key}`) }),
       k,
+      ...(replicas && { replicas }),
       runtime: process,
       ...optionsOf(machine),
     });

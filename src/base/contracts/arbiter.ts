@@ -44,7 +44,10 @@ export interface RegistrationContext {
  * a new one. Throw a `DisgoverError` for invalid fields: `register` then rejects with it.
  */
 export type ArbiterDefaults = {
-  fill(contact: { -readonly [Field in keyof Contact]: Contact[Field] }, context: RegistrationContext): Contact;
+  fill(
+    contact: { -readonly [Field in keyof Contact]: Contact[Field] },
+    context: RegistrationContext,
+  ): Contact;
 }['fill'];
 
 /** The second argument of `arbiterAdmission`: how the contact reached this node. */

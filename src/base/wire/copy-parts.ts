@@ -102,13 +102,14 @@ export function readQuestion(reader: ByteReader): Question {
 }
 
 export function writeWord(to: ByteWriter, word: HostWord): ByteWriter {
-  const { isStarting, better } = word;
-  writeOrigin(to, word).u8(Number(isStarting));
+  const { isStarting, isClaiming, better } = word;
+  writeOrigin(to, word).u8(Number(isStarting) + (isClaiming ? 2 : 0));
   return better === undefined ? to.u8(0) : writeOrigin(to.u8(1).long(better.contact.bytes), better);
 }
 
 export function readWord(reader: ByteReader, readBetter: () => EncodedContact | undefined): HostWord {
-  const word = { stamp: readStamp(reader), host: readHost(reader), isStarting: reader.u8('starting') === 1 };
+  const [origin, flags] = [readOrigin(reader), reader.u8('flags')];
+  const word = { ...origin, isStarting: (flags & 1) > 0, ...((flags & 2) > 0 && { isClaiming: true }) };
   const contact = readBetter();
   return contact === undefined ? word : { ...word, better: { contact, ...readOrigin(reader) } };
 }

@@ -17,6 +17,7 @@ import {
   readWanted,
   readWord,
 } from './copy-parts.js';
+import { readNews, readPoll, readReserved, readVotes } from './directory-parts.js';
 import {
   type BadFrame,
   CLAIM_HASH_BYTES,
@@ -184,6 +185,7 @@ function readPing(reader: ByteReader, requestId: number, onUnknownPart?: OnUnkno
   readParts(reader, (tag, bytes) => {
     if (tag === PingPart.claims) parts.claims = readAll(bytes, readClaim);
     else if (tag === PingPart.question) parts.question = readQuestion(new ByteReader(bytes));
+    else if (tag === PingPart.poll) parts.poll = readPoll(bytes);
     else onUnknownPart?.(tag, bytes);
   });
   return Object.assign(ping, parts);
@@ -200,6 +202,7 @@ function readPong(reader: ByteReader, requestId: number, onUnknownPart?: OnUnkno
   const parts: Parts<Pong> = {};
   readParts(reader, (tag, bytes) => {
     if (tag === PongPart.confirmed) parts.confirmed = Array.from(bytes, (byte) => byte === 1);
+    else if (tag === PongPart.news) parts.news = readNews(bytes);
     else if (tag === PongPart.word) {
       const part = new ByteReader(bytes);
       parts.word = readWord(part, () => readOptional(part, 'better'));
@@ -228,6 +231,8 @@ function readFindNode(reader: ByteReader, requestId: number, onUnknownPart?: OnU
     else if (tag === FindNodePart.host) flags.host = readHost(new ByteReader(bytes));
     else if (tag === FindNodePart.origins) origins = readAll(bytes, readOrigin);
     else if (tag === FindNodePart.wanted) flags.wanted = readWanted(new ByteReader(bytes));
+    else if (tag === FindNodePart.reserved) flags.reserved = readReserved(bytes);
+    else if (tag === FindNodePart.watch) flags.watch = true;
     else onUnknownPart?.(tag, bytes);
   });
   if (origins !== undefined)
@@ -294,6 +299,8 @@ function readNodes(reader: ByteReader, requestId: number, onUnknownPart?: OnUnkn
       else if (tag === NodesPart.waited) flags.waited = true;
       else if (tag === NodesPart.deferred) flags.deferred = true;
       else if (tag === NodesPart.declined) flags.declined = readAll(bytes, (part) => part.u16('declined'));
+      else if (tag === NodesPart.votes) flags.votes = readVotes(bytes);
+      else if (tag === NodesPart.lease) flags.lease = readMark(bytes);
       else onUnknownPart?.(tag, bytes);
     });
   return {

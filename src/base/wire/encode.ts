@@ -13,6 +13,7 @@ import {
   writeWanted,
   writeWord,
 } from './copy-parts.js';
+import { writeNews, writePoll, writeReserved, writeVotes } from './directory-parts.js';
 import {
   type Claim,
   type FindNode,
@@ -87,30 +88,32 @@ function encodeProof({ identity, secret }: Proof): Uint8Array {
   return writer.u8(NO_PARTS).frame();
 }
 
-function encodePing({ requestId, id, claims, question, extra }: Ping): Uint8Array {
+function encodePing({ requestId, id, claims, question, poll, extra }: Ping): Uint8Array {
   writer.start(Kind.ping).u32(requestId).short(id);
-  if ((claims ?? question ?? extra) === undefined) return writer.u8(NO_PARTS).frame();
+  if ((claims ?? question ?? poll ?? extra) === undefined) return writer.u8(NO_PARTS).frame();
   const parts: OptionalPart[] = [
     [PingPart.claims, claims && bytesOfClaims(claims)],
     [PingPart.question, partOf(question, writeQuestion)],
+    [PingPart.poll, partOf(poll, writePoll)],
   ];
   return writeParts(parts, extra).frame();
 }
 
-function encodePong({ requestId, contact, confirmed, word, extra }: Pong): Uint8Array {
+function encodePong({ requestId, contact, confirmed, word, news, extra }: Pong): Uint8Array {
   writer.start(Kind.pong).u32(requestId);
   writeOptional(contact);
-  if ((confirmed ?? word ?? extra) === undefined) return writer.u8(NO_PARTS).frame();
+  if ((confirmed ?? word ?? news ?? extra) === undefined) return writer.u8(NO_PARTS).frame();
   const parts: OptionalPart[] = [
     [PongPart.confirmed, confirmed && Uint8Array.from(confirmed, Number)],
     [PongPart.word, partOf(word, writeWord)],
+    [PongPart.news, partOf(news, writeNews)],
   ];
   return writeParts(parts, extra).frame();
 }
 
 function encodeFindNode(message: FindNode): Uint8Array {
   const { requestId, target, announced, withdrawn, onBehalf, exactWillDo, isJoining, handedOver } = message;
-  const { afterMark, host, wanted, extra } = message;
+  const { afterMark, host, wanted, reserved, watch, extra } = message;
   writer.start(Kind.findNode).u32(requestId);
   if ('id' in target) writer.u8(0).short(target.id);
   else writer.u8(1).raw(target.key);
@@ -136,6 +139,8 @@ function encodeFindNode(message: FindNode): Uint8Array {
       handedOver && listPart(handedOver, ({ origin }) => origin, { stamp: 0 }, writeOrigin),
     ],
     [FindNodePart.wanted, partOf(wanted, writeWanted)],
+    [FindNodePart.reserved, partOf(reserved, writeReserved)],
+    [FindNodePart.watch, watch ? EMPTY : undefined],
   ];
   return writeParts(parts, extra).frame();
 }
@@ -173,7 +178,7 @@ function listPart<Item, Value>(
 
 function encodeNodes(nodes: Nodes): Uint8Array {
   const { requestId, exact, contacts, conflicts, beyond, unreached, mark, extra } = nodes;
-  const { copy, waited, deferred, declined } = nodes;
+  const { copy, waited, deferred, declined, votes, lease } = nodes;
   writer.start(Kind.nodes).u32(requestId);
   writeOptional(exact?.contact);
   if (exact !== undefined) writer.u32(exact.ttlSeconds);
@@ -197,6 +202,8 @@ function encodeNodes(nodes: Nodes): Uint8Array {
           (to, index) => to.u16(index),
         ),
     ],
+    [NodesPart.votes, partOf(votes, writeVotes)],
+    [NodesPart.lease, bytesOfMark(lease)],
   ];
   return writeParts(parts, extra).frame();
 }

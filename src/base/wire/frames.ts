@@ -24,6 +24,13 @@ export function isFull({ contacts, conflicts }: Pick<Nodes, 'contacts' | 'confli
   return conflicts.length >= limits.contactsInAnnounce || size > limits.frameBytes - 3 * limits.contactBytes;
 }
 
+/** Removes as many ids from the set as fit into the part of a poll or its answer, and returns them. */
+export function idsInPart<Id extends string>(ids: Set<Id>): readonly Id[] {
+  const [batch = []] = batchesOf(limits.partsBytes - limits.envelopeBytes, ids, ({ length }) => 1 + length);
+  for (const id of batch) ids.delete(id);
+  return batch;
+}
+
 /** Splits items, in order, into batches of at most `maxBytes` and `maxItems`. */
 export function* batchesOf<Item>(
   maxBytes: number,

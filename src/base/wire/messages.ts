@@ -26,11 +26,19 @@ export const Kind = {
 } as const;
 
 /** The optional parts of HELLO, by tag. */
-export const HelloPart = { key: 1, exchangeKey: 2, remembered: 3, secret: 4, arbiter: 5, visit: 6, replicas: 7 } as const;
+export const HelloPart = {
+  key: 1,
+  exchangeKey: 2,
+  remembered: 3,
+  secret: 4,
+  arbiter: 5,
+  visit: 6,
+  replicas: 7,
+} as const;
 
 /** The optional parts of PING, and of PONG. */
-export const PingPart = { claims: 1, question: 2 } as const;
-export const PongPart = { confirmed: 1, word: 2 } as const;
+export const PingPart = { claims: 1, question: 2, poll: 3 } as const;
+export const PongPart = { confirmed: 1, word: 2, news: 3 } as const;
 
 /** The optional parts of FIND-NODE, and of NODES. */
 export const FindNodePart = {
@@ -44,6 +52,8 @@ export const FindNodePart = {
   host: 8,
   origins: 9,
   wanted: 10,
+  reserved: 11,
+  watch: 12,
 } as const;
 export const NodesPart = {
   beyond: 1,
@@ -53,6 +63,8 @@ export const NodesPart = {
   waited: 5,
   deferred: 6,
   declined: 7,
+  votes: 8,
+  lease: 9,
 } as const;
 
 /** The tags of extension parts. disgover's own extensions use those below 64. */
@@ -143,6 +155,8 @@ export interface Question {
 export interface HostWord extends Origin {
   /** The process has just started, and may yet register the id again. */
   readonly isStarting: boolean;
+  /** A claim of the id is running, and wants to keep its reservations. */
+  readonly isClaiming?: boolean | undefined;
   /** Another host's contact that outranks the registration. */
   readonly better?: (Origin & { readonly contact: EncodedContact }) | undefined;
 }
@@ -180,6 +194,41 @@ export interface Exact {
   readonly facts: CopyFacts;
 }
 
+/** Asks a holder to reserve an id for the sender's claim. */
+export interface Reserve {
+  readonly id: ContactId;
+  /** How many nodes the sender knows that are closer to the id than the receiver. */
+  readonly closer: number;
+  /** The hosts of copies up to this stamp are dead. 0: none. */
+  readonly deadStamp: number;
+}
+
+/** `taken`: the holder has a copy. `yield`, `retry`: a node with a smaller, or a greater, id has reserved it. */
+export const VERDICTS = ['granted', 'taken', 'yield', 'retry', 'abstains'] as const;
+
+export interface Vote {
+  readonly verdict: (typeof VERDICTS)[number];
+  /** The holder knows more closer nodes than the claimant does. */
+  readonly knowsCloser: boolean;
+  /** With `taken`: the latest stamp of the copies, at least 1. */
+  readonly stamp: number;
+}
+
+/** Asks a holder for its notices about the ids that the sender watches. */
+export interface Poll {
+  readonly lease: number;
+  /** Differs from that of the last poll, unless the sender repeats it. */
+  readonly number: number;
+  /** The ids for which the sender needs no more notice. */
+  readonly ended: readonly ContactId[];
+}
+
+export interface News {
+  /** False if the holder has forgotten the sender's watches. */
+  readonly isLeased: boolean;
+  readonly changed: readonly ContactId[];
+}
+
 /** Asks whether the receiver hosts the id. */
 export interface Ping {
   readonly type: 'ping';
@@ -188,6 +237,7 @@ export interface Ping {
   /** Asks instead whether the receiver announces each of these contacts. */
   readonly claims?: readonly Claim[] | undefined;
   readonly question?: Question | undefined;
+  readonly poll?: Poll | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
 
@@ -200,6 +250,8 @@ export interface Pong {
   readonly confirmed?: readonly boolean[];
   /** Answers `question`. Absent from nodes of earlier releases. */
   readonly word?: HostWord | undefined;
+  /** Answers `poll`. */
+  readonly news?: News | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
 
@@ -235,12 +287,15 @@ export interface FindNode {
   readonly host?: ContactId | undefined;
   /** Absent from nodes of earlier releases. */
   readonly wanted?: Wanted | undefined;
+  readonly reserved?: readonly Reserve[] | undefined;
+  /** Asks for one notice, when the answer about the target id would be another one. */
+  readonly watch?: boolean | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
 
-/** Whether the request changes replicas, which only an authenticated peer may do. */
-export function isAnnouncing({ announced, withdrawn, handedOver }: FindNode): boolean {
-  return announced.length + withdrawn.length > 0 || handedOver !== undefined;
+/** Whether the request changes replicas or reservations, which only an authenticated peer may do. */
+export function isAnnouncing({ announced, withdrawn, handedOver, reserved }: FindNode): boolean {
+  return announced.length + withdrawn.length > 0 || (handedOver ?? reserved) !== undefined;
 }
 
 export interface Nodes {
@@ -266,6 +321,10 @@ export interface Nodes {
   readonly deferred?: boolean;
   /** The indexes of the announced contacts for which the sender has no room. */
   readonly declined?: readonly number[];
+  /** One for each of `reserved`. Absent from nodes of earlier releases. */
+  readonly votes?: readonly Vote[];
+  /** Answers `watch`: the number for the asker's polls, or 0 if the sender has no room. */
+  readonly lease?: number;
   readonly extra?: readonly Part[] | undefined;
 }
 

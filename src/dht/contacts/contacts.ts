@@ -120,7 +120,7 @@ export class Contacts {
   // Calls of the application
 
   /** Registers the arbiter's choice between the contact and our earlier registration. It must parse. */
-  register(contact: EncodedContact): EncodedContact {
+  register(contact: EncodedContact, afterStamp = 0): EncodedContact {
     const { admission, extensions, arbitration, options } = this.#parts;
     const { registrations, held, cache } = this;
     const { id } = contact;
@@ -131,7 +131,7 @@ export class Contacts {
     const before = registrations.own(id);
     const isPart = arbitration.isPart(contact) || (before !== undefined && arbitration.isPart(before));
     const own = isPart ? contact : located(settle(this.#parts, before, contact), contact);
-    const latest = Math.max(before?.stamp ?? 0, known?.stamp ?? 0);
+    const latest = Math.max(before?.stamp ?? 0, known?.stamp ?? 0, afterStamp);
     own.stamp = Math.min(Math.max(Math.floor(wallClock(options.runtime)), latest + 1), MAX_STAMP);
     registrations.set(own);
     held.tombstones.forget(id);

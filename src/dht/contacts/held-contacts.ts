@@ -25,9 +25,13 @@ interface Held extends Pick<Copy, 'until' | 'seenAt' | 'stamp' | 'host'> {
 /** A full store evicts this share at once, furthest keys first, because each eviction scans all entries. */
 const EVICTED_SHARE = 0.05;
 
+const ignore = () => {};
+
 export class HeldContacts {
   readonly tombstones: Tombstones;
   readonly maxSize: number;
+  /** Called after the copies of an id were replaced or removed. */
+  onChange: (id: ContactId) => void = ignore;
   readonly #maxBytes: number;
   /** The first bits of our own key. */
   readonly #own: number;
@@ -96,12 +100,13 @@ export class HeldContacts {
     }
     this.#held.set(id, next as Held);
     this.#count(next, 1);
+    this.onChange(id);
     this.#makeRoom();
   }
 
   delete(id: ContactId): void {
     this.#count(this.#held.get(id), -1);
-    this.#held.delete(id);
+    if (this.#held.delete(id)) this.onChange(id);
   }
 
   /** Removes the copies that `hasEnded` accepts. It sees only ids for which the cheaper `mayHaveEnded` does. */

@@ -169,6 +169,19 @@ export class Replicas {
     if (copies.length > 0) this.#store(merge.contact.id, [...copies, merge]);
   }
 
+  /** `host` has claimed the id, so its other hosts were dead. Their copies count only after a confirmation. */
+  doubtOthers(id: ContactId, host: ContactId): void {
+    const { held, cache } = this.#stores;
+    const copies = held.of(id);
+    if (copies.every((copy) => copy.host === host)) return;
+    const aged = (copy: Copy) => ({ ...copy, seenAt: copy.seenAt - limits.registrationMs });
+    held.set(
+      id,
+      copies.map((copy) => (copy.host === host ? copy : aged(copy))),
+    );
+    cache.delete(id);
+  }
+
   /** Another node now answers at the address of `node`, which ends its parts of sets. */
   replaced(node: EncodedContact): void {
     const isEnded = ({ contact, host }: Copy) => host === node.id && this.#parts.arbitration.isPart(contact);

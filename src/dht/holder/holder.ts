@@ -27,6 +27,7 @@ export interface HolderParts extends AddressVerifierParts {
   readonly confirmer: Confirmer;
   readonly hostChecks: Pick<HostChecks, 'heardFrom'>;
   readonly relayService: Pick<RelayService, 'announced' | 'withdrawn'>;
+  readonly reservations: { onAnnounced(id: ContactId, from: ContactId): void };
   readonly reports: Pick<Reports, 'refused'>;
 }
 
@@ -138,7 +139,7 @@ export class Holder {
   }
 
   #store(contact: EncodedContact, session: Session, said: Said): Taken {
-    const { contacts, routing, hostChecks, relayService } = this.#parts;
+    const { contacts, routing, hostChecks, relayService, reservations } = this.#parts;
     const sender = this.#senderOf(session, said);
     // A sweep also reaches nodes that are no holders.
     const isStray = routing.isTooFarToHold(contact.key, sender.reach, said.isSweep ? 1 : MAYBE_DEAD);
@@ -147,6 +148,7 @@ export class Holder {
     if (others === undefined) return [];
     hostChecks.heardFrom(contact, sender.from);
     relayService.announced(contact, session);
+    reservations.onAnnounced(contact.id, sender.from.id);
     return others;
   }
 

@@ -4,10 +4,11 @@
 // Only the burst carries announces and withdrawals. Otherwise nodes along the way would store replicas that
 // the next announce misses.
 
+import type { ClosestList } from '../../base/id/closest-list.js';
 import { keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { ANY_COPY } from '../../base/wire/messages.js';
+import { ANY_COPY, type Target } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 import type { LookupRunner, RunOptions } from './lookup-runner.js';
 import type { QueryStep } from './run-lookup.js';
@@ -23,13 +24,23 @@ export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | '
 export async function* converge(
   lookupRunner: LookupRunner,
   query: NodesQuery,
-  { count = lookupRunner.replicas, approachMs = limits.lookupMs, onNamed = () => {}, ...run }: ConvergeOptions = {},
+  { count = lookupRunner.replicas, ...options }: ConvergeOptions = {},
 ): AsyncGenerator<QueryStep, void, undefined> {
-  const { target } = query;
+  const { items: start } = await approach(lookupRunner, query.target, count, options);
+  yield* lookupRunner.steps(query, { ...options, count, start, concurrency: count });
+}
+
+/** The `count` closest nodes, as the alpha closest know them. Late nodes are among them. @throws as `converge`. */
+export async function approach(
+  lookupRunner: LookupRunner,
+  target: Target,
+  count: number,
+  { approachMs = limits.lookupMs, onNamed = () => {}, signal }: ConvergeOptions,
+): Promise<ClosestList<EncodedContact>> {
   const nearest = lookupRunner.nearest('key' in target ? target.key : keyOf(target.id), count);
   onNamed(nearest.items);
-  const first = { ...run, count: lookupRunner.alpha, timeoutMs: approachMs };
-  const approach = lookupRunner.run({ target, wanted: ANY_COPY }, first, (step) => {
+  const options = { signal, count: lookupRunner.alpha, timeoutMs: approachMs, skipsLate: true };
+  const lookup = lookupRunner.run({ target, wanted: ANY_COPY }, options, (step) => {
     if (step.type === 'failed') return false;
     onNamed(step.nodes.contacts);
     // Prefer the address at which the node has answered. Other replies may contain an old one.
@@ -38,8 +49,8 @@ export async function* converge(
     for (const contact of step.nodes.contacts) if (lookupRunner.isEligible(contact)) nearest.add(contact);
     return false;
   });
-  await approach.catch((error) => {
+  await lookup.catch((error) => {
     if (approachMs === limits.lookupMs || error?.code !== 'ERR_LOOKUP_TIMEOUT') throw error;
   });
-  yield* lookupRunner.steps(query, { ...run, count, start: nearest.items, concurrency: count });
+  return nearest;
 }

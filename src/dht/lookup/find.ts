@@ -6,12 +6,12 @@ import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
 import { keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, withTimeout } from '../../base/runtime/abort.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Wanted } from '../../base/wire/messages.js';
 import { type Copy, NEVER } from '../contacts/copy.js';
 import type { Quarantine } from '../routing/quarantine.js';
+import type { Watches } from '../watch/watches.js';
 import { AnsweredCopies } from './answered-copies.js';
 import type { RunOptions } from './lookup-runner.js';
 import type { QueryStep } from './run-lookup.js';
@@ -21,14 +21,14 @@ import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
 
 export interface FinderParts extends SearchParts {
   readonly options: SearchParts['options'] & { readonly arbiterAdmission?: unknown };
-  readonly alarms: Alarms;
   /** The round-trip estimate over all peers. */
   readonly roundTrip: { readonly deadlineMs: number };
   /** Contacts that the application has reported as unreachable. */
   readonly unreachable: Quarantine;
+  readonly watches?: Pick<Watches, 'current'>;
 }
 
-interface Asked extends Omit<FindOptions, 'signal'> {
+interface Asked extends Omit<FindOptions, 'signal'>, Pick<SearchOptions, 'onAnswer'> {
   readonly signal?: Abortable | undefined;
   /** Whether nodes with other transports may be asked to search for us. Default true. */
   readonly onBehalf?: boolean;
@@ -49,7 +49,17 @@ export class Finder {
   }
 
   async find(id: ContactId, options: FindOptions = {}): Promise<EncodedContact | undefined> {
-    if (!this.#parts.extensions.isEmpty) return this.#findListed(id, options);
+    const { extensions, watches, unreachable } = this.#parts;
+    if (!extensions.isEmpty) return this.#findListed(id, options);
+    const { fresh, alive, agree = 1, maxAgeMs = limits.cacheMs } = options;
+    const watched = fresh || agree > 1 || maxAgeMs < limits.cacheMs ? undefined : watches?.current(id);
+    // A watch leaves out dead hosts, whose contacts other finds return.
+    if (
+      watched &&
+      (watched.contact || watched.isAbsent || alive) &&
+      !unreachable.holds(id, this.#parts.options.runtime.now())
+    )
+      return watched.contact;
     return (await this.valueOf(id, options))?.contact;
   }
 
@@ -96,7 +106,7 @@ export class Finder {
     asked.signal?.throwIfAborted();
     const { contacts, self, options, unreachable } = this.#parts;
     if (id === self.contact.id) return contacts.ownCopy(id);
-    const { fresh = false, alive = false, agree = 1, paths = 1, onBehalf = true } = asked;
+    const { fresh = false, alive = false, agree = 1, paths = 1, onBehalf = true, onAnswer } = asked;
     const { maxAgeMs = fresh ? 0 : limits.cacheMs, timeoutMs = limits.lookupMs } = asked;
     const now = options.runtime.now();
     if (!fresh && agree === 1) {
@@ -108,18 +118,29 @@ export class Finder {
     const wanted = this.#wanted(unreachable.holds(id, now) ? 0 : maxAgeMs, alive, timeoutMs);
     // Ids contain no spaces.
     const stamp = contacts.registrations.own(id)?.stamp;
-    const key = `${id} ${stamp} ${agree} ${paths} ${timeoutMs} ${onBehalf} ${fresh} ${wanted.maxAgeMs} ${alive}`;
+    const key = `${id} ${stamp} ${agree} ${paths} ${timeoutMs} ${onBehalf} ${fresh} ${wanted.maxAgeMs} ${alive} ${!onAnswer}`;
     return this.#searches.join(key, asked.signal, async (signal) => {
       const release = this.#turns.tryAcquire() ?? (await this.#turn(signal, asked.timeoutMs));
       // The default deadline starts with the turn, so a long queue makes no find fail.
       const leftMs = asked.timeoutMs === undefined ? timeoutMs : timeoutMs - (options.runtime.now() - now);
-      return this.#search(id, { wanted, fresh, agree, paths, signal, onBehalf, timeoutMs: leftMs }).finally(release);
+      return this.#search(id, {
+        wanted,
+        fresh,
+        agree,
+        paths,
+        signal,
+        onBehalf,
+        onAnswer,
+        timeoutMs: leftMs,
+      }).finally(release);
     });
   }
 
   #turn(signal: Abortable, ms: number | undefined): Promise<() => void> {
     const reason = () => new DisgoverError('LOOKUP_TIMEOUT', `${ms} ms, behind ${this.size} other finds`);
-    return withTimeout({ timers: this.#parts.alarms, ms, signal, reason }, (stop) => this.#turns.acquire(stop));
+    return withTimeout({ timers: this.#parts.alarms, ms, signal, reason }, (stop) =>
+      this.#turns.acquire(stop),
+    );
   }
 
   /** Yields the steps of a lookup until one finds the id. Asks the network even if the id is known here. */
@@ -128,7 +149,13 @@ export class Finder {
     const query = { target: { id: bytesOfContactId(id) }, wanted };
     const key = keyOf(query.target.id);
     const copies = new AnsweredCopies(this.#parts, id, wanted, this.#parts.options.runtime.now());
-    const run = { ...options, count: this.#parts.options.replicas, onBehalf: true, oneWillDo: true, check: copies.check };
+    const run = {
+      ...options,
+      count: this.#parts.options.replicas,
+      onBehalf: true,
+      oneWillDo: true,
+      check: copies.check,
+    };
     // A former holder gets no withdrawals.
     const foundIn = (step: QueryStep) => {
       const copy = copies.of(step);

@@ -37,6 +37,8 @@ export interface RunOptions {
   readonly concurrency?: number;
   /** Once the alpha closest have answered, asks all of the k closest at once. Default `oneWillDo`. */
   readonly burst?: boolean;
+  /** Ends once `count` nodes have answered, even if closer ones are late. Default false. */
+  readonly skipsLate?: boolean;
   /** Set if one holder is enough. A likely holder is then asked alone first. Default false. */
   readonly oneWillDo?: boolean;
   /** With `oneWillDo`: see `Holders.denials`. Ignored if a node has failed recently. */
@@ -223,7 +225,7 @@ export class LookupRunner {
 
   #lookup(
     target: Key,
-    { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials }: RunOptions,
+    { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials, skipsLate }: RunOptions,
   ): Lookup | DisjointLookup {
     const kinds = this.#kinds?.length ?? 1;
     const { contact: self } = this.#parts.self;
@@ -231,6 +233,7 @@ export class LookupRunner {
       k: count ?? this.k,
       alpha: concurrency ?? this.alpha,
       burst,
+      skipsLate,
       maxCandidates: kinds * limits.lookupCandidates,
       maxRequests: kinds * (paths === 1 ? limits.lookupRequests : limits.lookupPathsRequests),
       kindsOf: this.#kinds && ((contact: EncodedContact) => this.#kindsOf(contact)),

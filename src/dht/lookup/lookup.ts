@@ -24,6 +24,8 @@ export interface LookupOptions {
   readonly alpha: number;
   /** Once the alpha closest have answered, asks the rest of the k closest in 1 round trip, not 6 or 7. */
   readonly burst?: boolean | undefined;
+  /** Whether the lookup may end while late nodes have not answered. */
+  readonly skipsLate?: boolean | undefined;
   /** Set if one holder is enough. */
   readonly holders?: Holders | undefined;
   /** Our own key, if we can be a holder ourselves. */
@@ -264,6 +266,7 @@ export class Lookup {
     const quota = this.#quota(count);
     for (const peer of this.#peers.items) {
       if (quota.isFull) break;
+      if (peer.state === 'late' && this.#options.skipsLate && this.answers >= count) continue;
       if (quota.take(peer) && peer.state !== 'answered') return false;
     }
     return true;

@@ -41,6 +41,8 @@ export interface SearchOptions
   readonly agree: number;
   /** Whether to ask other nodes even if this one is a holder. */
   readonly fresh: boolean;
+  /** If given, each node is asked for a notice of the next change. The search goes on until it returns true. */
+  readonly onAnswer?: ((step: Extract<QueryStep, { type: 'answered' }>) => boolean) | undefined;
 }
 
 /**
@@ -83,7 +85,7 @@ export class Search {
   /** The value, or `undefined` if the id is absent. @throws if neither is known; as `LookupRunner.run`. */
   async run(): Promise<Copy | undefined> {
     const { contacts, lookupRunner, outOfReach, routing, self } = this.#parts;
-    const { wanted, signal, onBehalf, fresh, agree, paths } = this.#options;
+    const { wanted, signal, onBehalf, fresh, agree, paths, onAnswer } = this.#options;
     // Each transport may have other copies. A bridge asks all of their holders, and another node asks a bridge.
     const { isDivided } = outOfReach;
     this.#awaitsBridge = onBehalf && (await outOfReach.hasNodes(wanted.waitMs));
@@ -99,14 +101,29 @@ export class Search {
       if (isEnough && !fresh && !isOwn && !isDivided && !asksBridges()) return value;
     }
     let end: LookupEnd | DisgoverError | undefined;
-    const query = { target: { id: bytesOfContactId(this.#id) }, wanted };
+    const query = { target: { id: bytesOfContactId(this.#id) }, wanted, watch: onAnswer && true };
     const oneWillDo = agree === 1;
     const denials = fresh || !oneWillDo ? undefined : DENIALS;
     const { check } = this.copies;
     const [timeoutMs, count] = [this.leftMs, lookupRunner.replicas];
-    const run = { signal, timeoutMs, count, paths, onBehalf, asksBridges, oneWillDo, denials, check };
+    const run = {
+      signal,
+      timeoutMs,
+      count,
+      paths,
+      onBehalf,
+      asksBridges,
+      oneWillDo,
+      burst: oneWillDo || query.watch === true,
+      denials,
+      check,
+    };
+    const visit = (step: QueryStep) => {
+      const mayEnd = step.type === 'failed' || (onAnswer?.(step) ?? true);
+      return this.#visit(step) && mayEnd && !isDivided;
+    };
     try {
-      end = await lookupRunner.run(query, run, (step) => this.#visit(step) && !isDivided);
+      end = await lookupRunner.run(query, run, visit);
     } catch (error) {
       if (!(error instanceof DisgoverError && INCOMPLETE.has(error.code)) || signal?.aborted) throw error;
       end = error;
@@ -188,7 +205,8 @@ export class Search {
   /** @throws if most of the closest nodes of a transport are silent, or have not answered before the cut. */
   #checkHeard(isCut: boolean, value: Copy | undefined): void {
     const { options, silentNodes, self, lookupRunner } = this.#parts;
-    if (isCut) this.#silent.push(...this.#named.flat(), ...lookupRunner.nearest(this.#key, options.replicas).items);
+    if (isCut)
+      this.#silent.push(...this.#named.flat(), ...lookupRunner.nearest(this.#key, options.replicas).items);
     const silent = silentNodes.among(this.#named.flat(), isCut && value ? -Infinity : options.runtime.now());
     if ([...self.transportNames].some((name) => this.#tally.isUnheard([...this.#silent, ...silent], name)))
       throw unknown('most of the closest nodes do not answer');

@@ -1,3 +1,4 @@
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
@@ -31,6 +32,7 @@ export interface RegistrarParts {
   readonly lookupRunner: LookupRunner;
   readonly finder: Pick<Finder, 'valueOf'>;
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
+  readonly claims?: { isClaiming(id: ContactId): boolean };
   /** Sends FIND-NODE to a node that another node has named. @throws if the request fails. */
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }

@@ -68,8 +68,13 @@ export class Registrar {
   }
 
   /** Resolves to the current contact of the id. @throws as `Disgover.register`. */
-  register(contact: unknown, options: RegisterOptions): Promise<Contact> {
-    return this.#parts.calls.start(new RegisterCall(this.#parts, contact, options));
+  register(contact: unknown, options: RegisterOptions, afterStamp?: number): Promise<Contact> {
+    return this.#parts.calls.start(new RegisterCall(this.#parts, contact, options, afterStamp));
+  }
+
+  /** Validates and encodes the argument of `register`. @throws as `ContactBuilder.read`. */
+  read(contact: unknown): EncodedContact {
+    return this.#parts.builder.read(contact);
   }
 
   /** Resolves to false if the arbiter prefers the known contact. @throws as `Disgover.unregister`. */
@@ -100,7 +105,7 @@ export class Registrar {
 
   /** Answers a holder that asks for our registration of the id. */
   wordOn(id: ContactId, { isOutranked }: Question): HostAnswer {
-    const { contacts, options, self } = this.#node;
+    const { contacts, options, self, claims } = this.#node;
     const { registrations } = contacts;
     const contact = registrations.own(id);
     const better = this.standing.winnerOver(id);
@@ -108,7 +113,13 @@ export class Registrar {
     this.standing.onAsked(id, isOutranked);
     const isYoung = options.runtime.now() - this.#startedAt < STARTING_MS;
     const isStarting = isYoung && contact === undefined && !registrations.hasEnded(id);
-    const word = { stamp: contact?.stamp ?? 0, host: self.contact.id, isStarting, better };
+    const word = {
+      stamp: contact?.stamp ?? 0,
+      host: self.contact.id,
+      isStarting,
+      isClaiming: claims?.isClaiming(id),
+      better,
+    };
     return contact === undefined ? { word } : { contact, word };
   }
 

@@ -27,7 +27,7 @@ export class Standing {
   // The winner that was last reported for each registration.
   readonly #reported = new WeakMap<EncodedContact, EncodedContact>();
   // Bounded by the registrations.
-  readonly #reviews = new LazyMap<ContactId, Promise<void>>();
+  readonly #reviews = new LazyMap<ContactId, Promise<boolean>>();
   readonly #slots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'reviews');
 
   constructor(parts: StandingParts) {
@@ -75,8 +75,8 @@ export class Standing {
     return this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isPart(other.contact));
   }
 
-  /** Finds the value of a registered id. Never rejects. */
-  review(id: ContactId): Promise<void> {
+  /** Finds the value of a registered id. Resolves to whether a living rival wins. Never rejects. */
+  review(id: ContactId): Promise<boolean> {
     const review = this.#reviews.get(id) ?? this.#review(id);
     this.#reviews.set(id, review);
     return review;
@@ -89,7 +89,7 @@ export class Standing {
     release();
   }
 
-  async #review(id: ContactId): Promise<void> {
+  async #review(id: ContactId): Promise<boolean> {
     const { contacts, arbitration, finder, onSilentRival } = this.#parts;
     const release = await this.#slots.acquire(new AbortScope());
     const own = contacts.registrations.own(id);
@@ -101,9 +101,11 @@ export class Standing {
     const value = own && (await finder.valueOf(id, asked).catch(() => undefined));
     release();
     this.#reviews.delete(id);
-    if (contacts.registrations.own(id)?.stamp !== stamp) return this.onRanked(id, false);
-    if (value === undefined) return;
-    if (heard !== undefined && !heard.contact.equals(value.contact)) onSilentRival(heard);
-    this.onRanked(id, this.winnerOver(id)?.contact.equals(value.contact) === true);
+    const isCurrent = contacts.registrations.own(id)?.stamp === stamp;
+    if (isCurrent && value === undefined) return false;
+    if (isCurrent && value && heard && !heard.contact.equals(value.contact)) onSilentRival(heard);
+    const isConfirmed = isCurrent && this.winnerOver(id)?.contact.equals((value as Copy).contact) === true;
+    this.onRanked(id, isConfirmed);
+    return isConfirmed;
   }
 }

@@ -3,15 +3,19 @@
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import type { Abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type {
   Claim,
   HandedOver,
+  News,
   Nodes,
   Part,
   Ping,
+  Poll,
   Pong,
   Question,
+  Reserve,
   Target,
   Wanted,
 } from '../../base/wire/messages.js';
@@ -39,6 +43,8 @@ export interface NodesQuery {
   readonly host?: ContactId | undefined;
   /** Default: as for a node of an earlier release. */
   readonly wanted?: Wanted | undefined;
+  readonly reserved?: readonly Reserve[] | undefined;
+  readonly watch?: boolean | undefined;
 }
 
 const NONE: readonly EncodedContact[] = Object.freeze([]);
@@ -108,6 +114,12 @@ export class RpcClient {
     return this.#ask(host, { ...pingOf(id, claims), question }, { visit: true }, read);
   }
 
+  /** Asks a holder for its notices. It answers within `waitMs`, so a failure does not count. @throws as `ping`. */
+  poll(holder: EncodedContact, poll: Poll, waitMs: number, signal: Abortable): Promise<News | undefined> {
+    const options = { signal, extraMs: waitMs };
+    return this.#ask(holder, { ...pingOf(holder.idBytes), poll }, options, ({ news }: Pong) => news);
+  }
+
   /** Sends an extension's bytes in a PING and resolves to its bytes in the PONG. @throws as `ping`. */
   askExtension(
     peer: EncodedContact,
@@ -172,5 +184,7 @@ function findNodeOf(query: NodesQuery, onBehalf: boolean): UnsentRequest {
     afterMark: query.afterMark,
     host: query.host,
     wanted: query.wanted,
+    reserved: query.reserved,
+    watch: query.watch,
   };
 }

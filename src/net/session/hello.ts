@@ -21,7 +21,10 @@ export interface HelloSide {
 }
 
 /** The optional fields of HELLO. */
-type HelloParts = Pick<Hello, 'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter' | 'isVisit' | 'replicas'>;
+type HelloParts = Pick<
+  Hello,
+  'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter' | 'isVisit' | 'replicas'
+>;
 
 /** `nonce`: 16 fresh random bytes. */
 export function makeHello(side: HelloSide, nonce: Uint8Array, parts: HelloParts = {}): Hello {

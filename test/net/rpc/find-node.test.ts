@@ -30,6 +30,8 @@ function answer(
     session,
     {
       isHolder: () => true,
+      vote: () => expect.fail(),
+      watch: () => 0,
       k: limits.contactsInReply,
       exact: () => undefined,
       ready: () => undefined,

@@ -17,6 +17,7 @@ const answer = (name: string, passOn: PingParts['passOn'] = () => undefined, que
     own: () => own,
     hosted: (id) => (id === hosted.id ? hosted : undefined),
     passOn,
+    poll: () => expect.fail(),
     wordOn: (id) => (id === hosted.id ? { contact: registered, word } : { word }),
     isAnnounced: () => expect.fail('there are no claims'),
   });

@@ -16,13 +16,15 @@ export interface Registering extends Caller {
   /** The contact as the application wrote it. */
   readonly given: EncodedContact;
   readonly lifetimeSeconds: number | undefined;
+  /** The stamp of a registration that this one must follow. */
+  readonly afterStamp?: number;
 }
 
 /** Stores and announces the contact, then calls `call.onDone`. */
 export function registerVersion(parts: CallParts, contact: EncodedContact, call: Registering): void {
   const { contacts, self, relayed, announcer } = parts;
   const { id } = contact;
-  contacts.register(contact).lifetimeSeconds = call.lifetimeSeconds;
+  contacts.register(contact, call.afterStamp).lifetimeSeconds = call.lifetimeSeconds;
   if (self.isDialOnly) relayed.keep(call.given);
   announcer.announce(id, call);
 }
@@ -32,6 +34,7 @@ const ATTEMPTS = 3;
 
 export class RegisterCall extends Call<Contact> implements Registering {
   readonly lifetimeSeconds: number | undefined;
+  readonly afterStamp: number;
   /** The application's argument; after `ContactBuilder.read`, its encoded form. */
   #given: unknown;
   /** The running calls for this call's id, and its sequence number among them. Set by the first step. */
@@ -44,9 +47,11 @@ export class RegisterCall extends Call<Contact> implements Registering {
   #isNew = false;
   /** Set once the call has asked whether its rival still counts. */
   #isReviewed = false;
+  #isRivalConfirmed = false;
 
-  constructor(parts: CallParts, contact: unknown, { signal, ttlMs }: RegisterOptions) {
+  constructor(parts: CallParts, contact: unknown, { signal, ttlMs }: RegisterOptions, afterStamp = 0) {
     super(parts, signal);
+    this.afterStamp = afterStamp;
     this.#given = contact;
     const isDefault = ttlMs === undefined || ttlMs === limits.registrationMs;
     this.lifetimeSeconds = isDefault ? undefined : Math.ceil(ttlMs / 1_000);
@@ -83,7 +88,10 @@ export class RegisterCall extends Call<Contact> implements Registering {
     if (next !== undefined) return this.#announce(next);
     if (this.#isReviewed || !standing.needsReview(announced.id)) return this.#currentContact(announced);
     this.#isReviewed = true;
-    void standing.review(announced.id).then(() => this.onDone());
+    void standing.review(announced.id).then((isConfirmed) => {
+      this.#isRivalConfirmed = isConfirmed;
+      this.onDone();
+    });
     return undefined;
   }
 
@@ -103,7 +111,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const haveAllFailed = overlap.isTentative && overlap.calls === 1;
     if (haveAllFailed || (hasFailed && this.#isNew && this.#isLatest)) this.#rollBack(overlap.id);
     this.parts.overlaps.end(overlap);
-    this.parts.standing.onRanked(overlap.id, this.#isReviewed && !hasFailed);
+    this.parts.standing.onRanked(overlap.id, this.#isReviewed && this.#isRivalConfirmed && !hasFailed);
   }
 
   /** True until a later call changes the registration. */

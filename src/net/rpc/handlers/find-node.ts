@@ -12,6 +12,8 @@ import {
   type HandedOver,
   isAnnouncing,
   type Nodes,
+  type Reserve,
+  type Vote,
   type Wanted,
 } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
@@ -36,6 +38,9 @@ export interface FindNodeParts extends TakeParts {
   isDeclined(contact: EncodedContact): boolean;
   /** Runs a lookup for the asker. Returns or resolves to a Refusal if too many such lookups run. */
   findFor(id: ContactId, asker: Session, wanted: Wanted): Promise<Exact | undefined | Refusal> | Refusal;
+  vote(reserve: Reserve, claimant: Session): Vote;
+  /** Promises the asker a notice when `answer` is no longer true. Returns its lease. */
+  watch(id: ContactId, asker: Session, answer: ReturnType<FindNodeParts['exact']>): number;
   joined(session: Session): void;
   handedOver(contacts: readonly HandedOver[]): void;
 }
@@ -56,20 +61,26 @@ function answerWith(before: Taken, request: FindNode, session: Session, parts: F
   const { target } = request;
   if (request.isJoining && !session.isGuest) parts.joined(session);
   if (request.handedOver !== undefined) parts.handedOver(request.handedOver);
-  const answer = (exact: Exact | undefined) => nodesOf(request, session, parts, exact, before);
-  if ('key' in target) return answer(undefined);
+  const nodes = (exact: Exact | undefined) => nodesOf(request, session, parts, exact, before);
+  if ('key' in target) return nodes(undefined);
   const id = contactIdOfBytes(target.id);
   const { wanted = RELEASED } = request;
-  const later = (exact: Exact | undefined | Refusal) =>
-    exact instanceof Refusal ? exact : { ...answer(exact), waited: true };
-  const found = request.onBehalf
-    ? parts.findFor(id, session, wanted)
-    : parts.exact(id, isAnnouncing(request) ? undefined : wanted);
-  return found instanceof Promise ? found.then(later) : found instanceof Refusal ? found : answer(found);
+  if (request.onBehalf) {
+    const found = parts.findFor(id, session, wanted);
+    if (found instanceof Refusal) return found;
+    return found.then((exact) => (exact instanceof Refusal ? exact : { ...nodes(exact), waited: true }));
+  }
+  const found = parts.exact(id, isAnnouncing(request) ? undefined : wanted);
+  const lease = request.watch ? parts.watch(id, session, found) : undefined;
+  const answer = (exact: Exact | undefined) =>
+    lease === undefined ? nodes(exact) : { ...nodes(exact), lease };
+  return found instanceof Promise
+    ? found.then((exact) => ({ ...answer(exact), waited: true }))
+    : answer(found);
 }
 
 function nodesOf(
-  { requestId, target, exactWillDo, announced }: FindNode,
+  { requestId, target, exactWillDo, announced, reserved }: FindNode,
   session: Session,
   parts: FindNodeParts,
   exact: Exact | undefined,
@@ -86,7 +97,9 @@ function nodesOf(
   const declined = announced.flatMap((contact, i) => (parts.isDeclined(contact) ? [i] : []));
   const exactBytes =
     exact === undefined ? 0 : exact.contact.bytes.length + limits.envelopeBytes + limits.idBytes;
-  const room = { bytes: limits.frameBytes - limits.envelopeBytes - exactBytes - 2 * declined.length };
+  const votes = reserved?.map((reserve) => parts.vote(reserve, session));
+  const partsBytes = 2 * declined.length + (votes === undefined ? 0 : limits.partsBytes);
+  const room = { bytes: limits.frameBytes - limits.envelopeBytes - exactBytes - partsBytes };
   const beyond = 'id' in target && parts.isBeyond(session);
   return {
     type: 'nodes',
@@ -98,6 +111,7 @@ function nodesOf(
     ...(parts.isUnreached(session) && { unreached: true }),
     ...(announced.length > 0 && parts.isDeferred(session) && { deferred: true }),
     ...(declined.length > 0 && { declined }),
+    ...(votes && { votes }),
   };
 }
 

@@ -3,7 +3,7 @@
 import { Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Claim, Ping, Pong, Question } from '../../../base/wire/messages.js';
+import type { Claim, News, Ping, Poll, Pong, Question } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
 /** What a host says about an id. */
@@ -19,15 +19,18 @@ export interface PingParts {
   passOn(id: ContactId, asker: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined;
   /** Whether the claim matches a registration of this node that no other contact outranks. */
   isAnnounced(claim: Claim): boolean;
+  /** Resolves when there are notices for the watcher, or after some seconds. */
+  poll(poll: Poll, watcher: Session): Promise<News>;
 }
 
 export function answerPing(
-  { requestId, id, claims, question }: Ping,
+  { requestId, id, claims, question, poll }: Ping,
   asker: Session,
   parts: PingParts,
 ): Pong | Refusal | Promise<Pong> {
   if (claims !== undefined)
     return { type: 'pong', requestId, confirmed: claims.map((claim) => parts.isAnnounced(claim)) };
+  if (poll !== undefined) return parts.poll(poll, asker).then((news) => ({ type: 'pong', requestId, news }));
   const node = parts.own();
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
   const pong = (answer?: HostAnswer): Pong => ({ type: 'pong', requestId, ...answer });

@@ -1,0 +1,67 @@
+// The bytes of the optional parts for `claim` and `watch`. A reader throws a Refusal if a part is too short.
+
+import { Refusal } from '../errors.js';
+import { bytesOfContactId, type ContactId } from '../id/contact-id.js';
+import { ByteReader } from './byte-reader.js';
+import type { ByteWriter } from './byte-writer.js';
+import { readAll, readHost, readStamp, writeStamp } from './copy-parts.js';
+import { type News, type Poll, type Reserve, VERDICTS, type Vote } from './messages.js';
+
+export function writeReserved(to: ByteWriter, reserved: readonly Reserve[]): void {
+  for (const { id, closer, deadStamp } of reserved)
+    writeStamp(to.short(bytesOfContactId(id)).u8(closer), deadStamp);
+}
+
+export function readReserved(bytes: Uint8Array): readonly Reserve[] {
+  return readAll(bytes, (reader) => ({
+    id: readId(reader),
+    closer: reader.u8('closer'),
+    deadStamp: readStamp(reader),
+  }));
+}
+
+export function writeVotes(to: ByteWriter, votes: readonly Vote[]): void {
+  for (const { verdict, knowsCloser, stamp } of votes)
+    writeStamp(to.u8(VERDICTS.indexOf(verdict)).u8(Number(knowsCloser)), stamp);
+}
+
+export function readVotes(bytes: Uint8Array): readonly Vote[] {
+  return readAll(bytes, (reader) => ({
+    verdict: VERDICTS[reader.u8('verdict')] ?? 'abstains',
+    knowsCloser: reader.u8('knows closer') === 1,
+    stamp: readStamp(reader),
+  }));
+}
+
+export function writePoll(to: ByteWriter, { lease, number, ended }: Poll): void {
+  writeIds(to.u32(lease).u32(number), ended);
+}
+
+export function readPoll(bytes: Uint8Array): Poll {
+  const reader = new ByteReader(bytes);
+  return { lease: reader.u32('lease'), number: reader.u32('number'), ended: readIds(reader) };
+}
+
+export function writeNews(to: ByteWriter, { isLeased, changed }: News): void {
+  writeIds(to.u8(Number(isLeased)), changed);
+}
+
+export function readNews(bytes: Uint8Array): News {
+  const reader = new ByteReader(bytes);
+  return { isLeased: reader.u8('leased') === 1, changed: readIds(reader) };
+}
+
+function writeIds(to: ByteWriter, ids: readonly ContactId[]): void {
+  for (const id of ids) to.short(bytesOfContactId(id));
+}
+
+/** Reads ids up to the end of the part. */
+function readIds({ bytes, at }: ByteReader): readonly ContactId[] {
+  return readAll(bytes.subarray(at), readId);
+}
+
+function readId(reader: ByteReader): ContactId {
+  const id = readHost(reader);
+  if (id === undefined) throw new Refusal('BAD_ID', 'an id of 0 bytes');
+  return id;
+}

@@ -1,0 +1,115 @@
+// A holder's side of `claim`. It keeps one hidden reservation for an id, until the claimant announces its
+// contact or says that it has given up.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
+import { keyOf } from '../../base/id/key.js';
+import { limits } from '../../base/limits.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Reserve, Vote } from '../../base/wire/messages.js';
+import type { Session } from '../../net/session/session.js';
+import type { Contacts } from '../contacts/contacts.js';
+import type { Routing } from '../routing/routing.js';
+
+export interface ReservationsParts {
+  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly self: { readonly contact: EncodedContact };
+  readonly contacts: Contacts;
+  readonly routing: Pick<Routing, 'isAmongClosest'>;
+  readonly claims: { isClaiming(id: ContactId): boolean };
+}
+
+interface Reservation {
+  readonly claimant: ContactId;
+  /** A claimant that only dials can be asked only over its own session. */
+  readonly session: Session;
+  readonly until: number;
+  /** When the claimant last said that it wants the id. */
+  heardAt: number;
+  isBeingChecked: boolean;
+}
+
+/** A claimant that has been silent for this long loses its reservation. */
+export const RESERVED_MS = 5_000;
+
+export class Reservations {
+  readonly #parts: ReservationsParts;
+  // In order of expiry. Bounded by limits.reservations.
+  readonly #reserved = new LazyMap<ContactId, Reservation>();
+
+  constructor(parts: ReservationsParts) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#reserved.size;
+  }
+
+  /** Reserves the id for the session's peer, if it is free. Without a session, this node asks for itself. */
+  vote({ id, closer, deadStamp }: Reserve, session?: Session): Vote {
+    const { contacts, routing } = this.#parts;
+    const stamp = contacts.copiesOf(id).reduce((latest, copy) => Math.max(latest, copy.stamp), -1);
+    // Our own registration lives, whatever its stamp.
+    const isTaken = (stamp >= 0 && Math.max(stamp, 1) > deadStamp) || contacts.registrations.has(id);
+    return {
+      verdict: isTaken ? 'taken' : this.#reserve(id, session),
+      knowsCloser: session !== undefined && !routing.isAmongClosest(keyOf(bytesOfContactId(id)), closer + 1),
+      stamp: isTaken ? Math.max(stamp, 1) : 0,
+    };
+  }
+
+  /** The node has announced a contact of the id. If it has claimed the id, the other hosts were dead. */
+  onAnnounced(id: ContactId, from: ContactId): void {
+    if (this.#reserved.get(id)?.claimant !== from) return;
+    this.#reserved.delete(id);
+    this.#parts.contacts.replicas.doubtOthers(id, from);
+  }
+
+  dropExpired(): void {
+    const now = this.#parts.options.runtime.now();
+    for (const [id, { until }] of this.#reserved) {
+      if (until > now) return;
+      this.#reserved.delete(id);
+    }
+  }
+
+  #reserve(id: ContactId, session: Session | undefined): Vote['verdict'] {
+    const { options, self, claims } = this.#parts;
+    const now = options.runtime.now();
+    const claimant = (session?.peer ?? self.contact).id;
+    // Of two claimants that block each other, the one with the smaller id keeps its grants.
+    const blockedBy = (other: ContactId) => (other < claimant ? 'yield' : 'retry');
+    const held = this.#reserved.get(id);
+    if (held !== undefined && held.claimant !== claimant && held.until > now) {
+      void this.#check(id, held);
+      return blockedBy(held.claimant);
+    }
+    if (session === undefined) return 'granted';
+    if (claims.isClaiming(id)) return blockedBy(self.contact.id);
+    this.#reserved.delete(id);
+    if (this.size >= limits.reservations) this.dropExpired();
+    if (this.size >= limits.reservations) return 'abstains';
+    const until = now + limits.cacheMs;
+    this.#reserved.set(id, { claimant, session, until, heardAt: now, isBeingChecked: false });
+    return 'granted';
+  }
+
+  /** Ends the reservation if its claimant has given up or stays silent. The next vote shows the result. */
+  async #check(id: ContactId, reservation: Reservation): Promise<void> {
+    if (reservation.isBeingChecked) return;
+    reservation.isBeingChecked = true;
+    const askedAt = this.#parts.options.runtime.now();
+    const question = { host: reservation.claimant, isOutranked: false };
+    const ping = (requestId: number) =>
+      ({ type: 'ping', requestId, id: bytesOfContactId(id), question }) as const;
+    const pong = await reservation.session.pending.request(ping, 'pong', {}).catch(() => undefined);
+    reservation.isBeingChecked = false;
+    const hasEnded = pong
+      ? !(pong.contact ?? pong.word?.isClaiming)
+      : askedAt - reservation.heardAt >= RESERVED_MS;
+    if (pong !== undefined) reservation.heardAt = askedAt;
+    // A later request of the claimant has made a new reservation.
+    if (hasEnded && this.#reserved.get(id) === reservation) this.#reserved.delete(id);
+  }
+}

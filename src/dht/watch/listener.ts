@@ -1,0 +1,69 @@
+// Polls one holder for its notices about all watched ids, and so also notices when that holder fails.
+
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Abortable } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { idsInPart } from '../../base/wire/frames.js';
+import type { RpcClient } from '../../net/rpc/client.js';
+import { POLL_MS } from './watchers.js';
+
+export interface ListenerParts {
+  readonly now: () => number;
+  readonly alarms: Alarms;
+  readonly client: Pick<RpcClient, 'poll'>;
+  readonly signal: Abortable;
+  /** Whether the holder sees all changes that matter to this node. */
+  readonly isEnough: () => Promise<boolean>;
+  readonly onNotice: (id: ContactId, listener: Listener) => void;
+  /** The listener has ended, and its ids get no more notices. */
+  readonly onEnd: (listener: Listener) => void;
+}
+
+/** The least time between two polls. Notices that come meanwhile share a frame. */
+const GAP_MS = 20;
+
+export class Listener {
+  readonly node: EncodedContact;
+  readonly lease: number;
+  // Both are bounded by the watches.
+  readonly ids = new Set<ContactId>();
+  /** Ids for which the holder has promised a notice that we do not need. */
+  readonly #ended = new Set<ContactId>();
+  heardAt: number;
+
+  constructor(node: EncodedContact, lease: number, parts: ListenerParts) {
+    this.node = node;
+    this.lease = lease;
+    this.heardAt = parts.now();
+    void this.#run(parts);
+  }
+
+  add(id: ContactId): void {
+    this.ids.add(id);
+    this.#ended.delete(id);
+  }
+
+  remove(id: ContactId): void {
+    this.ids.delete(id);
+    this.#ended.add(id);
+  }
+
+  async #run({ now, alarms, client, signal, isEnough, onNotice, onEnd }: ListenerParts): Promise<void> {
+    // An earlier listener may have used the lease, so the numbers must differ from its numbers.
+    for (
+      let number = Math.floor(now()) >>> 0;
+      (await isEnough()) && this.ids.size > 0;
+      number = (number + 1) >>> 0
+    ) {
+      const gap = alarms.sleep(GAP_MS);
+      const poll = { lease: this.lease, number, ended: idsInPart(this.#ended) };
+      const news = await client.poll(this.node, poll, POLL_MS, signal).catch(() => undefined);
+      if (!news?.isLeased) break;
+      this.heardAt = now();
+      for (const id of news.changed) onNotice(id, this);
+      await gap;
+    }
+    onEnd(this);
+  }
+}

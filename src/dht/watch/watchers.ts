@@ -1,0 +1,219 @@
+// A holder's side of `watch`. A find may ask for one notice: the holder then names the id as soon as its answer
+// would be another one. Each watcher keeps one PING open, whose PONG carries the notices.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { binaryText } from '../../base/id/bytes.js';
+import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
+import { type Key, keyOf } from '../../base/id/key.js';
+import { limits } from '../../base/limits.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { randomFraction } from '../../base/runtime/random.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { idsInPart } from '../../base/wire/frames.js';
+import type { Exact, News, Poll, Silence } from '../../base/wire/messages.js';
+import type { Session } from '../../net/session/session.js';
+import type { Confirmer } from '../confirm/confirmer.js';
+import type { HostChecks } from '../confirm/host-checks.js';
+import type { Contacts } from '../contacts/contacts.js';
+import { type Copy, hostKeyOf, isYoung } from '../contacts/copy.js';
+import type { Routing } from '../routing/routing.js';
+
+export interface WatchersParts {
+  readonly options: { readonly runtime: Runtime };
+  readonly alarms: Alarms;
+  readonly contacts: Contacts;
+  readonly confirmer: Pick<Confirmer, 'valueOf'>;
+  readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
+  readonly routing: Pick<Routing, 'isTooFarToHold'>;
+}
+
+interface Watcher {
+  /** Tells the watcher that this node still has its ids. Never 0. */
+  readonly lease: number;
+  readonly ids: Set<ContactId>;
+  readonly changed: Set<ContactId>;
+  /** The last answer, and the number of its poll. A repeated poll gets these ids again. */
+  last: { readonly number: number; readonly ids: readonly ContactId[] } | undefined;
+  heardAt: number;
+  /** Answers the open poll. */
+  wake: (() => void) | undefined;
+}
+
+interface Watched {
+  readonly key: Key;
+  readonly watchers: Set<Watcher>;
+  /** The contents of the copies when the first watcher asked. */
+  readonly copies: string;
+  /** The value that the watchers were told, once the first answer is sent. */
+  told: string | undefined;
+}
+
+/** A poll without news is answered after this time. The hosts of watched ids are pinged as often. */
+export const POLL_MS = 3_000;
+/** A watcher that has not polled for this long has gone. */
+export const LEASE_MS = 15_000;
+/** How long a host may take to answer. */
+const WAIT_MS = 2_000;
+
+export class Watchers {
+  readonly #parts: WatchersParts;
+  // Bounded by limits.watchers.
+  readonly #watchers = new LazyMap<ContactId, Watcher>();
+  // Bounded by `#size`.
+  readonly #watched = new LazyMap<ContactId, Watched>();
+  // The ids of all watchers. Bounded by limits.watchedForOthers.
+  #size = 0;
+  #isRunning = false;
+
+  constructor(parts: WatchersParts) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Promises the node a notice when `answer` is no longer true. Returns its lease, or 0 if there is no room. */
+  add(id: ContactId, node: ContactId, answer: Exact | undefined | Promise<Exact | undefined>): number {
+    const { runtime } = this.#parts.options;
+    const known = this.#watchers.get(node);
+    const isFull =
+      known === undefined
+        ? this.#watchers.size >= limits.watchers
+        : known.ids.size + known.changed.size >= limits.watches;
+    if (isFull || this.#size >= limits.watchedForOthers) return 0;
+    const lease = 1 + Math.floor(randomFraction(runtime) * (2 ** 32 - 1));
+    const watcher = known ?? {
+      lease,
+      ids: new Set(),
+      changed: new Set(),
+      last: undefined,
+      heardAt: 0,
+      wake: undefined,
+    };
+    watcher.heardAt = runtime.now();
+    this.#watchers.set(node, watcher);
+    const watched = this.#watched.get(id) ?? {
+      key: keyOf(bytesOfContactId(id)),
+      watchers: new Set(),
+      copies: this.#copiesOf(id),
+      told: undefined,
+    };
+    this.#watched.set(id, watched);
+    if (!watcher.ids.has(id)) this.#size++;
+    watcher.ids.add(id);
+    watched.watchers.add(watcher);
+    void Promise.resolve(answer).then((exact) =>
+      this.#compare(id, watched, textOf(exact?.contact, exact?.facts.silence)),
+    );
+    void this.#run();
+    return watcher.lease;
+  }
+
+  /** Resolves when there are notices for the peer, or after POLL_MS. */
+  async poll({ lease, number, ended }: Poll, { peer, isProved }: Session): Promise<News> {
+    const { options, alarms } = this.#parts;
+    const watcher = peer && this.#watchers.get(peer.id);
+    if (watcher?.lease !== lease || !isProved) return { isLeased: false, changed: [] };
+    watcher.heardAt = options.runtime.now();
+    // The node may have asked for one of these ids again meanwhile, so they end with a notice.
+    for (const id of ended) if (watcher.ids.has(id)) this.#notify(watcher, id);
+    if (watcher.last?.number === number) return { isLeased: true, changed: watcher.last.ids };
+    watcher.wake?.();
+    if (watcher.changed.size === 0)
+      await new Promise<void>((resolve) => {
+        const alarm = alarms.after(POLL_MS, resolve);
+        watcher.wake = () => {
+          alarm.cancel();
+          resolve();
+        };
+      });
+    if (watcher.last?.number !== number) watcher.last = { number, ids: idsInPart(watcher.changed) };
+    return { isLeased: true, changed: watcher.last.ids };
+  }
+
+  /** A copy or our own registration of the id may have changed. */
+  #onChange(id: ContactId): void {
+    const watched = this.#watched.get(id);
+    if (watched !== undefined && watched.copies !== this.#copiesOf(id)) this.#notifyAll(id, watched);
+  }
+
+  async #run(): Promise<void> {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    const { options, alarms, contacts } = this.#parts;
+    contacts.held.onChange = (id) => this.#onChange(id);
+    const forget = contacts.registrations.onChange(({ id }) => this.#onChange(id));
+    while (this.#watchers.size > 0) {
+      await alarms.sleep(POLL_MS);
+      for (const [node, watcher] of this.#watchers) {
+        if (options.runtime.now() - watcher.heardAt < LEASE_MS) continue;
+        for (const id of watcher.ids) this.#notify(watcher, id);
+        this.#watchers.delete(node);
+      }
+      void this.#checkAll();
+    }
+    forget();
+    this.#isRunning = false;
+  }
+
+  /** Pings each host once. Only the ids of a host that has not confirmed its copy need more than that. */
+  async #checkAll(): Promise<void> {
+    const { options, contacts, hostChecks, confirmer, routing } = this.#parts;
+    const hosts = new Map<string, Promise<boolean>>();
+    const isThere = (copy: Copy) => {
+      const key = copy.host ?? hostKeyOf(copy.contact);
+      const answer =
+        hosts.get(key) ??
+        hostChecks.askWithin(copy, WAIT_MS, 0).then(({ type }) => type === 'confirmed' || type === 'trusted');
+      hosts.set(key, answer);
+      return answer;
+    };
+    const check = async ([id, watched]: [ContactId, Watched]) => {
+      if (routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
+      const held = contacts.held.of(id).filter(({ isMerge }) => !isMerge);
+      const isSteady = !(await Promise.all(held.map(isThere))).includes(false);
+      // This node may have missed a withdrawal. The host's answer updates the store.
+      const since = options.runtime.now() - limits.cacheMs;
+      for (const copy of isSteady ? held : []) if (!isYoung(copy, since)) void hostChecks.ask(copy);
+      const needs = { maxAgeMs: isSteady ? limits.republishMs : 0, waitMs: WAIT_MS, alive: true };
+      const value = await confirmer.valueOf(contacts.copiesOf(id), needs);
+      if (watched.told !== undefined) this.#compare(id, watched, textOf(value?.contact, value?.silence));
+    };
+    await Promise.all([...this.#watched].map(check));
+  }
+
+  #compare(id: ContactId, watched: Watched, value: string): void {
+    watched.told ??= value;
+    if (watched.told !== value) this.#notifyAll(id, watched);
+  }
+
+  #notifyAll(id: ContactId, { watchers }: Watched): void {
+    for (const watcher of watchers) this.#notify(watcher, id);
+  }
+
+  #notify(watcher: Watcher, id: ContactId): void {
+    const { watchers } = this.#watched.get(id) as Watched;
+    watchers.delete(watcher);
+    if (watchers.size === 0) this.#watched.delete(id);
+    watcher.ids.delete(id);
+    this.#size--;
+    watcher.changed.add(id);
+    watcher.wake?.();
+  }
+
+  #copiesOf(id: ContactId): string {
+    const { held, registrations } = this.#parts.contacts;
+    const contacts = [registrations.own(id), ...held.of(id).map(({ contact }) => contact)];
+    return contacts
+      .map((contact) => textOf(contact))
+      .sort()
+      .join();
+  }
+}
+
+/** Equal for equal values of a watch. A contact without a living host counts as none. */
+export function textOf(contact: EncodedContact | undefined, silence?: Silence): string {
+  return contact === undefined || silence === 'all' ? '' : binaryText(contact.bytes);
+}

@@ -1,0 +1,258 @@
+// `watch` finds an id, and finds it again when one of two holders says that it has changed. Where no holder
+// can say so, it finds the id every few seconds.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { Semaphore } from '../../base/runtime/semaphore.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { RpcClient } from '../../net/rpc/client.js';
+import type { Contacts } from '../contacts/contacts.js';
+import type { Finder } from '../lookup/find.js';
+import type { QueryStep } from '../lookup/run-lookup.js';
+import type { OutOfReach } from '../relay/out-of-reach.js';
+import { Listener } from './listener.js';
+import { LEASE_MS, textOf } from './watchers.js';
+
+export interface WatchesParts {
+  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly alarms: Alarms;
+  readonly client: Pick<RpcClient, 'poll'>;
+  readonly contacts: Pick<Contacts, 'registrations' | 'cache'>;
+  readonly finder: Pick<Finder, 'valueOf'>;
+  readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
+  readonly roundTrip: { readonly deadlineMs: number };
+  readonly reports: { fault(error: unknown): void };
+}
+
+/** The result of a find. `isAbsent`: no node had a copy, not even of a dead host. */
+export interface WatchedValue {
+  readonly contact: EncodedContact | undefined;
+  readonly isAbsent: boolean;
+}
+
+interface Watch {
+  readonly id: ContactId;
+  /** Wakes each loop of the application. */
+  readonly readers: Set<() => void>;
+  readonly stop: AbortScope;
+  value: WatchedValue | undefined;
+  listeners: readonly Listener[];
+  /** `finding`: a notice may be about an answer that the running find has used. */
+  state: 'due' | 'finding' | 'current';
+  wake: (() => void) | undefined;
+}
+
+type Answered = Extract<QueryStep, { type: 'answered' }>;
+
+/** One holder may miss a change, or fail. */
+const HOLDERS = 2;
+/** The pause between two finds if no holder sends notices, and the least pause. */
+const UNHEARD_MS = 2_000;
+const GAP_MS = 50;
+
+export class Watches {
+  readonly #parts: WatchesParts;
+  // Bounded by limits.watches.
+  readonly #watches = new LazyMap<ContactId, Watch>();
+  // By node. Bounded by HOLDERS for each watch.
+  readonly #listeners = new LazyMap<ContactId, Listener>();
+  readonly #turns = new Semaphore(limits.lookups / 2, limits.watches, 'watches');
+  readonly #closed = new AbortScope();
+  #forgetRegistrations: (() => void) | undefined;
+
+  constructor(parts: WatchesParts) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#watches.size;
+  }
+
+  /** The value of a watched id, while a holder would tell us of a change. */
+  current(id: ContactId): WatchedValue | undefined {
+    const watch = this.#watches.get(id);
+    if (watch?.state !== 'current') return undefined;
+    const since = this.#parts.options.runtime.now() - LEASE_MS;
+    return watch.listeners.some(({ heardAt }) => heardAt > since) ? watch.value : undefined;
+  }
+
+  /** Yields the latest value whenever it differs from the last one. @throws `ERR_BUSY`. */
+  async *watch(
+    id: ContactId,
+    signal: Abortable | undefined,
+  ): AsyncGenerator<EncodedContact | undefined, void, undefined> {
+    if (signal?.aborted) return;
+    const watch = this.#watches.get(id) ?? this.#begin(id);
+    let wake = () => {};
+    const reader = () => wake();
+    const leave = () => {
+      if (watch.readers.delete(reader) && watch.readers.size === 0) this.#end(watch);
+      wake();
+    };
+    watch.readers.add(reader);
+    const removers = [onAbort(signal, leave), onAbort(this.#closed, leave)];
+    try {
+      for (let last: string | undefined; watch.readers.has(reader); ) {
+        const { value } = watch;
+        const text = value && textOf(value.contact);
+        if (text === last) await new Promise<void>((resolve) => (wake = resolve));
+        else yield value?.contact;
+        last = text;
+      }
+    } finally {
+      leave();
+      for (const remove of removers) remove();
+    }
+  }
+
+  close(reason: DisgoverError): void {
+    this.#closed.abort(reason);
+  }
+
+  #begin(id: ContactId): Watch {
+    if (this.size >= limits.watches) throw new DisgoverError('BUSY', `${limits.watches} ids are watched`);
+    const stop = new AbortScope();
+    const watch: Watch = {
+      id,
+      readers: new Set(),
+      stop,
+      value: undefined,
+      listeners: [],
+      state: 'due',
+      wake: undefined,
+    };
+    this.#watches.set(id, watch);
+    this.#forgetRegistrations ??= this.#parts.contacts.registrations.onChange((change) =>
+      this.#onChange(change.id),
+    );
+    void this.#run(watch);
+    return watch;
+  }
+
+  #end(watch: Watch): void {
+    this.#watches.delete(watch.id);
+    watch.stop.abort(ENDED);
+    watch.wake?.();
+    for (const listener of watch.listeners) listener.remove(watch.id);
+  }
+
+  #onChange(id: ContactId): void {
+    const watch = this.#watches.get(id);
+    if (watch === undefined) return;
+    watch.state = 'due';
+    watch.wake?.();
+  }
+
+  async #run(watch: Watch): Promise<void> {
+    const { alarms, reports } = this.#parts;
+    for (let failures = 0; !watch.stop.aborted; ) {
+      try {
+        await this.#find(watch, failures);
+        failures = 0;
+      } catch (error) {
+        if (!(error instanceof DisgoverError)) reports.fault(error);
+        watch.state = 'due';
+        await alarms.sleep(Math.min(GAP_MS * 4 ** failures++, UNHEARD_MS));
+      }
+      await alarms.sleep(GAP_MS);
+      if (watch.state !== 'current' || watch.stop.aborted) continue;
+      await new Promise<void>((resolve) => {
+        const alarm = watch.listeners.length === 0 ? alarms.after(UNHEARD_MS, resolve) : undefined;
+        watch.wake = () => {
+          alarm?.cancel();
+          resolve();
+        };
+      });
+    }
+  }
+
+  async #find(watch: Watch, failures: number): Promise<void> {
+    const { finder, contacts, roundTrip } = this.#parts;
+    const { id, stop: signal } = watch;
+    const release = await this.#turns.acquire(signal);
+    watch.state = 'finding';
+    const answers: Answered[] = [];
+    // A holder without room answers 0, and the find goes on. An earlier release says nothing.
+    const onAnswer = (step: Answered) =>
+      answers.push(step) > 0 && answers.filter(({ nodes }) => nodes.lease !== 0).length >= HOLDERS;
+    try {
+      const isEnough = await this.#areHoldersEnough();
+      // A dead host may be a holder, too. A find with the usual deadline would wait long for it.
+      const timeoutMs = isEnough && failures === 0 ? 6 * roundTrip.deadlineMs : limits.lookupMs;
+      const asked = {
+        fresh: true,
+        alive: true,
+        agree: HOLDERS,
+        timeoutMs,
+        signal,
+        ...(isEnough && { onAnswer }),
+      };
+      const contact = (await finder.valueOf(id, asked))?.contact;
+      signal.throwIfAborted();
+      if (contact === undefined) contacts.cache.delete(id);
+      watch.value = {
+        contact,
+        isAbsent: answers.every(({ nodes }) => nodes.exact === undefined) && !contact,
+      };
+      this.#listen(watch, answers);
+      if (watch.state === 'finding') watch.state = 'current';
+      for (const wake of watch.readers) wake();
+    } finally {
+      release();
+    }
+  }
+
+  /** Listens to holders that have answered with the value. One that knows less might never see it change. */
+  #listen(watch: Watch, answers: readonly Answered[]): void {
+    const { id } = watch;
+    const value = textOf(watch.value?.contact);
+    const listenerOf = ({ peer, nodes }: Answered) => {
+      const known = this.#listeners.get(peer.contact.id);
+      return known?.lease === nodes.lease ? known : undefined;
+    };
+    const chosen = answers
+      .filter(
+        ({ peer, nodes }) =>
+          peer.isHolder && nodes.lease && textOf(nodes.exact?.contact, nodes.copy?.silence) === value,
+      )
+      .sort((a, b) => Number(!listenerOf(a)) - Number(!listenerOf(b)))
+      .slice(0, HOLDERS);
+    for (const listener of [...watch.listeners, ...answers.map(listenerOf)]) listener?.remove(id);
+    watch.listeners = chosen.map((answer) => listenerOf(answer) ?? this.#listenTo(answer));
+    for (const listener of watch.listeners) listener.add(id);
+  }
+
+  #listenTo({ peer: { contact: node }, nodes }: Answered): Listener {
+    const { options, alarms, client } = this.#parts;
+    const listener = new Listener(node, nodes.lease as number, {
+      now: () => options.runtime.now(),
+      alarms,
+      client,
+      signal: this.#closed,
+      isEnough: () => this.#areHoldersEnough(),
+      onNotice: (id, { ids }) => {
+        if (ids.has(id) || this.#watches.get(id)?.state === 'finding') this.#onChange(id);
+      },
+      onEnd: (ended) => {
+        if (this.#listeners.get(node.id) === ended) this.#listeners.delete(node.id);
+        for (const id of ended.ids) this.#onChange(id);
+      },
+    });
+    this.#listeners.set(node.id, listener);
+    return listener;
+  }
+
+  /** The holders of one transport do not see the hosts of another. */
+  async #areHoldersEnough(): Promise<boolean> {
+    const { outOfReach } = this.#parts;
+    return !outOfReach.isDivided && !(await outOfReach.hasNodes());
+  }
+}
+
+/** No caller sees it. */
+const ENDED = new DisgoverError('CLOSED', 'the watch has ended');
