@@ -38,6 +38,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   dns: () => import('./dns.js'),
   faults: () => import('./faults.js'),
   finds: () => import('./finds.js'),
+  actors: () => import('./actors.js'),
   rolling: () => import('./rolling.js'),
   upgrade: () => import('./upgrade.js'),
 };

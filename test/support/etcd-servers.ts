@@ -73,6 +73,10 @@ export class EtcdServers {
     return this.#servers.map(({ endpoint }) => endpoint);
   }
 
+  get pids(): readonly number[] {
+    return this.#servers.map(({ process }) => process.pid as number);
+  }
+
   get secureEndpoint(): string {
     return this.#at(0).secure ?? '';
   }

@@ -45,6 +45,8 @@ interface Rival {
 
 /** The pause between two looks at a silent host, and after a round without an outcome. */
 const PAUSE_MS = 500;
+/** A find waits at least this long for a host, so the one that decides may start that much earlier. */
+const SILENT_MS = 2 * limits.requestFloorMs;
 /** The failures of a round that the next one may not have. */
 const PASSING = /^ERR_(NO_NODES|LOOKUP_TIMEOUT|BUSY)$/;
 
@@ -87,7 +89,7 @@ export class Claims {
       const limit = { timers: this.#parts.alarms, ms, signal, reason };
       try {
         const decided = await withTimeout(limit, (stop) =>
-          this.#decide(given.id, deadAfterMs, state, stop, signal),
+          this.#decide(given, deadAfterMs, state, stop, signal),
         );
         if (typeof decided !== 'number') return this.ownerships.resultOf(decided);
         return await this.ownerships.take(given, ttlMs, decided, signal);
@@ -100,7 +102,7 @@ export class Claims {
 
   /** Resolves to the contact of the living owner, or after a win to the stamp of the last dead one, or 0. */
   async #decide(
-    id: ContactId,
+    given: EncodedContact,
     deadAfterMs: number,
     state: { why: string },
     signal: Abortable,
@@ -108,6 +110,7 @@ export class Claims {
   ) {
     const { options, alarms, extensions, outOfReach } = this.#parts;
     const { runtime } = options;
+    const { id } = given;
     const pause = (ms: number) => abortable(alarms.sleep(ms), signal);
     const rival: Rival = { stamp: 0, since: runtime.now() };
     const meet = (stamp: number) =>
@@ -119,12 +122,16 @@ export class Claims {
         const askedAt = runtime.now();
         const listed = extensions.find(id);
         const value =
-          rival.stamp > 0 || isDivided || listed ? await this.#find(id, rival, failures, signal) : undefined;
+          rival.stamp > 0 || splits > 2 || isDivided || listed
+            ? await this.#find(id, rival, failures, signal)
+            : undefined;
         if (value !== undefined && value.silence !== 'all') return value.contact;
         if (value ?? listed) meet(value?.stamp || 1);
-        const isDead = askedAt - rival.since >= deadAfterMs;
+        const deadAt = rival.since + deadAfterMs;
+        const isDead = askedAt >= deadAt - SILENT_MS && runtime.now() >= deadAt;
         // Only the cluster knows this host.
         if (isDead && listed && !value) return listed;
+        if (isDead && value) this.ownerships.checkKey(given, value.contact);
 
         const startedAt = runtime.now();
         const mustWait = !isDead && (value ?? listed) !== undefined;
@@ -143,8 +150,8 @@ export class Claims {
         } else if (verdict === 'abstains') await pause(PAUSE_MS);
         else if (verdict === 'taken' && !meet(stamp)) {
           // The find that decides starts on time, so no other may still run then.
-          const leftMs = rival.since + deadAfterMs - runtime.now();
-          await pause(leftMs > PAUSE_MS + this.#findMs(0) ? PAUSE_MS : Math.max(leftMs, 1));
+          const leftMs = deadAt - runtime.now() - (runtime.now() < deadAt - SILENT_MS ? SILENT_MS : 0);
+          await pause(leftMs > PAUSE_MS + this.#findMs(0) || leftMs <= 0 ? PAUSE_MS : leftMs);
         }
       } catch (error) {
         this.#claiming.delete(id);
@@ -165,8 +172,9 @@ export class Claims {
   ): Promise<Copy | undefined> {
     const { finder, options, arbitration } = this.#parts;
     const waitedMs = Math.floor(options.runtime.now() - since);
+    // With `agree`, several holders wait for a silent host at once, and not one after the other.
     const find = (maxAgeMs: number) =>
-      finder.valueOf(id, { fresh: true, maxAgeMs, timeoutMs: this.#findMs(failures), signal });
+      finder.valueOf(id, { fresh: true, agree: 2, maxAgeMs, timeoutMs: this.#findMs(failures), signal });
     const values = await Promise.all((waitedMs < 2 * PAUSE_MS ? [0] : [0, waitedMs]).map(find));
     const value = values.find((one) => one !== undefined && one.silence !== 'all') ?? values[0];
     if (value !== undefined && (value.isMerge || arbitration.isSet(value.contact))) throw ofSet(id);
@@ -175,7 +183,7 @@ export class Claims {
 
   /** A dead owner may be a holder, too. A find without a deadline of its own would wait long for it. */
   #findMs(failures: number): number {
-    return 4 * this.#parts.roundTrip.deadlineMs * (1 + failures);
+    return 6 * this.#parts.roundTrip.deadlineMs * (1 + failures);
   }
 }
 

@@ -11,6 +11,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Contacts } from '../contacts/contacts.js';
+import type { ExactVersions } from '../registrar/versions.js';
 import type { Reports } from '../reports.js';
 import type { ClaimResult } from './claims.js';
 
@@ -20,7 +21,9 @@ export interface OwnershipsParts {
   readonly roundTrip: { readonly deadlineMs: number };
   readonly contacts: Contacts;
   readonly reports: Pick<Reports, 'events'>;
+  readonly admission: { readonly hasOwners: boolean } | undefined;
   readonly registrar: {
+    readonly versions: Pick<ExactVersions, 'next'>;
     register(contact: EncodedContact, options: RegisterOptions, afterStamp: number): Promise<Contact>;
     unregister(id: ContactId, signal: undefined): Promise<boolean>;
   };
@@ -88,6 +91,15 @@ export class Ownerships {
       forget();
       if (this.#taking.get(id) === taking) this.#taking.delete(id);
     }
+  }
+
+  /** Silence does not free a signed name. @throws the refusal that the holders would give. */
+  checkKey(given: EncodedContact, known: EncodedContact): void {
+    const { admission, contacts, registrar } = this.#parts;
+    const next =
+      admission?.hasOwners && (registrar.versions.next(given.contact, known.contact) as EncodedContact);
+    const refusal = next && contacts.screening.refusalOf(next, { known });
+    if (refusal) throw DisgoverError.from(refusal);
   }
 
   /** The result of a claim whose id has a living host, which may be this node. */
