@@ -8,7 +8,7 @@ import { choices, file, type Given, integer, seed } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { isReached, printFigures, type Run } from './processes/figures.js';
 
-const parts = { races, 'take-overs': takeOvers, notices, idle, cost, million };
+const parts = { races, takeovers: takeOvers, notices, idle, cost, million };
 const names = Object.keys(parts) as (keyof typeof parts)[];
 
 export const flags = {

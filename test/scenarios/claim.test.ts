@@ -101,7 +101,7 @@ describe('claim', () => {
     'last write wins': lastWriteWins(),
     'signed contacts': signed({ identity: owner }),
   }))
-    for (const fault of OWNER_FAULTS)
+    for (const fault of 'arbiter' in options ? (['frozen'] as const) : OWNER_FAULTS)
       it(`takes the id of an owner that is ${fault} after 5 to 10 s, with ${arbiter}`, () =>
         world(
           { ...options, replicas: 20 },

@@ -42,7 +42,10 @@ export interface BallotsParts {
 }
 
 /** `abstains`: most holders are silent, full, or of an earlier release. */
-export type Outcome = Pick<Vote, 'verdict' | 'stamp'>;
+export interface Outcome extends Pick<Vote, 'verdict' | 'stamp'> {
+  /** With `granted`: the nodes that were asked, closest first. */
+  readonly voters?: readonly EncodedContact[];
+}
 
 /** `gone`: the node refuses connections, so the next closest takes its place. */
 type Answer = Vote | 'gone' | 'silent';
@@ -123,7 +126,7 @@ export class Ballots {
       ({ id }) => id === self.contact.id || (answers.get(id) as Vote)?.verdict === 'granted',
     );
     const hasMajority = grants.length > closest.length / 2 && voters.length > 0;
-    return { verdict: hasMajority ? 'granted' : 'abstains', stamp: 0 };
+    return { verdict: hasMajority ? 'granted' : 'abstains', stamp: 0, voters };
   }
 
   /** Asks the new voters. Once most have answered, the others get as long as a request may take. */
@@ -136,12 +139,16 @@ export class Ballots {
     const { alarms, roundTrip, self } = this.#parts;
     return new Promise((resolve) => {
       let open = 0;
+      let isBlocked = false;
       let patience: Alarm | undefined;
-      const onProgress = () => {
-        if (open === 0) {
+      const onProgress = (answer: Answer) => {
+        const hasMost = open <= voters.length / 2;
+        isBlocked ||= isVote(answer) && answer.verdict === 'retry';
+        // A claimant that must yield blocks the other one for as long as it waits.
+        if (open === 0 || (hasMost && isBlocked) || (isVote(answer) && answer.verdict === 'yield')) {
           patience?.cancel();
           resolve();
-        } else if (open <= voters.length / 2) patience ??= alarms.after(roundTrip.deadlineMs, resolve);
+        } else if (hasMost) patience ??= alarms.after(roundTrip.deadlineMs, resolve);
       };
       for (const [place, node] of voters.entries()) {
         if (answers.has(node.id)) continue;
@@ -154,7 +161,7 @@ export class Ballots {
           onAnswer: (answer) => {
             answers.set(node.id, answer);
             open--;
-            onProgress();
+            onProgress(answer);
           },
         });
       }

@@ -10,14 +10,14 @@ import { type Abortable, abortable, withTimeout } from '../../base/runtime/abort
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Extensions } from '../../net/extensions.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Copy } from '../contacts/copy.js';
 import type { Finder } from '../lookup/find.js';
 import { SingleFlight } from '../lookup/single-flight.js';
 import type { OutOfReach } from '../relay/out-of-reach.js';
-import { Ballots, type BallotsParts } from './ballots.js';
+import { Ballots, type BallotsParts, type Outcome } from './ballots.js';
 import { Ownerships, type OwnershipsParts } from './ownerships.js';
 import { RESERVED_MS } from './reservations.js';
 
@@ -91,7 +91,7 @@ export class Claims {
         const decided = await withTimeout(limit, (stop) =>
           this.#decide(given, deadAfterMs, state, stop, signal),
         );
-        if (typeof decided !== 'number') return this.ownerships.resultOf(decided);
+        if (decided instanceof EncodedContact) return this.ownerships.resultOf(decided);
         return await this.ownerships.take(given, ttlMs, decided, signal);
       } finally {
         if (this.#claiming.get(given.id) === signal) this.#claiming.delete(given.id);
@@ -100,7 +100,7 @@ export class Claims {
     });
   }
 
-  /** Resolves to the contact of the living owner, or after a win to the stamp of the last dead one, or 0. */
+  /** Resolves to the contact of the living owner, or to the win. */
   async #decide(
     given: EncodedContact,
     deadAfterMs: number,
@@ -137,16 +137,17 @@ export class Claims {
         const mustWait = !isDead && (value ?? listed) !== undefined;
         if (!mustWait) this.#claiming.set(id, call);
         const deadStamp = isDead ? rival.stamp : 0;
-        const { verdict, stamp } = mustWait ? TAKEN : await this.#ballots.run(id, deadStamp, signal);
+        const { verdict, stamp, voters } = mustWait ? TAKEN : await this.#ballots.run(id, deadStamp, signal);
         const tookMs = runtime.now() - startedAt;
         // After a pause of this process, the holders may have given its reservations away.
-        if (verdict === 'granted' && tookMs < RESERVED_MS) return deadStamp;
+        if (verdict === 'granted' && tookMs < RESERVED_MS) return { deadStamp, voters };
         if (verdict !== 'retry') this.#claiming.delete(id);
         if (verdict === 'abstains') state.why = 'most holders are silent, full, or of an earlier release';
         if (verdict === 'retry' || verdict === 'yield') {
           // The other claimant needs one round to free our reservations, and one to take them.
-          const rounds = (verdict === 'yield' ? 4 : 1) * 2 ** (splits++ / 4);
-          await pause(Math.min(jittered(runtime, rounds * Math.max(tookMs, 2), 0.25), 2 * PAUSE_MS));
+          const rounds = verdict === 'yield' ? 4 * 2 ** splits : 2 ** (splits / 4);
+          splits++;
+          await pause(jittered(runtime, Math.min(rounds * Math.max(tookMs, 2), 3 * PAUSE_MS), 0.25));
         } else if (verdict === 'abstains') await pause(PAUSE_MS);
         else if (verdict === 'taken' && !meet(stamp)) {
           // The find that decides starts on time, so no other may still run then.
@@ -187,7 +188,7 @@ export class Claims {
   }
 }
 
-const TAKEN = { verdict: 'taken', stamp: 0 } as const;
+const TAKEN: Outcome = { verdict: 'taken', stamp: 0 };
 
 function ofSet(id: ContactId): DisgoverError {
   return new DisgoverError('CLAIM_OF_SET', `${quote(id)} is a set, which has no single owner: use register`);

@@ -29,8 +29,16 @@ export interface OwnershipsParts {
   };
 }
 
-/** A claim that has won its ballot, and is announcing its contact. */
+/** A won ballot. */
+export interface Win {
+  /** The stamp of the dead owner, or 0. */
+  readonly deadStamp: number;
+  readonly voters: readonly EncodedContact[] | undefined;
+}
+
+/** A claim that has won, and is announcing its contact. */
 interface Taking {
+  readonly voters: Win['voters'];
   winner?: Contact;
   refusal?: FaultCode;
 }
@@ -56,17 +64,17 @@ export class Ownerships {
     this.#parts = parts;
   }
 
-  /** Registers the contact after a won ballot. `deadStamp`: that of the dead owner, or 0. */
+  /** Registers the contact after a won ballot. */
   async take(
     given: EncodedContact,
     ttlMs: number | undefined,
-    deadStamp: number,
+    { deadStamp, voters }: Win,
     signal: Abortable,
   ): Promise<ClaimResult> {
     const { registrar, contacts, self, alarms, roundTrip } = this.#parts;
     const { id } = given;
     const lost = this.#own(id);
-    const taking: Taking = {};
+    const taking: Taking = { voters };
     this.#taking.set(id, taking);
     if (deadStamp > 0) contacts.replicas.doubtOthers(id, self.contact.id);
     // The announce waits for silent holders. The others have it by then, and the reservations last.
@@ -91,6 +99,11 @@ export class Ownerships {
       forget();
       if (this.#taking.get(id) === taking) this.#taking.delete(id);
     }
+  }
+
+  /** The closest nodes of an id whose claim has just won. Its announce needs no lookup. */
+  votersOf(id: ContactId): readonly EncodedContact[] | undefined {
+    return this.#taking.get(id)?.voters;
   }
 
   /** Silence does not free a signed name. @throws the refusal that the holders would give. */

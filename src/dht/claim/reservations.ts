@@ -28,6 +28,8 @@ interface Reservation {
   /** When the claimant last said that it wants the id. */
   heardAt: number;
   isBeingChecked: boolean;
+  /** The smallest claimant that waits, and does not yield. It gets the id before any other can. */
+  next?: Session;
 }
 
 /** A claimant that has been silent for this long loses its reservation. */
@@ -82,6 +84,7 @@ export class Reservations {
     const blockedBy = (other: ContactId) => (other < claimant ? 'yield' : 'retry');
     const held = this.#reserved.get(id);
     if (held !== undefined && held.claimant !== claimant && held.until > now) {
+      if (session !== undefined && claimant < (held.next?.peer?.id ?? held.claimant)) held.next = session;
       void this.#check(id, held);
       return blockedBy(held.claimant);
     }
@@ -110,6 +113,8 @@ export class Reservations {
       : askedAt - reservation.heardAt >= RESERVED_MS;
     if (pong !== undefined) reservation.heardAt = askedAt;
     // A later request of the claimant has made a new reservation.
-    if (hasEnded && this.#reserved.get(id) === reservation) this.#reserved.delete(id);
+    if (!hasEnded || this.#reserved.get(id) !== reservation) return;
+    this.#reserved.delete(id);
+    if (reservation.next !== undefined) this.#reserve(id, reservation.next);
   }
 }

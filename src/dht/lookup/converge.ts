@@ -18,6 +18,8 @@ export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | '
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
   /** If given, the burst begins after this time at the latest. */
   readonly approachMs?: number;
+  /** The closest nodes, if they have just answered. They need no approach, and need not name others. */
+  readonly start?: readonly EncodedContact[] | undefined;
 }
 
 /** Yields the answers and failures of the burst. `count`: default the holders. @throws as `LookupRunner.run`. */
@@ -26,8 +28,14 @@ export async function* converge(
   query: NodesQuery,
   { count = lookupRunner.replicas, ...options }: ConvergeOptions = {},
 ): AsyncGenerator<QueryStep, void, undefined> {
-  const { items: start } = await approach(lookupRunner, query.target, count, options);
-  yield* lookupRunner.steps(query, { ...options, count, start, concurrency: count });
+  if (options.start !== undefined) options.onNamed?.(options.start);
+  const start = options.start ?? (await approach(lookupRunner, query.target, count, options)).items;
+  yield* lookupRunner.steps(options.start ? { ...query, exactWillDo: true } : query, {
+    ...options,
+    count,
+    start,
+    concurrency: count,
+  });
 }
 
 /** The `count` closest nodes, as the alpha closest know them. Late nodes are among them. @throws as `converge`. */

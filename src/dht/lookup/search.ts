@@ -52,7 +52,9 @@ export interface SearchOptions
 const DENIALS = 8;
 
 const INCOMPLETE: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
-const NO_BRIDGE = 'no bridge has searched the nodes that this one cannot dial';
+
+/** An error means that the lookup was cut short. */
+type End = LookupEnd | DisgoverError | undefined;
 
 export class Search {
   /** Set if nodes outside our reach may have the id and were not asked. A miss is then not cached. */
@@ -84,63 +86,81 @@ export class Search {
 
   /** The value, or `undefined` if the id is absent. @throws if neither is known; as `LookupRunner.run`. */
   async run(): Promise<Copy | undefined> {
-    const { contacts, lookupRunner, outOfReach, routing, self } = this.#parts;
-    const { wanted, signal, onBehalf, fresh, agree, paths, onAnswer } = this.#options;
+    const { contacts, outOfReach, routing, self } = this.#parts;
+    const { wanted, onBehalf, fresh } = this.#options;
     // Each transport may have other copies. A bridge asks all of their holders, and another node asks a bridge.
     const { isDivided } = outOfReach;
     this.#awaitsBridge = onBehalf && (await outOfReach.hasNodes(wanted.waitMs));
-    const asksBridges = () => this.#awaitsBridge || this.#tally.isOutranked;
     const local = contacts.copiesOf(this.#id);
     const isHolder = local.length > 0 && !self.isDialOnly && !routing.isTooFarToHold(this.#key);
-    if (isHolder) {
-      const value = await this.#confirm(local, wanted);
-      const isOwn = contacts.registrations.has(this.#id);
-      // Our own registration is no answer of a holder.
-      const isEnough =
-        !(isOwn && value?.host === self.contact.id) && this.#tally.add(self.contact, 'holder', value);
-      if (isEnough && !fresh && !isOwn && !isDivided && !asksBridges()) return value;
-    }
-    let end: LookupEnd | DisgoverError | undefined;
-    const query = { target: { id: bytesOfContactId(this.#id) }, wanted, watch: onAnswer && true };
-    const oneWillDo = agree === 1;
-    const denials = fresh || !oneWillDo ? undefined : DENIALS;
-    const { check } = this.copies;
-    const [timeoutMs, count] = [this.leftMs, lookupRunner.replicas];
-    const run = {
-      signal,
-      timeoutMs,
-      count,
-      paths,
-      onBehalf,
-      asksBridges,
-      oneWillDo,
-      burst: oneWillDo || query.watch === true,
-      denials,
-      check,
-    };
-    const visit = (step: QueryStep) => {
-      const mayEnd = step.type === 'failed' || (onAnswer?.(step) ?? true);
-      return this.#visit(step) && mayEnd && !isDivided;
-    };
-    try {
-      end = await lookupRunner.run(query, run, visit);
-    } catch (error) {
-      if (!(error instanceof DisgoverError && INCOMPLETE.has(error.code)) || signal?.aborted) throw error;
-      end = error;
-    }
+    const held = isHolder ? this.#askAsHolder(local) : undefined;
+    const enough = fresh || !isHolder ? undefined : await held;
+    if (enough !== undefined && !isDivided && !this.#asksBridges()) return enough;
+    const [end] = await Promise.all([this.#lookUp(isDivided), held]);
     const unasked = contacts.copiesOf(this.#id).filter(({ seenAt }) => !isHolder || seenAt > this.#startedAt);
     const value = await this.#value(unasked.every(({ isMerge }) => isMerge) ? [] : unasked);
     if (!isHolder && !self.isDialOnly) this.#tally.add(self.contact, 'other', undefined);
+    this.#check(value, end);
+    return value?.silence === 'all' && wanted.alive ? undefined : value;
+  }
+
+  /** Counts our replicas as the answer of a holder. Resolves to their value if no other answer is needed. */
+  async #askAsHolder(local: readonly Copy[]): Promise<Copy | undefined> {
+    const { contacts, self } = this.#parts;
+    const value = await this.#confirm(local, this.#options.wanted);
+    const isOwn = contacts.registrations.has(this.#id);
+    // Our own registration is no answer of a holder.
+    if (isOwn && value?.host === self.contact.id) return undefined;
+    return this.#tally.add(self.contact, 'holder', value) && !isOwn ? value : undefined;
+  }
+
+  async #lookUp(isDivided: boolean): Promise<End> {
+    const { lookupRunner } = this.#parts;
+    const { wanted, signal, onBehalf, fresh, agree, paths, onAnswer } = this.#options;
+    const query = { target: { id: bytesOfContactId(this.#id) }, wanted, watch: onAnswer && true };
+    const oneWillDo = agree === 1;
+    const run: RunOptions = {
+      signal,
+      paths,
+      onBehalf,
+      oneWillDo,
+      timeoutMs: this.leftMs,
+      count: lookupRunner.replicas,
+      burst: oneWillDo || onAnswer !== undefined,
+      denials: fresh || !oneWillDo ? undefined : DENIALS,
+      asksBridges: () => this.#asksBridges(),
+      check: this.copies.check,
+    };
+    try {
+      return await lookupRunner.run(query, run, (step) => {
+        const mayEnd = step.type === 'failed' || (onAnswer?.(step) ?? true);
+        return this.#visit(step) && mayEnd && !isDivided;
+      });
+    } catch (error) {
+      if (!(error instanceof DisgoverError && INCOMPLETE.has(error.code)) || signal?.aborted) throw error;
+      return error;
+    }
+  }
+
+  #asksBridges(): boolean {
+    return this.#awaitsBridge || this.#tally.isOutranked;
+  }
+
+  /** @throws if the search has heard too little for this result. */
+  #check(value: Copy | undefined, end: End): void {
+    const { contacts, options } = this.#parts;
+    const { waitMs, alive } = this.#options.wanted;
     // Nodes that take longer than a host may are silent, although their requests have not failed yet.
-    const isStalled = this.#parts.options.runtime.now() - this.#answeredAt > 1.25 * wanted.waitMs;
+    const isStalled = options.runtime.now() - this.#answeredAt > 1.25 * waitMs;
     const isCut = end instanceof DisgoverError;
     const isEarly = isCut && this.leftMs <= 0 && !isStalled;
+    const isSilent = value?.silence === 'all';
     if (value === undefined) this.#checkMiss(end, isStalled && this.#named.length > 0);
-    if ((value === undefined || isEarly) && this.#awaitsBridge) throw unknown(NO_BRIDGE);
+    if ((!value || (isSilent && alive) || isEarly) && this.#awaitsBridge)
+      throw unknown('no bridge has searched the nodes that this one cannot dial');
     // Only the closest nodes know whether a silent host's contact has ended, or whether others reach that host.
     const mayLack = value?.silence === 'some' || (value && contacts.values.isSet(value));
-    if (!value || value.silence === 'all' || (mayLack && isCut) || isEarly) this.#checkHeard(isCut, value);
-    return value;
+    if (!value || isSilent || (mayLack && isCut) || isEarly) this.#checkHeard(isCut, value);
   }
 
   get leftMs(): number {
@@ -185,7 +205,7 @@ export class Search {
     const hinted = hints.length > 0 ? await this.#confirm(hints, { ...wanted, maxAgeMs: 0 }) : undefined;
     if (hinted !== undefined && hinted.silence !== 'all') living = [...living, hinted];
     const value = values.among(living, this.#tally.silent, wanted.alive);
-    if (value === undefined || (value.silence === 'all' && wanted.alive)) return undefined;
+    if (value === undefined) return undefined;
     // Holders that disagree, as those of two transports do, may each serve a host that knows of no other.
     for (const loser of values.isSet(value) || value.silence === 'all' ? [] : living)
       if (!loser.isMerge && !loser.contact.equals(value.contact) && !isSameHost(loser, value))
@@ -195,7 +215,7 @@ export class Search {
   }
 
   /** @throws if the search was cut short. */
-  #checkMiss(end: LookupEnd | DisgoverError | undefined, isStalled: boolean): void {
+  #checkMiss(end: End, isStalled: boolean): void {
     const { options, bootstrap } = this.#parts;
     const isAlone = options.expected === 1 && bootstrap.state === 'alone';
     if (end instanceof DisgoverError && !isAlone && (!isStalled || this.copies.hasDropped)) throw end;

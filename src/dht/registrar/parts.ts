@@ -32,7 +32,10 @@ export interface RegistrarParts {
   readonly lookupRunner: LookupRunner;
   readonly finder: Pick<Finder, 'valueOf'>;
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
-  readonly claims?: { isClaiming(id: ContactId): boolean };
+  readonly claims?: {
+    isClaiming(id: ContactId): boolean;
+    readonly ownerships: { votersOf(id: ContactId): readonly EncodedContact[] | undefined };
+  };
   /** Sends FIND-NODE to a node that another node has named. @throws if the request fails. */
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }

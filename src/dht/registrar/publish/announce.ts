@@ -16,7 +16,7 @@ import type { NodesQuery } from '../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import { lifetimeMsOf } from '../../contacts/copy.js';
 import { type ConvergeOptions, converge } from '../../lookup/converge.js';
-import type { LookupRunner, RunOptions } from '../../lookup/lookup-runner.js';
+import type { LookupRunner } from '../../lookup/lookup-runner.js';
 import type { QueryStep } from '../../lookup/run-lookup.js';
 import { AckCounter, type AckLevel } from './acks.js';
 import { Answers, type AnswersParts, CONFLICT_CODES } from './answers.js';
@@ -27,7 +27,7 @@ export interface AnnounceParts extends AnswersParts {
 
 /** The parts needed to send to holders without handling their answers. */
 type Parts = Pick<AnnounceParts, 'contacts' | 'lookupRunner'>;
-type Options = Pick<RunOptions, 'signal'>;
+type Options = Pick<ConvergeOptions, 'signal' | 'start'>;
 
 /** A query that announces the contacts and targets the first of them. */
 export function announceQuery(announced: readonly EncodedContact[]) {
@@ -64,7 +64,7 @@ export async function announce(
       step.type !== 'failed' && answers.handleExact(own, step.nodes, step.peer.contact);
     if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
       await parts.lookupRunner
-        .run({ target: query.target, wanted: ANY_COPY }, options, hasRival)
+        .run({ target: query.target, wanted: ANY_COPY }, { signal: options.signal }, hasRival)
         .catch(() => {});
     await parts.redelivery.flush();
     return ackLevel;

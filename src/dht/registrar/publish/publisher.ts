@@ -89,7 +89,9 @@ export class Publisher {
     if (own === undefined || signal.aborted) return 'none';
     const sentAt = options.runtime.now();
     const toRelays = this.#sendToRelays(announceQuery([own]), signal);
-    const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal }), toRelays]);
+    // Voters are of one transport, and a node with several announces to the holders of each.
+    const start = self.transportNames.size === 1 ? this.#parts.claims?.ownerships.votersOf(id) : undefined;
+    const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal, start }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
     const isHeard =
       !(await this.#askBeyond([id])) && ackLevel === 'enough' && !this.#standing.needsReview(id);
