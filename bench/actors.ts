@@ -3,12 +3,13 @@
 import { cost } from './actors/cost.js';
 import { million } from './actors/million.js';
 import { races, takeOvers } from './actors/races.js';
+import { survival } from './actors/survival.js';
 import { idle, notices } from './actors/watches.js';
 import { choices, file, type Given, integer, seed } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { isReached, printFigures, type Run } from './processes/figures.js';
 
-const parts = { races, takeovers: takeOvers, notices, idle, cost, million };
+const parts = { races, takeovers: takeOvers, notices, idle, survival, cost, million };
 const names = Object.keys(parts) as (keyof typeof parts)[];
 
 export const flags = {

@@ -4,13 +4,14 @@
 import type { Command } from 'commander';
 import { checkArbiter } from '../agent/config/arbiter-name.js';
 import { type KeyName, keyNames } from '../agent/config/keys.js';
-import { keyFlag } from './flags.js';
+import { keyFlag, parseCount } from './flags.js';
 
 export interface GroupFlags {
   readonly group?: string;
   readonly keyFile?: string;
   readonly secretFile?: string;
   readonly requireIdentity?: boolean;
+  readonly replicas?: number;
   readonly tlsCert?: string;
   readonly tlsKey?: string;
   readonly tlsCa?: string;
@@ -21,7 +22,9 @@ export interface GroupFlags {
 
 /** The configuration keys of these flags. */
 export const groupKeys = keyNames.filter(
-  (name) => name.startsWith('tls.') || /^(?:arbiter|group|key_file|secret_file|require_identity)$/.test(name),
+  (name) =>
+    name.startsWith('tls.') ||
+    /^(?:arbiter|group|key_file|secret_file|require_identity|replicas)$/.test(name),
 );
 
 /** The defaults that differ from those of an agent. */
@@ -30,11 +33,15 @@ const defaults: { readonly [Name in KeyName]?: string } = {
   secret_file: 'DISGOVER_SECRET',
 };
 
+const parsers: { readonly [Name in KeyName]?: (text: string) => unknown } = {
+  arbiter: (text) => checkArbiter('--arbiter', text),
+  replicas: parseCount('--replicas'),
+};
+
 export function addGroupFlags(command: Command): Command {
   command.optionsGroup('Options of the group:');
   for (const name of groupKeys) {
-    const parse = name === 'arbiter' ? (text: string) => checkArbiter('--arbiter', text) : String;
-    command.addOption(keyFlag(name, parse, defaults[name]));
+    command.addOption(keyFlag(name, parsers[name] ?? String, defaults[name]));
   }
   return command;
 }

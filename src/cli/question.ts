@@ -29,6 +29,19 @@ export async function ask<Answer>(
   return askNetwork(flags, context, question.network);
 }
 
+/** For a flag that an agent cannot serve. @throws DisgoverError `ERR_BAD_OPTION`; errors of `askNetwork`. */
+export function askOnlyNetwork<Answer>(
+  flag: string,
+  flags: AskFlags,
+  context: Context,
+  network: Question<Answer>['network'],
+): Promise<Answer> {
+  const agent = () => {
+    throw new DisgoverError('BAD_OPTION', `${flag} needs a node and no agent: --seed tcp://HOST:PORT`);
+  };
+  return asksNetwork(flags) ? ask(flags, context, { agent, network }) : agent();
+}
+
 export function addAskFlags(command: Command): Command {
   addAgentFlags(command.addOption(timeoutFlag()));
   return addGroupFlags(command.optionsGroup('Without an agent:').addOption(seedFlag()));

@@ -36,7 +36,7 @@ export class Pools {
   readonly #closed = new AbortController();
 
   constructor(directory: Directory, runtime: Runtime) {
-    this.source = sourceOf(directory, this.#closed.signal);
+    this.source = sourceOf(directory, this.#closed.signal, runtime);
     this.runtime = runtime;
   }
 

@@ -1,6 +1,7 @@
 // Looks names up in a cluster, through a plain node, or at an agent.
 
 import type { Contact } from '../base/contracts/contact.js';
+import type { Runtime } from '../base/contracts/runtime.js';
 import { DisgoverError, typeName } from '../base/errors.js';
 import { idOf } from '../base/id/contact-id.js';
 import type { AgentClient } from '../client/agent-client.js';
@@ -9,6 +10,7 @@ import { namedAtAgent } from './at-agent.js';
 import type { Endpoint } from './endpoint.js';
 import { endpointsOf, missIfAlone, otherCase, resolveName } from './endpoints.js';
 import type { Pool } from './pool.js';
+import { WatchedNames } from './watched-names.js';
 
 type Node = Cluster['node'];
 
@@ -31,11 +33,11 @@ export interface Source {
 const MAX_AGE_MS = 500;
 
 /** Goes by shape, so that this module loads neither the engine nor the client. */
-export function sourceOf(directory: Directory, signal: AbortSignal): Source {
+export function sourceOf(directory: Directory, signal: AbortSignal, runtime: Runtime): Source {
   if (typeof directory === 'object' && directory !== null) {
     if ('healthOf' in directory) return ofCluster(directory, signal);
     if ('instances' in directory) return ofAgent(directory, signal);
-    if ('unreachable' in directory) return ofNode(directory, signal);
+    if ('unreachable' in directory) return ofNode(directory, signal, runtime);
   }
   const got = directory && 'then' in Object(directory) ? 'a promise' : typeName(directory);
   throw new DisgoverError('BAD_OPTION', `resolver: expected a cluster, a node or an AgentClient, got ${got}`);
@@ -68,11 +70,16 @@ function ofCluster(cluster: Cluster, signal: AbortSignal): Source {
   };
 }
 
-function ofNode(node: Node, signal: AbortSignal): Source {
+function ofNode(node: Node, signal: AbortSignal, runtime: Runtime): Source {
+  const watched = new WatchedNames(node, signal, runtime);
+  const entity = async (name: string, fresh: boolean) => {
+    const contact = await node.find(idOf(name), { fresh, signal });
+    if (contact !== undefined) watched.use(name);
+    return contact;
+  };
   return {
-    lookUp: (name, fresh) =>
-      resolveName({ instances: () => [], entity: () => node.find(idOf(name), { fresh, signal }) }, name),
-    // The node has a cache of its own.
+    lookUp: (name, fresh) => resolveName({ instances: () => [], entity: () => entity(name, fresh) }, name),
+    // The node answers for a watched name without a request.
     maxAgeMs: 0,
     asksHosts: true,
   };

@@ -44,6 +44,23 @@ describe('the examples with several processes', () => {
     expect([told[0], told.at(-1)]).to.deep.equal(['2 lamps', '1 lamps break']);
   });
 
+  it('have virtual actors that start at one host, and at another one after a kill', async () => {
+    const first = await processes.startNode('actors/carts');
+    const others = await Promise.all([1, 2, 3].map(() => processes.startNode('actors/carts', first.address)));
+    const add = async ({ url }: typeof first) => (await fetch(`${url}/cart-42/apples`)).text();
+    const ownersOf = (answers: string[]) => [
+      ...new Set(answers.map((text) => Number(/process (\d+)/.exec(text)?.[1]))),
+    ];
+    const hosts = [first, ...others];
+    const owners = ownersOf(await Promise.all(hosts.map(add)));
+    expect(owners).to.have.length(1);
+    hosts.find(({ child }) => child.pid === owners[0])?.child.kill('SIGKILL');
+    const living = hosts.filter(({ child }) => !child.killed);
+    const successors = ownersOf(await Promise.all(living.map(add)));
+    expect(successors).to.have.length(1);
+    expect(living.map(({ child }) => child.pid)).to.include.members(successors);
+  }).timeout(60_000);
+
   it('have counters that never decrease when the heralds are stopped and resumed', async () => {
     const first = await processes.startNode('replicated-counter');
     const others = await Promise.all(

@@ -141,7 +141,7 @@ def origin(value):
 
 def word(value):
     better = u8(1) + long(contact(value['better']['contact'])) + origin(value['better']) if 'better' in value else u8(0)
-    return origin(value) + u8(value['isStarting']) + better
+    return origin(value) + u8(value['isStarting'] + 2 * value.get('isClaiming', False)) + better
 
 
 def wanted(value):
@@ -152,6 +152,11 @@ def copy(value):
     return origin(value) + u32(value['ageMs']) + u8(value['isMerge']) + u8(('none', 'some', 'all').index(value['silence']))
 
 
+def id_list(values):
+    return b''.join(short(id_bytes(value)) for value in values)
+
+
+VERDICTS = ('granted', 'taken', 'yield', 'retry', 'abstains')
 MAGIC = b'DSGV'
 NONE = u8(0)
 
@@ -165,6 +170,8 @@ def frame(message, ending=NONE):
     if kind == 'hello':
         if 'arbiter' in message:
             ending = parts((5, message['arbiter'].encode()))
+        if 'replicas' in message:
+            ending = parts((7, u8(message['replicas'])))
         return (u8(0x01) + MAGIC + u32(message['minVersion']) + u32(message['maxVersion']) + bytes.fromhex(message['nonce'])
                 + short(message['group'].encode()) + short(id_bytes(message.get('expectedId', ''))) + long(contact(message['contact'])) + ending)
     if kind == 'close':
@@ -182,6 +189,8 @@ def frame(message, ending=NONE):
             tagged.append((1, b''.join(short(id_bytes(claim['id'])) + bytes.fromhex(claim['hash']) for claim in message['claims'])))
         if 'question' in message:
             tagged.append((2, host(message['question']) + u8(message['question']['isOutranked'])))
+        if 'poll' in message:
+            tagged.append((3, u32(message['poll']['lease']) + u32(message['poll']['number']) + id_list(message['poll']['ended'])))
         if tagged:
             ending = parts(*tagged)
         return u8(0x10) + request_id + short(id_bytes(message['id'])) + ending
@@ -205,6 +214,10 @@ def frame(message, ending=NONE):
             tagged.append((9, b''.join(origin(each['origin']) for each in message['handedOver'])))
         if 'wanted' in message:
             tagged.append((10, wanted(message['wanted'])))
+        if 'reserved' in message:
+            tagged.append((11, b''.join(id_list([each['id']]) + u8(each['closer']) + u48(each['deadStamp']) for each in message['reserved'])))
+        if message.get('watch'):
+            tagged.append((12, b''))
         if tagged:
             ending = parts(*tagged)
         return u8(0x11) + request_id + where + contacts16(message['announced']) + contacts16(message['withdrawn']) + ending
@@ -214,6 +227,8 @@ def frame(message, ending=NONE):
             ending = parts((1, bytes(message['confirmed'])))
         if 'word' in message:
             ending = parts((2, word(message['word'])))
+        if 'news' in message:
+            ending = parts((3, u8(message['news']['isLeased']) + id_list(message['news']['changed'])))
         return u8(0x90) + request_id + present + ending
     if kind == 'nodes':
         exact = u8(0)
@@ -228,6 +243,10 @@ def frame(message, ending=NONE):
         flags += [(tag, b'') for tag, part in ((5, 'waited'), (6, 'deferred')) if message.get(part)]
         if 'declined' in message:
             flags.append((7, b''.join(u16(index) for index in message['declined'])))
+        if 'votes' in message:
+            flags.append((8, b''.join(u8(VERDICTS.index(each['verdict'])) + u8(each['knowsCloser']) + u48(each['stamp']) for each in message['votes'])))
+        if 'lease' in message:
+            flags.append((9, u32(message['lease'])))
         if flags:
             ending = parts(*flags)
         return u8(0x91) + request_id + exact + near + contacts16(message['conflicts']) + ending
@@ -615,6 +634,15 @@ def frames():
         ('NODES with a merge, some of whose hosts are silent', {**EXACT, 'copy': {'stamp': 0, 'ageMs': 0, 'isMerge': True, 'silence': 'some'}}),
         ('NODES that defers the announced contacts', {**NODES, 'deferred': True}),
         ('NODES that declines two announced contacts', {**NODES, 'declined': [0, 511]}),
+        ('HELLO with three replicas', {**HELLO, 'replicas': 3}),
+        ('FIND-NODE that reserves two ids', {**FIND, 'reserved': [{'id': 'Zg==', 'closer': 0, 'deadStamp': 0}, {'id': 'Zm9v', 'closer': 19, 'deadStamp': 2**40}]}),
+        ('NODES with each verdict', {**NODES, 'votes': [{'verdict': each, 'knowsCloser': each == 'retry', 'stamp': 2**40 * (each == 'taken')} for each in VERDICTS]}),
+        ('PONG of a claimant', {'type': 'pong', 'requestId': 1, 'word': {**ORIGIN, 'stamp': 0, 'isStarting': False, 'isClaiming': True}}),
+        ('FIND-NODE that asks for a notice', {**FIND, 'watch': True}),
+        ('NODES with a lease', {**NODES, 'lease': 2**32 - 1}),
+        ('PING that polls, and ends two watches', {**PING, 'poll': {'lease': 7, 'number': 8, 'ended': ['Zg==', 'Zm9v']}}),
+        ('PONG with a notice', {'type': 'pong', 'requestId': 1, 'news': {'isLeased': True, 'changed': ['Zm9v']}}),
+        ('PONG for an unknown lease', {'type': 'pong', 'requestId': 1, 'news': {'isLeased': False, 'changed': []}}),
     ]
     unknown = parts((0x7f, b''), (0xff, b'\x00\x01\x02'))
     full = parts(*[(0x40 + tag, bytes(256)) for tag in range(16)])

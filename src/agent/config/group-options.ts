@@ -14,7 +14,10 @@ import type { KeyName, Settings } from './keys.js';
 import type { Environment } from './settings.js';
 
 export interface GroupOptions
-  extends Pick<DisgoverOptions, 'group' | 'identity' | 'secret' | 'requireIdentity' | keyof SharedArbiter> {
+  extends Pick<
+    DisgoverOptions,
+    'group' | 'identity' | 'secret' | 'requireIdentity' | 'replicas' | keyof SharedArbiter
+  > {
   /** For the transports. */
   readonly tls: TlsOptions | undefined;
 }
@@ -36,7 +39,7 @@ export async function groupOptions(
     return findings.try(key, () => read(checkNotEmpty('BAD_OPTION', findings.placeOf(key).name, path)));
   };
   const readPem = (path: string) => readFileBytes(path, 'KEY_FILE_UNREADABLE');
-  const { group, require_identity, arbiter } = settings;
+  const { group, require_identity, replicas, arbiter } = settings;
 
   // The variable overrides `secret_file` from the file, but not from a flag or variable.
   const name = 'DISGOVER_SECRET';
@@ -60,7 +63,7 @@ export async function groupOptions(
   });
   return {
     tls: Object.keys(tls).length > 0 ? tls : undefined,
-    ...defined({ group, identity, secret, requireIdentity: require_identity || undefined }),
+    ...defined({ group, identity, secret, replicas, requireIdentity: require_identity || undefined }),
     ...(arbiter && (await findings.try('arbiter', () => arbiterNamed(arbiter)))),
   };
 }

@@ -218,6 +218,12 @@ export const keys = {
     flag: '--require-identity',
     about: 'Refuse nodes without a key.',
   }),
+  replicas: one(integer(1, limits.contactsInReply), {
+    flag: '--replicas <number>',
+    about: 'How many nodes hold each entity. Give all nodes of the group the same number.',
+    default: `\`${limits.contactsInReply}\``,
+    example: '5',
+  }),
 
   'tls.cert_file': one(credentialPath, {
     flag: '--tls-cert <path>',

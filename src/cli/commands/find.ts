@@ -1,18 +1,20 @@
 // `disgover find`: prints the contact of an id or a name.
 
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { shownContact } from '../../agent/http/shown.js';
 import { parseAge } from '../../base/duration.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Contact } from '../../client/index.js';
-import { contactLines } from '../contact-text.js';
+import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { flag, nameFlag, parseCount, pathsFlag, targetOf } from '../flags.js';
+import { throwIfInterrupted } from '../interruption.js';
 import { type Miss, missAtAgent, notFound } from '../miss.js';
-import { type AskFlags, addAskFlags, ask } from '../question.js';
+import { type AskFlags, addAskFlags, ask, askOnlyNetwork } from '../question.js';
 
 interface Flags extends AskFlags {
   readonly name?: ContactId;
+  readonly watch?: boolean;
   readonly alive?: boolean;
   readonly maxAge?: number;
   readonly agree?: number;
@@ -40,26 +42,47 @@ export function define(command: Command, context: Context): void {
         parseCount('--agree'),
       ),
     )
-    .addOption(pathsFlag());
-  addAskFlags(command).action(async (id: string | undefined, { name, alive, maxAge, ...flags }: Flags) => {
-    const target = targetOf(id, name);
-    const { agree = 1, paths = 1 } = flags;
-    const wanted = { ...(alive && { alive }), ...(maxAge !== undefined && { maxAgeMs: maxAge }) };
-    const { contact, ...miss } = await ask<Answer>(flags, context, {
-      agent: async (agent, call) => {
-        const contact = await agent.find(target, { ...call, ...wanted, onMiss: () => {} });
-        return contact ? { contact } : missAtAgent(agent, target, call);
-      },
-      network: async (node, call) => {
-        const endsAt = performance.now() + call.timeoutMs;
-        const contact = await node.find(target, { ...call, ...wanted, agree, paths });
-        if (contact) return { contact };
-        const { missInCluster } = await import('../observed-cluster.js');
-        const timeoutMs = Math.max(1, Math.ceil(endsAt - performance.now()));
-        return missInCluster(node, target, { ...call, timeoutMs });
-      },
-    });
-    if (contact === undefined) throw notFound(target, miss);
-    output.result(shownContact(contact), contactLines);
+    .addOption(pathsFlag())
+    .addOption(
+      new Option('--watch', 'print the contact after each change, too; needs --seed').conflicts([
+        'maxAge',
+        'agree',
+        'paths',
+      ]),
+    );
+  addAskFlags(command).action(
+    async (id: string | undefined, { name, watch, alive, maxAge, ...flags }: Flags) => {
+      const target = targetOf(id, name);
+      if (watch) return printChanges(target, flags, context);
+      const { agree = 1, paths = 1 } = flags;
+      const wanted = { ...(alive && { alive }), ...(maxAge !== undefined && { maxAgeMs: maxAge }) };
+      const { contact, ...miss } = await ask<Answer>(flags, context, {
+        agent: async (agent, call) => {
+          const contact = await agent.find(target, { ...call, ...wanted, onMiss: () => {} });
+          return contact ? { contact } : missAtAgent(agent, target, call);
+        },
+        network: async (node, call) => {
+          const endsAt = performance.now() + call.timeoutMs;
+          const contact = await node.find(target, { ...call, ...wanted, agree, paths });
+          if (contact) return { contact };
+          const { missInCluster } = await import('../observed-cluster.js');
+          const timeoutMs = Math.max(1, Math.ceil(endsAt - performance.now()));
+          return missInCluster(node, target, { ...call, timeoutMs });
+        },
+      });
+      if (contact === undefined) throw notFound(target, miss);
+      output.result(shownContact(contact), contactLines);
+    },
+  );
+}
+
+async function printChanges(id: ContactId, flags: AskFlags, context: Context): Promise<void> {
+  const { output, interruption } = context;
+  await askOnlyNetwork('--watch', flags, context, async (node, { signal }) => {
+    for await (const contact of node.watch(id, { signal })) {
+      if (contact !== undefined) output.result(shownContact(contact), contactLines);
+      else output.result(null, () => [`no living host has ${idText(id)}`]);
+    }
   });
+  throwIfInterrupted(interruption);
 }

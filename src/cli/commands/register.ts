@@ -5,22 +5,22 @@ import { checkOfUrl } from '../../agent/registry/check.js';
 import { parseDuration } from '../../base/duration.js';
 import { DisgoverError, detailOf, quote } from '../../base/errors.js';
 import type { AgentClient, Check, ContactId, ContactInput } from '../../client/index.js';
-import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
+import { holdClaim } from '../claim.js';
 import { connectionNotices } from '../cluster-source.js';
 import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { flag, listFlag, nameFlag, targetOf, timeoutFlag } from '../flags.js';
+import { flag, listFlag, nameFlag, targetOf } from '../flags.js';
 import { throwIfInterrupted } from '../interruption.js';
 import { readJson } from '../json-input.js';
 import { failingText, healthAtAgent } from '../miss.js';
-import { askOnlyAgent } from '../question.js';
+import { type AskFlags, addAskFlags, askOnlyAgent, asksNetwork } from '../question.js';
 import { writtenContact, writtenInstance } from '../registration.js';
 import type { Call } from '../temporary-node.js';
 
 /** A check, or its JSON as for --data. */
 type CheckFlag = Check | string;
 
-interface Flags extends AgentFlags {
+interface Flags extends AskFlags {
   readonly name?: ContactId;
   readonly service?: string;
   readonly data?: string;
@@ -28,7 +28,10 @@ interface Flags extends AgentFlags {
   readonly check?: readonly CheckFlag[];
   readonly standby?: boolean;
   readonly detach?: boolean;
+  readonly claim?: boolean;
 }
+
+const CLAIM_TTL_MS = 30_000;
 
 const NOTES = `
 With an id, --name or --service, --data is the field data of the contact.
@@ -64,12 +67,25 @@ export function define(command: Command, context: Context): void {
     )
     .option('--standby', 'be listed only while no registration at another agent is')
     .addOption(new Option('--detach', 'register without expiry and end at once').conflicts('ttl'))
-    .addOption(timeoutFlag());
-  addAgentFlags(command)
+    .addOption(
+      new Option('--claim', 'register only if no living host has the id; needs --seed').conflicts([
+        'service',
+        'check',
+        'standby',
+        'detach',
+      ]),
+    );
+  addAskFlags(command)
     .addHelpText('after', NOTES)
     .action(async (id: string | undefined, options: Flags) => {
-      const { name, service, data, ttl, check: checkFlags = [], standby, detach, ...flags } = options;
+      const { name, service, data, ttl, check: checkFlags = [], standby, detach, claim, ...flags } = options;
       const given = await contactOf(id, name, data, service !== undefined);
+      if (claim)
+        return holdClaim(given, ttl ?? CLAIM_TTL_MS, flags, context).then(() =>
+          throwIfInterrupted(interruption),
+        );
+      if (asksNetwork(flags, {}))
+        throw new DisgoverError('BAD_OPTION', 'only --claim works without an agent');
       const contact = service === undefined ? given : { ...given, service };
       const checks = await checksOf(checkFlags);
       // Agents of earlier releases know only `check`.

@@ -1,0 +1,35 @@
+import { expect } from 'chai';
+import { built } from '../support/command.js';
+import { endAll, runQuickly, startNodeQuickly, startQuickly } from '../support/quick-command.js';
+
+describe('disgover register --claim and find --watch', () => {
+  before(built);
+  afterEach(endAll);
+
+  it('give a name to the first command, and show its owner to the others', async () => {
+    const { address } = await startNodeQuickly('--no-cluster', '--replicas', '3');
+    const target = ['--name', 'cart', '--seed', address, '--replicas', '3'];
+    const owner = startQuickly('register', '--claim', ...target, '--data', '"first"');
+    expect(await owner.firstLine).to.match(/^claimed .*cart/);
+    const loser = await runQuickly('register', '--claim', ...target, '--data', '"second"', '--json');
+    expect([loser.code, JSON.parse(loser.stdout).data]).to.deep.equal([77, 'first']);
+    const watcher = startQuickly('find', '--watch', ...target, '--json');
+    expect(JSON.parse(await watcher.firstLine).data).to.equal('first');
+    for (const command of [watcher, owner]) {
+      command.stop();
+      expect((await command.ended).code).to.equal(0);
+    }
+    expect(await startQuickly('find', '--watch', ...target, '--json').firstLine).to.equal('null');
+  });
+
+  it('need a seed, which a plain register refuses', async () => {
+    for (const args of [
+      ['find', '--watch'],
+      ['register', '--claim'],
+      ['register', '--seed', 'tcp://127.0.0.1:1'],
+    ]) {
+      const { code, stderr } = await runQuickly(...args, '--name', 'cart');
+      expect([code, stderr.split(':')[0]]).to.deep.equal([64, 'BAD_OPTION']);
+    }
+  });
+});
