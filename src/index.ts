@@ -58,7 +58,7 @@ export type {
   SeedReport,
   SourceReport,
 } from './dht/bootstrap/report.js';
-export type { ClaimResult } from './dht/claim/claims.js';
+export type { ClaimResult } from './dht/claim/ownerships.js';
 export type { ArbiterFault } from './dht/contacts/arbitrate.js';
 export type { Conflict, Displacement, Equivocation } from './dht/contacts/conflict.js';
 export type { DisgoverEvents } from './dht/events.js';

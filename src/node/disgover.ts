@@ -28,7 +28,7 @@ import { haveSameAddresses } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { BootstrapView, JoinState } from '../dht/bootstrap/report.js';
 import { parseAddress } from '../dht/bootstrap/seed.js';
-import type { ClaimResult } from '../dht/claim/claims.js';
+import type { ClaimResult } from '../dht/claim/ownerships.js';
 import { withId } from '../dht/contact-input.js';
 import { type DisgoverEvents, eventNames } from '../dht/events.js';
 import { collectTrace, type LookupOutcome, type LookupStep, type LookupTrace } from '../dht/lookup/trace.js';

@@ -13,7 +13,15 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { ExactVersions } from '../registrar/versions.js';
 import type { Reports } from '../reports.js';
-import type { ClaimResult } from './claims.js';
+
+export interface ClaimResult<Owner extends Contact = Contact> {
+  /** Whether this node hosts the id. */
+  readonly isMine: boolean;
+  /** The contact of the owner. */
+  readonly contact: Owner;
+  /** Aborts when this node no longer owns the id. It has already aborted if `isMine` is false. */
+  readonly lost: AbortSignal;
+}
 
 export interface OwnershipsParts {
   readonly alarms: Alarms;
@@ -73,6 +81,7 @@ export class Ownerships {
   ): Promise<ClaimResult> {
     const { registrar, contacts, self, alarms, roundTrip } = this.#parts;
     const { id } = given;
+    signal.throwIfAborted();
     const lost = this.#own(id);
     const taking: Taking = { voters };
     this.#taking.set(id, taking);
@@ -92,7 +101,7 @@ export class Ownerships {
       const contact = taking.winner ?? contactOf(contacts.registrations.own(id)) ?? (result as Contact);
       return { isMine: taking.winner === undefined, contact, lost };
     } catch (error) {
-      this.#release(id);
+      if (!signal.aborted) this.#release(id);
       throw error;
     } finally {
       alarm.cancel();
@@ -154,8 +163,8 @@ export class Ownerships {
 
   /** Ends the ownership and its registration. Listeners run later, since the engine is in the middle of a step. */
   #release(id: ContactId, why: 'taken' | 'ended' = 'ended'): void {
-    this.#end(id, why);
     queueMicrotask(() => void this.#parts.registrar.unregister(id, undefined).catch(() => {}));
+    this.#end(id, why);
   }
 
   #end(id: ContactId, why: 'taken' | 'ended'): void {

@@ -11,7 +11,6 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Wanted } from '../../base/wire/messages.js';
 import { type Copy, NEVER } from '../contacts/copy.js';
 import type { Quarantine } from '../routing/quarantine.js';
-import type { Watches } from '../watch/watches.js';
 import { AnsweredCopies } from './answered-copies.js';
 import type { RunOptions } from './lookup-runner.js';
 import type { QueryStep } from './run-lookup.js';
@@ -19,13 +18,19 @@ import { Search, type SearchOptions, type SearchParts } from './search.js';
 import { SingleFlight } from './single-flight.js';
 import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
 
+/** The last value of a watch. `isAbsent`: no node had a copy, not even of a dead host. */
+export interface WatchedValue {
+  readonly contact: EncodedContact | undefined;
+  readonly isAbsent: boolean;
+}
+
 export interface FinderParts extends SearchParts {
   readonly options: SearchParts['options'] & { readonly arbiterAdmission?: unknown };
   /** The round-trip estimate over all peers. */
   readonly roundTrip: { readonly deadlineMs: number };
   /** Contacts that the application has reported as unreachable. */
   readonly unreachable: Quarantine;
-  readonly watches?: Pick<Watches, 'current'>;
+  readonly watches?: { current(id: ContactId): WatchedValue | undefined };
 }
 
 interface Asked extends Omit<FindOptions, 'signal'>, Pick<SearchOptions, 'onAnswer'> {

@@ -12,7 +12,7 @@ import { Semaphore } from '../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { RpcClient } from '../../net/rpc/client.js';
 import type { Contacts } from '../contacts/contacts.js';
-import type { Finder } from '../lookup/find.js';
+import type { Finder, WatchedValue } from '../lookup/find.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
 import type { OutOfReach } from '../relay/out-of-reach.js';
 import { Listener } from './listener.js';
@@ -27,12 +27,6 @@ export interface WatchesParts {
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
   readonly roundTrip: { readonly deadlineMs: number };
   readonly reports: { fault(error: unknown): void };
-}
-
-/** The result of a find. `isAbsent`: no node had a copy, not even of a dead host. */
-export interface WatchedValue {
-  readonly contact: EncodedContact | undefined;
-  readonly isAbsent: boolean;
 }
 
 interface Watch {
