@@ -9,7 +9,14 @@ import { equalBytes, textOf, utf8, utf8Into } from '../id/bytes.js';
 import { bytesOfContactId, type ContactId, checkContactId, contactIdOfBytes } from '../id/contact-id.js';
 import { type Key, keyOf } from '../id/key.js';
 import { limits } from '../limits.js';
-import { canonicalJson, canonicalJsonWithout, copyOfJson, parseCanonicalJson, parseJson } from './json.js';
+import {
+  canonicalJson,
+  canonicalJsonWithout,
+  copyOfJson,
+  isSameJson,
+  parseCanonicalJson,
+  parseJson,
+} from './json.js';
 import { copyOf, keptCopyOf } from './slab.js';
 
 const NOWHERE: readonly TransportInfo[] = Object.freeze([]);
@@ -267,7 +274,9 @@ export class EncodedContact {
   equals(other: EncodedContact): boolean {
     if (equalBytes(this.bytes, other.bytes)) return true;
     if ((this.#marks & other.#marks & CANONICAL) > 0) return false;
-    return this.id === other.id && equalBytes(this.#canonicalBytes(), other.#canonicalBytes());
+    if (this.id !== other.id) return false;
+    const [own, theirs] = [this.parse(), other.parse()];
+    return !(own instanceof Refusal || theirs instanceof Refusal) && isSameJson(own, theirs);
   }
 
   /** The JSON of a contact that this process encoded, which needs no validation. */
@@ -276,13 +285,6 @@ export class EncodedContact {
     const { bytes } = this;
     const at = 1 + (bytes[0] as number);
     return at === bytes.length ? '{}' : textOf(bytes.subarray(at));
-  }
-
-  #canonicalBytes(): Uint8Array {
-    const parsed = this.parse();
-    // Encode a copy: the parsed contact itself would map back to its original bytes.
-    const again = parsed instanceof Refusal ? parsed : EncodedContact.encode({ ...parsed });
-    return again instanceof Refusal ? this.bytes : again.bytes;
   }
 }
 

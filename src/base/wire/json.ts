@@ -5,6 +5,7 @@ import { quote, Refusal, typeName } from '../errors.js';
 import { equalBytes, textOf, utf8 } from '../id/bytes.js';
 import { limits } from '../limits.js';
 import { duplicateKey } from './duplicate-key.js';
+import { copyOf } from './slab.js';
 import { describeJsonError, describeUtf8Error } from './syntax-errors.js';
 
 const LONE_SURROGATE = /[\ud800-\udfff]/u;
@@ -48,6 +49,14 @@ export function copyOfJson(value: unknown): unknown {
   return copy;
 }
 
+/** Whether two JSON values have the same content. */
+export function isSameJson(a: unknown, b: unknown): boolean {
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null || a === b) return a === b;
+  const keys = Object.keys(a) as (keyof object)[];
+  if (Array.isArray(a) !== Array.isArray(b) || keys.length !== Object.keys(b).length) return false;
+  return keys.every((key) => Object.hasOwn(b, key) && isSameJson(a[key], b[key]));
+}
+
 interface Read {
   readonly bytes: Uint8Array;
   readonly value: unknown | Refusal;
@@ -65,7 +74,7 @@ export function parseJson(bytes: Uint8Array): unknown | Refusal {
   const read = parsedCache[slot];
   if (read !== undefined && equalBytes(read.bytes, bytes)) return read.value;
   const value = readJson(bytes);
-  parsedCache[slot] = { bytes: bytes.slice(), value };
+  parsedCache[slot] = { bytes: copyOf(bytes), value };
   return value;
 }
 
@@ -82,7 +91,9 @@ function readJson(bytes: Uint8Array): unknown | Refusal {
   } catch {
     return new Refusal('BAD_JSON', describeJsonError(text));
   }
-  const duplicate = duplicateKey(text);
+  // A test that spares most contacts the search for duplicates. Longer text may be too deep for it.
+  const isCanonical = text.length <= limits.contactBytes && JSON.stringify(value) === text;
+  const duplicate = isCanonical ? undefined : duplicateKey(text);
   if (duplicate !== undefined) return new Refusal('DUPLICATE_KEY', duplicate);
   return refusalOf(() => {
     freezeChecked(value, '', 0);

@@ -1,11 +1,10 @@
 // Authorisation: only a contact's host and the relays that it names may announce and withdraw it.
 
-import type { Contact } from '../../base/contracts/contact.js';
 import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { isRelayedOnly, relaysOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { canonicalJson } from '../../base/wire/json.js';
+import { isSameJson } from '../../base/wire/json.js';
 import type { Reach } from '../routing/reach.js';
 import type { Copy } from './copy.js';
 
@@ -73,19 +72,8 @@ export function hostOf(contact: EncodedContact, { from, host }: Sender): Contact
 
 /** Whether the contact has addresses, and they are those of the node. */
 function isAt(contact: EncodedContact, node: EncodedContact): boolean {
-  const [a, b] = [contact, node].map((each) => textOf(each.contact.transport));
-  return a !== undefined && a === b;
-}
-
-/** Caches the JSON of frozen addresses, which are compared with each contact that their host announces. */
-const texts = new WeakMap<object, string | undefined>();
-
-function textOf(transport: Contact['transport']): string | undefined {
-  if (transport === undefined || texts.has(transport)) return texts.get(transport as object);
-  const json = canonicalJson(transport);
-  const text = typeof json === 'string' ? json : undefined;
-  if (Object.isFrozen(transport)) texts.set(transport, text);
-  return text;
+  const { transport } = contact.contact;
+  return transport !== undefined && isSameJson(transport, node.contact.transport);
 }
 
 /** Whether the contact is reachable only through relays, and the node is one of them. */

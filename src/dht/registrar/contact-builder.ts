@@ -6,7 +6,7 @@ import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../../
 import { idOfName } from '../../base/id/name.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { canonicalJson } from '../../base/wire/json.js';
+import { isSameJson } from '../../base/wire/json.js';
 import { checkObject, descriptorsOf, givenId, withId } from '../contact-input.js';
 import type { Relays } from '../relay/relays.js';
 import type { RegistrarParts } from './parts.js';
@@ -149,8 +149,7 @@ function haveSame(
   { contact: a }: EncodedContact,
   { contact: b }: EncodedContact,
 ): boolean {
-  const textOf = (contact: Contact, name: string) => canonicalJson(contact[name] ?? null);
-  return fields.every((name) => textOf(a, name) === textOf(b, name));
+  return fields.every((name) => isSameJson(a[name] ?? null, b[name] ?? null));
 }
 
 /** Whether the object can be encoded directly. Other objects are read through their property descriptors. */

@@ -313,11 +313,11 @@ describe('EncodedContact', () => {
       expect(encodedOf('foo').equals(encodedOf('bar'))).to.equal(false);
     });
 
-    it('is by bytes for a contact that grows beyond 3 KiB when it is written canonically', () => {
+    it('also holds for a contact that grows beyond 3 KiB when it is written canonically', () => {
       const json = `{"a":[${new Array(250).fill('1e15').join()}],"b":"${'x'.repeat(1_500)}"}`;
       expect(fromAfar(json).contact.a).to.have.length(250);
       expect(fromAfar(json).equals(fromAfar(json))).to.equal(true);
-      expect(fromAfar(json).equals(fromAfar(`${json} `))).to.equal(false);
+      expect(fromAfar(json).equals(fromAfar(`${json} `))).to.equal(true);
     });
   });
 });
