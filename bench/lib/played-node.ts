@@ -32,6 +32,7 @@ export function partsOf(node: PlayedNode): LookupRunnerParts {
     bridges: node.bridges ?? { contacts: [] },
     peers: { start },
     pool: { get: () => undefined, roundTripOf: () => ({ lateMs }) },
+    roundTrip: { fewMs: () => lateMs },
     routing: {
       isQuarantined: (id, contact) => isEligible?.(id, contact) === false,
       isCalm: true,

@@ -11,6 +11,7 @@ import { renamed } from '../support/renamed.js';
 import { helloOf, nodesReply, RawEnd } from '../support/sessions.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 import { sized } from '../support/size.js';
+import { sizeOf } from '../support/size-of.js';
 
 const PORTS = { red: 1, blue: 2 };
 type Type = keyof typeof PORTS;
@@ -98,8 +99,6 @@ class Flooder {
   }
 }
 
-const sizeOf = (node: Disgover, collection: string) =>
-  node.snapshot().collections.find(({ name }) => name === collection)?.size as number;
 const errandsOf = (node: Disgover) => sizeOf(node, 'errands');
 
 describe('a peer that asks for too many finds on its behalf', () => {

@@ -12,6 +12,7 @@ import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 import { addressOf, type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
 import { sized } from '../support/size.js';
+import { sizeOf } from '../support/size-of.js';
 import { guarded } from '../support/spying-transport.js';
 
 const SECOND = 1_000;
@@ -29,9 +30,6 @@ function withNodes(
     await scenario(nodes, ...nodes.all);
   });
 }
-
-const sizeOf = (node: Disgover, collection: string) =>
-  node.snapshot().collections.find(({ name }) => name === collection)?.size;
 
 const named = (transport: Transport, name: string): Transport => ({
   name,

@@ -83,7 +83,7 @@ function drive(
     }
     expect(inFlight, 'waits for nobody').not.to.have.length(0);
     const dice = chance[step % chance.length] as number;
-    if (dice < 20 && move.until !== undefined) {
+    if (dice < 20 && move.type === 'wait' && move.until !== undefined) {
       now = move.until;
       continue;
     }

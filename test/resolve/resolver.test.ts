@@ -9,6 +9,7 @@ import { type Resolver, resolver } from '../../src/resolve/index.js';
 import { Pools } from '../../src/resolve/pools.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sizeOf } from '../support/size-of.js';
 
 const hostsOf = async (names: Resolver, name: string) =>
   (await names.endpoints(name)).map(({ host }) => host);
@@ -78,6 +79,23 @@ describe('a resolver', () => {
       expect(await hostsOf(names, 'other')).to.deep.equal([]);
       await caller.close();
       await expectCode(names.endpoints('db'), 'ERR_CLOSED');
+    }),
+  );
+
+  it(
+    'of a plain node follows a move within a second, and stops watching a name that is not used',
+    simulated(async (nodes) => {
+      await nodes.startMany(24);
+      const [caller, first, second] = [nodes.get('node-1'), nodes.get('node-2'), nodes.get('node-3')];
+      await first.register({ name: 'db', data: { host: 'first' } });
+      const names = resolver(caller, { runtime: nodes.runtime });
+      expect(await hostsOf(names, 'db')).to.deep.equal(['first']);
+      await nodes.runtime.sleep(1_000);
+      await second.register({ name: 'db', data: { host: 'second' } });
+      await nodes.runtime.sleep(1_000);
+      expect([await hostsOf(names, 'db'), sizeOf(caller, 'watches')]).to.deep.equal([['second'], 1]);
+      await nodes.runtime.sleep(120_000);
+      expect(sizeOf(caller, 'watches')).to.equal(0);
     }),
   );
 

@@ -4,9 +4,10 @@ import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
 import { joinCluster } from '../../src/cluster/index.js';
 import { type Contact, type Disgover, Identity } from '../../src/index.js';
-import { ActorNodes, OWNER_FAULTS, sizeOf } from '../support/actor-nodes.js';
+import { ActorNodes, OWNER_FAULTS } from '../support/actor-nodes.js';
 import { expectCode } from '../support/expect-code.js';
 import type { NodeOptions } from '../support/simulated-nodes.js';
+import { sizeOf } from '../support/size-of.js';
 
 const name = 'cart-42';
 const byData = {

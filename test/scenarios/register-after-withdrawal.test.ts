@@ -9,6 +9,7 @@ import { idOf, keyOfName } from '../support/ids.js';
 import { rewriting } from '../support/overheard.js';
 import { type NodeOptions, SimulatedNodes, type StartOptions } from '../support/simulated-nodes.js';
 import { sized } from '../support/size.js';
+import { sizeOf } from '../support/size-of.js';
 
 const K = 4;
 const id = idOf('billing');
@@ -57,10 +58,6 @@ async function foundByAll(nodes: SimulatedNodes): Promise<unknown[]> {
 function closest({ byName }: SimulatedNodes): string[] {
   const named = Array.from(byName.keys(), (name) => ({ name, key: keyOfName(name) }));
   return closestOf(keyOfName('billing'), named, named.length).map(({ name }) => name);
-}
-
-function sizeOf(node: Disgover, collection: string): number | undefined {
-  return node.snapshot().collections.find(({ name }) => name === collection)?.size;
 }
 
 async function restart(nodes: SimulatedNodes, name: string, options: StartOptions = {}): Promise<Disgover> {

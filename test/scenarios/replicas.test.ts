@@ -1,6 +1,7 @@
 import { expect } from 'chai';
-import { ActorNodes, sizeOf } from '../support/actor-nodes.js';
+import { ActorNodes } from '../support/actor-nodes.js';
 import { expectCode } from '../support/expect-code.js';
+import { sizeOf } from '../support/size-of.js';
 
 const held = (nodes: ActorNodes) => nodes.all.reduce((sum, node) => sum + sizeOf(node, 'held'), 0);
 const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `cart-${i}`);

@@ -7,15 +7,12 @@ import { encodedOf } from '../support/contacts.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 import { sized } from '../support/size.js';
+import { sizeOf } from '../support/size-of.js';
 
 const K = 6;
 const NODES = sized(20, 40);
 const names = Array.from({ length: sized(100, 200) }, (_, i) => `entity-${i}`);
 const ids = names.map(idOf);
-
-function sizeOf(node: Disgover, collection: string): number {
-  return node.snapshot().collections.find(({ name }) => name === collection)?.size ?? 0;
-}
 
 /** How many contacts there should be at holders: those of the k closest that are not the host itself, which holds nothing of its own. */
 function copiesWanted(all: readonly Disgover[], host: Disgover): number {

@@ -1,16 +1,14 @@
 import { expect } from 'chai';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
-import type { Disgover } from '../../src/index.js';
 import { Identity } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sizeOf } from '../support/size-of.js';
 
 const HOUR_MS = 3_600_000;
 const MINUTE_MS = 60_000;
 const ENTITY = idOf('entity');
-const sizeOf = (node: Disgover, wanted: string) =>
-  node.snapshot().collections.find(({ name }) => name === wanted)?.size;
 
 for (const hours of [5, -5]) {
   describe(`a group whose wall clocks jump by ${hours} hours`, () => {

@@ -2,9 +2,10 @@ import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
 import { joinCluster } from '../../src/cluster/index.js';
 import type { Disgover } from '../../src/index.js';
-import { ActorNodes, OWNER_FAULTS, sizeOf } from '../support/actor-nodes.js';
+import { ActorNodes, OWNER_FAULTS } from '../support/actor-nodes.js';
 import { expectCode } from '../support/expect-code.js';
 import type { NodeOptions } from '../support/simulated-nodes.js';
+import { sizeOf } from '../support/size-of.js';
 
 const name = 'cart-42';
 type Three = [Disgover, Disgover, Disgover];

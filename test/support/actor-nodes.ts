@@ -54,8 +54,3 @@ export class ActorNodes extends SimulatedNodes {
     return seen;
   }
 }
-
-/** The size of a collection of the node. */
-export function sizeOf(node: Disgover, collection: string): number {
-  return node.snapshot().collections.find(({ name }) => name === collection)?.size ?? Number.NaN;
-}

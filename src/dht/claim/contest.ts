@@ -31,6 +31,8 @@ type Decision = EncodedContact | Win;
 const PAUSE_MS = 500;
 /** A find waits at least this long for a host, so the one that decides may start that much earlier. */
 const SILENT_MS = 2 * limits.requestFloorMs;
+/** A find waits for a silent holder, and then the next one waits for the host: this many request timeouts. */
+const FIND_REQUESTS = 6;
 /** After this many splits, the other claimant may have won without our voters getting its contact. */
 const SPLITS_WITHOUT_FIND = 2;
 /** The failures of a round that the next one may not have. */
@@ -48,7 +50,6 @@ export class Contest {
   #stamp = 0;
   #since: number;
   #splits = 0;
-  #failures = 0;
 
   constructor(parts: ContestParts, given: EncodedContact, deadAfterMs: number) {
     this.#parts = parts;
@@ -123,7 +124,8 @@ export class Contest {
   #untilNextLook(): number {
     const deadInMs = this.#since + this.#deadAfterMs - this.#now;
     const leftMs = deadInMs > SILENT_MS ? deadInMs - SILENT_MS : deadInMs;
-    return leftMs > PAUSE_MS + this.#findMs || leftMs <= 0 ? PAUSE_MS : leftMs;
+    const findMs = FIND_REQUESTS * this.#parts.roundTrip.deadlineMs;
+    return leftMs > PAUSE_MS + findMs || leftMs <= 0 ? PAUSE_MS : leftMs;
   }
 
   /** The value of the id. Its host lives if it answers now, or has answered late since we met its copy. */
@@ -131,19 +133,12 @@ export class Contest {
     const { finder, arbitration } = this.#parts;
     const { id } = this.#given;
     const waitedMs = Math.floor(this.#now - this.#since);
-    const timeoutMs = this.#findMs * (1 + this.#failures);
     // With `agree`, several holders wait for a silent host at once, and not one after the other.
-    const find = (maxAgeMs: number) =>
-      finder.valueOf(id, { fresh: true, agree: 2, maxAgeMs, timeoutMs, signal });
+    const find = (maxAgeMs: number) => finder.valueOf(id, { fresh: true, agree: 2, maxAgeMs, signal });
     const values = await Promise.all((waitedMs < SILENT_MS ? [0] : [0, waitedMs]).map(find));
     const value = values.find((one) => one !== undefined && one.silence !== 'all') ?? values[0];
     if (value !== undefined && (value.isMerge || arbitration.isSet(value.contact))) throw claimOfSet(id);
     return value;
-  }
-
-  /** A dead owner may be a holder, too. A find with the usual deadline would wait long for it. */
-  get #findMs(): number {
-    return 6 * this.#parts.roundTrip.deadlineMs;
   }
 
   /** Returns the pause before the next round. @throws the error unless it may pass. */
@@ -151,7 +146,6 @@ export class Contest {
     this.isClaiming = false;
     if (signal.aborted || !(error instanceof DisgoverError && PASSING.test(error.code))) throw error;
     this.why = error.message;
-    this.#failures++;
     return PAUSE_MS;
   }
 }

@@ -26,8 +26,6 @@ export interface WatchedValue {
 
 export interface FinderParts extends SearchParts {
   readonly options: SearchParts['options'] & { readonly arbiterAdmission?: unknown };
-  /** The round-trip estimate over all peers. */
-  readonly roundTrip: { readonly deadlineMs: number };
   /** Contacts that the application has reported as unreachable. */
   readonly unreachable: Quarantine;
   readonly watches?: { current(id: ContactId): WatchedValue | undefined };

@@ -30,8 +30,8 @@ export class LookupPeer {
   /** Whether the node is close enough to the target to be a likely holder. */
   readonly isLikely: boolean;
   state: LookupPeerState = 'heard';
-  /** Whether the peer may omit its closest nodes from the reply if it has the target. */
-  exactWillDo = false;
+  /** Whether the lookup asks no other node until this one has answered or is late. */
+  isAskedAlone = false;
   /** Whether the node was among the k closest known nodes when it answered. */
   isHolder = true;
   lateAt = 0;
@@ -48,6 +48,14 @@ export class LookupPeer {
     this.toldBy = toldBy;
     this.depth = (toldBy?.depth ?? 0) + 1;
     this.isLikely = isLikely;
+  }
+
+  /**
+   * Whether the peer may omit its closest nodes from the reply if it has the target. Only a start node may:
+   * around a node from a reply, our table knows too few nodes.
+   */
+  get exactWillDo(): boolean {
+    return this.isAskedAlone && this.toldBy === undefined;
   }
 
   /** Records another contact of the node, in case the current one has an old or false address. */

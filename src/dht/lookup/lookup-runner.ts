@@ -13,6 +13,7 @@ import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
+import type { RoundTrip } from '../../net/session/round-trip.js';
 import type { ResolvedOptions } from '../options.js';
 import type { Bridges } from '../relay/bridges.js';
 import { isBridging, type Reach } from '../routing/reach.js';
@@ -39,6 +40,8 @@ export interface RunOptions {
   readonly burst?: boolean;
   /** Ends once `count` nodes have answered, even if closer ones are late. Default false. */
   readonly skipsLate?: boolean;
+  /** See `LookupOptions.patienceMs`. Ignored with several paths. */
+  readonly patienceMs?: number;
   /** Set if one holder is enough. A likely holder is then asked alone first. Default false. */
   readonly oneWillDo?: boolean;
   /** With `oneWillDo`: see `Holders.denials`. Ignored if a node has failed recently. */
@@ -74,6 +77,8 @@ export interface LookupRunnerParts {
     get(contact: EncodedContact): { readonly isOpen: boolean } | undefined;
     roundTripOf(id: ContactId): { readonly lateMs: number; readonly ms?: number | undefined };
   };
+  /** The round-trip estimate over all peers. */
+  readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
   readonly routing: Pick<Routing, 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'lookedUp'>;
   /** `toldBy` is the node that returned the contact. It is absent for a start node. */
   findNode(
@@ -203,8 +208,7 @@ export class LookupRunner {
       const request = exactWillDo ? { ...query, exactWillDo } : query;
       return checked(this.#parts.findNode(contact, request, { signal }, toldBy?.contact), contact);
     };
-    const lateMs = ({ contact, isLikely }: LookupPeer) =>
-      this.#lateMs(contact, isLikely && check !== undefined);
+    const lateMs = (peer: LookupPeer) => this.#lateMs(peer, peer.isLikely && check !== undefined);
     const deps = { ...this.#driver, findNode, lateMs };
     if (!onBehalf) return runLookup(lookup, deps, stop, visit);
     const { self, bridges } = this.#parts;
@@ -223,10 +227,8 @@ export class LookupRunner {
     return (await others.ask(stop, visit, isDue)) ? undefined : end;
   }
 
-  #lookup(
-    target: Key,
-    { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials, skipsLate }: RunOptions,
-  ): Lookup | DisjointLookup {
+  #lookup(target: Key, run: RunOptions): Lookup | DisjointLookup {
+    const { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials, skipsLate } = run;
     const kinds = this.#kinds?.length ?? 1;
     const { contact: self } = this.#parts.self;
     const options = {
@@ -234,6 +236,7 @@ export class LookupRunner {
       alpha: concurrency ?? this.alpha,
       burst,
       skipsLate,
+      patienceMs: paths === 1 ? run.patienceMs : undefined,
       maxCandidates: kinds * limits.lookupCandidates,
       maxRequests: kinds * (paths === 1 ? limits.lookupRequests : limits.lookupPathsRequests),
       kindsOf: this.#kinds && ((contact: EncodedContact) => this.#kindsOf(contact)),
@@ -254,11 +257,13 @@ export class LookupRunner {
   }
 
   /** `mayConfirm`: the node may dial a host and ask it before it answers. */
-  #lateMs(contact: EncodedContact, mayConfirm: boolean): number {
-    const { pool } = this.#parts;
+  #lateMs({ contact, isAskedAlone }: LookupPeer, mayConfirm: boolean): number {
+    const { pool, roundTrip } = this.#parts;
     const { lateMs, ms = 0 } = pool.roundTripOf(contact.id);
     const dials = Number(!pool.get(contact)?.isOpen) + Number(mayConfirm);
-    return lateMs + (dials * DIAL_ROUND_TRIPS + Number(mayConfirm)) * ms;
+    const moreTrips = dials * DIAL_ROUND_TRIPS + Number(mayConfirm);
+    // To ask alone only saves requests. That is not worth a wait for a node that is slower than others.
+    return Math.min(lateMs + moreTrips * ms, isAskedAlone ? roundTrip.fewMs(2 + moreTrips) : Infinity);
   }
 
   #kindsOf(contact: EncodedContact): readonly string[] {

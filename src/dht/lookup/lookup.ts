@@ -5,7 +5,7 @@
 // lookup ends when the k closest live nodes have answered. A slow peer does not delay the next request, but
 // the end waits for it, so that a miss is reliable.
 //
-// If one holder is enough, a likely holder is asked alone first. This saves a find two requests.
+// If one holder is enough, a likely holder is asked alone until it is late. This saves a find two requests.
 
 import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -26,6 +26,8 @@ export interface LookupOptions {
   readonly burst?: boolean | undefined;
   /** Whether the lookup may end while late nodes have not answered. */
   readonly skipsLate?: boolean | undefined;
+  /** How long the end waits for a late node if half of the k closest have answered. Default: until it fails. */
+  readonly patienceMs?: number | undefined;
   /** Set if one holder is enough. */
   readonly holders?: Holders | undefined;
   /** Our own key, if we can be a holder ourselves. */
@@ -39,6 +41,8 @@ export interface LookupOptions {
 
 export type LookupMove =
   | { readonly type: 'ask'; readonly peer: LookupPeer }
+  /** Report the peer as failed, although its request goes on. */
+  | { readonly type: 'giveUp'; readonly peer: LookupPeer }
   /** Wait for a reply, a failure or the time `until`. */
   | { readonly type: 'wait'; readonly until: number | undefined }
   | { readonly type: 'end'; readonly reason: LookupEnd };
@@ -61,15 +65,15 @@ export class Lookup {
   readonly #inFlight = new Set<LookupPeer>();
   /** How many nodes were not even dialled. Up to maxRequests of them do not count against the budget. */
   #freeFailures = 0;
-  /** Set once a likely holder has answered. From then on, alpha nodes are asked at once. */
-  #hasHolderAnswered: boolean;
+  /** Whether a likely holder is asked alone. Once one has answered or is late, alpha nodes are asked at once. */
+  #asksAlone: boolean;
   /** Whether a reply has contained the target. */
   #isHeld = false;
 
   constructor(target: Key, options: LookupOptions) {
     this.target = target;
     this.#options = options;
-    this.#hasHolderAnswered = options.holders === undefined;
+    this.#asksAlone = options.holders !== undefined;
     this.#peers = new ClosestList(target, options.maxCandidates);
   }
 
@@ -104,16 +108,20 @@ export class Lookup {
     for (const peer of this.#inFlight) {
       if (peer.state !== 'asked' || peer.lateAt > now) continue;
       peer.state = 'late';
+      if (peer.isLikely) this.#asksAlone = false;
       this.#tryElsewhere(peer);
     }
     const candidate = this.#candidate();
     if (candidate !== undefined && this.requests < this.#options.maxRequests) {
-      return this.#hasRoom() ? { type: 'ask', peer: candidate } : { type: 'wait', until: this.#nextLate() };
+      if (!this.#hasRoom()) return { type: 'wait', until: this.#nextLate() };
+      candidate.isAskedAlone = this.#asksAlone && candidate.isLikely;
+      return { type: 'ask', peer: candidate };
     }
     if (this.#isDenied() || this.#isSettled())
       return { type: 'end', reason: this.answers === 0 ? 'no-nodes' : 'closest' };
-    if (this.#inFlight.size > 0) return { type: 'wait', until: this.#nextLate() };
-    return { type: 'end', reason: 'requests' };
+    if (this.#inFlight.size === 0) return { type: 'end', reason: 'requests' };
+    const until = this.#nextLate();
+    return until === undefined ? this.#awaitLate(now) : { type: 'wait', until };
   }
 
   /** Records that the request was sent. From `lateAt` on, the peer counts as late. */
@@ -121,8 +129,6 @@ export class Lookup {
     if (peer.state !== 'heard') return;
     peer.state = 'asked';
     peer.lateAt = lateAt;
-    // Only a start node may omit its neighbours. Around a node from a reply, our table knows too few nodes.
-    peer.exactWillDo = peer.isLikely && peer.toldBy === undefined && !this.#hasHolderAnswered;
     this.#inFlight.add(peer);
     this.requests++;
   }
@@ -141,7 +147,7 @@ export class Lookup {
     this.#isHeld ||= hasTarget;
     peer.state = 'answered';
     if (this.#seen.get(peer.contact.id)?.state !== 'answered') this.#setCurrent(peer);
-    if (peer.isLikely) this.#hasHolderAnswered = true;
+    if (peer.isLikely) this.#asksAlone = false;
     this.answers++;
     this.hear(contacts, peer);
     peer.isHolder = this.#isHolder(peer, all);
@@ -240,7 +246,7 @@ export class Lookup {
   /** The closest likely holder with an open session, or else `first`. */
   #preferConnected(first: LookupPeer): LookupPeer {
     const { holders } = this.#options;
-    if (this.#hasHolderAnswered || holders === undefined) return first;
+    if (!this.#asksAlone || holders === undefined) return first;
     for (const peer of this.#peers.items) {
       if (!peer.isLikely) break;
       if (peer.state === 'heard' && holders.isConnected(peer.contact)) return peer;
@@ -257,7 +263,7 @@ export class Lookup {
       awaited++;
       if (isLikely) likely++;
     }
-    if (!this.#hasHolderAnswered && likely > 0) return false;
+    if (this.#asksAlone && likely > 0) return false;
     return awaited < (this.#isBurst() ? this.#options.k : this.#options.alpha);
   }
 
@@ -301,6 +307,18 @@ export class Lookup {
   #isBurst(): boolean {
     const { alpha, burst } = this.#options;
     return burst === true && this.#isSettled(alpha);
+  }
+
+  /** The move while only late requests are in flight. If most nodes are late, this node may be the slow one. */
+  #awaitLate(now: number): LookupMove {
+    const { k, patienceMs } = this.#options;
+    const closest = this.#peers.items.slice(0, k);
+    const late = closest.filter(({ state }) => state === 'late');
+    if (patienceMs === undefined || late.length > closest.length / 2)
+      return { type: 'wait', until: undefined };
+    const [peer] = this.#inFlight as Iterable<LookupPeer> as [LookupPeer];
+    const until = peer.lateAt + patienceMs;
+    return until <= now ? { type: 'giveUp', peer } : { type: 'wait', until };
   }
 
   #nextLate(): number | undefined {

@@ -60,7 +60,8 @@ const ended = new DisgoverError('CLOSED', 'the lookup has ended');
 
 /**
  * Resolves to the reason for the end of the lookup, or to `undefined` if `visit` has ended it. Rejects with
- * the signal's reason or with an error from `visit`. In every case it aborts the requests in flight at once.
+ * the signal's reason or with an error from `visit`. It aborts the requests in flight at once, unless it resolves
+ * while one is late: the failure of that request keeps a silent node out of the next lookups.
  */
 export function runLookup(
   lookup: LookupMachine,
@@ -81,7 +82,8 @@ class Driver implements Waiter {
   readonly #signal: Abortable;
   readonly #visit: Visit;
   readonly #requests = new AbortScope();
-  // Bounded by the requests in flight.
+  // Both are bounded by the requests in flight.
+  readonly #asked = new Set<LookupPeer>();
   readonly #arrived: QueryStep[] = [];
   // Rings when the first request in flight becomes late. It is only ever moved to an earlier time.
   #alarm: Alarm | undefined;
@@ -98,7 +100,8 @@ class Driver implements Waiter {
   }
 
   onAbort(reason: unknown): void {
-    this.#finish(reason);
+    this.#finish();
+    this.#requests.abort(reason);
     this.outcome.reject(reason);
   }
 
@@ -109,8 +112,7 @@ class Driver implements Waiter {
     try {
       while (!this.#isOver && this.#step());
     } catch (error) {
-      this.#finish(ended);
-      this.outcome.reject(error);
+      this.onAbort(error);
     } finally {
       this.#isRunning = false;
     }
@@ -125,9 +127,10 @@ class Driver implements Waiter {
     }
     const move = this.#lookup.next(this.#parts.now());
     if (move.type === 'ask') this.#ask(move.peer);
+    else if (move.type === 'giveUp') this.#giveUp(move.peer);
     else if (move.type === 'end') this.#end(move.reason);
     else if (move.until !== undefined) this.#watch(move.until);
-    return move.type === 'ask';
+    return move.type === 'ask' || move.type === 'giveUp';
   }
 
   #take(step: QueryStep): void {
@@ -149,14 +152,26 @@ class Driver implements Waiter {
     const { now, lateMs, findNode } = this.#parts;
     const sentAt = now();
     this.#lookup.asked(peer, sentAt + lateMs(peer));
+    this.#asked.add(peer);
     findNode(peer, this.#requests).then(
       (nodes) => this.#arrive({ type: 'answered', peer, nodes, ms: now() - sentAt }),
       (error) => this.#arrive({ type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt }),
     );
   }
 
+  #giveUp(peer: LookupPeer): void {
+    const error = new DisgoverError('TIMEOUT', 'no answer, long after the other nodes');
+    this.#take({
+      type: 'failed',
+      peer,
+      error,
+      ms: this.#parts.now() - peer.lateAt + this.#parts.lateMs(peer),
+    });
+  }
+
   #arrive(step: QueryStep): void {
-    if (this.#isOver) return;
+    this.#asked.delete(step.peer);
+    if (this.#isOver || step.peer.state === 'failed') return;
     this.#arrived.push(step);
     this.run();
   }
@@ -173,14 +188,15 @@ class Driver implements Waiter {
 
   #end(reason: LookupEnd | undefined): void {
     if (this.#isOver) return;
-    this.#finish(ended);
+    const isLate = ({ state }: LookupPeer) => state === 'late' || state === 'failed';
+    this.#finish();
+    if (![...this.#asked].some(isLate)) this.#requests.abort(ended);
     this.outcome.resolve(reason);
   }
 
-  #finish(reason: unknown): void {
+  #finish(): void {
     this.#isOver = true;
     this.#alarm?.cancel();
     unwait(this.#signal, this);
-    this.#requests.abort(reason);
   }
 }

@@ -26,6 +26,8 @@ export interface SearchParts extends AnsweredCopiesParts {
   };
   readonly self: Pick<OwnNode, 'contact' | 'isDialOnly' | 'transportNames'>;
   readonly alarms: Alarms;
+  /** The round-trip estimate over all peers. */
+  readonly roundTrip: { readonly deadlineMs: number };
   readonly lookupRunner: LookupRunner;
   readonly routing: { isTooFarToHold(key: Key): boolean };
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
@@ -115,7 +117,7 @@ export class Search {
   }
 
   async #lookUp(isDivided: boolean): Promise<End> {
-    const { lookupRunner } = this.#parts;
+    const { lookupRunner, roundTrip } = this.#parts;
     const { wanted, signal, onBehalf, fresh, agree, paths, onAnswer } = this.#options;
     const query = { target: { id: bytesOfContactId(this.#id) }, wanted, watch: onAnswer && true };
     const oneWillDo = agree === 1;
@@ -126,6 +128,8 @@ export class Search {
       oneWillDo,
       timeoutMs: this.leftMs,
       count: lookupRunner.replicas,
+      // A holder may wait for a host. Its request fails much later, after a second dial.
+      patienceMs: wanted.waitMs + roundTrip.deadlineMs,
       burst: oneWillDo || onAnswer !== undefined,
       denials: fresh || !oneWillDo ? undefined : DENIALS,
       asksBridges: () => this.#asksBridges(),

@@ -25,7 +25,6 @@ export interface WatchesParts {
   readonly contacts: Pick<Contacts, 'registrations' | 'cache'>;
   readonly finder: Pick<Finder, 'valueOf'>;
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
-  readonly roundTrip: { readonly deadlineMs: number };
   readonly reports: { fault(error: unknown): void };
 }
 
@@ -146,7 +145,7 @@ export class Watches {
     const { alarms, reports } = this.#parts;
     for (let failures = 0; !watch.stop.aborted; ) {
       try {
-        await this.#find(watch, failures);
+        await this.#find(watch);
         failures = 0;
       } catch (error) {
         if (!(error instanceof DisgoverError)) reports.fault(error);
@@ -165,8 +164,8 @@ export class Watches {
     }
   }
 
-  async #find(watch: Watch, failures: number): Promise<void> {
-    const { finder, contacts, roundTrip } = this.#parts;
+  async #find(watch: Watch): Promise<void> {
+    const { finder, contacts } = this.#parts;
     const { id, stop: signal } = watch;
     const release = await this.#turns.acquire(signal);
     watch.state = 'finding';
@@ -176,16 +175,7 @@ export class Watches {
       answers.push(step) > 0 && answers.filter(({ nodes }) => nodes.lease !== 0).length >= HOLDERS;
     try {
       const isEnough = await this.#areHoldersEnough();
-      // A dead host may be a holder, too. A find with the usual deadline would wait long for it.
-      const timeoutMs = isEnough && failures === 0 ? 6 * roundTrip.deadlineMs : limits.lookupMs;
-      const asked = {
-        fresh: true,
-        alive: true,
-        agree: HOLDERS,
-        timeoutMs,
-        signal,
-        ...(isEnough && { onAnswer }),
-      };
+      const asked = { fresh: true, alive: true, agree: HOLDERS, signal, ...(isEnough && { onAnswer }) };
       const contact = (await finder.valueOf(id, asked))?.contact;
       signal.throwIfAborted();
       if (contact === undefined) contacts.cache.delete(id);

@@ -10,11 +10,14 @@ const GRANULARITY_MS = 100;
 /** The minimum of `lateMs`. Timers and the event loop are too imprecise for less. */
 const LATE_FLOOR_MS = 20;
 const FIRST_LATE_MS = 250;
+/** Each sample raises the least round trip by this factor, so that old samples are forgotten. */
+const AGING = 1.05;
 
 export class RoundTrip {
   readonly #onSample: ((ms: number) => void) | undefined;
   #smoothedMs: number | undefined;
   #variationMs = 0;
+  #leastMs = Number.POSITIVE_INFINITY;
   #backOff = 1;
 
   constructor(onSample?: (ms: number) => void) {
@@ -24,6 +27,7 @@ export class RoundTrip {
   /** Adds a measured round trip. */
   learn(ms: number): void {
     this.#backOff = 1;
+    this.#leastMs = Math.min(ms, AGING * Math.max(this.#leastMs, 1));
     if (this.#smoothedMs === undefined) {
       this.#smoothedMs = ms;
       this.#variationMs = ms / 2;
@@ -50,6 +54,11 @@ export class RoundTrip {
   get lateMs(): number {
     if (this.#smoothedMs === undefined) return FIRST_LATE_MS;
     return Math.min(Math.max(this.#smoothedMs + K * this.#variationMs, LATE_FLOOR_MS), limits.requestFirstMs);
+  }
+
+  /** The time of `count` of the fastest recent round trips. Unlike the mean, a busy moment does not raise it. */
+  fewMs(count: number): number {
+    return Math.max(count * this.#leastMs, LATE_FLOOR_MS);
   }
 
   /** The smoothed round trip. `undefined` before the first sample. */

@@ -174,6 +174,13 @@ describe('Lookup', () => {
       expect(manual.ask()).to.deep.equal([5]);
     });
 
+    it('asks alpha nodes at once after a likely holder was late', () => {
+      const manual = new ManualLookup([3, 4, 5], {}, { likelyUntil: 5 });
+      manual.ask();
+      manual.now = 100;
+      expect(manual.ask()).to.deep.equal([4, 5]);
+    });
+
     it('requests only the exact contact from a single likely holder of its own table', () => {
       const willDo = (manual: ManualLookup, distance: number) => manual.peers.get(distance)?.exactWillDo;
       const manual = new ManualLookup([3, 4, 5], {}, { likelyUntil: 4 });
@@ -417,6 +424,18 @@ describe('Lookup', () => {
       expect(manual.move).to.deep.equal({ type: 'wait', until: undefined });
       manual.answer(1);
       expect(manual.move).to.deep.equal(ended('closest'));
+    });
+
+    it('gives it up after `patienceMs`, if half of the closest have answered', () => {
+      const manual = new ManualLookup([1, 2, 3], {}, { alpha: 3, patienceMs: 1_000 });
+      manual.ask(100);
+      manual.answer(2);
+      manual.now = 100;
+      expect(manual.move).to.deep.equal({ type: 'wait', until: undefined });
+      manual.answer(3);
+      expect(manual.move).to.deep.equal({ type: 'wait', until: 1_100 });
+      manual.now = 1_100;
+      expect(manual.move).to.deep.equal({ type: 'giveUp', peer: manual.peers.get(1) });
     });
 
     it('ends without it once k closer ones have answered', () => {

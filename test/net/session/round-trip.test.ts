@@ -19,6 +19,11 @@ describe('RoundTrip', () => {
     expect([roundTrip.ms, roundTrip.deadlineMs, roundTrip.lateMs]).to.deep.equal([400, 1_200, 1_200]);
   });
 
+  it('counts a few round trips by the fastest recent ones, and at least 20 ms', () => {
+    expect([learnt(400, 10, 400).fewMs(4), learnt(400, 1).fewMs(4)]).to.deep.equal([42, 20]);
+    expect(learnt(10, ...new Array<number>(100).fill(400)).fewMs(4)).to.equal(1_600);
+  });
+
   it('smooths by an eighth, and the variation by a quarter, as RFC 6298 does', () => {
     const roundTrip = learnt(400, 800);
     expect(roundTrip.ms).to.equal(450);

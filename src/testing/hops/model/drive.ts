@@ -42,7 +42,7 @@ export function drive(
     }
     const first = earliest(arrivals);
     if (first === undefined) throw new Error('the lookup waits, and nothing is under way');
-    if (move.until !== undefined && move.until < (arrivals[first] as Arrival).at) {
+    if (move.type === 'wait' && move.until !== undefined && move.until < (arrivals[first] as Arrival).at) {
       now = move.until;
       continue;
     }
