@@ -2,25 +2,25 @@
 
 import { figureNames, type HopsLookup } from '../../testing/hops/figures.js';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
-import { type HopsCell, parameterNames, parameters } from '../../testing/hops/parameters.js';
+import { type HopsCell, holdersOf, parameterNames, parameters } from '../../testing/hops/parameters.js';
 import { type Origin, spelled } from './labels.js';
 
 type Value = string | number | boolean | undefined;
 
 const ROWS_IN_PART = 1_000;
 
-/** A lookup has its own `target`, which may be `absent`. */
-const settings = parameterNames.filter((name) => name !== 'target');
+/** A lookup has its own `target`, which may be `absent`. `replicas` is last, so that no column has moved. */
+const settings = parameterNames.filter((name) => name !== 'target' && name !== 'replicas');
 const measured = ['target', 'found', ...figureNames] as const;
 
 /** Yields the text in parts: the whole may not fit in memory. */
 export function* csvOf(results: readonly HopsResult[], origin: Origin): Generator<string> {
   const names = ['version', 'mode', ...settings, 'latency', 'arbiter', 'network', 'lookup', ...measured];
-  yield `${names.map((name) => spelled(name, '_')).join(',')}\n`;
+  yield `${names.map((name) => spelled(name, '_')).join(',')},replicas\n`;
   for (const { cell, lookups } of results) {
     const start = fieldsOf(settingOf(cell, origin));
     const rowOf = (lookup: HopsLookup, i: number) =>
-      `${start},${fieldsOf([lookup.network, i, ...measured.map((name) => rounded(lookup[name]))])}\n`;
+      `${start},${fieldsOf([lookup.network, i, ...measured.map((name) => rounded(lookup[name])), holdersOf(cell)])}\n`;
     for (let first = 0; first < lookups.length; first += ROWS_IN_PART)
       yield lookups
         .slice(first, first + ROWS_IN_PART)

@@ -93,6 +93,7 @@ function withDefaults(mode: HopsCell['mode'], values: Partial<HopsParameters>): 
 
 function checkCell(cell: HopsCell, nameOf: NameOf): HopsCell {
   const limited = [
+    ['replicas', 'k'],
     ['alpha', 'k'],
     ['paths', 'k'],
     ['denials', 'k'],

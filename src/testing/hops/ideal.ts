@@ -5,7 +5,7 @@ import { type HopsLookup, histogramOf } from './figures.js';
 import { Network } from './model/network.js';
 import type { HopsCell } from './parameters.js';
 
-/** Means of the textbook lookup, for the `nodes`, `k`, `alpha` and `target` of a cell. */
+/** Means of the textbook lookup, for the `nodes`, `k`, `replicas`, `alpha` and `target` of a cell. */
 export interface HopsIdeal {
   readonly hops: number;
   readonly requests: number;
@@ -24,7 +24,16 @@ export function idealOf({ nodes, k, paths, target, lookups: measured, ...rest }:
   // Each of several paths has one request in flight.
   const alpha = paths > 1 ? paths : rest.alpha;
   const lookups = Math.min(MAX_LOOKUPS, Math.max(MIN_LOOKUPS, LOOKUPS_FOR_ONE * measured));
-  const [cell] = cellsOf({ model: true, plain: true, nodes, k, alpha, target, lookups }) as [HopsCell];
+  const [cell] = cellsOf({
+    model: true,
+    plain: true,
+    nodes,
+    k,
+    alpha,
+    target,
+    lookups,
+    ...(target === 'entity' && { replicas: rest.replicas }),
+  }) as [HopsCell];
   const finds = Array.from({ length: cell.networks }, (_, seed) => {
     const network = new Network(cell, seed);
     return Array.from({ length: Math.ceil(lookups / cell.networks) }, () => network.find());

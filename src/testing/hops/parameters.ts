@@ -6,8 +6,10 @@ import { limits } from '../../base/limits.js';
 export interface HopsParameters {
   /** Default 1,000. */
   readonly nodes: number;
-  /** The size of a bucket, and the number of holders. Default 20. */
+  /** The size of a bucket. Default 20. */
   readonly k: number;
+  /** The number of holders. Default 0: as many as `k`. */
+  readonly replicas: number;
   /** The requests that a lookup has in flight. Default 3, or `k` if that is less. */
   readonly alpha: number;
   /** Disjoint paths. With several, each has one request in flight. Default 1. */
@@ -86,7 +88,13 @@ const modelSwitch = { values: { type: 'switch' }, usual: false, mode: 'model' } 
 /** In the order of a sweep: the last parameter changes fastest. */
 export const parameters: Readonly<Record<ParameterName, Parameter>> = {
   nodes: { about: 'nodes in the network', values: integer(2, MAX_NODES), usual: 1_000 },
-  k: { about: 'size of a bucket, and number of holders', values: integer(1, MAX_K), usual: MAX_K },
+  k: { about: 'size of a bucket', values: integer(1, MAX_K), usual: MAX_K },
+  replicas: {
+    about: 'number of holders, at most k (default: k)',
+    values: integer(0, MAX_K),
+    usual: 0,
+    needs: ['a lookup of an entity', ({ target }) => target === 'entity'],
+  },
   alpha: {
     about: 'requests that a lookup has in flight, at most k (default: 3)',
     values: integer(1, MAX_K),
@@ -165,3 +173,8 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
 };
 
 export const parameterNames = Object.keys(parameters) as readonly ParameterName[];
+
+/** How many of the closest nodes hold the target, and must answer before its lookup ends. */
+export function holdersOf({ k, replicas, target }: HopsCell): number {
+  return (target === 'entity' && replicas) || k;
+}

@@ -73,6 +73,15 @@ describe('measureHops', () => {
     expect(figures.requestsToEnd?.mean).to.be.at.least(small.k);
   });
 
+  it('needs more hops with fewer replicas, as the model does', async () => {
+    const hopsOf = async (options: object) => {
+      const results = await measureHops({ ...small, ...options, replicas: [1, small.k] });
+      return results.map(({ found, cell, figures }) => (found === cell.lookups && figures.hops?.mean) || 0);
+    };
+    for (const [few = 0, many = 0] of [await hopsOf({}), await hopsOf({ model: true })])
+      expect(few).to.be.above(many).and.to.be.above(0);
+  });
+
   it('dials dead nodes in vain', async () => {
     const { lookups } = await measure({ dead: 0.5, alpha: 1, latency: [[80]] });
     expect(lookups.filter(({ dials = 0, requests = 0 }) => dials > requests)).to.not.be.empty;

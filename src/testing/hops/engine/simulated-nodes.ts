@@ -14,7 +14,7 @@ import { ScenarioNetwork } from '../../scenario/scenario-network.js';
 import type { NodeOptions, ScenarioNode, StartingNode } from '../../scenario/scenario-node.js';
 import { VirtualRuntime } from '../../virtual-runtime.js';
 import type { HopsSetting } from '../cells.js';
-import type { HopsCell } from '../parameters.js';
+import { type HopsCell, holdersOf } from '../parameters.js';
 import { delaysOf } from './latency.js';
 import { Lies } from './lies.js';
 import { tapped } from './tapped-transport.js';
@@ -51,6 +51,7 @@ export class SimulatedNodes {
     const options = (node: StartingNode): NodeOptions => ({
       ...arbiter,
       hintBytes,
+      replicas: holdersOf(cell),
       logger,
       transport: this.#transportOf(node),
     });
@@ -141,11 +142,13 @@ export class SimulatedNodes {
     );
   }
 
-  /** The ids of the k living nodes closest to the id. */
+  /** The ids of the living nodes that would hold the id. */
   closest(id: string, except?: ScenarioNode): string[] {
     const others = this.scenario.up.filter((node) => node !== except);
     const places = others.map((node) => ({ id: node.id, key: this.scenario.keyOf(node) }));
-    return closestOf(keyOf(bytesOfContactId(id as ContactId)), places, this.#cell.k).map((place) => place.id);
+    return closestOf(keyOf(bytesOfContactId(id as ContactId)), places, holdersOf(this.#cell)).map(
+      (place) => place.id,
+    );
   }
 
   async #add(seeds?: readonly ScenarioNode[]): Promise<void> {

@@ -11,7 +11,7 @@ import { samplerOf } from '../../distribution.js';
 import { SeededRandom } from '../../seeded-random.js';
 import { checkHonest } from '../cells.js';
 import type { Outcome } from '../figures.js';
-import type { HopsCell } from '../parameters.js';
+import { type HopsCell, holdersOf } from '../parameters.js';
 import { liesOf } from './adversaries.js';
 import { Contacts, indexOf } from './contacts.js';
 import { drive } from './drive.js';
@@ -63,7 +63,7 @@ export class Network {
     const { outcome, lookup, asker, point, time } = this.#run(false);
     const reached = new Set(lookup.closest.map(({ contact }) => indexOf(contact)));
     const isAlive = (index: number) => index !== asker && this.#isDead[index] === 0;
-    const closest = this.#nodes.closest(point, this.#cell.k, isAlive);
+    const closest = this.#nodes.closest(point, holdersOf(this.#cell), isAlive);
     return {
       ...outcome,
       requestsToEnd: lookup.requests,
@@ -74,12 +74,12 @@ export class Network {
   }
 
   #run(endsWhenFound: boolean) {
-    const { k, target, late, tellKnown } = this.#cell;
+    const { target, late, tellKnown } = this.#cell;
     const [nodes, { exact }] = [this.#nodes, this.#bytes];
     const asker = this.#anyHonest();
     const node = target === 'node' ? this.#anyHonest(asker) : undefined;
     const point = node === undefined ? randomPoint(this.#random) : nodes.pointOf(node);
-    const holders = node === undefined ? nodes.closest(point, k) : [];
+    const holders = node === undefined ? nodes.closest(point, holdersOf(this.#cell)) : [];
     const hasTarget = (index: number, named: readonly EncodedContact[]) =>
       holders.includes(index) || named.some((contact) => indexOf(contact) === node);
 
@@ -122,7 +122,8 @@ export class Network {
   }
 
   #newLookup(key: Key): LookupMachine & Pick<Lookup, 'hear'> {
-    const { k, alpha, paths, target, nodes, plain, denials } = this.#cell;
+    const { alpha, paths, target, nodes, plain, denials } = this.#cell;
+    const k = holdersOf(this.#cell);
     const options = { k, alpha, maxCandidates: limits.lookupCandidates, maxRequests: limits.lookupRequests };
     if (paths > 1)
       return new DisjointLookup(key, paths, { ...options, maxRequests: limits.lookupPathsRequests });
