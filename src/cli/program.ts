@@ -12,6 +12,7 @@ type Define = (command: Command, context: Context, load: (other: Command) => Pro
 const commands: readonly [name: string, summary: string, load: () => Promise<{ define: Define }>][] = [
   ['demo', 'start here: five agents that find each other', () => import('./commands/demo.js')],
   ['demo-agent', '', () => import('./demo/demo-agent.js')],
+  ['demo-host', '', () => import('./demo/demo-host.js')],
   ['node', 'run a node until Ctrl-C or SIGTERM', () => import('./commands/node.js')],
   ['agent', 'run a node with an HTTP interface, beside any application', () => import('./commands/agent.js')],
   ['find', 'find the contact of an id or a name', () => import('./commands/find.js')],

@@ -15,10 +15,13 @@ const steps = [
   ['resolves', 'delhi'],
   ['finds', 'quito', 'delhi'],
   ['find', 'all', 'all', 'all', 'all', 'all'],
-  ['is killed', 'lima'],
+  ['is killed', 'lima', 'owner'],
   ['miss', 'all'],
   ['fails', 'server'],
   ['recovers', 'server'],
+  ['start', 'hosts'],
+  ['claim', 'hosts'],
+  ['sees', 'caller', 'caller'],
 ];
 
 /** An orphan that has ended stays a zombie where process 1 reaps none, as in some containers. */

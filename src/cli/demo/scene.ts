@@ -173,7 +173,7 @@ export class Scene {
   }
 }
 
-async function timed<Value>(
+export async function timed<Value>(
   run: () => Promise<Value>,
 ): Promise<{ readonly value: Value } & Pick<Shown, 'ms'>> {
   const startedAt = performance.now();

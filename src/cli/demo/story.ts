@@ -3,6 +3,7 @@
 import type { Contact } from '../../index.js';
 import type { DemoProcess } from './demo-process.js';
 import { DemoServer } from './demo-server.js';
+import { race } from './race.js';
 import { Scene } from './scene.js';
 import type { Stage } from './stage.js';
 
@@ -14,7 +15,7 @@ const DATABASE = '10.0.7.12:5432';
 const SHOP = { primary: '10.0.7.13:443', standby: '10.0.7.14:443' };
 const RECEPTIONIST = { path: '/user/receptionist' };
 
-/** Runs the eight chapters. Each one builds on the state that the previous ones have left. */
+/** Runs the chapters. Each one with agents builds on the state that the previous ones have left. */
 export async function runStory(cast: Cast, stage: Stage): Promise<void> {
   const scene = new Scene(
     names.map((name) => cast[name]),
@@ -23,6 +24,7 @@ export async function runStory(cast: Cast, stage: Stage): Promise<void> {
   for (const chapter of [meeting, receptionist, domainNames, service, move, crash, comeback, failover]) {
     await chapter(cast, stage, scene);
   }
+  await race(stage);
 }
 
 async function meeting({ oslo, lima, cairo, quito, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
