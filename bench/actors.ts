@@ -1,6 +1,7 @@
 // Claims and watches: races, take-overs and notices in virtual time; cost and size over TCP.
 
 import { cost } from './actors/cost.js';
+import { example } from './actors/example.js';
 import { million } from './actors/million.js';
 import { races, takeOvers } from './actors/races.js';
 import { survival } from './actors/survival.js';
@@ -9,7 +10,7 @@ import { choices, file, type Given, integer, seed } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { isReached, printFigures, type Run } from './processes/figures.js';
 
-const parts = { races, takeovers: takeOvers, notices, idle, survival, cost, million };
+const parts = { races, takeovers: takeOvers, notices, idle, survival, cost, million, example };
 const names = Object.keys(parts) as (keyof typeof parts)[];
 
 export const flags = {

@@ -2,10 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { serve } from '../lib/child.js';
-import type { Disgover } from '../lib/disgover.js';
+import { type Disgover, tcp } from '../lib/disgover.js';
+import { FaultyTransport } from '../lib/faulty-transport.js';
 import { cpuMsOf } from '../lib/processor-time.js';
 import { chooser } from '../lib/random.js';
-import { startNode, startNodes } from './nodes.js';
+import { inFlight, startNode, startNodes } from './nodes.js';
 
 export interface Measured {
   readonly registerMs: number;
@@ -17,6 +18,7 @@ export interface Measured {
 
 const NODES = 20;
 const DRAWN = 10_000;
+const IN_FLIGHT = 256;
 /** Each host registers this many at once. */
 const BATCH = 5_000;
 const options = { replicas: 3, heldBytes: 256 * 1_048_576 };
@@ -29,7 +31,10 @@ function heapBytes(): number {
 
 serve(async ({ actors, seed }: { readonly actors: number; readonly seed: number }): Promise<Measured> => {
   const choose = chooser(seed);
-  const nodes = await startNodes(NODES, options);
+  const nodes = await startNodes(NODES - 1, options);
+  const mortal = new FaultyTransport(tcp());
+  nodes.unshift(await startNode(nodes[0], { ...options, transport: mortal }));
+  await sleep(2_000);
   const each = Math.ceil(actors / NODES);
   const host = async (node: Disgover, slot: number) => {
     const register = (i: number) =>
@@ -38,14 +43,15 @@ serve(async ({ actors, seed }: { readonly actors: number; readonly seed: number 
       await Promise.all(Array.from({ length: Math.min(BATCH, each - from) }, (_, i) => register(from + i)));
   };
   const missed = async () => {
-    const finds = Array.from({ length: DRAWN }, async () => {
+    let count = 0;
+    await inFlight(IN_FLIGHT, DRAWN, async () => {
       const slot = choose(NODES);
       const found = await nodes[choose(NODES)]
         ?.find<{ mailbox: number }>({ name: `cart-${slot}-${choose(each)}` })
         .catch(() => undefined);
-      return found?.data?.mailbox === 9_000 + slot;
+      if (found?.data?.mailbox !== 9_000 + slot) count++;
     });
-    return (await Promise.all(finds)).filter((isFound) => !isFound).length;
+    return count;
   };
   const [heapBefore, cpuBefore] = [heapBytes(), cpuMsOf(process.pid)];
   for (const [slot, node] of nodes.entries()) await host(node, slot);
@@ -55,9 +61,10 @@ serve(async ({ actors, seed }: { readonly actors: number; readonly seed: number 
     missed: await missed(),
   };
   // The successor hosts the actors of the node that has gone.
-  await nodes[1]?.close({ withdraw: false });
-  nodes[1] = await startNode(nodes[0], options);
-  await host(nodes[1], 1);
+  mortal.kill();
+  await nodes[0]?.close({ withdraw: false });
+  nodes[0] = await startNode(nodes[1], options);
+  await host(nodes[0], 0);
   await sleep(5_000);
   return { ...measured, missedAfter: await missed() };
 });

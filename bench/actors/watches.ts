@@ -11,7 +11,7 @@ const WATCHERS_OF_AN_ID = 3;
 
 /** Each id is registered, changed, moved, ended and registered again. Then its host fails. */
 export async function notices({ nodes: size, seed }: Parameters): Promise<Figure[]> {
-  const nodes = new ActorNodes(seed, {}, { latencyMs: 25 });
+  const nodes = new ActorNodes(seed, {}, { latencyMs: 50 });
   const { runtime } = nodes;
   const times = { change: [] as number[], crash: [] as number[] };
   let wrong = 0;

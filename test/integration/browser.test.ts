@@ -289,6 +289,29 @@ describe('a page in a browser', () => {
     });
   });
 
+  context('beside another page', () => {
+    it('wins a claim alone, and the other page sees it close', async () => {
+      const both = await Promise.all([1, 2].map(() => open('/examples/browser/plain.html', '')));
+      const inBoth = (body: string) =>
+        Promise.all(both.map((page, i) => page.evaluate(`(async (i) => { ${body} })(${i})`)));
+      await inBoth(`
+        const { Disgover } = await import('/dist/browser/index.js');
+        const { ws } = await import('/dist/browser/transports/ws.js');
+        window.node = await Disgover.start({ transport: ws(), seeds: ['${seed}'] });`);
+      const results = await inBoth(`
+        const { isMine, contact } = await node.claim({ name: 'leader', data: i });
+        return [isMine, contact.data];`);
+      const winner = (results[0] as number[])[1] as number;
+      expect(results).to.deep.equal([0, 1].map((i) => [i === winner, winner]));
+      const other = both[1 - winner] as Page;
+      const next = 'watch.next().then(({ value }) => value?.data ?? null)';
+      await other.evaluate("void (window.watch = node.watch({ name: 'leader' }))");
+      expect(await other.evaluate(next)).to.equal(winner);
+      await both[winner]?.close();
+      expect(await other.evaluate(next)).to.equal(null);
+    });
+  });
+
   context('of any kind', () => {
     it('reports no error', () => {
       expect(faults).to.deep.equal([]);
