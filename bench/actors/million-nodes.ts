@@ -12,8 +12,9 @@ export interface Measured {
   readonly registerMs: number;
   /** With the memory of buffers. */
   readonly heapBytes: number;
-  readonly missed: number;
-  readonly missedAfter: number;
+  /** What each failed find gave. */
+  readonly missed: readonly string[];
+  readonly missedAfter: readonly string[];
 }
 
 const NODES = 20;
@@ -43,15 +44,15 @@ serve(async ({ actors, seed }: { readonly actors: number; readonly seed: number 
       await Promise.all(Array.from({ length: Math.min(BATCH, each - from) }, (_, i) => register(from + i)));
   };
   const missed = async () => {
-    let count = 0;
+    const reasons: string[] = [];
     await inFlight(IN_FLIGHT, DRAWN, async () => {
       const slot = choose(NODES);
       const found = await nodes[choose(NODES)]
         ?.find<{ mailbox: number }>({ name: `cart-${slot}-${choose(each)}` })
-        .catch(() => undefined);
-      if (found?.data?.mailbox !== 9_000 + slot) count++;
+        .catch((error: Error) => error);
+      if (found instanceof Error || found?.data?.mailbox !== 9_000 + slot) reasons.push(String(found));
     });
-    return count;
+    return reasons;
   };
   const [heapBefore, cpuBefore] = [heapBytes(), cpuMsOf(process.pid)];
   for (const [slot, node] of nodes.entries()) await host(node, slot);

@@ -82,7 +82,7 @@ export class Contest {
     const mayHaveHost = this.#stamp > 0 || this.#splits > SPLITS_WITHOUT_FIND || isDivided || listed;
     const value = mayHaveHost ? await this.#find(signal) : undefined;
     if (value !== undefined && value.silence !== 'all') return value.contact;
-    if (value ?? listed) this.#meet(value?.stamp || 1);
+    if (value ?? listed) this.#meet(value?.stamp || 1, Math.max(askedAt, value?.seenAt ?? 0));
     const deadAt = this.#since + this.#deadAfterMs;
     if (askedAt < deadAt - SILENT_MS || this.#now < deadAt)
       return (value ?? listed) ? this.#untilNextLook() : this.#ballot(0, signal);
@@ -112,11 +112,11 @@ export class Contest {
     return jittered(options.runtime, Math.min(rounds * Math.max(tookMs, 2), 3 * PAUSE_MS), 0.25);
   }
 
-  /** Returns whether the copy is a later one, whose host's silence begins now. */
-  #meet(stamp: number): boolean {
+  /** Returns whether the copy is a later one, whose host's silence begins at `since`. */
+  #meet(stamp: number, since = this.#now): boolean {
     if (stamp <= this.#stamp) return false;
     this.#stamp = stamp;
-    this.#since = this.#now;
+    this.#since = since;
     return true;
   }
 

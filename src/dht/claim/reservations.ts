@@ -54,6 +54,7 @@ export class Reservations {
     const stamp = contacts.copiesOf(id).reduce((latest, copy) => Math.max(latest, copy.stamp), -1);
     // Our own registration lives, whatever its stamp.
     const isTaken = (stamp >= 0 && Math.max(stamp, 1) > deadStamp) || contacts.registrations.has(id);
+    if (deadStamp > 0) this.#dropOld(id);
     return {
       verdict: isTaken ? 'taken' : this.#reserve(id, session),
       knowsCloser: session !== undefined && !routing.isAmongClosest(keyOf(bytesOfContactId(id)), closer + 1),
@@ -74,6 +75,12 @@ export class Reservations {
       if (until > now) return;
       this.#reserved.delete(id);
     }
+  }
+
+  /** A dead owner may have left a reservation at a voter that is no holder. A living claimant renews its own. */
+  #dropOld(id: ContactId): void {
+    const heardAt = this.#reserved.get(id)?.heardAt ?? Number.POSITIVE_INFINITY;
+    if (this.#parts.options.runtime.now() - heardAt >= RESERVED_MS) this.#reserved.delete(id);
   }
 
   #reserve(id: ContactId, session: Session | undefined): Vote['verdict'] {
