@@ -80,6 +80,7 @@ export class Engine {
   readonly routing: Routing;
   readonly lookupRunner: LookupRunner;
   readonly silentNodes = new SilentNodes();
+  readonly dispatcher: Dispatcher = new Dispatcher(this);
   readonly outOfReach: OutOfReach;
   readonly hostChecks: HostChecks;
   readonly confirmer: Confirmer;
@@ -119,7 +120,7 @@ export class Engine {
     this.contacts = new Contacts(this);
 
     // Sessions and requests
-    const dispatcher = new Dispatcher(this);
+    const { dispatcher } = this;
     this.peerKeys = new PeerKeyCache(() => runtime.randomBytes(SEED_BYTES));
     this.dialPolicy = new DialPolicy(this);
     this.rateLimiter = new RateLimiter(this);

@@ -188,6 +188,11 @@ export class Inbound implements SessionHost, ReceiveParts {
     return this.#parts.routing.isBeyond(reachOf(asker));
   }
 
+  isNew(): boolean {
+    const { options, holder } = this.#parts;
+    return options.replicas < options.k && holder.isNew;
+  }
+
   isUnreached(asker: Session): boolean {
     return this.#parts.holder.isUnreached(asker);
   }

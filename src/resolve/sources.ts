@@ -74,7 +74,7 @@ function ofNode(node: Node, signal: AbortSignal, runtime: Runtime): Source {
   const watched = new WatchedNames(node, signal, runtime);
   const entity = async (name: string, fresh: boolean) => {
     const contact = await node.find(idOf(name), { fresh, signal });
-    if (contact !== undefined) watched.use(name);
+    watched.use(name);
     return contact;
   };
   return {

@@ -83,14 +83,15 @@ describe('a resolver', () => {
   );
 
   it(
-    'of a plain node follows a move within a second, and stops watching a name that is not used',
+    'of a plain node follows a register and a move within a second, and stops watching a name that is not used',
     simulated(async (nodes) => {
       await nodes.startMany(24);
       const [caller, first, second] = [nodes.get('node-1'), nodes.get('node-2'), nodes.get('node-3')];
-      await first.register({ name: 'db', data: { host: 'first' } });
       const names = resolver(caller, { runtime: nodes.runtime });
-      expect(await hostsOf(names, 'db')).to.deep.equal(['first']);
+      expect(await hostsOf(names, 'db')).to.deep.equal([]);
+      await first.register({ name: 'db', data: { host: 'first' } });
       await nodes.runtime.sleep(1_000);
+      expect(await hostsOf(names, 'db')).to.deep.equal(['first']);
       await second.register({ name: 'db', data: { host: 'second' } });
       await nodes.runtime.sleep(1_000);
       expect([await hostsOf(names, 'db'), sizeOf(caller, 'watches')]).to.deep.equal([['second'], 1]);

@@ -210,6 +210,88 @@ describe('claim', () => {
       expect(await found(nodes)).not.to.include('stolen');
     }));
 
+  for (const count of [4, 24])
+    it(`leaves a withdrawn signed name to its key after another key's claim, among ${count} nodes`, () =>
+      world(
+        signed({ identity: owner }),
+        async (nodes) => {
+          const host = nodes.any();
+          const key = signed({ identity: new Identity(new Uint8Array(32)) });
+          const stranger = await nodes.start('stranger', ['node-0'], key);
+          await host.claim({ name });
+          await host.unregister({ name });
+          await expectCode(stranger.claim({ name }), 'ERR_ID_KEY_MISMATCH');
+          expect((await host.claim({ name, data: 'again' })).isMine).to.equal(true);
+          expect(await found(nodes)).to.deep.equal(['again']);
+        },
+        count,
+      ));
+
+  it('loses to the owner just after new nodes have replaced all holders, and a find has it', () =>
+    world(
+      { replicas: 3 },
+      async (nodes) => {
+        const [old, next, caller] = nodes.some(3) as [Disgover, Disgover, Disgover];
+        const names = Array.from({ length: 30 }, (_, i) => ({ name: `cart-${i}` }));
+        await Promise.all(names.map((given) => old.claim(given)));
+        await Promise.all(Array.from({ length: 25 }, (_, i) => nodes.start(`new-${i}`, ['node-0'])));
+        await nodes.runtime.sleep(500);
+        const isKept = async (given: { name: string }) =>
+          (await caller.find(given)) !== undefined && !(await next.claim(given)).isMine;
+        expect(await Promise.all(names.map(isKept))).not.to.include(false);
+      },
+      5,
+    ));
+
+  it('loses to an owner that only dials, while one of its relays answers', () =>
+    world({}, async (nodes) => {
+      const old = await nodes.start('old', ['node-0'], { listen: false });
+      const { contact } = await old.claim({ name });
+      const relays = [contact.transport].flat().map((address) => address?.via);
+      const next = nodes.all.find(({ id }) => !relays.includes(id)) as Disgover;
+      const hung = nodes.all.filter(({ id }) => relays.slice(0, 2).includes(id));
+      const thaws = hung.map((relay) => nodes.fail(relay, 'frozen'));
+      const { isMine } = await next.claim({ name });
+      for (const thaw of thaws) thaw();
+      expect([hung.length, isMine]).to.deep.equal([2, false]);
+    }));
+
+  it('ends at a successor that only dials, when the better owner is back', () =>
+    world(
+      byData,
+      async (nodes) => {
+        const old = await nodes.start('old', ['node-0'], { listen: false });
+        const next = await nodes.start('next', ['node-0'], { listen: false });
+        const first = await old.claim({ name, data: 'z' });
+        const heal = nodes.fail(old, 'cut off');
+        const second = await next.claim({ name, data: 'a' });
+        await nodes.runtime.sleep(20_000);
+        heal();
+        await nodes.runtime.sleep(30_000);
+        expect([second.isMine, first.lost.aborted, second.lost.aborted]).to.deep.equal([true, false, true]);
+      },
+      3,
+    ));
+
+  it('has its own contact and deadline beside an earlier call for the id', () =>
+    world({}, async (nodes) => {
+      const [host, next] = nodes.some(2) as [Disgover, Disgover];
+      const stop = new AbortController();
+      const aborted = host.claim({ name, data: 'aborted' }, { signal: stop.signal }).catch(() => {});
+      const wanted = host.claim({ name, data: 'wanted' });
+      stop.abort();
+      expect([await aborted, (await wanted).contact.data]).to.deep.equal([undefined, 'wanted']);
+      nodes.fail(host, 'killed');
+      const claimWithin = (timeoutMs: number) =>
+        next.claim({ name }, { timeoutMs }).catch(({ code }) => code);
+      const [early, late, soonest] = await Promise.all([2_000, 20_000, 1_000].map(claimWithin));
+      expect([early, late.isMine, soonest]).to.deep.equal([
+        'ERR_CLAIM_UNDECIDED',
+        true,
+        'ERR_CLAIM_UNDECIDED',
+      ]);
+    }));
+
   it('refuses the id of a set', () =>
     world(gSet({ path: 'of', leases: true }), async (nodes) => {
       const [member, host] = nodes.some(2) as [Disgover, Disgover];

@@ -48,10 +48,10 @@ describe('a frozen holder', () => {
     });
   }
 
-  it('delays a find that needs its answer by less than two seconds, and later finds not at all', () =>
+  it('delays a find that needs its answer by less than two seconds, and the next find not at all', () =>
     withFrozenHolder(async (msOf, nodes) => {
       expect(await msOf()).to.be.within(1_000, 2_000);
-      await nodes.runtime.sleep(5_000);
+      await nodes.runtime.sleep(1_000);
       expect(await msOf()).to.be.below(200);
     }));
 });

@@ -99,6 +99,46 @@ describe('watch', () => {
       6,
     ));
 
+  it('sees a node fail and return', () =>
+    world({}, async (nodes) => {
+      const [watcher, node] = nodes.some(2) as Three;
+      const watch = watcher.watch(node.id);
+      expect((await watch.next()).value?.id).to.equal(node.id);
+      const thaw = nodes.fail(node, 'frozen');
+      expect((await watch.next()).value).to.equal(undefined);
+      thaw();
+      expect((await watch.next()).value?.id).to.equal(node.id);
+    }));
+
+  it('sees the end of its own registration at a node that is cut off', () =>
+    world({}, async (nodes) => {
+      const host = nodes.any();
+      await host.register({ name, data: 1 });
+      const seen = nodes.watch(host, name);
+      await nodes.runtime.sleep(1_000);
+      const heal = nodes.fail(host, 'cut off');
+      await Promise.all([host.unregister({ name }).catch(() => {}), nodes.runtime.sleep(15_000)]);
+      heal();
+      expect(dataOf(seen)).to.deep.equal([1, undefined]);
+    }));
+
+  it('sees within 10 s that the host of 1,500 ids is frozen', () =>
+    world(
+      { replicas: 3 },
+      async (nodes) => {
+        const [watcher, host] = nodes.some(2) as Three;
+        const names = Array.from({ length: 1_500 }, (_, i) => `cart-${i}`);
+        await Promise.all(names.map((each) => host.register({ name: each })));
+        const watches = names.map((each) => nodes.watch(watcher, each));
+        await nodes.runtime.sleep(10_000);
+        const thaw = nodes.fail(host, 'frozen');
+        await nodes.runtime.sleep(10_000);
+        thaw();
+        expect(watches.filter((seen) => seen.length !== 2)).to.have.length(0);
+      },
+      12,
+    ));
+
   it('lets a find answer without a request', () =>
     world({}, async (nodes) => {
       const [watcher, host] = nodes.some(2) as Three;

@@ -109,6 +109,7 @@ export class SessionPeer {
       isDeferred: () => false,
       isDeclined: () => false,
       wordOn: () => ({}),
+      isNew: () => false,
       isUnreached: () => false,
       findFor: async () => undefined,
       ready: () => undefined,

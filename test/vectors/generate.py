@@ -247,6 +247,8 @@ def frame(message, ending=NONE):
             flags.append((8, b''.join(u8(VERDICTS.index(each['verdict'])) + u8(each['knowsCloser']) + u48(each['stamp']) for each in message['votes'])))
         if 'lease' in message:
             flags.append((9, u32(message['lease'])))
+        if message.get('isNew'):
+            flags.append((10, b''))
         if flags:
             ending = parts(*flags)
         return u8(0x91) + request_id + exact + near + contacts16(message['conflicts']) + ending
@@ -639,6 +641,7 @@ def frames():
         ('NODES with each verdict', {**NODES, 'votes': [{'verdict': each, 'knowsCloser': each == 'retry', 'stamp': 2**40 * (each == 'taken')} for each in VERDICTS]}),
         ('PONG of a claimant', {'type': 'pong', 'requestId': 1, 'word': {**ORIGIN, 'stamp': 0, 'isStarting': False, 'isClaiming': True}}),
         ('FIND-NODE that asks for a notice', {**FIND, 'watch': True}),
+        ('NODES of a new node', {**NODES, 'isNew': True}),
         ('NODES with a lease', {**NODES, 'lease': 2**32 - 1}),
         ('PING that polls, and ends two watches', {**PING, 'poll': {'lease': 7, 'number': 8, 'ended': ['Zg==', 'Zm9v']}}),
         ('PONG with a notice', {'type': 'pong', 'requestId': 1, 'news': {'isLeased': True, 'changed': ['Zm9v']}}),

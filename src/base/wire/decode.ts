@@ -301,6 +301,7 @@ function readNodes(reader: ByteReader, requestId: number, onUnknownPart?: OnUnkn
       else if (tag === NodesPart.declined) flags.declined = readAll(bytes, (part) => part.u16('declined'));
       else if (tag === NodesPart.votes) flags.votes = readVotes(bytes);
       else if (tag === NodesPart.lease) flags.lease = readMark(bytes);
+      else if (tag === NodesPart.isNew) flags.isNew = true;
       else onUnknownPart?.(tag, bytes);
     });
   return {

@@ -178,7 +178,7 @@ function listPart<Item, Value>(
 
 function encodeNodes(nodes: Nodes): Uint8Array {
   const { requestId, exact, contacts, conflicts, beyond, unreached, mark, extra } = nodes;
-  const { copy, waited, deferred, declined, votes, lease } = nodes;
+  const { copy, waited, deferred, declined, votes, lease, isNew } = nodes;
   writer.start(Kind.nodes).u32(requestId);
   writeOptional(exact?.contact);
   if (exact !== undefined) writer.u32(exact.ttlSeconds);
@@ -204,6 +204,7 @@ function encodeNodes(nodes: Nodes): Uint8Array {
     ],
     [NodesPart.votes, partOf(votes, writeVotes)],
     [NodesPart.lease, bytesOfMark(lease)],
+    [NodesPart.isNew, isNew ? EMPTY : undefined],
   ];
   return writeParts(parts, extra).frame();
 }

@@ -65,6 +65,7 @@ export const NodesPart = {
   declined: 7,
   votes: 8,
   lease: 9,
+  isNew: 10,
 } as const;
 
 /** The tags of extension parts. disgover's own extensions use those below 64. */
@@ -169,6 +170,8 @@ export interface Wanted {
   readonly waitMs: number;
   /** Whether a set should lack the parts of silent hosts. */
   readonly alive: boolean;
+  /** A notice follows when a host answers again, so its recent silence is enough. On the wire, it is `watch`. */
+  readonly isWatched?: boolean;
 }
 
 /** For lookups that need only the nodes of the answers. */
@@ -325,6 +328,8 @@ export interface Nodes {
   readonly votes?: readonly Vote[];
   /** Answers `watch`: the number for the asker's polls, or 0 if the sender has no room. */
   readonly lease?: number;
+  /** The sender has just started, so former holders may still have its copies. */
+  readonly isNew?: boolean;
   readonly extra?: readonly Part[] | undefined;
 }
 

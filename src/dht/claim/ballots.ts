@@ -48,7 +48,7 @@ export interface Outcome extends Pick<Vote, 'verdict' | 'stamp'> {
 }
 
 /** `gone`: the node refuses connections, so the next closest takes its place. */
-type Answer = Vote | 'gone' | 'silent';
+type Answer = (Vote & Pick<Nodes, 'isNew'>) | 'gone' | 'silent';
 
 interface Waiting {
   readonly reserve: Reserve;
@@ -86,8 +86,9 @@ export class Ballots {
     const key = keyOf(target.id);
     const count = Math.max(options.replicas, LEAST_VOTERS);
     const answers = new Map<ContactId, Answer>();
+    let width = count;
     const votersOf = (nodes: readonly EncodedContact[]) =>
-      nodes.filter((node) => answers.get(node.id) !== 'gone').slice(0, count);
+      nodes.filter((node) => answers.get(node.id) !== 'gone').slice(0, width);
     const isNear = likelyHolders(key, 4 * count, routing.networkSize);
     let known = lookupRunner.nearest(key, 2 * count).items;
     let hasLookedUp = false;
@@ -95,7 +96,7 @@ export class Ballots {
       const last = votersOf(known)[count - 1];
       const knowsCloser = [...answers.values()].some((answer) => isVote(answer) && answer.knowsCloser);
       if (!hasLookedUp && (last === undefined || !isNear(last) || knowsCloser)) {
-        known = (await approach(lookupRunner, target, 2 * count, { signal })).items;
+        known = (await approach(lookupRunner, target, count + width, { signal })).items;
         hasLookedUp = true;
       }
       const voters = votersOf(known);
@@ -104,6 +105,11 @@ export class Ballots {
       const votes = [...answers.values()].filter(isVote);
       const verdict = REFUSALS.find((refusal) => votes.some((vote) => vote.verdict === refusal));
       if (verdict !== undefined) return { verdict, stamp: Math.max(...votes.map(({ stamp }) => stamp)) };
+      // Former holders may have copies that new ones have not got yet.
+      if (width >= lookupRunner.k || votes.filter(({ isNew }) => isNew).length <= votes.length / 2) continue;
+      width = lookupRunner.k;
+      known = lookupRunner.nearest(key, count + width).items;
+      hasLookedUp = false;
     }
     return { verdict: 'abstains', stamp: 0 };
   }
@@ -190,8 +196,11 @@ export class Ballots {
       reserved: batch.map(({ reserve }) => reserve),
     };
     try {
-      const { votes } = await this.#parts.findNode(node, query, {});
-      for (const [i, { onAnswer }] of batch.entries()) onAnswer(votes?.[i] ?? 'silent');
+      const { votes, isNew } = await this.#parts.findNode(node, query, {});
+      for (const [i, { onAnswer }] of batch.entries()) {
+        const vote = votes?.[i];
+        onAnswer(vote === undefined ? 'silent' : isNew ? { ...vote, isNew } : vote);
+      }
     } catch (error) {
       const isGone = isRefused(error) || (error as DisgoverError).code === 'ERR_ID_MISMATCH';
       for (const { onAnswer } of batch) onAnswer(isGone ? 'gone' : 'silent');
@@ -199,6 +208,6 @@ export class Ballots {
   }
 }
 
-function isVote(answer: Answer): answer is Vote {
+function isVote(answer: Answer | undefined): answer is Exclude<Answer, string> {
   return typeof answer === 'object';
 }

@@ -82,6 +82,8 @@ export class Ownerships {
     const { registrar, contacts, self, alarms, roundTrip } = this.#parts;
     const { id } = given;
     signal.throwIfAborted();
+    const known = contacts.latest(id);
+    if (known !== undefined) this.checkKey(given, known);
     const lost = this.#own(id);
     const taking: Taking = { voters };
     this.#taking.set(id, taking);
@@ -102,6 +104,8 @@ export class Ownerships {
       return { isMine: taking.winner === undefined, contact, lost };
     } catch (error) {
       if (!signal.aborted) this.#release(id);
+      // Our withdrawal would show us as the owner of the name.
+      if (taking.refusal === 'ID_KEY_MISMATCH') queueMicrotask(() => contacts.held.tombstones.forget(id));
       throw error;
     } finally {
       alarm.cancel();

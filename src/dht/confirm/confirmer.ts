@@ -52,7 +52,11 @@ export class Confirmer {
     const unreached: Copy[] = [];
     const open = new Map<Copy, Promise<void>>();
     const ask = (copy: Copy) => {
-      const word = hostChecks.askWithin(copy, deadline - options.runtime.now(), needs.maxAgeMs);
+      const word = hostChecks.askWithin(
+        copy,
+        deadline - options.runtime.now(),
+        needs.isWatched ? Infinity : needs.maxAgeMs,
+      );
       open.set(
         copy,
         word.then((answer) => onWord(copy, answer)),

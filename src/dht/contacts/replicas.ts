@@ -83,7 +83,9 @@ export class Replicas {
       return ended && !ended.equals(contact) && arbitration.keeps(ended, contact) && !values.isSet(copy)
         ? [ended]
         : [];
-    if (same === undefined && value === copy) this.tellLosers(before, copy, sender.reach);
+    // A host that a claim has taken for dead may be back.
+    const isBack = same !== undefined && same.seenAt < now - limits.registrationMs;
+    if ((same === undefined || isBack) && value === copy) this.tellLosers(before, copy, sender.reach);
     // One other part shows that there is more to find. Earlier releases would take it for a rival.
     const part = contact.stamp === undefined ? undefined : before.find((other) => !isSameHost(other, copy));
     if (arbitration.isPart(contact)) return part === undefined ? [] : [part.contact];

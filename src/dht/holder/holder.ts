@@ -68,6 +68,11 @@ export class Holder {
     this.#newUntil = parts.options.runtime.now() + limits.cacheMs;
   }
 
+  /** Whether this node may still be receiving its copies. */
+  get isNew(): boolean {
+    return this.#parts.options.runtime.now() < this.#newUntil;
+  }
+
   /** The value of an id. With `wanted`, old copies are confirmed first. Never rejects. */
   exact(id: ContactId, wanted?: Wanted): Exact | undefined | Promise<Exact | undefined> {
     const { contacts, confirmer, options } = this.#parts;

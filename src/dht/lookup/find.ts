@@ -118,7 +118,8 @@ export class Finder {
       if (contacts.cache.isMissing(id, maxAgeMs)) return undefined;
     }
     // A report of the application is news that no holder has.
-    const wanted = this.#wanted(unreachable.holds(id, now) ? 0 : maxAgeMs, alive, timeoutMs);
+    const usual = this.#wanted(unreachable.holds(id, now) ? 0 : maxAgeMs, alive, timeoutMs);
+    const wanted = onAnswer ? { ...usual, isWatched: true } : usual;
     // Ids contain no spaces.
     const stamp = contacts.registrations.own(id)?.stamp;
     const key = `${id} ${stamp} ${agree} ${paths} ${timeoutMs} ${onBehalf} ${fresh} ${wanted.maxAgeMs} ${alive} ${!onAnswer}`;
@@ -177,14 +178,19 @@ export class Finder {
   }
 
   async #search(id: ContactId, options: SearchOptions): Promise<Copy | undefined> {
-    const { contacts } = this.#parts;
+    const { contacts, lookupRunner } = this.#parts;
     const { wanted } = options;
     const search = new Search(this.#parts, id, options);
     const stamp = contacts.registrations.own(id)?.stamp;
     const value = await search.run();
-    // A holder answers only with its best copy. If that has ended, it must ask the host to see the next best.
-    if (value === undefined && search.copies.hasDropped && wanted.maxAgeMs > 0 && search.leftMs > 0)
-      return this.#search(id, { ...options, wanted: { ...wanted, maxAgeMs: 0 }, timeoutMs: search.leftMs });
+    const again = (more?: Partial<SearchOptions>) =>
+      this.#search(id, { ...options, ...more, wanted: { ...wanted, maxAgeMs: 0 }, timeoutMs: search.leftMs });
+    if (value === undefined && search.leftMs > 0) {
+      // A holder answers only with its best copy. If that has ended, it must ask the host to see the next best.
+      if (search.copies.hasDropped && wanted.maxAgeMs > 0) return again();
+      if (search.areHoldersNew && options.count === undefined)
+        return again({ count: lookupRunner.k, fresh: true, onAnswer: undefined });
+    }
     // Our own registration has changed meanwhile, so the next find must not get this value.
     if (contacts.registrations.own(id)?.stamp !== stamp) return value;
     if (value?.silence === 'all' && this.#isReported(value.contact)) return undefined;

@@ -13,6 +13,7 @@ import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
+import type { ClientEvents } from '../../net/rpc/rpc-call.js';
 import type { RoundTrip } from '../../net/session/round-trip.js';
 import type { ResolvedOptions } from '../options.js';
 import type { Bridges } from '../relay/bridges.js';
@@ -80,6 +81,7 @@ export interface LookupRunnerParts {
   /** The round-trip estimate over all peers. */
   readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
   readonly routing: Pick<Routing, 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'lookedUp'>;
+  readonly dispatcher?: Pick<ClientEvents, 'onFailed'>;
   /** `toldBy` is the node that returned the contact. It is absent for a start node. */
   findNode(
     contact: EncodedContact,
@@ -118,6 +120,7 @@ export class LookupRunner {
       now: () => runtime.now(),
       alarms: parts.alarms,
       isEligible: (contact) => this.isEligible(contact),
+      onGivenUp: ({ contact }, error, askedAt) => parts.dispatcher?.onFailed(contact, error, askedAt),
     };
   }
 

@@ -38,6 +38,8 @@ export interface DriverParts {
   readonly findNode: (peer: LookupPeer, signal: Abortable) => Promise<Nodes>;
   /** The time after which a request to the peer counts as late. */
   readonly lateMs: (peer: LookupPeer) => number;
+  /** The lookup waits no longer for the peer. */
+  readonly onGivenUp?: (peer: LookupPeer, error: DisgoverError, askedAt: number) => void;
   /** Whether a lookup may ask the contact. False for our own node and for quarantined contacts. */
   readonly isEligible: (contact: EncodedContact) => boolean;
 }
@@ -82,8 +84,8 @@ class Driver implements Waiter {
   readonly #signal: Abortable;
   readonly #visit: Visit;
   readonly #requests = new AbortScope();
-  // Both are bounded by the requests in flight.
-  readonly #asked = new Set<LookupPeer>();
+  // When each request was sent. Both are bounded by the requests in flight.
+  readonly #asked = new Map<LookupPeer, number>();
   readonly #arrived: QueryStep[] = [];
   // Rings when the first request in flight becomes late. It is only ever moved to an earlier time.
   #alarm: Alarm | undefined;
@@ -152,7 +154,7 @@ class Driver implements Waiter {
     const { now, lateMs, findNode } = this.#parts;
     const sentAt = now();
     this.#lookup.asked(peer, sentAt + lateMs(peer));
-    this.#asked.add(peer);
+    this.#asked.set(peer, sentAt);
     findNode(peer, this.#requests).then(
       (nodes) => this.#arrive({ type: 'answered', peer, nodes, ms: now() - sentAt }),
       (error) => this.#arrive({ type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt }),
@@ -161,12 +163,9 @@ class Driver implements Waiter {
 
   #giveUp(peer: LookupPeer): void {
     const error = new DisgoverError('TIMEOUT', 'no answer, long after the other nodes');
-    this.#take({
-      type: 'failed',
-      peer,
-      error,
-      ms: this.#parts.now() - peer.lateAt + this.#parts.lateMs(peer),
-    });
+    const sentAt = this.#asked.get(peer) as number;
+    this.#parts.onGivenUp?.(peer, error, sentAt);
+    this.#take({ type: 'failed', peer, error, ms: this.#parts.now() - sentAt });
   }
 
   #arrive(step: QueryStep): void {
@@ -190,7 +189,7 @@ class Driver implements Waiter {
     if (this.#isOver) return;
     const isLate = ({ state }: LookupPeer) => state === 'late' || state === 'failed';
     this.#finish();
-    if (![...this.#asked].some(isLate)) this.#requests.abort(ended);
+    if (![...this.#asked.keys()].some(isLate)) this.#requests.abort(ended);
     this.outcome.resolve(reason);
   }
 

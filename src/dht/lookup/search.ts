@@ -2,6 +2,7 @@
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
+import { closestOf } from '../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
 import { type Key, keyOf } from '../../base/id/key.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
@@ -43,6 +44,8 @@ export interface SearchOptions
   readonly agree: number;
   /** Whether to ask other nodes even if this one is a holder. */
   readonly fresh: boolean;
+  /** How many of the closest nodes to ask. Default: the holders. */
+  readonly count?: number;
   /** If given, each node is asked for a notice of the next change. The search goes on until it returns true. */
   readonly onAnswer?: ((step: Extract<QueryStep, { type: 'answered' }>) => boolean) | undefined;
 }
@@ -68,7 +71,8 @@ export class Search {
   readonly #tally: FindTally;
   readonly #startedAt: number;
   readonly #key: Key;
-  // The nodes that answers have named, and those that have failed silently. Bounded by the requests.
+  // The nodes that have answered, that answers have named, and that have failed silently. Bounded by the requests.
+  readonly #answered: { readonly key: Key; readonly isNew: boolean }[] = [];
   readonly #named: (readonly EncodedContact[])[] = [];
   readonly #silent: EncodedContact[] = [];
   /** Whether there are nodes beyond our reach that no bridge has searched. */
@@ -127,7 +131,7 @@ export class Search {
       onBehalf,
       oneWillDo,
       timeoutMs: this.leftMs,
-      count: lookupRunner.replicas,
+      count: this.#options.count ?? lookupRunner.replicas,
       // A holder may wait for a host. Its request fails much later, after a second dial.
       patienceMs: wanted.waitMs + roundTrip.deadlineMs,
       burst: oneWillDo || onAnswer !== undefined,
@@ -167,6 +171,12 @@ export class Search {
     if (!value || isSilent || (mayLack && isCut) || isEarly) this.#checkHeard(isCut, value);
   }
 
+  /** Whether most holders have denied the id just after joining, which means little. */
+  get areHoldersNew(): boolean {
+    const holders = closestOf(this.#key, this.#answered, this.#parts.options.replicas);
+    return holders.filter(({ isNew }) => isNew).length > holders.length / 2;
+  }
+
   get leftMs(): number {
     return Math.ceil(this.#startedAt + this.#options.timeoutMs - this.#parts.options.runtime.now());
   }
@@ -179,6 +189,8 @@ export class Search {
       return false;
     }
     this.#named.push(step.nodes.contacts);
+    if (!isOnBehalf)
+      this.#answered.push({ key: peer.key, isNew: step.nodes.isNew === true && !step.nodes.exact });
     this.#answeredAt = this.#parts.options.runtime.now();
     if (isOnBehalf) this.#awaitsBridge = false;
     else if (step.nodes.beyond && this.#options.onBehalf) this.#awaitsBridge = true;

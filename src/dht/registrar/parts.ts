@@ -6,6 +6,7 @@ import type { NodesQuery, RequestOptions, RpcClient } from '../../net/rpc/client
 import type { Admission } from '../contacts/admission.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
+import type { Copy } from '../contacts/copy.js';
 import type { Finder } from '../lookup/find.js';
 import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
@@ -32,6 +33,7 @@ export interface RegistrarParts {
   readonly lookupRunner: LookupRunner;
   readonly finder: Pick<Finder, 'valueOf'>;
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
+  readonly notices: { tell(rival: Copy): void };
   readonly claims?: {
     isClaiming(id: ContactId): boolean;
     readonly ownerships: { votersOf(id: ContactId): readonly EncodedContact[] | undefined };

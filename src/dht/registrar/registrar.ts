@@ -8,6 +8,7 @@ import type { RegisterOptions } from '../../base/call-options.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Question } from '../../base/wire/messages.js';
 import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
@@ -54,7 +55,8 @@ export class Registrar {
     const standing: Standing = new Standing({
       ...node,
       isRegistering: (id) => overlaps.has(id),
-      onSilentRival: (rival) => publisher.notifyLater(rival.contact),
+      onSilentRival: (rival) =>
+        isRelayedOnly(rival.contact) ? node.notices.tell(rival) : publisher.notifyLater(rival.contact),
     });
     const publisher = new Publisher(node, relays, relayed, standing);
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });

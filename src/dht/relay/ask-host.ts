@@ -1,7 +1,9 @@
-// Pings the host of a contact: directly, or through each of its relays in turn if the host cannot be dialled.
+// Pings the host of a contact: directly, or through its relays if the host cannot be dialled.
 
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { addressesOf, type RelayAddress, relaysOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Question } from '../../base/wire/messages.js';
@@ -13,11 +15,15 @@ import type { RelayedHosts } from './relayed-hosts.js';
 
 export interface AskingParts {
   readonly self: OwnNode;
+  readonly alarms: Alarms;
   readonly client: RpcClient;
   readonly routing: Routing;
   /** Used if this node is itself a relay of the host. */
   readonly relayService: { readonly hosts: Pick<RelayedHosts, 'ping'> };
 }
+
+/** The next relay is asked after this time, while the answer of the last one stays welcome. */
+const RELAY_LATE_MS = 250;
 
 /**
  * Passes the host's current contact to `read` and resolves to the result. `read` gets `undefined` if the
@@ -51,18 +57,28 @@ export async function askRelays(
 ): Promise<HostAnswer> {
   let isAnswered = false;
   let last: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can dial');
-  for (const relay of relaysOf(asked)) {
-    const ask = askerOf(relay, asked, parts, signal, question);
-    if (ask === undefined) continue;
+  const passed = withResolvers<HostAnswer>();
+  const askOne = async (ask: () => Promise<HostAnswer>) => {
     try {
       const answer = await ask();
-      if (contactIn(answer, asked) !== undefined || answer.word !== undefined) return answer;
+      if (contactIn(answer, asked) !== undefined || answer.word !== undefined) passed.resolve(answer);
       isAnswered = true;
     } catch (error) {
-      if (signal?.aborted || (error instanceof DisgoverError && error.code === 'ERR_CLOSED')) throw error;
+      if (signal?.aborted || (error instanceof DisgoverError && error.code === 'ERR_CLOSED'))
+        passed.reject(error);
       last = error;
     }
+  };
+  const asks: Promise<void>[] = [];
+  for (const ask of relaysOf(asked).flatMap(
+    (relay) => askerOf(relay, asked, parts, signal, question) ?? [],
+  )) {
+    asks.push(askOne(ask));
+    const answer = await Promise.race([passed.promise, asks.at(-1), parts.alarms.sleep(RELAY_LATE_MS)]);
+    if (answer) return answer;
   }
+  const answer = await Promise.race([passed.promise, Promise.all(asks).then(() => undefined)]);
+  if (answer) return answer;
   if (!isAnswered) throw last;
   return {};
 }

@@ -25,7 +25,7 @@ export interface WatchersParts {
   readonly contacts: Contacts;
   readonly confirmer: Pick<Confirmer, 'valueOf'>;
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
-  readonly routing: Pick<Routing, 'isTooFarToHold'>;
+  readonly routing: Pick<Routing, 'isTooFarToHold' | 'get'>;
 }
 
 interface Watcher {
@@ -171,7 +171,9 @@ export class Watchers {
       return answer;
     };
     const check = async ([id, watched]: [ContactId, Watched]) => {
-      if (routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
+      // Nobody holds the id of a node. The node answers for it, and its neighbours know when it is back.
+      const isNode = watched.told === '' && routing.get(id) !== undefined;
+      if (isNode || routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
       const held = contacts.held.of(id).filter(({ isMerge }) => !isMerge);
       const isSteady = !(await Promise.all(held.map(isThere))).includes(false);
       // This node may have missed a withdrawal. The host's answer updates the store.

@@ -34,6 +34,8 @@ interface Watch {
   readonly readers: Set<() => void>;
   readonly stop: AbortScope;
   value: WatchedValue | undefined;
+  /** Whether the value is this node's registration. */
+  isOwn?: boolean;
   listeners: readonly Listener[];
   /** `finding`: a notice may be about an answer that the running find has used. */
   state: 'due' | 'finding' | 'current';
@@ -142,7 +144,7 @@ export class Watches {
   }
 
   async #run(watch: Watch): Promise<void> {
-    const { alarms, reports } = this.#parts;
+    const { alarms, reports, contacts } = this.#parts;
     for (let failures = 0; !watch.stop.aborted; ) {
       try {
         await this.#find(watch);
@@ -150,6 +152,9 @@ export class Watches {
       } catch (error) {
         if (!(error instanceof DisgoverError)) reports.fault(error);
         watch.state = 'due';
+        // A node that is cut off still knows when its own registration has ended.
+        if (watch.isOwn && !contacts.registrations.has(watch.id))
+          this.#show(watch, { contact: undefined, isAbsent: false });
         await alarms.sleep(Math.min(GAP_MS * 4 ** failures++, UNHEARD_MS));
       }
       await alarms.sleep(GAP_MS);
@@ -179,16 +184,23 @@ export class Watches {
       const contact = (await finder.valueOf(id, asked))?.contact;
       signal.throwIfAborted();
       if (contact === undefined) contacts.cache.delete(id);
-      watch.value = {
+      this.#show(watch, {
         contact,
         isAbsent: answers.every(({ nodes }) => nodes.exact === undefined) && !contact,
-      };
+      });
       this.#listen(watch, answers);
       if (watch.state === 'finding') watch.state = 'current';
-      for (const wake of watch.readers) wake();
     } finally {
       release();
     }
+  }
+
+  #show(watch: Watch, value: WatchedValue): void {
+    watch.value = value;
+    watch.isOwn =
+      value.contact !== undefined &&
+      this.#parts.contacts.registrations.own(watch.id)?.equals(value.contact) === true;
+    for (const wake of watch.readers) wake();
   }
 
   /** Listens to holders that have answered with the value. One that knows less might never see it change. */

@@ -38,6 +38,7 @@ function answer(
       closest: () => [],
       isDeferred: () => false,
       isDeclined: () => false,
+      isNew: () => false,
       isUnreached: () => false,
       isBeyond: () => false,
       findFor: () => expect.fail('nobody is to be looked for'),

@@ -30,6 +30,8 @@ export interface FindNodeParts extends TakeParts {
   isHolder(target: Key, asker: Session): boolean;
   /** Whether this node knows nodes that the asker cannot dial. */
   isBeyond(asker: Session): boolean;
+  /** See `Nodes.isNew`. */
+  isNew(): boolean;
   /** Whether the last check of the asker's address failed. */
   isUnreached(asker: Session): boolean;
   /** Whether the asker's contacts wait for a check of its address. */
@@ -70,7 +72,8 @@ function answerWith(before: Taken, request: FindNode, session: Session, parts: F
     if (found instanceof Refusal) return found;
     return found.then((exact) => (exact instanceof Refusal ? exact : { ...nodes(exact), waited: true }));
   }
-  const found = parts.exact(id, isAnnouncing(request) ? undefined : wanted);
+  const needs = request.watch ? { ...wanted, isWatched: true } : wanted;
+  const found = parts.exact(id, isAnnouncing(request) ? undefined : needs);
   const lease = request.watch ? parts.watch(id, session, found) : undefined;
   const answer = (exact: Exact | undefined) =>
     lease === undefined ? nodes(exact) : { ...nodes(exact), lease };
@@ -112,6 +115,7 @@ function nodesOf(
     ...(announced.length > 0 && parts.isDeferred(session) && { deferred: true }),
     ...(declined.length > 0 && { declined }),
     ...(votes && { votes }),
+    ...(parts.isNew() && { isNew: true }),
   };
 }
 
