@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Disgover } from 'disgover';
 import { tcp } from 'disgover/transports/tcp';
 
@@ -48,6 +49,7 @@ export async function openActors(seeds: readonly string[], activate: Activate, i
       const signal = AbortSignal.timeout(2_000);
       const response = await fetch(url, { method: 'POST', body, signal }).catch(() => undefined);
       if (response?.ok) return response.text();
+      await sleep(attempt * 400); // a new owner may still be announcing itself
     }
     throw new Error(`${name} does not answer`);
   }

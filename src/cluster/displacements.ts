@@ -18,6 +18,8 @@ export interface DisplacementsParts {
   readonly directory: Directory;
   readonly ownRows: OwnRows;
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
+  /** Asks the holders. A rival that they name displaces the registration. */
+  readonly lookUp: (id: ContactId) => void;
 }
 
 interface Displacement {
@@ -73,8 +75,10 @@ export class Displacements {
       return void this.#displaced.delete(id);
     if (rival !== undefined && !rival.equals(own) && vet(rival) === undefined) {
       entry.rival = rival;
-      if (isOutranked) return;
-      ownRows.set({ id });
+      if (isOutranked && met !== undefined) return;
+      // Nobody tells a host of a successor that came while the cluster took it for dead.
+      if (!isOutranked) ownRows.set({ id });
+      else if (hasWaited) this.#parts.lookUp(id);
       return this.#plan(id, REVIEW_MS);
     }
     if (rival !== undefined && !hasWaited && !entry.rival?.equals(rival)) return this.#plan(id, REVIEW_MS);

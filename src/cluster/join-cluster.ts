@@ -178,7 +178,13 @@ export class Cluster {
       },
     });
     const vet = (copy: EncodedContact) => this.#list.vet(copy, automatic);
-    this.#displacements = new Displacements({ host, directory, ownRows: this.#ownRows, vet });
+    this.#displacements = new Displacements({
+      lookUp: (id) => void node.find(id, { fresh: true }).catch(() => {}),
+      host,
+      directory,
+      ownRows: this.#ownRows,
+      vet,
+    });
     this.#agent = agent?.({
       host,
       directory,

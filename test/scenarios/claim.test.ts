@@ -292,6 +292,69 @@ describe('claim', () => {
       ]);
     }));
 
+  it('does not share the result of a claim that an unregister has ended', () =>
+    world({}, async (nodes) => {
+      const host = nodes.any();
+      for (let ms = 0; ms < 100; ms += 5) {
+        const given = { name: `cart-${ms}` };
+        const first = host.claim(given);
+        await nodes.runtime.sleep(ms);
+        const [, , { lost }] = await Promise.all([first, host.unregister(given), host.claim(given)]);
+        expect(lost.aborted, `after ${ms} ms`).to.equal(false);
+      }
+    }));
+
+  it('wins at once after another claimant has closed', () =>
+    world({}, async (nodes) => {
+      const [closing, next] = nodes.some(2) as [Disgover, Disgover];
+      const cut = closing.claim({ name }).catch(() => {});
+      while (!nodes.all.some((node) => sizeOf(node, 'reservations') > 0)) await nodes.runtime.sleep(1);
+      await Promise.all([closing.close(), cut]);
+      expect((await next.claim({ name }, { timeoutMs: 2_000 })).isMine).to.equal(true);
+    }));
+
+  it('does not take a name whose copies full holders have evicted', () =>
+    world(
+      { replicas: 3, heldBytes: 65_536 },
+      async (nodes) => {
+        const [old, next, flooder] = nodes.some(3) as [Disgover, Disgover, Disgover];
+        const named = (count: number, data: string) =>
+          Array.from({ length: count }, (_, i) => ({ name: `${data.length}-${i}`, data }));
+        const [owned, flood] = [named(30, ''), named(600, 'x'.repeat(1_000))];
+        await Promise.all(owned.map((given) => old.claim(given)));
+        await Promise.all(flood.map((given) => flooder.register(given)));
+        await Promise.all(flood.map(({ name }) => flooder.unregister({ name })));
+        const outcomes = owned.map((given) =>
+          next.claim(given).then(
+            ({ isMine }) => isMine,
+            ({ code }) => code,
+          ),
+        );
+        expect([...new Set(await Promise.all(outcomes))]).to.have.members([false, 'ERR_CLAIM_UNDECIDED']);
+      },
+      8,
+    ));
+
+  it('waits `deadAfterMs` in a cluster too, and ends at a member that returns too late', () =>
+    world(
+      { replicas: 3 },
+      async (nodes) => {
+        for (const node of nodes.all) await joinCluster(node);
+        const [old, next] = nodes.some(2) as [Disgover, Disgover];
+        const names = Array.from({ length: 20 }, (_, i) => ({ name: `cart-${i}` }));
+        const [kept, ...owned] = await Promise.all(
+          [{ name: 'kept' }, ...names].map((given) => old.claim(given)),
+        );
+        nodes.runtime.setTimer(12_000, nodes.fail(old, 'cut off'));
+        const patient = next.claim({ name: 'kept' }, { deadAfterMs: 60_000 });
+        const taken = await Promise.all(names.map((given) => next.claim(given)));
+        await nodes.runtime.sleep(35_000);
+        expect([(await patient).isMine, kept?.lost.aborted]).to.deep.equal([false, false]);
+        expect(owned.filter(({ lost }, i) => lost.aborted === taken[i]?.lost.aborted)).to.have.length(0);
+      },
+      5,
+    ));
+
   it('refuses the id of a set', () =>
     world(gSet({ path: 'of', leases: true }), async (nodes) => {
       const [member, host] = nodes.some(2) as [Disgover, Disgover];

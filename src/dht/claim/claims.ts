@@ -84,7 +84,7 @@ export class Claims {
   async #decide(id: ContactId, call: Call, stop: Abortable) {
     for (let earlier = this.#running.get(id); earlier !== undefined; earlier = this.#running.get(id)) {
       const result = await abortable(earlier.result, stop);
-      if (result !== undefined) return result;
+      if (result !== undefined && !(result.isMine && result.lost.aborted)) return result;
     }
     stop.throwIfAborted();
     this.#running.set(id, call);

@@ -51,13 +51,17 @@ export class Reservations {
   /** Reserves the id for the session's peer, if it is free. Without a session, this node asks for itself. */
   vote({ id, closer, deadStamp }: Reserve, session?: Session): Vote {
     const { contacts, routing } = this.#parts;
-    const stamp = contacts.copiesOf(id).reduce((latest, copy) => Math.max(latest, copy.stamp), -1);
+    // `copiesOf` lacks those of hosts that a cluster takes for dead, which may be sooner than the claimant does.
+    const copies = [...contacts.copiesOf(id), ...contacts.held.of(id)];
+    const stamp = copies.reduce((latest, copy) => Math.max(latest, copy.stamp), -1);
     // Our own registration lives, whatever its stamp.
     const isTaken = (stamp >= 0 && Math.max(stamp, 1) > deadStamp) || contacts.registrations.has(id);
     if (deadStamp > 0) this.#dropOld(id);
+    const key = keyOf(bytesOfContactId(id));
+    const mayLack = session !== undefined && contacts.held.mayHaveEvicted(key);
     return {
-      verdict: isTaken ? 'taken' : this.#reserve(id, session),
-      knowsCloser: session !== undefined && !routing.isAmongClosest(keyOf(bytesOfContactId(id)), closer + 1),
+      verdict: isTaken ? 'taken' : mayLack ? 'abstains' : this.#reserve(id, session),
+      knowsCloser: session !== undefined && !routing.isAmongClosest(key, closer + 1),
       stamp: isTaken ? Math.max(stamp, 1) : 0,
     };
   }
@@ -90,7 +94,7 @@ export class Reservations {
     // Of two claimants that block each other, the one with the smaller id keeps its grants.
     const blockedBy = (other: ContactId) => (other < claimant ? 'yield' : 'retry');
     const held = this.#reserved.get(id);
-    if (held !== undefined && held.claimant !== claimant && held.until > now) {
+    if (held !== undefined && held.claimant !== claimant && held.until > now && !held.session.isGoodbye) {
       if (session !== undefined && claimant < (held.next?.peer?.id ?? held.claimant)) held.next = session;
       void this.#check(id, held);
       return blockedBy(held.claimant);

@@ -42,6 +42,8 @@ export class HeldContacts {
   #bytes = 0;
   /** The distance of the nearest key that the last eviction dropped. */
   #edge = Number.POSITIVE_INFINITY;
+  /** The nearest of all evicted keys, and when their hosts will have announced them again. */
+  #evicted = { edge: Number.POSITIVE_INFINITY, until: 0 };
 
   constructor(own: Key, now: () => number, maxBytes: number = limits.heldBytes) {
     this.maxSize = Math.floor((limits.heldEntries * maxBytes) / limits.heldBytes);
@@ -81,6 +83,11 @@ export class HeldContacts {
   isDeclined(contact: EncodedContact): boolean {
     if (this.#held.get(contact.id)?.next === undefined) return this.#wouldBeEvicted(contact);
     return this.of(contact.id).length >= limits.partsOfContact && !this.has(contact);
+  }
+
+  /** Whether a copy with this key may have been evicted, without its host knowing. */
+  mayHaveEvicted(key: Key): boolean {
+    return this.#distanceOf({ key }) >= this.#evicted.edge && this.#now() < this.#evicted.until;
   }
 
   /** Replaces the copies of the id. A merge ends with the last of the others. */
@@ -164,10 +171,13 @@ export class HeldContacts {
       if (distance >= edge) this.delete(id);
     });
     this.#edge = edge;
+    const now = this.#now();
+    const before = now < this.#evicted.until ? this.#evicted.edge : edge;
+    this.#evicted = { edge: Math.min(edge, before), until: now + 1.1 * limits.republishMs };
   }
 
   /** The first 31 bits of the XOR distance. V8 stores larger numbers as heap objects. */
-  #distanceOf({ key }: EncodedContact): number {
+  #distanceOf({ key }: { readonly key: Key }): number {
     return (prefixOf(key) ^ this.#own) >>> 1;
   }
 }
