@@ -22,6 +22,36 @@ describe('the option replicas', () => {
     });
   });
 
+  it('of 2 gives each holder its copies back after a quick restart with the same id', () => {
+    const nodes = new ActorNodes(1, { replicas: 2 });
+    return nodes.run(async () => {
+      await nodes.startMany(28);
+      await nodes.runtime.sleep(40_000);
+      const host = nodes.get('node-0');
+      await Promise.all(namesOf(200).map((name) => host.register({ name })));
+      const before = held(nodes);
+      for (const [name, node] of [...nodes.byName].slice(1)) {
+        await node.close();
+        await nodes.start(name, ['node-0'], { id: node.id });
+        await nodes.runtime.sleep(5_000);
+      }
+      expect(held(nodes)).to.be.at.least(before);
+    });
+  });
+
+  it('of 2 lets a register reach the next nodes if both holders have just been killed', () => {
+    const nodes = new ActorNodes(1, { replicas: 2 });
+    return nodes.run(async () => {
+      await nodes.startMany(24);
+      await nodes.runtime.sleep(40_000);
+      const host = nodes.any();
+      await host.register({ name: 'cart', data: 1 });
+      for (const holder of nodes.all.filter((node) => sizeOf(node, 'held') > 0)) nodes.fail(holder, 'killed');
+      await host.register({ name: 'cart', data: 2 });
+      expect(held(nodes)).to.equal(2);
+    });
+  });
+
   it('is at most k, and nodes that differ in it warn', () => {
     const nodes = new ActorNodes(1);
     return nodes.run(async () => {

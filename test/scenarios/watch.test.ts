@@ -139,6 +139,20 @@ describe('watch', () => {
       12,
     ));
 
+  it('stays with a host that only dials, although round trips take 300 ms', () => {
+    const nodes = new ActorNodes(1, {}, { latencyMs: { min: 135, max: 165 } });
+    return nodes.run(async () => {
+      await nodes.startMany(24);
+      const page = await nodes.start('page', ['node-0'], { listen: false });
+      await nodes.runtime.sleep(40_000);
+      await nodes.get('node-5').register({ name, data: 'old' });
+      await page.register({ name, data: 'new' });
+      const watches = nodes.all.slice(0, 4).map((watcher) => nodes.watch(watcher, name));
+      await nodes.runtime.sleep(60_000);
+      for (const seen of watches) expect(dataOf(seen)).to.deep.equal(['new']);
+    });
+  });
+
   it('lets a find answer without a request', () =>
     world({}, async (nodes) => {
       const [watcher, host] = nodes.some(2) as Three;

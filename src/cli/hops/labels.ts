@@ -135,13 +135,14 @@ export function glossaryOf(results: readonly HopsResult[]): Table {
   const has = (field: CellField, value: string) => results.some(({ cell }) => cell[field] === value);
   const { roundTripMs } = results[0] as HopsResult;
   const unit = roundTripMs === undefined ? '' : ` of ${Number(roundTripMs.toPrecision(4))} ms`;
+  const holders = results.some(({ cell }) => cell.replicas > 0) ? 'replicas closest' : 'k closest';
   const terms = [
     ['found', "a reply had the target's contact, or the asker had it; the costs are those of these lookups"],
     ['hops', 'the depth of that reply: 1 from a node that the asker knew, 0 if no reply was needed'],
     ['round trips', `the time until then, divided by the network's median round trip${unit}`],
     results.some(({ figures }) => figures.recall) && [
       'to end',
-      'until the k closest living nodes had answered, or the lookup gave up; recall is the share that did',
+      `until the ${holders} living nodes had answered, or the lookup gave up; recall is the share that did`,
     ],
     results.some(({ cell }) => cell.mode === 'engine' && cell.dead + cell.loss > 0) && [
       'dead, loss',

@@ -42,7 +42,7 @@ export class Contest {
   /** Whether this node wants to keep its reservations. */
   isClaiming = false;
   /** Why nothing is decided yet. */
-  why = 'other hosts claim it, too';
+  why = 'the holders have not answered yet';
   readonly #parts: ContestParts;
   readonly #given: EncodedContact;
   readonly #deadAfterMs: number;
@@ -109,6 +109,7 @@ export class Contest {
     // The other claimant needs one round to free our reservations, and one to take them.
     const rounds = verdict === 'yield' ? 4 * 2 ** this.#splits : 2 ** (this.#splits / 4);
     this.#splits++;
+    this.why = 'other hosts claim it, too';
     return jittered(options.runtime, Math.min(rounds * Math.max(tookMs, 2), 3 * PAUSE_MS), 0.25);
   }
 
@@ -117,6 +118,7 @@ export class Contest {
     if (stamp <= this.#stamp) return false;
     this.#stamp = stamp;
     this.#since = since;
+    this.why = 'its host does not count as dead yet';
     return true;
   }
 

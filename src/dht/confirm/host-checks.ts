@@ -33,6 +33,8 @@ interface Host {
   readonly waiting: Map<string, Check>;
   /** When the PING in flight was sent. */
   askedAt: number;
+  /** How many batches it has answered. */
+  answers: number;
 }
 
 /** How long a host's silence is remembered. A caller that wants younger news asks again after MIN_SILENCE_MS. */
@@ -60,7 +62,7 @@ export class HostChecks {
   ask(copy: Copy, isOutranked = false): Promise<Word> {
     const key = hostKeyOf(copy.contact, copy.host);
     const running = this.#hosts.get(key);
-    const host = running ?? { waiting: new Map(), askedAt: this.#now };
+    const host = running ?? { waiting: new Map(), askedAt: this.#now, answers: 0 };
     const text = binaryText(copy.contact.bytes);
     const check = host.waiting.get(text) ?? { copy, isOutranked, ...withResolvers<Word>() };
     check.isOutranked ||= isOutranked;
@@ -69,7 +71,10 @@ export class HostChecks {
     return check.promise;
   }
 
-  /** Like `ask`, but the host is silent if it has just been so, or if it does not answer within `waitMs`. */
+  /**
+   * Like `ask`, but the host is silent if it has just been so, or if it does not answer within `waitMs`. One that
+   * has answered only earlier PINGs by then is trusted.
+   */
   askWithin(copy: Copy, waitMs: number, maxAgeMs: number): Promise<Word> {
     const key = hostKeyOf(copy.contact, copy.host);
     const silent = this.#silent.get(key);
@@ -77,8 +82,13 @@ export class HostChecks {
     if (silent !== undefined && this.#now - silent.at < silentMs) return Promise.resolve(silent.word);
     const word = this.ask(copy);
     return new Promise((resolve) => {
-      const { askedAt } = this.#hosts.get(key) as Host;
-      const alarm = this.#parts.alarms.at(askedAt + waitMs, () => resolve(SILENT));
+      const { alarms } = this.#parts;
+      const host = this.#hosts.get(key) as Host;
+      const [answers, until] = [host.answers, this.#now + waitMs];
+      let alarm = alarms.at(host.askedAt + waitMs, () => {
+        if (host.answers === answers) resolve(SILENT);
+        else alarm = alarms.at(until, () => resolve(TRUSTED));
+      });
       void word.then(resolve).then(() => alarm.cancel());
     });
   }
@@ -104,6 +114,7 @@ export class HostChecks {
       try {
         await this.#askAll(checks, host.askedAt);
         this.#silent.delete(key);
+        host.answers++;
       } catch (error) {
         const word = this.#failed(key, error);
         for (const check of [...checks, ...host.waiting.values()]) check.resolve(word);

@@ -18,7 +18,7 @@ import { type Changes, newHoldersOf } from './new-holders.js';
 
 export interface HandOverSenderParts {
   readonly alarms: Alarms;
-  readonly options: Pick<ResolvedOptions, 'replicas' | 'runtime'>;
+  readonly options: Pick<ResolvedOptions, 'k' | 'replicas' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact'>;
   readonly routing: Pick<Routing, 'closest' | 'known' | 'isAmongClosest'>;
   readonly contacts: Pick<Contacts, 'held'>;
@@ -31,7 +31,10 @@ const GATHER_MS = 2_000;
 const SETTLING_MS = 10_000;
 /** A node that joins repeatedly gets replicas only once in this time. */
 const SERVED_MS = 30_000;
-/** Only this many nodes closest to a newcomer send it replicas. The closest alone has nearly all of them. */
+/**
+ * Only this many nodes closest to a newcomer send it replicas. The closest alone has nearly all of them, unless
+ * there are fewer replicas than k. Then the k closest send.
+ */
 const SERVING = 3;
 /**
  * This many holders send each part of a set, since one may be dead or lack parts. Sets need the redundancy: a
@@ -119,7 +122,8 @@ export class HandOverSender {
     const gone = [...this.#gone.values()].filter((node) => !isKnown(node)).map(({ key }) => key);
     this.#gone.clear();
     // The routing table includes the newcomer itself, hence + 1.
-    const isServing = joined.some(({ key }) => routing.isAmongClosest(key, SERVING + 1));
+    const serving = options.replicas < options.k ? options.k : SERVING;
+    const isServing = joined.some(({ key }) => routing.isAmongClosest(key, serving + 1));
     return isServing || gone.length > 0
       ? { joined: new Set(joined.map(({ id }) => id)), settling, gone }
       : undefined;

@@ -29,7 +29,9 @@ export async function* converge(
   { count = lookupRunner.replicas, ...options }: ConvergeOptions = {},
 ): AsyncGenerator<QueryStep, void, undefined> {
   if (options.start !== undefined) options.onNamed?.(options.start);
-  const start = options.start ?? (await approach(lookupRunner, query.target, count, options)).items;
+  // All of a few holders may be dead. The next closest nodes then take their places.
+  const candidates = Math.max(count, lookupRunner.k);
+  const start = options.start ?? (await approach(lookupRunner, query.target, candidates, options)).items;
   yield* lookupRunner.steps(options.start ? { ...query, exactWillDo: true } : query, {
     ...options,
     count,
