@@ -2,6 +2,7 @@
 // It counts all that take part: this process with the nodes or the client, and the servers.
 
 import { Agent, request } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdServers } from '../../test/support/etcd-servers.js';
 import { cpuMsOf } from '../lib/processor-time.js';
 import { median } from '../lib/stats.js';
@@ -14,6 +15,7 @@ const ROUNDS = 3;
 
 export async function cost(): Promise<Figure[]> {
   const [nodes, etcd] = [await startNodes(20, { replicas: 5 }), await EtcdServers.start(3)];
+  await sleep(30_000); // until then the holders are new, and a claim asks all nodes
   const agent = new Agent({ keepAlive: true });
   const data = { mailbox: 'http://127.0.0.1:9000/1' };
   let next = 0;

@@ -30,6 +30,16 @@ function heapBytes(): number {
   return heapUsed + arrayBuffers;
 }
 
+/** All nodes share one thread, so their repairs would make each other look silent. Waits for their end. */
+async function calm(): Promise<void> {
+  const startedAt = performance.now();
+  for (let busy = 1; busy > 0.3 && performance.now() - startedAt < 300_000; ) {
+    const before = performance.eventLoopUtilization();
+    await sleep(3_000);
+    busy = performance.eventLoopUtilization(before).utilization;
+  }
+}
+
 serve(async ({ actors, seed }: { readonly actors: number; readonly seed: number }): Promise<Measured> => {
   const choose = chooser(seed);
   const nodes = await startNodes(NODES - 1, options);
@@ -59,13 +69,12 @@ serve(async ({ actors, seed }: { readonly actors: number; readonly seed: number 
   const measured = {
     registerMs: cpuMsOf(process.pid) - cpuBefore,
     heapBytes: heapBytes() - heapBefore,
-    missed: await missed(),
+    missed: await calm().then(missed),
   };
   // The successor hosts the actors of the node that has gone.
   mortal.kill();
   await nodes[0]?.close({ withdraw: false });
   nodes[0] = await startNode(nodes[1], options);
   await host(nodes[0], 0);
-  await sleep(5_000);
-  return { ...measured, missedAfter: await missed() };
+  return { ...measured, missedAfter: await calm().then(missed) };
 });

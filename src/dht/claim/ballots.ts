@@ -208,6 +208,6 @@ export class Ballots {
   }
 }
 
-function isVote(answer: Answer | undefined): answer is Exclude<Answer, string> {
+function isVote(answer: Answer): answer is Exclude<Answer, string> {
   return typeof answer === 'object';
 }

@@ -70,9 +70,9 @@ export async function askRelays(
     }
   };
   const asks: Promise<void>[] = [];
-  for (const ask of relaysOf(asked).flatMap(
-    (relay) => askerOf(relay, asked, parts, signal, question) ?? [],
-  )) {
+  for (const relay of relaysOf(asked)) {
+    const ask = askerOf(relay, asked, parts, signal, question);
+    if (ask === undefined) continue;
     asks.push(askOne(ask));
     const answer = await Promise.race([passed.promise, asks.at(-1), parts.alarms.sleep(RELAY_LATE_MS)]);
     if (answer) return answer;
