@@ -30,13 +30,13 @@ function heapBytes(): number {
   return heapUsed + arrayBuffers;
 }
 
-/** All nodes share one thread, so their repairs would make each other look silent. Waits for their end. */
-async function calm(): Promise<void> {
+/** All nodes share one thread, so their repairs make each other look silent. Waits until they have been idle so long. */
+async function calm(ms: number): Promise<void> {
   const startedAt = performance.now();
-  for (let busy = 1; busy > 0.3 && performance.now() - startedAt < 300_000; ) {
+  for (let idleMs = 0; idleMs < ms && performance.now() - startedAt < 400_000; ) {
     const before = performance.eventLoopUtilization();
     await sleep(3_000);
-    busy = performance.eventLoopUtilization(before).utilization;
+    idleMs = performance.eventLoopUtilization(before).utilization > 0.5 ? 0 : idleMs + 3_000;
   }
 }
 
@@ -56,11 +56,12 @@ serve(async ({ actors, seed }: { readonly actors: number; readonly seed: number 
   const missed = async () => {
     const reasons: string[] = [];
     await inFlight(IN_FLIGHT, DRAWN, async () => {
-      const slot = choose(NODES);
+      const [slot, startedAt] = [choose(NODES), performance.now()];
       const found = await nodes[choose(NODES)]
         ?.find<{ mailbox: number }>({ name: `cart-${slot}-${choose(each)}` })
         .catch((error: Error) => error);
-      if (found instanceof Error || found?.data?.mailbox !== 9_000 + slot) reasons.push(String(found));
+      if (found instanceof Error || found?.data?.mailbox !== 9_000 + slot)
+        reasons.push(`${found}, after ${Math.round((performance.now() - startedAt) / 1_000)} s`);
     });
     return reasons;
   };
@@ -69,12 +70,12 @@ serve(async ({ actors, seed }: { readonly actors: number; readonly seed: number 
   const measured = {
     registerMs: cpuMsOf(process.pid) - cpuBefore,
     heapBytes: heapBytes() - heapBefore,
-    missed: await calm().then(missed),
+    missed: await calm(3_000).then(missed),
   };
   // The successor hosts the actors of the node that has gone.
   mortal.kill();
   await nodes[0]?.close({ withdraw: false });
   nodes[0] = await startNode(nodes[1], options);
   await host(nodes[0], 0);
-  return { ...measured, missedAfter: await calm().then(missed) };
+  return { ...measured, missedAfter: await calm(30_000).then(missed) };
 });

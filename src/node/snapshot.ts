@@ -24,7 +24,6 @@ export interface Snapshot {
 }
 
 const BUCKETS = 256;
-const MAX_UNCONFIRMED = Math.floor(limits.handedBytes / limits.heldEntryOverheadBytes);
 
 export function snapshotOf(engine: Engine): Snapshot {
   const { self, bootstrap, routing, bridges, contacts, pool, dialPolicy, lookupRunner, unreachable } = engine;
@@ -63,7 +62,11 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'notices', size: engine.notices.size, cap: limits.noticesAtOnce },
       { name: 'redeliveries', size: redeliveries, cap: limits.sweepHosts },
       { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },
-      { name: 'unconfirmed', size: handOver.receiver.size, cap: MAX_UNCONFIRMED },
+      {
+        name: 'unconfirmed',
+        size: handOver.receiver.size,
+        cap: Math.floor(handOver.receiver.maxBytes / limits.heldEntryOverheadBytes),
+      },
       { name: 'tombstones', size: contacts.held.tombstones.size, cap: limits.tombstones },
       { name: 'unreachable', size: unreachable.size, cap: limits.quarantined },
       { name: 'relayed', size: relayed, cap: limits.relayedIds },

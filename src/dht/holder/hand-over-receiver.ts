@@ -11,6 +11,7 @@ import { type Copy, hearsay, hostKeyOf, keptOf, type Word } from '../contacts/co
 export interface HandOverReceiverParts {
   readonly now: () => number;
   readonly alarms: Alarms;
+  readonly heldBytes?: number | undefined;
   /** Whether this node should hold the contact but does not yet. */
   readonly isWanted: (contact: EncodedContact) => boolean;
   /** Called for each wanted contact that may be a merge. */
@@ -36,8 +37,10 @@ const MIN_SLOT_MS = (1_000 * limits.claimsAtOnce) / limits.verificationsPerSecon
 const ASKED_AT_ONCE = 96;
 
 export class HandOverReceiver {
+  /** The room for unconfirmed replicas grows with that for held ones. */
+  readonly maxBytes: number;
   readonly #parts: HandOverReceiverParts;
-  // Bounded by limits.handedBytes.
+  // Bounded by `maxBytes`.
   readonly #hosts = new LazyMap<string, Host>();
   // The queue of hosts to ask. Bounded by `#hosts`.
   readonly #due = new Set<Host>();
@@ -47,6 +50,7 @@ export class HandOverReceiver {
 
   constructor(parts: HandOverReceiverParts) {
     this.#parts = parts;
+    this.maxBytes = limits.handedBytes * Math.max(1, (parts.heldBytes ?? 0) / limits.heldBytes);
   }
 
   /** The number of unconfirmed replicas. */
@@ -60,7 +64,7 @@ export class HandOverReceiver {
   take(handedOver: readonly HandedOver[]): void {
     for (const [i, { contact, ttlSeconds, origin }] of handedOver.entries()) {
       const until = this.#parts.now() + Math.min(1_000 * ttlSeconds, limits.registrationMs);
-      if (this.#bytes + costOf(contact) <= limits.handedBytes && this.#parts.isWanted(contact)) {
+      if (this.#bytes + costOf(contact) <= this.maxBytes && this.#parts.isWanted(contact)) {
         // A merge has no stamp. Earlier releases send no stamps, but send the hosts' copies after it.
         const mayBeMerge = origin ? origin.stamp === 0 : handedOver[i + 1]?.contact.id === contact.id;
         if (mayBeMerge) this.#parts.onOffered?.(contact);

@@ -18,7 +18,7 @@ import { type Changes, newHoldersOf } from './new-holders.js';
 
 export interface HandOverSenderParts {
   readonly alarms: Alarms;
-  readonly options: Pick<ResolvedOptions, 'k' | 'replicas' | 'runtime'>;
+  readonly options: Pick<ResolvedOptions, 'k' | 'replicas' | 'heldBytes' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact'>;
   readonly routing: Pick<Routing, 'closest' | 'known' | 'isAmongClosest'>;
   readonly contacts: Pick<Contacts, 'held'>;

@@ -50,6 +50,7 @@ export class HandOver {
     this.receiver = new HandOverReceiver({
       now,
       alarms,
+      heldBytes: options.heldBytes,
       isWanted: (contact) => this.#isWanted(contact),
       onOffered: (contact) => this.#sets.onOffered(contact),
       ask: (copy) => parts.hostChecks.ask(copy),

@@ -21,13 +21,14 @@ const hostedAt = ({ contact: { transport } }: EncodedContact, count: number): Ha
 
 describe('HandOverReceiver', () => {
   /** `answer`: what the host says to each question, in their order. */
-  const world = (answer: (question: number, copy: Copy) => Word) => {
+  const world = (answer: (question: number, copy: Copy) => Word, heldBytes?: number) => {
     const runtime = new VirtualRuntime({ seed: 1 });
     const asked: { readonly at: number }[] = [];
     const held: { readonly contact: EncodedContact; readonly ttlMs: number }[] = [];
     const receiver = new HandOverReceiver({
       now: () => runtime.now(),
       alarms: new Alarms(runtime),
+      heldBytes,
       isWanted: () => true,
       ask: async (copy) => answer(asked.push({ at: runtime.now() }), copy),
       hold: ({ contact, until }) => held.push({ contact, ttlMs: until - runtime.now() }),
@@ -82,10 +83,11 @@ describe('HandOverReceiver', () => {
     expect(Math.max(...inOneSecond)).to.be.at.most(2 * limits.verificationsPerSecond);
   });
 
-  it('keeps no more than it has room for', async () => {
-    const { receiver } = world(() => SILENT);
-    for (let i = 0; i < 30; i++) receiver.take(hostedAt(encodedNodeOf(`host-${i}`), 1_000));
-    const most = limits.handedBytes / limits.heldEntryOverheadBytes;
-    expect(receiver.size).to.be.within(most / 2, most);
-  });
+  for (const times of [1, 2])
+    it(`keeps no more than it has room for, with ${times} times the default heldBytes`, async () => {
+      const { receiver } = world(() => SILENT, times * limits.heldBytes);
+      for (let i = 0; i < 40; i++) receiver.take(hostedAt(encodedNodeOf(`host-${i}`), 1_000));
+      const most = (times * limits.handedBytes) / limits.heldEntryOverheadBytes;
+      expect(receiver.size).to.be.within(most / 2, most);
+    });
 });
