@@ -29,15 +29,19 @@ export async function* converge(
   { count = lookupRunner.replicas, ...options }: ConvergeOptions = {},
 ): AsyncGenerator<QueryStep, void, undefined> {
   if (options.start !== undefined) options.onNamed?.(options.start);
-  // All of a few holders may be dead. The next closest nodes then take their places.
-  const candidates = Math.max(count, lookupRunner.k);
-  const start = options.start ?? (await approach(lookupRunner, query.target, candidates, options)).items;
+  const start = options.start ?? (await closest(lookupRunner, query.target, count, options));
   yield* lookupRunner.steps(options.start ? { ...query, exactWillDo: true } : query, {
     ...options,
     count,
     start,
     concurrency: count,
   });
+}
+
+/** All of a few holders may be dead. The next closest nodes then take their places. */
+async function closest(lookupRunner: LookupRunner, target: Target, count: number, options: ConvergeOptions) {
+  const { items } = await approach(lookupRunner, target, Math.max(count, lookupRunner.k), options);
+  return items.length > count ? items.filter((node) => lookupRunner.isEligible(node)).slice(0, count) : items;
 }
 
 /** The `count` closest nodes, as the alpha closest know them. Late nodes are among them. @throws as `converge`. */
