@@ -70,7 +70,9 @@ describe('nodes with TCP, WebSocket or both', () => {
     it('find entities across the bridges in both directions, and ping the relayed one', async () => {
       const nodes: Disgover[] = [];
       const start = async (transport: DisgoverOptions['transport'], seed?: Disgover) => {
-        const node = await Disgover.start({ transport, k, seeds: seed === undefined ? [] : [seed.contact] });
+        // With so small a k, about 1 in 200 sets of random ids loses an entity until the buckets are filled.
+        const id = idOf(`node ${nodes.length}`);
+        const node = await Disgover.start({ id, transport, k, seeds: seed ? [seed.contact] : [] });
         nodes.push(node);
         return node;
       };
