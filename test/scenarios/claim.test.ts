@@ -211,7 +211,7 @@ describe('claim', () => {
     }));
 
   for (const count of [4, 24])
-    it(`leaves a withdrawn signed name to its key after another key's claim, among ${count} nodes`, () =>
+    it(`leaves a withdrawn signed name to its key after another key has tried it, among ${count} nodes`, () =>
       world(
         signed({ identity: owner }),
         async (nodes) => {
@@ -221,6 +221,8 @@ describe('claim', () => {
           await host.claim({ name });
           await host.unregister({ name });
           await expectCode(stranger.claim({ name }), 'ERR_ID_KEY_MISMATCH');
+          await stranger.register({ name });
+          await stranger.unregister({ name });
           expect((await host.claim({ name, data: 'again' })).isMine).to.equal(true);
           expect(await found(nodes)).to.deep.equal(['again']);
         },

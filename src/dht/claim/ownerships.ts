@@ -104,8 +104,6 @@ export class Ownerships {
       return { isMine: taking.winner === undefined, contact, lost };
     } catch (error) {
       if (!signal.aborted) this.#release(id);
-      // Our withdrawal would show us as the owner of the name.
-      if (taking.refusal === 'ID_KEY_MISMATCH') queueMicrotask(() => contacts.held.tombstones.forget(id));
       throw error;
     } finally {
       alarm.cancel();

@@ -30,6 +30,8 @@ export class Contacts {
   readonly deadHosts = new DeadHosts();
   readonly #parts: ContactsParts;
   readonly #now: () => number;
+  // Our registrations of ids that belong to another key.
+  readonly #foreign = new WeakSet<EncodedContact>();
 
   constructor(parts: ContactsParts) {
     const { runtime } = parts.options;
@@ -163,11 +165,13 @@ export class Contacts {
   release(id: ContactId, withdrawal: EncodedContact | undefined): void {
     const { registrations, held, cache } = this;
     const rival = registrations.rival(id);
+    // A tombstone would show us as the owner of the id.
+    const isForeign = this.#foreign.has(registrations.own(id) as EncodedContact);
     // If we are a holder of the set, too, its merge keeps our members.
     if (rival?.isMerge) this.replicas.merged(rival);
     registrations.delete(id);
     cache.delete(id);
-    if (withdrawal !== undefined && rival === undefined) held.tombstones.add(withdrawal);
+    if (withdrawal !== undefined && rival === undefined && !isForeign) held.tombstones.add(withdrawal);
   }
 
   // What other nodes say
@@ -200,6 +204,11 @@ export class Contacts {
     else if (!isSameHost(copy, own) || this.values.of([own, copy]) === copy)
       this.rank(contact.id, copy, true);
     return undefined;
+  }
+
+  /** A holder refuses our announce because the id belongs to another key. */
+  disowned(own: EncodedContact): void {
+    this.#foreign.add(own);
   }
 
   /** A holder refuses our announce because of this tombstone. Of several, the newest is kept. */

@@ -195,6 +195,7 @@ export class Publisher {
   #reportRefusal(own: EncodedContact, holder: EncodedContact, code: FaultCode): void {
     const { contacts, reports } = this.#parts;
     const reported = this.#refusals.get(own) ?? new Set();
+    if (code === 'ID_KEY_MISMATCH') contacts.disowned(own);
     if (code === 'RATE_LIMITED' || reported.has(code)) return;
     if (contacts.registrations.own(own.id) !== own || this.#standing.winnerOver(own.id)) return;
     this.#refusals.set(own, reported.add(code));
