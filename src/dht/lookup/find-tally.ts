@@ -96,8 +96,11 @@ export class FindTally {
     });
   }
 
-  /** Whether most of the k closest nodes with the transport are among `silent`, and have not answered. */
-  isUnheard(silent: readonly EncodedContact[], transport: string): boolean {
+  /**
+   * Whether most of the k closest nodes with the transport are among `silent`, and have not answered. `isMiss`:
+   * those with a silent host's copy count, too, since half of the holders may have it.
+   */
+  isUnheard(silent: readonly EncodedContact[], transport: string, isMiss = false): boolean {
     const { key, k } = this.#start;
     const unheard = new Map<ContactId, EncodedContact>(silent.map((node) => [node.id, node]));
     const answered = [...this.#answers.values()].map(({ node }) => node);
@@ -105,7 +108,9 @@ export class FindTally {
     const nodes = unheard.size === 0 ? [] : [...answered, ...unheard.values()];
     const able = nodes.filter((node) => addressesOf(node).some(({ type }) => type === transport));
     const closest = closestOf(key, able, k);
-    return closest.filter(({ id }) => unheard.has(id)).length > closest.length / 2;
+    const { length: lacking } = closest.filter(({ id }) => unheard.has(id));
+    const having = closest.filter(({ id }) => isMiss && this.#answers.get(id)?.copy?.silence === 'all');
+    return lacking > 0 && lacking + having.length > closest.length / 2;
   }
 
   #isHeldByHalf({ contact, isMerge }: Copy, answers: readonly Answer[]): boolean {

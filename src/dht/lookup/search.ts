@@ -244,7 +244,8 @@ export class Search {
     if (isCut)
       this.#silent.push(...this.#named.flat(), ...lookupRunner.nearest(this.#key, options.replicas).items);
     const silent = silentNodes.among(this.#named.flat(), isCut && value ? -Infinity : options.runtime.now());
-    if ([...self.transportNames].some((name) => this.#tally.isUnheard([...this.#silent, ...silent], name)))
+    const [unheard, isMiss] = [[...this.#silent, ...silent], !value && !this.#options.wanted.alive];
+    if ([...self.transportNames].some((name) => this.#tally.isUnheard(unheard, name, isMiss)))
       throw unknown('most of the closest nodes do not answer');
   }
 }

@@ -71,6 +71,15 @@ describe('FindTally', () => {
     expect(tally.silent).to.deep.equal([silent]);
   });
 
+  it("takes no miss for certain if a silent host's copy may be at half of the holders", () => {
+    const tally = tallyOf({ k: 3 });
+    hear(tally, silent, undefined);
+    expect([true, false].map((isMiss) => tally.isUnheard([at(3)], 'memory', isMiss))).to.deep.equal([
+      true,
+      false,
+    ]);
+  });
+
   it('says whether most of the closest nodes are silent', () => {
     const tally = tallyOf();
     for (const i of [1, 5, 6]) tally.add(at(i), 'holder', undefined);
