@@ -26,7 +26,7 @@ export async function checkReady(client: AgentClient, call: Call): Promise<void>
 export async function namedAtAgent(
   client: AgentClient,
   name: string,
-  call: Call,
+  { prefer, ...call }: Call & { readonly prefer?: readonly string[] | undefined },
   fresh = false,
   last?: Pool,
 ): Promise<readonly Contact[]> {
@@ -39,14 +39,19 @@ export async function namedAtAgent(
     const known = await client.find({ name }, quiet);
     return known && fresh ? client.find({ name }, { ...quiet, fresh }) : known;
   };
+  const list = async (name: string) => {
+    const { instances, nearness } = await client.service(name, { ...call, prefer });
+    last?.setNearness(nearness);
+    return instances;
+  };
   const instances = async (name: string) => {
-    const listed = await client.instances(name, call);
+    const listed = await list(name);
     const ids = new Set(listed.map(({ id }) => id));
     const isGone = ({ contact }: Endpoint) => contact.service === name && !ids.has(contact.id);
     if (!last?.endpoints.some(isGone)) return listed;
     // An agent that has just restarted lists only its own instances.
     await checkReady(client, call);
-    const again = await client.instances(name, call);
+    const again = await list(name);
     if (again.length === 0) last.drop(isGone);
     return again;
   };

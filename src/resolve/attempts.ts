@@ -39,9 +39,13 @@ export class Attempts {
     return this.next();
   }
 
-  /** The last endpoint has failed. Other calls try it last for a while. */
-  failed(): void {
-    markFailed(this.#tried.at(-1) as Slot, this.#pools.runtime.now());
+  get hasKey(): boolean {
+    return this.#key !== undefined;
+  }
+
+  /** The last endpoint has failed. Other calls try it last for a while. `keepsKeys`: as in `Slot`. */
+  failed(keepsKeys = false): void {
+    markFailed(this.#tried.at(-1) as Slot, this.#pools.runtime.now(), keepsKeys);
   }
 
   worked(): void {

@@ -1,6 +1,7 @@
 // Sends a request of undici to an endpoint of its name, and to others if that fails.
 
 import { abortable, onAbort } from '../base/runtime/abort.js';
+import { LatestMap } from '../base/runtime/latest-map.js';
 import { type Attempts, isTimeout, noEndpoint } from './attempts.js';
 import { type Endpoint, targetOf } from './endpoint.js';
 import { RequestBody } from './request-body.js';
@@ -36,6 +37,7 @@ export interface Call {
 /** A request that crashes its server must not reach all instances. */
 const MAX_SENDS = 3;
 const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
+/** A healthy server causes these, too, when it closes an idle connection. */
 const LOST = /^(?:ECONNRESET|EPIPE|UND_ERR_SOCKET)$/;
 /** Errors of the system, of the HTTP parser, of TLS and HTTP/2, and time limits of undici. */
 const BROKEN =
@@ -43,6 +45,9 @@ const BROKEN =
 
 /** The origin of a request that is addressed to an endpoint. Another interceptor must not take it for a name. */
 export const ENDPOINT = Symbol.for('disgover.endpoint');
+
+/** The name for which each HTTPS address was called first. */
+const firstNames = new LatestMap<string, string>(10_000);
 
 /** Never rejects: the handler gets the error. */
 export async function dispatchByName(call: Call): Promise<void> {
@@ -64,14 +69,17 @@ export async function dispatchByName(call: Call): Promise<void> {
       body.stop();
       const { error, isSent } = failure;
       const isOfEndpoint = !failure.isAborted && !body.hasFailed && isBroken(failure);
-      if (isOfEndpoint || isTimeout(error)) attempts.failed();
+      const { code, socket } = Object(error);
+      const mayBeIdle = isSent && LOST.test(code) && (sends === 0 || socket?.bytesRead > 0);
+      if (isOfEndpoint || isTimeout(error)) attempts.failed(mayBeIdle);
       const isIdempotent = request.idempotent ?? IDEMPOTENT.has(request.method);
       const mayRepeat = !isSent || (isIdempotent && body.canRepeat && ++sends < MAX_SENDS);
       if (!isOfEndpoint || !mayRepeat) throw error;
-      // The only endpoint gets a second try: it may just have closed an idle connection.
+      // The endpoint of a key gets another try, and so does the only one.
+      if (mayBeIdle && attempts.hasKey) continue;
       const next = await abortable(attempts.next(), signal);
       if (next !== undefined) endpoint = next;
-      else if (!isSent || sends > 1 || !LOST.test(Object(error).code)) throw error;
+      else if (!mayBeIdle) throw error;
     }
   } catch (error) {
     body.destroy();
@@ -95,7 +103,8 @@ function send(
 ): Promise<Failure | undefined> {
   const isSecure = url.protocol === 'https:' || endpoint.scheme === 'https' || endpoint.scheme === 'wss';
   const port = endpoint.port === undefined && url.port !== '' ? `:${url.port}` : '';
-  const origin = `${isSecure ? 'https' : 'http'}://${targetOf(endpoint)}${port}`;
+  const address = `${targetOf(endpoint)}${port}`;
+  const origin = isSecure ? secureOrigin(address, url.hostname) : `http://${address}`;
   // On Node 20, a new property after a spread takes 8 µs, ten times as long as this.
   const addressed = Object.assign({}, request, {
     origin,
@@ -106,6 +115,16 @@ function send(
     body: body.open(),
   });
   return new Promise((resolve) => dispatch(addressed, watch(handler, resolve, body)));
+}
+
+/**
+ * Undici keeps its connections by origin, and closes one whose TLS name differs from that of the request. So
+ * further names at an address get origins of their own. Undici does not send the user part.
+ */
+function secureOrigin(address: string, name: string): string {
+  const first = firstNames.get(address) ?? name;
+  firstNames.set(address, first);
+  return first === name ? `https://${address}` : `https://${name}@${address}`;
 }
 
 /** Undici takes an object, pairs, or a flat list of names and values. Interceptors expect an object. */

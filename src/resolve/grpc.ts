@@ -9,6 +9,7 @@ import type { Pools } from './pools.js';
 
 /** The module `@grpc/grpc-js`, from 1.10 on. */
 export interface GrpcModule {
+  readonly Metadata?: new () => object;
   readonly experimental: { registerResolver(scheme: string, resolver: never): void };
 }
 
@@ -32,6 +33,8 @@ type Listener =
     };
 
 const POLL_MS = 100;
+/** After a failed connection, a channel gets the endpoints of all zones for this time. */
+const FAR_MS = 10_000;
 const UNAVAILABLE = 14;
 const DEFAULT_PORT = 443;
 /** Entries of the heaviest endpoint in the list of a channel. */
@@ -51,7 +54,7 @@ export function registerGrpc(pools: Pools, grpc: GrpcModule, options: GrpcOption
     readonly #listener: Listener;
     readonly #config: object | null;
     /** Present from `updateResolution` to `destroy`. An idle channel calls both again and again. */
-    #run: { timer?: Timer; last?: string | undefined } | undefined;
+    #run: { timer?: Timer; last?: string | undefined; farUntil?: number } | undefined;
 
     constructor({ path }: { path: string }, listener: Listener, channel: Record<string, unknown>) {
       this.#name = path;
@@ -64,10 +67,10 @@ export function registerGrpc(pools: Pools, grpc: GrpcModule, options: GrpcOption
       return path;
     }
 
-    /** The channel waits for an answer, also if nothing has changed. */
+    /** The channel asks again when a connection has failed. It waits for an answer, also if nothing has changed. */
     updateResolution(): void {
-      if (this.#run !== undefined) this.#run.last = undefined;
-      else void this.#poll();
+      if (this.#run === undefined) void this.#poll();
+      else Object.assign(this.#run, { last: undefined, farUntil: pools.runtime.now() + FAR_MS });
     }
 
     destroy(): void {
@@ -78,7 +81,10 @@ export function registerGrpc(pools: Pools, grpc: GrpcModule, options: GrpcOption
     async #poll(): Promise<void> {
       this.#run ??= {};
       const run = this.#run;
-      const found = await pools.get(this.#name).then(({ endpoints }) => listOf(endpoints), String);
+      const isFar = pools.runtime.now() < (run.farUntil ?? 0);
+      const found = await pools
+        .get(this.#name)
+        .then((pool) => listOf(isFar ? pool.endpoints : pool.nearest), String);
       if (run !== this.#run) return;
       // A name without endpoints is not cached, so each poll is a lookup.
       const pauseMs = typeof found === 'string' || found.length === 0 ? 5 * POLL_MS : POLL_MS;
@@ -95,7 +101,8 @@ export function registerGrpc(pools: Pools, grpc: GrpcModule, options: GrpcOption
     /** A text is the message of an error. */
     #report(found: object | string): void {
       const listener = this.#listener;
-      const error = typeof found === 'string' && { code: UNAVAILABLE, details: found };
+      const metadata = grpc.Metadata && new grpc.Metadata();
+      const error = typeof found === 'string' && { code: UNAVAILABLE, details: found, metadata };
       const config = this.#config;
       if (typeof listener === 'function') {
         const result = error ? { ok: false, error } : { ok: true, value: found };

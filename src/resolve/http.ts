@@ -54,6 +54,10 @@ export async function fetchByName(
   input: Parameters<FetchByName>[0],
   init: Parameters<FetchByName>[1],
 ): Promise<Response> {
+  // Their `fetch` ignores the dispatcher, and would call the system's host of that name.
+  const other = ['bun', 'deno'].find((runtime) => runtime in process.versions);
+  if (other !== undefined)
+    throw new DisgoverError('UNSUPPORTED', `fetch by name needs Node.js: on ${other}, use endpoints(name)`);
   const given = init?.dispatcher as unknown as { dispatch: Dispatch } | undefined;
   const send: Dispatch = (request, handler) =>
     (given ?? globalDispatcher(handler)).dispatch(request, handler);

@@ -15,12 +15,18 @@ import {
   type InterceptorOptions,
   interceptor,
 } from './http.js';
+import { checkPrefer } from './nearness.js';
 import { Pools } from './pools.js';
 import type { Directory } from './sources.js';
 
 export type { ConnectOptions, Directory, Endpoint, GrpcOptions, InterceptorOptions };
 
 export interface ResolverOptions {
+  /**
+   * Tag names, the narrowest first: `['zone', 'region']`. Calls without a key go to instances that are where
+   * the caller's member or agent is. Default: the setting of the agent, or none.
+   */
+  readonly prefer?: readonly string[];
   /** Clock, timers and randomness, for tests in virtual time. */
   readonly runtime?: Runtime;
 }
@@ -43,8 +49,9 @@ export interface Resolver {
 
 /** A resolver keeps no program running. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function resolver(directory: Directory, options: ResolverOptions = {}): Resolver {
-  checkOptionNames('resolver', options, ['runtime']);
-  const pools = new Pools(directory, options.runtime ?? new SystemRuntime());
+  checkOptionNames('resolver', options, ['prefer', 'runtime']);
+  const prefer = options.prefer === undefined ? undefined : checkPrefer(options.prefer);
+  const pools = new Pools(directory, options.runtime ?? new SystemRuntime(), prefer);
   return {
     async endpoints(name, call = {}) {
       const { signal } = checkCall('endpoints', call);

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { type Endpoint, targetOf } from './endpoint.js';
+import { type Nearness, nearestBy } from './nearness.js';
 
 export interface Slot {
   endpoint: Endpoint;
@@ -9,11 +10,13 @@ export interface Slot {
   readonly id: string;
   /** For rendezvous hashing. Equal in all processes. */
   readonly hash: number;
-  /** For smooth weighted round robin, as in nginx. */
-  credit: number;
+  /** Its next turn. Turns are 1 / weight apart (stride scheduling: Waldspurger and Weihl, 1995). */
+  turn: number;
   /** The last backoff; 0 after a success. */
   backoffMs: number;
   failedUntil: number;
+  /** Whether its keys stay although it has failed, because it may only have closed an idle connection. */
+  keepsKeys: boolean;
 }
 
 const FIRST_BACKOFF_MS = 1_000;
@@ -22,19 +25,35 @@ const MAX_BACKOFF_MS = 30_000;
 export class Pool {
   endpoints: readonly Endpoint[] = [];
   #slots: readonly Slot[] = [];
+  /** The last turn that was taken. */
+  #turn = 0;
+  #nearest: ReturnType<typeof nearestBy> | undefined;
 
-  /** Endpoints that stay keep their turn and their failures. New ones take their turns from `random` on. */
+  /** Endpoints that stay keep their turn and their failures. `random`: from 0 to below 1. */
   update(endpoints: readonly Endpoint[], random: number): void {
     const before = new Map(this.#slots.map((slot) => [slot.id, slot]));
     this.endpoints = endpoints;
     this.#slots = endpoints.map((endpoint) => {
       const id = `${endpoint.contact.id} ${targetOf(endpoint)}`;
       const known = before.get(id);
-      if (known !== undefined) return Object.assign(known, { endpoint });
+      if (known?.endpoint.weight === endpoint.weight) return Object.assign(known, { endpoint });
       const hash = hashOf(endpoint.contact.id);
-      // The credit only breaks ties, so that short programs do not all call the same instance.
-      return { endpoint, id, hash, credit: mix(hash ^ random), backoffMs: 0, failedUntil: 0 };
+      const turn = this.#turn + mix(hash ^ (random * 2 ** 32)) / endpoint.weight;
+      const slot = known ?? { id, hash, backoffMs: 0, failedUntil: 0, keepsKeys: false };
+      return Object.assign(slot, { endpoint, turn });
     });
+    // Many programs that each make one call must follow the weights, too.
+    const first = before.size === 0 ? drawn(this.#slots, random) : undefined;
+    if (first !== undefined) first.turn = this.#turn;
+  }
+
+  setNearness(nearness: Nearness | undefined): void {
+    this.#nearest = nearness && nearestBy(nearness);
+  }
+
+  /** The endpoints that take the calls while none fails. */
+  get nearest(): readonly Endpoint[] {
+    return this.#nearest?.(this.endpoints, (endpoint) => endpoint) ?? this.endpoints;
   }
 
   /** Takes endpoints out that are known to have ended, while the rest of a lookup may be slow or fail. */
@@ -48,16 +67,26 @@ export class Pool {
   /** Takes an endpoint that has failed only if no other one is left. */
   choose(now: number, tried: readonly Slot[], key: string | undefined): Slot | undefined {
     const left = tried.length === 0 ? this.#slots : this.#slots.filter((slot) => !tried.includes(slot));
-    const good = left.filter(({ failedUntil }) => failedUntil <= now);
+    const good = left.filter((slot) => slot.failedUntil <= now || (slot.keepsKeys && key !== undefined));
     const slots = good.length > 0 ? good : left;
-    if (key === undefined) return nextInTurn(slots);
+    if (key === undefined) return this.#nextInTurn(this.#nearest?.(slots, endpointOf) ?? slots);
     const keyHash = hashOf(key);
     return highest(slots, ({ endpoint, hash }) => -endpoint.weight / Math.log(mix(hash ^ keyHash)));
+  }
+
+  #nextInTurn(slots: readonly Slot[]): Slot | undefined {
+    const chosen = highest(slots, ({ turn }) => -turn);
+    if (chosen === undefined) return undefined;
+    // An endpoint does not make up for the turns that it has missed.
+    this.#turn = Math.max(this.#turn, chosen.turn);
+    chosen.turn = this.#turn + 1 / chosen.endpoint.weight;
+    return chosen;
   }
 }
 
 /** Calls that were in flight together count as one failure. */
-export function markFailed(slot: Slot, now: number): void {
+export function markFailed(slot: Slot, now: number, keepsKeys = false): void {
+  slot.keepsKeys = keepsKeys && (slot.keepsKeys || now >= slot.failedUntil);
   if (now < slot.failedUntil) return;
   slot.backoffMs = Math.min(2 * slot.backoffMs || FIRST_BACKOFF_MS, MAX_BACKOFF_MS);
   slot.failedUntil = now + slot.backoffMs;
@@ -68,15 +97,15 @@ export function markWorking(slot: Slot): void {
   slot.failedUntil = 0;
 }
 
-function nextInTurn(slots: readonly Slot[]): Slot | undefined {
-  let total = 0;
-  for (const slot of slots) {
-    slot.credit += slot.endpoint.weight;
-    total += slot.endpoint.weight;
-  }
-  const chosen = highest(slots, ({ credit }) => credit);
-  if (chosen !== undefined) chosen.credit -= total;
-  return chosen;
+const endpointOf = ({ endpoint }: Slot) => endpoint;
+
+/** A slot, with a chance by its weight. */
+function drawn(slots: readonly Slot[], random: number): Slot | undefined {
+  let left = random * slots.reduce((sum, { endpoint }) => sum + endpoint.weight, 0);
+  return slots.find(({ endpoint }) => {
+    left -= endpoint.weight;
+    return left < 0;
+  });
 }
 
 function highest(slots: readonly Slot[], scoreOf: (slot: Slot) => number): Slot | undefined {

@@ -3,6 +3,7 @@
 import type { Runtime } from '../base/contracts/runtime.js';
 import { DisgoverError, shown } from '../base/errors.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
+import { randomFraction } from '../base/runtime/random.js';
 import type { Endpoint } from './endpoint.js';
 import { Pool } from './pool.js';
 import { type Directory, type Source, sourceOf } from './sources.js';
@@ -35,8 +36,8 @@ export class Pools {
   readonly #entries = new LatestMap<string, Entry>(MAX_NAMES);
   readonly #closed = new AbortController();
 
-  constructor(directory: Directory, runtime: Runtime) {
-    this.source = sourceOf(directory, this.#closed.signal, runtime);
+  constructor(directory: Directory, runtime: Runtime, prefer?: readonly string[]) {
+    this.source = sourceOf(directory, { signal: this.#closed.signal, runtime, prefer });
     this.runtime = runtime;
   }
 
@@ -103,8 +104,7 @@ export class Pools {
   }
 
   #keep(entry: Entry, endpoints: readonly Endpoint[]): Pool {
-    const [random = 0] = this.runtime.randomBytes(1);
-    entry.pool.update(endpoints, random);
+    entry.pool.update(endpoints, randomFraction(this.runtime));
     entry.validUntil = this.runtime.now() + this.source.maxAgeMs;
     entry.loading = undefined;
     return entry.pool;

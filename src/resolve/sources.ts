@@ -9,6 +9,7 @@ import type { Cluster } from '../cluster/index.js';
 import { namedAtAgent } from './at-agent.js';
 import type { Endpoint } from './endpoint.js';
 import { endpointsOf, missIfAlone, otherCase, resolveName } from './endpoints.js';
+import { nearnessOf } from './nearness.js';
 import type { Pool } from './pool.js';
 import { WatchedNames } from './watched-names.js';
 
@@ -30,25 +31,34 @@ export interface Source {
   readonly host?: string;
 }
 
+interface SourceOptions {
+  readonly signal: AbortSignal;
+  readonly runtime: Runtime;
+  /** As `ResolverOptions.prefer`. */
+  readonly prefer: readonly string[] | undefined;
+}
+
 const MAX_AGE_MS = 500;
 
 /** Goes by shape, so that this module loads neither the engine nor the client. */
-export function sourceOf(directory: Directory, signal: AbortSignal, runtime: Runtime): Source {
+export function sourceOf(directory: Directory, options: SourceOptions): Source {
   if (typeof directory === 'object' && directory !== null) {
-    if ('healthOf' in directory) return ofCluster(directory, signal);
-    if ('instances' in directory) return ofAgent(directory, signal);
-    if ('unreachable' in directory) return ofNode(directory, signal, runtime);
+    if ('healthOf' in directory) return ofCluster(directory, options);
+    if ('instances' in directory) return ofAgent(directory, options);
+    if ('unreachable' in directory) return ofNode(directory, options);
   }
   const got = directory && 'then' in Object(directory) ? 'a promise' : typeName(directory);
   throw new DisgoverError('BAD_OPTION', `resolver: expected a cluster, a node or an AgentClient, got ${got}`);
 }
 
-function ofCluster(cluster: Cluster, signal: AbortSignal): Source {
+function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): Source {
   const { services } = cluster;
-  const instances = (name: string) => {
+  const instances = (name: string, last: Pool) => {
     const exact = services.find(name);
     const other = exact.length > 0 || cluster.get(idOf(name)) ? undefined : otherCase(name, services.names);
-    return other === undefined ? exact : services.find(other);
+    const found = other === undefined ? exact : services.find(other);
+    last.setNearness(nearnessOf(cluster, found, prefer));
+    return found;
   };
   const entity = (
     name: string,
@@ -63,14 +73,15 @@ function ofCluster(cluster: Cluster, signal: AbortSignal): Source {
     return cluster.node.find(id, { fresh, signal }).catch(missIfAlone);
   };
   return {
-    lookUp: (name, fresh, last) => resolveName({ instances, entity: () => entity(name, fresh, last) }, name),
+    lookUp: (name, fresh, last) =>
+      resolveName({ instances: () => instances(name, last), entity: () => entity(name, fresh, last) }, name),
     maxAgeMs: MAX_AGE_MS,
     version: (name, [first]) =>
       first?.contact.service === name ? services.number(name) : cluster.changes.last,
   };
 }
 
-function ofNode(node: Node, signal: AbortSignal, runtime: Runtime): Source {
+function ofNode(node: Node, { signal, runtime }: SourceOptions): Source {
   const watched = new WatchedNames(node, signal, runtime);
   const entity = async (name: string, fresh: boolean) => {
     const contact = await node.find(idOf(name), { fresh, signal });
@@ -86,9 +97,10 @@ function ofNode(node: Node, signal: AbortSignal, runtime: Runtime): Source {
 }
 
 /** Asks on use. A watch would keep a finished program running, since `fetch` cannot unref its socket. */
-function ofAgent(client: AgentClient, signal: AbortSignal): Source {
+function ofAgent(client: AgentClient, { signal, prefer }: SourceOptions): Source {
   return {
-    lookUp: (name, fresh, last) => namedAtAgent(client, name, { signal }, fresh, last).then(endpointsOf),
+    lookUp: (name, fresh, last) =>
+      namedAtAgent(client, name, { signal, prefer }, fresh, last).then(endpointsOf),
     maxAgeMs: MAX_AGE_MS,
     host: new URL(client.url).hostname,
   };

@@ -11,6 +11,7 @@ import * as grpc from '@grpc/grpc-js';
 import { expect } from 'chai';
 import { Agent, FormData, request, fetch as undiciFetch } from 'undici';
 import type { Agent as DisgoverAgent } from '../../src/agent/index.js';
+import { SystemRuntime } from '../../src/base/runtime/system-runtime.js';
 import { AgentClient } from '../../src/client/index.js';
 import { type Resolver, resolver } from '../../src/resolve/index.js';
 import { startBeside } from '../support/agents.js';
@@ -27,8 +28,13 @@ const SECURE = 'node.disgover.test';
 const stoppedClock = {
   now: () => 0,
   setTimer: () => ({ cancel() {} }),
-  randomBytes: (count: number) => new Uint8Array(count),
+  randomBytes: (count: number) => new Uint8Array(count).fill(128),
 };
+
+/** The first call of a name goes to the endpoint in the middle of the weights. */
+const withoutChance = Object.assign(new SystemRuntime(), {
+  randomBytes: (count: number) => new Uint8Array(count).fill(128),
+});
 
 describe('the resolver', () => {
   let agent: DisgoverAgent;
@@ -41,7 +47,7 @@ describe('the resolver', () => {
   beforeEach(async () => {
     agent = await startBeside(undefined);
     client = new AgentClient({ url: agent.http as string });
-    names = resolver(agent.cluster);
+    names = resolver(agent.cluster, { runtime: withoutChance });
     ends = [];
     dropped = 0;
   });
@@ -143,6 +149,28 @@ describe('the resolver', () => {
       await failureOf(names.fetch(asked));
       expect(asked.signal.aborted).to.equal(true);
       expect(await get('http://web/')).to.equal('a web/');
+    });
+
+    it('keeps a key at its instance when that closes a kept connection', async () => {
+      const [used, expired] = [new Set<Socket>(), new Set<Socket>()];
+      for (const label of 'ab') {
+        const server = createServer(({ socket }, response) => {
+          if (expired.has(socket)) socket.destroy();
+          else response.end(label, () => used.add(socket));
+        });
+        await register('web', { port: await listen(server) });
+      }
+      const owner = await get('http://web/', { key: 'cart-7' });
+      for (let i = 0; i < 6; i++) {
+        for (const socket of used) expired.add(socket);
+        expect(await get('http://web/', { key: 'cart-7' })).to.equal(owner);
+      }
+    });
+
+    it('refuses on a runtime whose fetch would call the host of that name', async () => {
+      Object.assign(process.versions, { bun: '1' });
+      ends.push(() => Reflect.deleteProperty(process.versions, 'bun'));
+      await expectCode(get('http://localhost:1/'), 'ERR_UNSUPPORTED');
     });
 
     it('sends a POST to the next endpoint if it was not sent', async () => {
@@ -269,6 +297,18 @@ describe('the resolver', () => {
     expect(await failureOf(get('https://other/', init))).to.equal('ERR_TLS_CERT_ALTNAME_INVALID');
     (await names.connect(SECURE, { tls })).destroy();
     expect(await failureOf(names.connect('other', { tls }))).to.equal('ERR_TLS_CERT_ALTNAME_INVALID');
+  });
+
+  it('keeps a connection for each of two names at one HTTPS address', async () => {
+    let handshakes = 0;
+    const server = createSecureServer(pair('server'), echo('a')).on('secureConnection', () => handshakes++);
+    const url = `https://${host}:${await listen(server)}`;
+    for (const name of 'cd') await register(name, { url });
+    const secure = new Agent({ connections: 1, connect: { rejectUnauthorized: false } });
+    ends.push(() => secure.destroy());
+    for (const name of 'cdcdcd')
+      expect(await get(`https://${name}/`, { dispatcher: secure as never })).to.equal(`a ${name}/`);
+    expect(handshakes).to.equal(2);
   });
 
   for (const source of ['a cluster', 'an agent'])

@@ -27,12 +27,31 @@ describe('the pool of a name', () => {
 
   it('keeps its round-robin position when the list is read again', () => {
     const pool = new Pool();
-    expect(sorted(hosts(3, (i) => choose(poolOf({ a: 1, b: 1, c: 1 }, pool, i))))).to.equal('abc');
+    expect(sorted(hosts(3, (i) => choose(poolOf({ a: 1, b: 1, c: 1 }, pool, i / 3))))).to.equal('abc');
   });
 
-  it('begins at a random endpoint', () => {
-    const firsts = hosts(30, (random) => choose(poolOf({ a: 1, b: 1, c: 1 }, new Pool(), random)));
-    expect(new Set(firsts).size).to.equal(3);
+  it('follows the weights with the first calls of many pools', () => {
+    const firsts = hosts(7, (i) => choose(poolOf({ a: 3, b: 2, c: 2 }, new Pool(), (i + 0.5) / 7)));
+    expect(sorted(firsts)).to.equal('aaabbcc');
+  });
+
+  it('follows new weights at once', () => {
+    const pool = poolOf({ a: 1_000, b: 1_000, c: 1 });
+    hosts(21, () => choose(pool));
+    poolOf({ a: 1, b: 1, c: 1 }, pool);
+    expect(sorted(hosts(6, () => choose(pool)))).to.equal('aabbcc');
+  });
+
+  it('stays in its zone until too few work there, and then in its region', () => {
+    const pool = poolOf({ a: 1, b: 1, c: 1, d: 1, e: 1, f: 1, g: 1, h: 1, i: 1 });
+    const near = ['abc', 'abcdef'].map((names) => [...names].map(idOf));
+    pool.setNearness({ near, places: [3, 2] });
+    const used = (key?: string) => sorted([...new Set(hosts(90, (i) => choose(pool, 0, key && key + i)))]);
+    expect([used(), used('key')]).to.deep.equal(['abc', 'abcdefghi']);
+    markFailed(choose(pool), 0);
+    expect(used()).to.match(/^[abc]{2}$/);
+    markFailed(choose(pool), 0);
+    expect(used()).to.match(/^[abc]def$/);
   });
 
   it('spreads keys by weight, and moves only the keys of an endpoint that ends', () => {
@@ -40,7 +59,7 @@ describe('the pool of a name', () => {
     const before = ownersIn(poolOf({ a: 1, b: 1, c: 2 }));
     expect(before.filter((host) => host === 'a').length).to.be.within(900, 1_100);
     expect(before.filter((host) => host === 'c').length).to.be.within(1_900, 2_100);
-    const after = ownersIn(poolOf({ c: 2, a: 1 }, new Pool(), 7));
+    const after = ownersIn(poolOf({ c: 2, a: 1 }, new Pool(), 0.7));
     expect(new Set(before.filter((host, i) => host !== after[i]))).to.deep.equal(new Set('b'));
   });
 
