@@ -69,8 +69,12 @@ spec:
             - --http=0.0.0.0:8642
             - --token-file=/etc/disgover/tokens
             - --allowed-host=disgover
+            - --allowed-host=disgover.$(POD_NAMESPACE)
+            - --allowed-host=disgover.$(POD_NAMESPACE).svc
             - --allowed-host=disgover.$(POD_NAMESPACE).svc.cluster.local
             - --allowed-host=*.disgover-agents
+            - --allowed-host=*.disgover-agents.$(POD_NAMESPACE)
+            - --allowed-host=*.disgover-agents.$(POD_NAMESPACE).svc
             - --allowed-host=*.disgover-agents.$(POD_NAMESPACE).svc.cluster.local
           env:
             - name: POD_NAME

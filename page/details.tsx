@@ -5,12 +5,15 @@ import { useEffect, useRef } from 'preact/hooks';
 import { type ContactItem, type Lists, type MemberItem, valueText } from './listing.js';
 import { InstanceList, Label, Marks, State } from './lists.js';
 import { hrefOf, type Listed, type Route } from './route.js';
-import { counted, visible } from './text.js';
+import { clock, counted, visible } from './text.js';
 
 interface DetailsProps {
   readonly lists: Lists;
   readonly route: Route;
 }
+
+/** The link above them leads to all. */
+const SOME_FAILING = 10;
 
 export function Details({ lists, route }: DetailsProps) {
   const { view, item: id } = route;
@@ -25,7 +28,7 @@ export function Details({ lists, route }: DetailsProps) {
   // An open contact stays open when its check fails or passes again.
   const others = view === 'contacts' ? lists.failing : view === 'failing' ? lists.contacts : [];
   const item = [...lists[view as Listed], ...others].find((one) => one.id === id);
-  const failing = view === 'services' ? lists.failing.filter(({ service }) => service === id).length : 0;
+  const failing = view === 'services' ? lists.failing.filter(({ service }) => service === id) : [];
   return (
     <aside class="details" aria-label="Details">
       <a class="back" href={hrefOf({ ...route, item: undefined })}>
@@ -46,10 +49,19 @@ export function Details({ lists, route }: DetailsProps) {
       ) : (
         <ContactFacts item={item} lists={lists} />
       )}
-      {failing > 0 && (
-        <a class="action" href={hrefOf({ view: 'failing', query: id ?? '' })}>
-          {counted(failing, 'failing instance')}
-        </a>
+      {failing.length > 0 && (
+        <>
+          <a class="action" href={hrefOf({ view: 'failing', query: id ?? '' })}>
+            {counted(failing.length, 'failing instance')}
+          </a>
+          <dl>
+            {failing.slice(0, SOME_FAILING).map(({ id, called, health }) => (
+              <Fact key={id} name={called}>
+                <State state={health?.status ?? ''} /> <bdi>{visible(health?.reason ?? '')}</bdi>
+              </Fact>
+            ))}
+          </dl>
+        </>
       )}
       {view !== 'services' && (
         <a class="action" href={hrefOf({ view: 'trace', item: id })}>
@@ -70,6 +82,14 @@ function MemberFacts({ item, lists }: { readonly item: MemberItem; readonly list
       <Fact name="State">
         <State state={member.state} />
       </Fact>
+      {member.storeError !== undefined && (
+        <Fact name="Disk">
+          <bdi>{visible(member.storeError)}</bdi>. The agent refuses new registrations.
+        </Fact>
+      )}
+      {member.graceEndsAt !== undefined && (
+        <Fact name="Grace time">Its entries stay listed until {clock(member.graceEndsAt)}.</Fact>
+      )}
       <Fact name="Id">
         <code>{id}</code>
       </Fact>

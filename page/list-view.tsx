@@ -45,7 +45,7 @@ export function ListView({ view, found, live, place }: ListViewProps) {
       {!live.isFilled ? null : !isEmpty ? (
         <>
           {view === 'members' && <MemberList rows={rows} lists={lists} route={route} me={live.health?.id} />}
-          {view === 'services' && <ServiceList rows={found.services.items} route={route} />}
+          {view === 'services' && <ServiceList rows={found.services.items} lists={lists} route={route} />}
           {view === 'contacts' && <ContactList rows={found.contacts.items} lists={lists} route={route} />}
           {view === 'failing' && <FailingList rows={found.failing.items} lists={lists} route={route} />}
         </>

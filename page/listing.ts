@@ -108,6 +108,8 @@ export class Lists {
   readonly services: readonly ServiceItem[];
   /** Entries that fail their check or are in maintenance. The other lists leave them out. */
   readonly failing: readonly ContactItem[];
+  /** Number of failing instances, by service. */
+  readonly failingOf = new Map<string, number>();
   /** The warnings of listed contacts, by id. */
   readonly warnings: ReadonlyMap<string, EntryHealth | undefined>;
   /** Number of contacts that each member hosts, by its id. */
@@ -133,6 +135,11 @@ export class Lists {
       const instances = services.get(item.service);
       if (instances === undefined) services.set(item.service, [item]);
       else instances.push(item);
+    }
+    for (const { service } of this.failing) {
+      if (service === undefined) continue;
+      if (!services.has(service)) services.set(service, []);
+      this.failingOf.set(service, (this.failingOf.get(service) ?? 0) + 1);
     }
     this.services = Array.from(services, serviceItem).sort(byName);
     // Living members are entered last and win: a restarted member may have the address of an ended one.

@@ -4,7 +4,7 @@ import type { Order } from '../src/client/index.js';
 import type { ContactItem, Item, Lists, MemberItem, ServiceItem } from './listing.js';
 import { type Column, LongTable } from './long-table.js';
 import type { Route } from './route.js';
-import { grouped, visible } from './text.js';
+import { clock, grouped, visible } from './text.js';
 
 interface ListProps<Row> {
   readonly rows: readonly Row[];
@@ -45,19 +45,25 @@ export function MemberList({
   return <LongTable caption="Members" rows={rows} columns={columns} route={route} />;
 }
 
-export function ServiceList({ rows, route }: Omit<ListProps<ServiceItem>, 'lists'>) {
+export function ServiceList({ rows, lists, route }: ListProps<ServiceItem>) {
   const columns: Column<ServiceItem>[] = [
     { title: 'Service', name: 'label', cell: ({ label }) => <bdi>{label}</bdi> },
     { title: 'Instances', name: 'count', cell: ({ instances }) => grouped(instances.length) },
     {
       title: 'At',
       name: 'summary',
-      cell: ({ instances }) =>
-        instances.slice(0, SOME).map(({ id, endpoint }) => (
-          <bdi key={id} class="field">
-            {endpoint}
-          </bdi>
-        )),
+      cell: ({ id, instances }) => (
+        <>
+          {lists.failingOf.has(id) && (
+            <bdi class="waiting">{grouped(lists.failingOf.get(id) ?? 0)} failing</bdi>
+          )}
+          {instances.slice(0, SOME).map(({ id, endpoint }) => (
+            <bdi key={id} class="field">
+              {endpoint}
+            </bdi>
+          ))}
+        </>
+      ),
     },
   ];
   return <LongTable caption="Services" rows={rows} columns={columns} route={route} />;
@@ -132,6 +138,10 @@ export function Marks({ item: { member }, order }: MarksProps) {
         <bdi class="field">
           <span>{order.herald?.id === member.id ? 'herald of' : 'order'}</span> {visible(order.name)}
         </bdi>
+      )}
+      {member.storeError !== undefined && <bdi class="waiting">cannot store</bdi>}
+      {member.graceEndsAt !== undefined && (
+        <bdi class="waiting">listed until {clock(member.graceEndsAt)}</bdi>
       )}
       {member.roles.map((role) => (
         <bdi key={role} class="role">

@@ -17,6 +17,9 @@ export function Status({ live }: { readonly live: Live }) {
         </>
       )}
       {isDegraded && ' The control plane is degraded.'}
+      {connection.type === 'live' && health?.warning !== undefined && (
+        <span class="trouble">The lists may be incomplete: {health.warning}.</span>
+      )}
       {trouble !== undefined && (
         <span class="trouble">
           {trouble} {health?.message}

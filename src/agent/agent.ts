@@ -3,12 +3,12 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { renewTls } from '../../transports/sockets/renew-tls.js';
-import { DisgoverError, shown } from '../base/errors.js';
+import { DisgoverError, detailOf, shown } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import type { AgentRows } from '../cluster/agent-rows.js';
-import { joinAs } from '../cluster/join-cluster.js';
+import { type Cluster, joinAs } from '../cluster/join-cluster.js';
 import {
   backendOfUrl,
   type Controller,
@@ -18,6 +18,7 @@ import {
 } from '../control/index.js';
 import { Disgover, type DisgoverOptions, type Logger, type Runtime, type Seed } from '../index.js';
 import { openIdentity } from '../io/key-file.js';
+import { checkPrefer } from '../resolve/nearness.js';
 import { startBeacon } from './beacon.js';
 import { defined } from './defined.js';
 import { type DnsAddress, type DnsOptions, parseNetwork, settingsOf } from './dns/options.js';
@@ -28,6 +29,7 @@ import { AgentMetrics } from './metrics/agent-metrics.js';
 import { addNodeMetrics } from './metrics/node-metrics.js';
 import type { AgentParts, AgentState } from './parts.js';
 import { readiness, whyNotAdmitted } from './readiness.js';
+import { checkServices, Declared, type DeclaredService } from './registry/declared.js';
 import { Instances } from './registry/instances.js';
 import type { Probe } from './registry/probe.js';
 import { probe } from './registry/probe.js';
@@ -36,13 +38,15 @@ import { FileStore } from './store/file-store.js';
 import { noStore, type Store } from './store/store.js';
 
 export interface AgentOptions {
-  /** With a data folder, `identity` defaults to the key in that folder, so that the node keeps its id. */
+  /** `identity` defaults to the key in the data folder, so that the node keeps its id, and `dial.names` to true. */
   readonly node: DisgoverOptions;
   /** Becomes the tag `name`. Default: the host name, followed by the HTTP port unless it is 8642. */
   readonly name?: string;
   /** What this member does, in names of your choice. */
   readonly roles?: readonly string[];
   readonly tags?: Readonly<Record<string, string>>;
+  /** Tag names, the narrowest first. DNS and resolvers choose instances that are where this agent is. */
+  readonly prefer?: readonly string[];
   /** The option of `joinCluster`. */
   readonly requires?: readonly string[];
   /** The option of `joinCluster`. The HTTP interface starts after the roles are present. */
@@ -74,6 +78,8 @@ export interface AgentOptions {
   readonly orders?: ControllerOptions['orders'];
   /** Further addresses and networks that health checks may connect to, such as `172.17.0.0/16`. */
   readonly checkNetworks?: readonly string[];
+  /** The agent registers these itself, and ends those that an earlier start had and this one lacks. */
+  readonly services?: readonly DeclaredService[];
   readonly http: HttpOptions;
   /** Starts a DNS server, and gives this member the role `dns`. */
   readonly dns?: DnsOptions;
@@ -87,11 +93,11 @@ export interface Agent extends AgentParts {
   readonly dns: DnsAddress | undefined;
   /**
    * Applies the options that can change while the agent runs: addresses of seeds, the secret, the `tls` of
-   * transports that have one, and all HTTP options except the address and `headerBytes`. Sources of seeds
-   * need a restart.
+   * transports that have one, `services` if given, and all HTTP options except the address and `headerBytes`.
+   * Sources of seeds need a restart. Resolves when the services are registered, and never rejects.
    * @throws DisgoverError; some options may already have changed.
    */
-  reload(options: Pick<AgentOptions, 'node' | 'http'>): void;
+  reload(options: Pick<AgentOptions, 'node' | 'http' | 'services'>): Promise<void>;
   /**
    * Leaves the cluster and ends, within 5 seconds. The registrations end after the grace time, and the next
    * start restores them from the data folder. `graceMs` replaces the option: with 0, they end at once.
@@ -131,11 +137,14 @@ export async function startAgentOn(
   const { dataDir, dns, probeMs, compareMs, beaconMs } = options;
   // Invalid options must fail before this member joins.
   if (dns !== undefined) settingsOf(dns);
+  checkServices(options.services ?? []);
   const graceMs = graceIn(options) ?? 0;
+  const prefer = checkPrefer(options.prefer);
   const checkNetworks = (options.checkNetworks ?? []).map((text) => parseNetwork(text, 'checkNetworks'));
   const tags = { name: options.name ?? defaultName(options.http), ...options.tags };
 
   const { runtime = new SystemRuntime(), logger: log = silent } = options.node;
+  const dial = { names: true, ...options.node.dial };
   const startedAt = runtime.now();
   const metrics = new AgentMetrics(options.node.metrics);
   let state: AgentState = 'starting';
@@ -161,12 +170,11 @@ export async function startAgentOn(
     await store.close();
   };
   try {
-    node = await Disgover.start({ ...(await withStore(options, store)), runtime, metrics }, call);
+    node = await Disgover.start({ ...(await withStore(options, store)), dial, runtime, metrics }, call);
     const directory = store.directory(node.id);
     const host = node;
-    const hasCompared = () => rows?.hasCompared() === true;
     const formerMembers = store.peers().map(({ id }) => id as ContactId);
-    const formerId = store.nodeId();
+    const formerId = store.nodeIds().at(-1);
     const control = controllerOf(options, openControl, runtime, log);
     const cluster = await joinAs(
       node,
@@ -206,10 +214,14 @@ export async function startAgentOn(
     if (formerId !== node.id) await store.keepNodeId(node.id).catch(() => {});
     // An `alone` node has no seed but itself. A joined node that has met no member is the first member.
     const isFirst = node.state === 'alone' || (node.state === 'joined' && cluster.members().length === 1);
-    const mayBeAlone = options.node.expect === 1 || !automatic || (isFirst && formerMembers.length === 0);
+    const expectsNone = options.node.expect === 1 || !automatic;
+    const mayBeAlone = expectsNone || (isFirst && formerMembers.length === 0);
     const restored = registry as Registry;
     if (beaconMs !== undefined) endBeacon = startBeacon(node, runtime, beaconMs);
-    endPeers = keepPeers({ node, cluster, store, runtime });
+    endPeers = keepPeers({ node, cluster, store, runtime, registry: restored }, rows as AgentRows);
+    tellOfStore(store, cluster, rows as AgentRows);
+    const declared = new Declared({ node, registry: restored, store, log });
+    await declared.apply(options.services ?? []);
     const parts: AgentParts = {
       node,
       cluster,
@@ -221,9 +233,10 @@ export async function startAgentOn(
       log,
       metrics,
       name: tags.name,
+      prefer,
       runtime,
       startedAt,
-      whyNotReady: readiness({ cluster, runtime, hasCompared, mayBeAlone }),
+      whyNotReady: readiness({ cluster, runtime, rows: rows as AgentRows, mayBeAlone, expectsNone }),
       get state() {
         return state;
       },
@@ -233,12 +246,14 @@ export async function startAgentOn(
     server = await serveHttp(parts, options.http);
     state = 'ready';
     const { url, reload: reloadHttp } = server;
-    const reload: Agent['reload'] = ({ node: { transport, seeds = [], secret = [] }, http }) => {
+    const reload: Agent['reload'] = ({ node: { transport, seeds = [], secret = [] }, http, services }) => {
+      checkServices(services ?? []);
       // HTTP first, as it may throw: a public address without tokens is refused.
       reloadHttp(http);
       parts.node.setSeeds(seeds.filter((seed): seed is Seed => !('seeds' in Object(seed))));
       parts.node.setSecret(secret);
       renewTls(options.node.transport, transport);
+      return services === undefined ? Promise.resolve() : declared.apply(services);
     };
     // `close` may be used as an event handler, so the argument can be anything.
     const close: Agent['close'] = async (given) => end(graceIn(Object(given)) ?? graceMs);
@@ -248,6 +263,16 @@ export async function startAgentOn(
     await end();
     throw error;
   }
+}
+
+/** Shows the other members whether this agent can store. */
+function tellOfStore(store: Store, cluster: Cluster, rows: AgentRows): void {
+  const tell = () => {
+    const storeError = store.error && detailOf(store.error);
+    if (storeError !== cluster.me.storeError) rows.describe({ storeError });
+  };
+  store.onFailed(tell);
+  store.onRecovered(tell);
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`. */

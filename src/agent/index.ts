@@ -4,3 +4,4 @@ export { type Agent, type AgentOptions, startAgent } from './agent.js';
 export type { DnsAddress, DnsOptions } from './dns/options.js';
 export { parseTokens, type Scope, type Token } from './http/guards/tokens.js';
 export type { HttpLimits, HttpOptions } from './http/options.js';
+export type { DeclaredService } from './registry/declared.js';

@@ -5,9 +5,16 @@ import type { Timer } from '../base/contracts/runtime.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { sleep } from '../base/runtime/sleep.js';
+import { wallClock } from '../base/runtime/wall-clock.js';
 import type { AgentRows } from '../cluster/agent-rows.js';
+import type { Member } from '../cluster/index.js';
+import { isLiving } from '../cluster/members/state.js';
 import { recalling } from '../cluster/recall.js';
+import { runOf } from '../cluster/runs.js';
+import type { Contact } from '../index.js';
+import { defined } from './defined.js';
 import type { AgentParts } from './parts.js';
+import { whyNotAdmitted } from './readiness.js';
 import type { Store } from './store/store.js';
 
 /** How long the former members serve as seeds. Later, only a node without contacts asks them again. */
@@ -17,14 +24,21 @@ const GATHER_MS = 1_000;
 /** The longest wait for news of the former members. Some may be gone for good. */
 const NEWS_MS = 2_000;
 const POLL_MS = 20;
+/** Members that start together have met after this time. */
+const REMEMBER_MS = 5_000;
+/** A member that has run this long knows who belongs to the cluster. */
+const SETTLED_MS = 600_000;
 
 /** The members of the last run as a source of seeds; `undefined` if none are stored. */
 export function formerPeers(store: Store): BootstrapSource | undefined {
-  const seeds = store.peers();
+  const peers = store.peers();
+  const seeds = peers
+    .slice(0, limits.seedsPerSource)
+    .map(({ id, transport }) => defined({ id, transport }) as Contact);
   if (seeds.length === 0) return undefined;
   return {
     name: 'members of the last run',
-    fallback: recalling(seeds.map(({ id }) => id as ContactId)),
+    fallback: recalling(peers.map(({ id }) => id as ContactId)),
     async *seeds(signal, { runtime }) {
       yield { seeds };
       await sleep(runtime, ASKED_MS, signal);
@@ -46,49 +60,70 @@ export async function catchUp(
   await rows.compareWithSeveral();
 }
 
-/** Stores the members, and again whenever nodes are added. Returns a function that flushes and stops it. */
-export function keepPeers({
-  node,
-  cluster,
-  store,
-  runtime,
-}: Pick<AgentParts, 'node' | 'cluster' | 'store' | 'runtime'>): () => void {
-  /** Returns false if there is no other member. */
+type Parts = Pick<AgentParts, 'node' | 'cluster' | 'store' | 'runtime' | 'registry'>;
+
+/**
+ * Stores the members, and again when they change. After all members were off, it makes the cluster remember
+ * those of the last run. Returns a function that flushes and stops it.
+ */
+export function keepPeers(parts: Parts, rows: AgentRows): () => void {
+  const { node, cluster, store, runtime } = parts;
+  /** They stay stored until the cluster has had the chance to remember them. */
+  let former = store.peers();
+  let stored = JSON.stringify(former);
+  let hasOthers = false;
+  let timer: Timer | undefined;
   const keep = () => {
+    timer = undefined;
     // Includes ended members: if the whole cluster was stopped, they start again as well.
     const others = cluster.members().filter(({ id, transport }) => id !== node.id && transport !== undefined);
-    const [living, ended] = [true, false].map((lives) =>
-      others.filter(({ state }) => (state === 'alive') === lives),
+    const peers = [...others.filter(isLiving), ...others.filter((one) => !isLiving(one))].map(
+      ({ id, transport, tags, roles, state }) =>
+        defined({ id, transport, tags, roles, hasLeft: state === 'left' || undefined }) as Contact,
     );
-    const peers = [...(living ?? []), ...(ended ?? [])].slice(0, limits.seedsPerSource);
-    const contacts = peers.map(({ id, transport }) => ({ id, ...(transport && { transport }) }));
-    // After a failed write, the next change writes the whole list again.
-    if (contacts.length > 0) store.keepPeers(contacts).catch(() => {});
-    return contacts.length > 0;
-  };
-  let first: Timer | undefined;
-  let removeNext = () => {};
-  // The first member is stored at once. Without it, a restarted agent would take itself for a new cluster.
-  const keepFirst = () => {
-    if (keep()) return;
-    removeNext = cluster.changes.onNext(() => {
-      first = runtime.setTimer(0, keepFirst);
+    const all = [...peers, ...former.filter(({ id }) => rows.members.get(id) === undefined)];
+    const text = JSON.stringify(all);
+    hasOthers ||= peers.length > 0;
+    if (text === stored || !hasOthers) return;
+    stored = text;
+    store.keepPeers(all).catch(() => {
+      stored = '';
     });
   };
-  let timer: Timer | undefined;
-  const removeListener = node.on('nodeAdded', () => {
-    timer ??= runtime.setTimer(GATHER_MS, () => {
-      timer = undefined;
-      keep();
-    });
+  const onMember = () => {
+    // The first member is stored at once. Without it, a restarted agent would take itself for a new cluster.
+    timer ??= runtime.setTimer(hasOthers ? GATHER_MS : 0, keep);
+  };
+  const remembering = runtime.setTimer(REMEMBER_MS, () => {
+    if (hasLostMembers(parts, rows, former)) rows.remember(former.filter(({ hasLeft }) => !hasLeft));
+    former = [];
+    onMember();
   });
-  keepFirst();
+  let isEnded = false;
+  parts.registry.onMembers(() => isEnded || onMember());
+  store.onRecovered(() => isEnded || onMember());
+  keep();
   return () => {
-    removeListener();
-    removeNext();
-    first?.cancel();
+    remembering.cancel();
     timer?.cancel();
     if (timer !== undefined) keep();
-    timer = undefined;
+    isEnded = true;
   };
+}
+
+/** Whether this is still the cluster of the last run, and all its living members have just started. */
+function hasLostMembers(
+  { node, cluster, runtime }: Parts,
+  rows: AgentRows,
+  former: readonly Contact[],
+): boolean {
+  const others = cluster.members().filter((member) => member.id !== node.id && isLiving(member));
+  const ids = new Set(former.map(({ id }) => id));
+  const isNew = ({ id }: Member) =>
+    (runOf(rows.members.get(id)) ?? 0) / 1_000 > wallClock(runtime) - SETTLED_MS;
+  const hasMoved =
+    others.length === 0
+      ? node.state === 'joined' || whyNotAdmitted(cluster) !== undefined
+      : 2 * others.filter(({ id }) => ids.has(id)).length <= others.length;
+  return !hasMoved && others.every(isNew);
 }

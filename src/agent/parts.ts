@@ -24,6 +24,8 @@ export interface AgentParts {
   readonly log: Logger;
   readonly metrics: AgentMetrics;
   readonly name: string;
+  /** As `AgentOptions.prefer`. */
+  readonly prefer: readonly string[];
   readonly state: AgentState;
   /** Why the agent does not know the list of its cluster; `undefined` if it does. */
   readonly whyNotReady: () => DisgoverError | undefined;

@@ -4,6 +4,7 @@
 import type { Command } from 'commander';
 import { checkNotEmpty, DisgoverError, quote } from '../base/errors.js';
 import { AgentClient } from '../client/index.js';
+import { readFileBytes } from '../io/files/read-file.js';
 import { readSecretFile } from '../io/files/read-secret-file.js';
 import { fetchByHttp } from './fetch-by-http.js';
 import { flag, tokenFlag } from './flags.js';
@@ -33,11 +34,21 @@ export async function agentOf({ agent, tokenFile, timeout }: AgentFlags): Promis
   const variable = checkNotEmpty('BAD_OPTION', 'DISGOVER_TOKEN', process.env.DISGOVER_TOKEN);
   const token = tokenFile === undefined ? variable : await readToken(tokenFile);
   return new AgentClient({
-    fetch: fetchByHttp,
+    fetch: fetchByHttp(await tlsOfEnvironment()),
     ...(url && { url }),
     ...(token && { token }),
     ...(timeout !== undefined && { timeoutMs: timeout }),
   });
+}
+
+/** The files for an agent with HTTPS: its authority, and this client's certificate and key. */
+async function tlsOfEnvironment(): Promise<object> {
+  const tls: Record<string, Buffer> = {};
+  for (const name of ['ca', 'cert', 'key']) {
+    const path = process.env[`DISGOVER_AGENT_${name.toUpperCase()}`];
+    if (path) tls[name] = Buffer.from(await readFileBytes(path, 'KEY_FILE_UNREADABLE'));
+  }
+  return tls;
 }
 
 /** Reads the first word of the file, so that the token file of an agent works as well. */

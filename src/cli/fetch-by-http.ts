@@ -3,19 +3,22 @@
 import { type IncomingMessage, request } from 'node:http';
 import type { Fetch, FetchAnswer } from '../client/index.js';
 
-export const fetchByHttp: Fetch = async (url, { method, headers, body, signal }) => {
-  const open = url.protocol === 'https:' ? (await import('node:https')).request : request;
-  return new Promise((resolve, reject) => {
-    const fail = (cause: unknown) => reject(new TypeError('fetch failed', { cause }));
-    // Without the length, Node.js would send the body in chunks.
-    const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
-    open(url, { method, signal, headers: { ...headers, ...length } }, (response) =>
-      resolve(answerOf(response)),
-    )
-      .on('error', fail)
-      .end(body);
-  });
-};
+/** `tls`: the options of `https.request` for an agent with HTTPS. */
+export function fetchByHttp(tls: object = {}): Fetch {
+  return async (url, { method, headers, body, signal }) => {
+    const open = url.protocol === 'https:' ? (await import('node:https')).request : request;
+    return new Promise((resolve, reject) => {
+      const fail = (cause: unknown) => reject(new TypeError('fetch failed', { cause }));
+      // Without the length, Node.js would send the body in chunks.
+      const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
+      open(url, { ...tls, method, signal, headers: { ...headers, ...length } }, (response) =>
+        resolve(answerOf(response)),
+      )
+        .on('error', fail)
+        .end(body);
+    });
+  };
+}
 
 function answerOf(response: IncomingMessage): FetchAnswer {
   return {

@@ -68,6 +68,16 @@ export interface ServiceSummary {
   readonly failing?: number;
 }
 
+export interface ServiceOptions extends HealthFilter, CallOptions {
+  readonly prefer?: readonly string[] | undefined;
+}
+
+export interface Service<Data = unknown> {
+  readonly instances: readonly Entry<Data>[];
+  /** For each name of `prefer`: the ids of the near instances, and the number of places that have instances. */
+  readonly nearness?: { readonly near: readonly (readonly string[])[]; readonly places: readonly number[] };
+}
+
 export interface Members {
   readonly members: readonly Member[];
   /** The agent itself. */
@@ -85,6 +95,8 @@ export interface Health {
   /** The error that explains `waiting` or `read-only`. */
   readonly code?: string;
   readonly message?: string;
+  /** Present while the agent reaches less than half of the members that it knows. */
+  readonly warning?: string;
   readonly id: ContactId;
   readonly name?: string;
   /** Whether the node has joined others: `joining`, `joined`, `alone`, `isolated`. */
@@ -250,11 +262,21 @@ export class AgentClient {
   /** The living instances of a service. */
   async instances<Data = unknown>(
     service: string,
-    { health, ...call }: HealthFilter & CallOptions = {},
+    options: HealthFilter & CallOptions = {},
   ): Promise<readonly Entry<Data>[]> {
-    return this.#field(`services/${encodeURIComponent(service)}`, 'instances', {
+    return (await this.service<Data>(service, options)).instances;
+  }
+
+  /** The instances, and which of them are near the agent by `prefer`: tag names, by default the agent's. */
+  service<Data = unknown>(
+    name: string,
+    { health, prefer, ...call }: ServiceOptions = {},
+  ): Promise<Service<Data>> {
+    const query = { health, prefer: prefer && (prefer.join() || ',') };
+    return this.#connection.json(`services/${encodeURIComponent(name)}`, {
       ...call,
-      query: { health },
+      query,
+      field: 'instances',
     });
   }
 

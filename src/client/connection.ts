@@ -60,6 +60,8 @@ export interface Request extends CallOptions {
 const LOCAL = 'http://127.0.0.1:8642';
 const DEFAULT_MS = 10_000;
 const NO_CONTENT = 204;
+/** Codes of Node.js for a certificate that is refused, and for a server without TLS. */
+const OF_TLS = /CERT|^ERR_(?:SSL|TLS)_|^EPROTO$|^UNABLE_TO_/;
 
 export class Connection {
   readonly url: URL;
@@ -142,7 +144,11 @@ export class Connection {
       });
     } catch (cause) {
       signal.throwIfAborted();
-      const detail = `start with "disgover agent" (${this.address}: ${reasonOf(cause)})`;
+      const reason = reasonOf(cause);
+      const advice = OF_TLS.test(reason)
+        ? 'check the scheme and the certificates'
+        : 'start with "disgover agent"';
+      const detail = `${advice} (${this.address}: ${reason})`;
       throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause });
     }
     // In a browser, a redirect has status 0.

@@ -1,6 +1,8 @@
 // The parts of a cluster through which an agent lists its records. Not for applications.
 
+import type { Contact } from '../base/contracts/contact.js';
 import type { NodeExtensionHost, Staleness } from '../base/contracts/extension.js';
+import type { DisgoverError } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Directory } from './directory/directory.js';
@@ -16,7 +18,13 @@ export interface AgentRows {
   readonly own: Pick<OwnRows, 'draft' | 'set'>;
   readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'>;
   /** Changes fields of this member's contact. */
-  readonly describe: (fields: { readonly maintenance: string | undefined }) => void;
+  readonly describe: (
+    fields: { readonly [Name in 'maintenance' | 'storeError']?: string | undefined },
+  ) => void;
+  /** Lists the members of the last run that no member knows as dead, and asks some whether they run. */
+  readonly remember: (members: readonly Contact[]) => void;
+  /** Why the last pings of some members have failed. */
+  readonly failures: () => Iterable<readonly [member: ContactId, error: DisgoverError]>;
   /** Checks a DHT replica against the list. */
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
   /** Whether this member has once had the whole list of another one. */
@@ -34,6 +42,6 @@ export interface RowListener {
   onListings(id: ContactId, listings: readonly Listing[]): void;
   /** The id has a new tombstone, or one has expired. */
   onTombstone(id: ContactId): void;
-  /** Another member has changed. */
+  /** A member has changed, or was forgotten. */
   onMember(id: ContactId): void;
 }

@@ -74,13 +74,13 @@ export class Exchange implements Extension {
   readonly members: Members;
   readonly antiEntropy: AntiEntropy;
   readonly twins: Twins;
+  readonly network: SessionNetwork;
   /** How long the others keep the rows after `leave`. Default: the rest of the last run's grace time. */
   graceMs: number | undefined;
   readonly #parts: ExchangeParts;
   readonly #challenges: Challenges;
   readonly #offers: ClaimOffers;
   readonly #meetings: Meetings;
-  readonly #network: SessionNetwork;
   readonly #list: ClusterList;
   readonly #directory: Directory;
   readonly #gate: Gate;
@@ -126,7 +126,7 @@ export class Exchange implements Extension {
       onTurnedAway: parts.onTurnedAway,
       compareWith: (member) => void this.#meetings.returned(member),
     });
-    this.#network = network;
+    this.network = network;
     this.#gossipTimer = new GossipTimer({
       alarms: this.#alarms,
       runtime,
@@ -320,7 +320,7 @@ export class Exchange implements Extension {
     const gate = this.#gate;
     this.#wake();
     gate.onGreeting(peer.id, greeting);
-    if (greeting === undefined) this.#network.onPlain(peer.id);
+    if (greeting === undefined) this.network.onPlain(peer.id);
     if (greeting?.[0] !== VERSION || this.twins.isSecond) return;
     // The peer's pass shows a control plane whose current decisions this node lacks.
     if (!gate.hasCurrentDecisions && gate.passOf(peer.id) !== undefined)

@@ -42,6 +42,9 @@ export interface LastRun {
   readonly formerId?: ContactId | undefined;
 }
 
+/** How many members of its last run an agent asks at once. One that answers brings the others. */
+const RECALLED = 8;
+
 /** Codes of seeds that accept only members. */
 const TURNED_AWAY: ReadonlySet<unknown> = new Set(['ERR_NOT_ADMITTED', 'ERR_GUEST'] satisfies ErrorCode[]);
 
@@ -136,7 +139,7 @@ export class Cluster {
       ties: { formerMembers, answeredSeeds },
       extend: (extension) => attach(node, extension),
       onMember: (member, before) => {
-        if (member !== undefined) this.#agent?.onMember(member.contact.id);
+        this.#agent?.onMember(((member ?? before) as NonNullable<typeof member>).contact.id);
         if ((member ?? before)?.contact.id !== contact.id) this.#list.onMember(member, before);
         else if (member !== undefined && before !== undefined) this.#list.onOwn(member, before);
         const isFormerSelf = formerId !== contact.id && member?.contact.id === formerId;
@@ -192,6 +195,11 @@ export class Cluster {
       own: this.#ownRows,
       rules: this.#list.rules,
       describe: (fields) => this.#describe(fields),
+      remember: (former) => {
+        for (const member of former) members.remember(EncodedContact.from(member));
+        members.recall(RECALLED);
+      },
+      failures: () => this.#exchange.network.failures,
       vet,
       hasCompared: () => antiEntropy.hasCompared,
       compareWithSeveral: () => antiEntropy.withSeveral(node.snapshot().nodes),

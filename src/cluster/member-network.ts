@@ -4,6 +4,7 @@ import type { AskOptions, NodeExtensionHost } from '../base/contracts/extension.
 import { DisgoverError, type ErrorCode, isRefused } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
+import { LatestMap } from '../base/runtime/latest-map.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import { itemBytes, MessageBuilder, readItems } from './codec.js';
 import type { Claim } from './members/claim.js';
@@ -30,7 +31,11 @@ export interface MemberNetworkParts {
 /** How long the next process of a member may take to join the cluster. */
 const REJOIN_MS = 10_000;
 
+const MAX_FAILURES = 64;
+
 export class SessionNetwork implements MemberNetwork {
+  /** Why the last pings of some members have failed. */
+  readonly failures = new LatestMap<ContactId, DisgoverError>(MAX_FAILURES);
   readonly #parts: MemberNetworkParts;
   // When a member's node has greeted as a plain one. Such a process answers pings, too.
   readonly #plainSince = new WeakMap<Claim, number>();
@@ -56,7 +61,12 @@ export class SessionNetwork implements MemberNetwork {
     const claim = claimOn(contact.id);
     const how = { timeoutMs, anew: isAnew };
     const isMissing = claim !== undefined && (claim.state !== 'alive' || this.#hasStayedPlain(claim));
-    (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onEnd, (error) => {
+    const onAnswer = (end: 'answered' | 'refused') => {
+      this.failures.delete(contact.id);
+      onEnd(end);
+    };
+    (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onAnswer, (error) => {
+      if (error instanceof DisgoverError) this.failures.set(contact.id, error);
       if (isTurnedAway(error)) this.#parts.onTurnedAway(error.code);
       // This node cannot dial the member. The member counts as alive while it keeps a session open.
       const isConnected = isCode(error, 'ERR_NO_TRANSPORT_FOR') && this.peers().includes(contact.id);

@@ -18,6 +18,8 @@ export interface Member {
   readonly waitsFor?: readonly string[];
   /** The reason, while the member is an agent in maintenance. */
   readonly maintenance?: string;
+  /** The reason, while the member is an agent that cannot store. */
+  readonly storeError?: string;
   /** When the member died or left, if it has. Milliseconds since the Unix epoch, to the second. */
   readonly endedAt?: number;
   /**
@@ -32,7 +34,7 @@ export function memberOf(
   { contact: { contact }, state, endedAt = 0 }: Pick<Claim, 'contact' | 'state'> & Partial<Claim>,
   graceEndsAt?: number,
 ): Member {
-  const { id, transport, roles, tags, waitsFor, maintenance } = contact;
+  const { id, transport, roles, tags, waitsFor, maintenance, storeError } = contact;
   const missing = textsIn(waitsFor);
   return {
     id,
@@ -44,6 +46,7 @@ export function memberOf(
     ) as Member['tags'],
     ...(missing.length > 0 && { waitsFor: missing }),
     ...(typeof maintenance === 'string' && { maintenance }),
+    ...(typeof storeError === 'string' && { storeError }),
     ...(endedAt > LONG_AGO && { endedAt: endedAt * 1_000 }),
     ...(graceEndsAt !== undefined && { graceEndsAt }),
   };

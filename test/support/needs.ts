@@ -50,6 +50,7 @@ function hasFromDebian(need: Need): boolean {
   if (need.startsWith('python:')) {
     return spawnSync(debianPython, ['-c', `import ${need.slice('python:'.length)}`]).status === 0;
   }
+  if (need === 'nginx:lua') return existsSync('/usr/lib/nginx/modules/ngx_http_lua_module.so');
   return (need === 'chromium' ? chromiumPath : pathOf(need)) !== undefined;
 }
 

@@ -64,8 +64,9 @@ async function recover(path: string, original: string): Promise<void> {
   const database = new Sqlite(path);
   try {
     database.exec('PRAGMA journal_mode = DELETE');
-    const [found] = database.prepare('PRAGMA integrity_check(1)').raw().get() as [string];
-    if (found !== 'ok') throw new Error(found);
+    // A prepared statement would keep the file open after `close`, and Windows could not rename its folder.
+    database.exec(`CREATE TEMP TABLE found (result TEXT CONSTRAINT integrity_check CHECK (result = 'ok'));
+      INSERT INTO found SELECT * FROM pragma_integrity_check(1)`);
   } catch (cause) {
     const detail = `the copy of ${quote(original, 256)} fails its check: ${quote((cause as Error).message, 256)}`;
     throw new DisgoverError('BACKUP_FAILED', detail, { cause });

@@ -41,6 +41,9 @@ export async function planBackup(given: Given): Promise<BackupPlan> {
     'tls.crt': settings['tls.cert_file'],
     'tls.key': settings['tls.key_file'],
     'ca.crt': settings['tls.ca_file'],
+    'http.crt': settings['http.cert_file'],
+    'http.key': settings['http.key_file'],
+    'http-ca.crt': settings['http.client_ca_file'],
   });
   for (const [name, path] of Object.entries(originals))
     await checkReadable(path, name === 'secret' || name === 'tokens');

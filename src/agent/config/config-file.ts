@@ -6,7 +6,7 @@ import { decodeText } from '../../io/files/decode-text.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import type { ConfigFile } from './settings.js';
 
-const MAX_BYTES = 262_144;
+const MAX_BYTES = 4_194_304;
 
 /** By the error code of the system. */
 const codes = {

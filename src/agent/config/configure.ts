@@ -1,10 +1,12 @@
 // Turns the configuration (file, environment variables, flags) into the options of an agent.
 
 import { join } from 'node:path';
-import { asDisgoverError } from '../../base/errors.js';
+import { asDisgoverError, DisgoverError, quote } from '../../base/errors.js';
+import { checkPrefer } from '../../resolve/nearness.js';
 import type { AgentOptions } from '../agent.js';
 import { defined } from '../defined.js';
-import { type DnsOptions, settingsOf } from '../dns/options.js';
+import { type DnsOptions, parseNetwork, settingsOf } from '../dns/options.js';
+import { CheckPolicy } from '../registry/probes/policy.js';
 import { checkAddresses } from './addresses.js';
 import { readConfigFile } from './config-file.js';
 import { checkDataFolder, defaultDataFolder } from './data-folder.js';
@@ -13,7 +15,7 @@ import { httpOptions } from './http-options.js';
 import { flagOf, keyNames, type Settings } from './keys.js';
 import { nodeOptions } from './node-options.js';
 import { checkNodeVersion } from './node-version.js';
-import { ConfigurationError } from './problem.js';
+import { ConfigurationError, type Place } from './problem.js';
 import { checkSeeds } from './seeds.js';
 import {
   type ConfigFile,
@@ -34,6 +36,7 @@ export interface Configuration {
   readonly options: AgentOptions;
   readonly settings: Settings;
   readonly written: ReadSettings['written'];
+  readonly places: ReadSettings['places'];
   /** Advice for the user. It does not prevent the start. */
   readonly notes: readonly string[];
 }
@@ -51,16 +54,22 @@ export async function configure(
   const file = sources.file && (await readFile(sources.file));
   const read = readSettings({ file, environment, flags });
   const findings = new Findings(read.places, file === undefined ? flagOf : undefined);
-  const { settings, written } = read;
+  const { settings, written, places } = read;
   // A file with syntax errors is read in part. Checks of missing settings would report false problems.
-  const options = read.isPartial ? undefined : await optionsOf(settings, environment, findings);
+  const options = read.isPartial ? undefined : await optionsOf(read, environment, findings);
   if (options !== undefined) {
     const isOver = read.problems.length > 0;
     await checkAddresses(settings, options.http, findings, { isRunning: isOver || isRunning });
   }
   const [first, ...others] = [...read.problems, ...findings.problems];
   if (first !== undefined) throw new ConfigurationError([first, ...others]);
-  return { options: options as AgentOptions, settings, written, notes: [...read.notes, ...findings.notes] };
+  return {
+    options: options as AgentOptions,
+    settings,
+    written,
+    places,
+    notes: [...read.notes, ...findings.notes],
+  };
 }
 
 async function readFile({ path, name }: NonNullable<Sources['file']>): Promise<ConfigFile> {
@@ -81,10 +90,11 @@ const ofControllers = [
 ] as const;
 
 async function optionsOf(
-  settings: Settings,
+  read: ReadSettings,
   environment: Environment,
   findings: Findings,
 ): Promise<AgentOptions> {
+  const { settings } = read;
   const http = await httpOptions(settings, findings);
   checkSeeds(settings, findings);
   const dataDir = settings.data_dir ?? defaultDataFolder(environment, http.port);
@@ -116,6 +126,8 @@ async function optionsOf(
     requires: settings.requires,
     needs: settings.needs,
     tags: settings.tags,
+    prefer: await findings.try('prefer', async () => preferIn(settings)),
+    services: await servicesOf(read, findings),
     dataDir,
     graceMs: settings.grace,
     checkNetworks: settings['checks.networks'],
@@ -124,6 +136,23 @@ async function optionsOf(
     beaconMs: settings['intervals.beacon'],
   };
   return defined(options);
+}
+
+/** Refuses checks of addresses that the agent would not probe. */
+async function servicesOf({ services, settings, problems }: ReadSettings, findings: Findings) {
+  const networks = (settings['checks.networks'] ?? []).map((text) => parseNetwork(text, 'checks.networks'));
+  const policy = new CheckPolicy({ runtime: { now: () => 0 }, networks });
+  for (const { service, checkPlaces } of problems.length === 0 ? services : [])
+    for (const [index, check] of (service.checks ?? []).entries())
+      await findings.try(checkPlaces[index] as Place, () => policy.admit([check], undefined));
+  return services.map(({ service }) => service);
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION`. */
+function preferIn({ prefer, tags = {} }: Settings): readonly string[] | undefined {
+  const missing = checkPrefer(prefer).find((name) => name !== 'name' && !Object.hasOwn(tags, name));
+  if (missing === undefined) return prefer;
+  throw new DisgoverError('BAD_OPTION', `prefer names the tag ${quote(missing)}, which this agent lacks`);
 }
 
 async function dnsOptions(settings: Settings, findings: Findings): Promise<DnsOptions | undefined> {

@@ -7,6 +7,16 @@ const HEAD = `# The configuration of \`disgover agent --config disgover.toml\`.
 # A flag or a variable wins over this file. SIGHUP reads it again.
 `;
 
+const SERVICE = `
+# A service that the agent registers itself, with any number of checks. Repeat the tables for more.
+# [[service]]
+# name = "web"
+# port = 8080
+# [[service.check]]
+# http = "http://127.0.0.1:8080/health"
+# interval = "5s"
+`;
+
 /** Each key once, commented out, so that the unchanged file has no effect. */
 export function exampleOfConfiguration(): string {
   const lines: string[] = [];
@@ -24,7 +34,7 @@ export function exampleOfConfiguration(): string {
       `#${inTable ?? part} = ${example}`,
     );
   }
-  return `${HEAD}${lines.join('\n')}\n`;
+  return `${HEAD}${lines.join('\n')}\n${SERVICE}`;
 }
 
 /** The Markdown table of all keys. */

@@ -16,7 +16,7 @@ import type { Environment } from './settings.js';
 export interface GroupOptions
   extends Pick<
     DisgoverOptions,
-    'group' | 'identity' | 'secret' | 'requireIdentity' | 'replicas' | keyof SharedArbiter
+    'dial' | 'group' | 'identity' | 'secret' | 'requireIdentity' | 'replicas' | keyof SharedArbiter
   > {
   /** For the transports. */
   readonly tls: TlsOptions | undefined;
@@ -62,6 +62,8 @@ export async function groupOptions(
     servername: settings['tls.name'],
   });
   return {
+    // Members may advertise host names, as their certificates need.
+    dial: { names: true },
     tls: Object.keys(tls).length > 0 ? tls : undefined,
     ...defined({ group, identity, secret, replicas, requireIdentity: require_identity || undefined }),
     ...(arbiter && (await findings.try('arbiter', () => arbiterNamed(arbiter)))),

@@ -1,11 +1,13 @@
 // Makes the options of the HTTP interface from the settings.
 
 import { isLoopback } from '../../base/address/host.js';
-import { DisgoverError, quote } from '../../base/errors.js';
+import { asDisgoverError, DisgoverError, detailOf, quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { decodeText } from '../../io/files/decode-text.js';
+import { readFileBytes } from '../../io/files/read-file.js';
 import { readSecretFile } from '../../io/files/read-secret-file.js';
 import { defined } from '../defined.js';
+import { serverTls } from '../http/encryption.js';
 import { parseTokens, type Token } from '../http/guards/tokens.js';
 import type { HttpLimits, HttpOptions } from '../http/options.js';
 import type { Findings } from './findings.js';
@@ -33,8 +35,33 @@ export async function httpOptions(settings: Settings, findings: Findings): Promi
     ...listen,
     insecure,
     limits: limitsOf(settings, findings),
-    ...defined({ tokens: tokens || undefined, allowedHosts, allowedOrigins }),
+    ...defined({
+      tokens: tokens || undefined,
+      tls: await tlsOf(settings, findings),
+      allowedHosts,
+      allowedOrigins,
+    }),
   };
+}
+
+const tlsKeys = { cert: 'http.cert_file', key: 'http.key_file', ca: 'http.client_ca_file' } as const;
+
+async function tlsOf(settings: Settings, findings: Findings): Promise<HttpOptions['tls']> {
+  const given = Object.entries(tlsKeys).filter(([, key]) => settings[key] !== undefined);
+  const tls: Record<string, unknown> = {};
+  for (const [name, key] of given)
+    tls[name] = await findings.try(key, () => readFileBytes(settings[key] as string, 'KEY_FILE_UNREADABLE'));
+  if (given[0] === undefined || Object.values(tls).includes(undefined)) return undefined;
+  tls.requestCert = tls.ca !== undefined;
+  try {
+    serverTls(tls);
+  } catch (thrown) {
+    const error = asDisgoverError(thrown);
+    const nameOf = (_: string, name: keyof typeof tlsKeys = 'cert') => findings.placeOf(tlsKeys[name]).name;
+    const detail = detailOf(error).replace(/(?:http: )?tls(?:\.(cert|key|ca))?\b/g, nameOf);
+    findings.refuse(given[0][1], error.fault, detail);
+  }
+  return tls;
 }
 
 /** @throws DisgoverError `ERR_TOKEN_FILE_…`, `ERR_BAD_ENCODING`, `ERR_BAD_TOKEN`. */

@@ -125,6 +125,12 @@ export const keys = {
     about: 'Further information about this member, for others to see.',
     example: '{ zone = "north" }',
   }),
+  prefer: list(text, {
+    flag: '--prefer <tag>',
+    about:
+      'Names of tags, the narrowest first. DNS and resolvers choose instances whose tags equal those of this agent.',
+    example: '["zone", "region"]',
+  }),
   seeds: list(seed, {
     flag: '--seed <address>',
     about: 'Nodes to join through, or sources of such nodes: `dnssrv://…`, `file:///…`, `k8s://…`.',
@@ -308,6 +314,25 @@ export const keys = {
     about: 'The tokens for the HTTP interface: one per line, followed by its scopes.',
     default: 'none: every program on this host may do everything',
     example: '"/etc/disgover/tokens"',
+    isLive: true,
+  }),
+  'http.cert_file': one(credentialPath, {
+    flag: '--http-cert <path>',
+    about: 'The certificate of the HTTP interface in PEM. The interface then speaks only HTTPS.',
+    example: '"/etc/disgover/http.pem"',
+    isLive: true,
+  }),
+  'http.key_file': one(credentialPath, {
+    flag: '--http-key <path>',
+    about: 'The private key of that certificate, in PEM.',
+    example: '"/etc/disgover/http-key.pem"',
+    isLive: true,
+  }),
+  'http.client_ca_file': one(credentialPath, {
+    flag: '--http-client-ca <path>',
+    about:
+      'Certificate authorities in PEM. Each client needs a certificate from one of them, besides its token.',
+    example: '"/etc/disgover/clients.pem"',
     isLive: true,
   }),
   'http.allowed_hosts': list(text, {

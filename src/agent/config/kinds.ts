@@ -45,6 +45,7 @@ function ofTexts<Value>(read: (text: string, where: Where) => Value): Kind<Value
     ofText: (text) => text,
     read: (value, where) => {
       if (typeof value === 'string' && value.trim() !== '') return read(value, where);
+      if (typeof value === 'string') throw new DisgoverError('BAD_OPTION', `${where.name} is empty`);
       throw mismatch(where, 'a text', value);
     },
   };

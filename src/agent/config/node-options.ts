@@ -1,14 +1,19 @@
 // Makes the options of the agent's node.
 
+import { isLiteral, isLoopback, isWildcard } from '../../base/address/host.js';
+import { parseIp, printIp } from '../../base/address/ip.js';
+import { rangeOf } from '../../base/address/ranges.js';
 import { asDisgoverError, detailOf } from '../../base/errors.js';
 import type { DisgoverOptions } from '../../index.js';
+import { defined } from '../defined.js';
+import { interfaceAddresses } from '../registry/probes/policy.js';
 import { certificateNotes } from './certificate-notes.js';
 import type { Findings } from './findings.js';
 import { groupOptions } from './group-options.js';
 import type { KeyName, Settings } from './keys.js';
 import { renameOptions } from './option-names.js';
 import type { Environment } from './settings.js';
-import { makeTransports } from './transports.js';
+import { DEFAULT_LISTEN, makeTransports } from './transports.js';
 
 export async function nodeOptions(
   settings: Settings,
@@ -30,5 +35,23 @@ export async function nodeOptions(
     return [];
   });
   if (transport.length > 0) findings.notes.push(...certificateNotes({ listen, advertise, tls }, nameOf));
-  return { transport, seeds, ...(expect !== undefined && { expect }), ...options };
+  const dial = { ...options.dial, ...defined({ allow: ownNetworks(settings) }) };
+  return { transport, seeds, ...(expect !== undefined && { expect }), ...options, dial };
+}
+
+/** A node dials private addresses only in the ranges of its own ones and its seeds. A host name shows no range. */
+function ownNetworks({ listen = DEFAULT_LISTEN, advertise = [] }: Settings): string[] | undefined {
+  const named = listen.filter(({ type }) =>
+    advertise.some((one) => one.type === type && !isLiteral(one.host)),
+  );
+  const hosts = named.flatMap(({ host }) =>
+    isWildcard(host) ? interfaceAddresses().filter((one) => !isLoopback(one)) : host,
+  );
+  const ranges = new Set(
+    hosts.flatMap((host) => parseIp(isLoopback(host) ? '127.0.0.1' : host) ?? []).map(rangeOf),
+  );
+  const blocks = [...ranges].flatMap(({ scope, blocks }) =>
+    ['private', 'loopback'].includes(scope) ? blocks : [],
+  );
+  return blocks.length === 0 ? undefined : blocks.map(({ bytes, bits }) => `${printIp(bytes)}/${bits}`);
 }

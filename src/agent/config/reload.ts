@@ -8,6 +8,9 @@ export function changesForLater(before: Configuration, after: Configuration): re
   const keepsTls = hasTls(before) && hasTls(after);
   return keyNames.filter((name) => {
     if (name === 'seeds') return sourcesOf(before) !== sourcesOf(after);
+    // Turning HTTPS or the certificates of clients on or off needs a restart.
+    if (/^http\.(?:cert|client_ca)_file$/.test(name))
+      return before.written.has(name) !== after.written.has(name);
     const { isLive }: Key<unknown> = keys[name];
     const isApplied = name.startsWith('tls.') ? keepsTls : isLive;
     return !isApplied && before.written.get(name) !== after.written.get(name);

@@ -10,6 +10,7 @@ import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../../sources/source-
 import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';
 import { credentialPath, parsePairs, type Where } from './kinds.js';
 import type { Place, Problem } from './problem.js';
+import { type PlacedService, readServices } from './services.js';
 import { parseToml } from './toml.js';
 import { linesOfToml } from './toml-lines.js';
 import { isForbidden, unknownKey } from './unknown-key.js';
@@ -37,6 +38,7 @@ export interface ReadSettings {
   readonly places: ReadonlyMap<KeyName, Place>;
   /** Each value as it was written, to detect changes at a reload. */
   readonly written: ReadonlyMap<KeyName, string>;
+  readonly services: readonly PlacedService[];
   readonly problems: readonly Problem[];
   /** Whether lines of the file were skipped because of syntax errors, so that settings may be missing. */
   readonly isPartial: boolean;
@@ -58,6 +60,7 @@ class Reader implements ReadSettings {
   readonly written = new Map<KeyName, string>();
   readonly problems: Problem[] = [];
   readonly notes: string[] = [];
+  services: readonly PlacedService[] = [];
   isPartial = false;
 
   readFile({ path, folder, text }: ConfigFile): void {
@@ -79,7 +82,13 @@ class Reader implements ReadSettings {
         else this.#report(isTable ? notATable(name) : unknownKey(name), placeOf(name));
       }
     };
-    visit(values, '');
+    const { service = [], ...others } = values;
+    visit(others, '');
+    this.services = readServices(service, {
+      placeOf,
+      where: { folder, urlReaders },
+      problems: this.problems,
+    });
   }
 
   readEnvironment(environment: Environment): void {
@@ -187,7 +196,13 @@ const urlReaders: Where['urlReaders'] = {
 
 const PREFIX = 'DISGOVER_';
 /** Known variables that do not belong to a key. */
-const otherVariables = ['DISGOVER_CONFIG', 'DISGOVER_SECRET', 'DISGOVER_AGENT', 'DISGOVER_TOKEN'];
+const otherVariables = [
+  'DISGOVER_CONFIG',
+  'DISGOVER_SECRET',
+  'DISGOVER_AGENT',
+  'DISGOVER_TOKEN',
+  ...['CA', 'CERT', 'KEY'].map((name) => `DISGOVER_AGENT_${name}`),
+];
 
 /** The single values with their names. `undefined` if the key needs a table and `value` is none. */
 function partsOf(

@@ -15,6 +15,8 @@ export function linesOfToml(toml: string): ReadonlyMap<string, number> {
 class Lines {
   readonly #toml: string;
   readonly #lines = new Map<string, number>();
+  /** The index of the last table of each list of tables. */
+  readonly #items = new Map<string, number>();
   #at = 0;
   /** The line at `#countedTo`. */
   #lineNumber = 1;
@@ -30,8 +32,7 @@ class Lines {
     while (this.#at < this.#toml.length) {
       const before = this.#at;
       if (this.#skip('[')) {
-        this.#skip('[');
-        table = this.#key('');
+        table = this.#key('', this.#skip('['));
         this.#skip(']');
         this.#skip(']');
       } else {
@@ -50,10 +51,11 @@ class Lines {
     this.#value(path);
   }
 
-  /** Reads `a."b".c` and records the line of each part. */
-  #key(table: string): string {
+  /** Reads `a."b".c` and records the line of each part. `isItem`: it begins the next table of `[[a."b".c]]`. */
+  #key(table: string, isItem = false): string {
     let path = table;
     do {
+      if (this.#items.has(path)) path = `${path}[${this.#items.get(path)}]`;
       this.#take(blank);
       const line = this.#line();
       const written = this.#take(string) || this.#take(bare);
@@ -62,7 +64,11 @@ class Lines {
       if (!this.#lines.has(path)) this.#lines.set(path, line);
       this.#take(blank);
     } while (this.#skip('.'));
-    return path;
+    if (!isItem) return path;
+    const index = (this.#items.get(path) ?? -1) + 1;
+    this.#items.set(path, index);
+    this.#lines.set(`${path}[${index}]`, this.#line());
+    return `${path}[${index}]`;
   }
 
   #value(path: string): void {

@@ -30,6 +30,8 @@ export function isForbidden(name: string): boolean {
 /** `name`: the full path, such as `http.lisen`. */
 export function unknownKey(name: string): DisgoverError {
   if (isForbidden(name)) return new DisgoverError('FORBIDDEN_KEY', quote(name));
+  if (name === 'services')
+    return new DisgoverError('UNKNOWN_OPTION', '"services" (did you mean [[service]])');
   const part = lastPart(name);
   // A common mistake: a key that is written below a `[table]` belongs to that table.
   const elsewhere = keyNames.find((key) => lastPart(key) === part.toLowerCase());

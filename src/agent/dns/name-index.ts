@@ -1,13 +1,15 @@
 // The listed entities and members by their names in lower case. The names form a tree, as in DNS:
 //
-//   NAME.entity · NAME.service · TAG.NAME.tag · NAME.node · the reverse name of each IP address
+//   NAME.entity · NAME.service · NAME.failing · TAG.NAME.tag · NAME.node · the reverse name of each IP address
 
 import { canonicalIp, parseIp } from '../../base/address/ip.js';
 import { nameOf } from '../../base/id/name.js';
 import type { Cluster, Member } from '../../cluster/index.js';
 import { isServing } from '../../cluster/members/state.js';
 import type { Contact } from '../../index.js';
-import { endpointOf, tagsOf } from '../../resolve/endpoint.js';
+import { type Endpoint, endpointOf, tagsOf } from '../../resolve/endpoint.js';
+import { type Nearness, nearestBy, nearnessOf } from '../../resolve/nearness.js';
+import { otherFamilyOf } from './records.js';
 
 /** A living member. It has no `data`, so its endpoint is its host without a port. */
 export interface MemberContact extends Contact {
@@ -15,7 +17,7 @@ export interface MemberContact extends Contact {
 }
 
 interface Branch {
-  /** By id. The key of a member begins with a blank. */
+  /** By id. The key of a member begins with a blank, and that of an unhealthy entry with `!`. */
   contacts: Map<string, Contact> | undefined;
   /** The contacts, until they change. */
   list: readonly Contact[] | undefined;
@@ -23,18 +25,41 @@ interface Branch {
   names: number;
 }
 
+type Listed = Pick<Cluster, 'changes' | 'list' | 'unhealthy' | 'members' | 'me' | 'hosts'>;
+
 const NONE: readonly Contact[] = [];
 
 export class NameIndex {
-  readonly #cluster: Pick<Cluster, 'changes' | 'list' | 'members'>;
+  readonly #cluster: Listed;
+  readonly #prefer: readonly string[];
   // Bounded by the names of the listed contacts.
   readonly #branches = new Map<string, Branch>();
   readonly #contacts = new Map<string, Contact>();
   readonly #members = new WeakSet<Contact>();
+  #nearest = new WeakMap<readonly Endpoint[], readonly Endpoint[]>();
   #last: number | undefined;
 
-  constructor(cluster: Pick<Cluster, 'changes' | 'list' | 'members'>) {
+  constructor(cluster: Listed, prefer: readonly string[] = []) {
     this.#cluster = cluster;
+    this.#prefer = prefer;
+  }
+
+  /** The same array until the endpoints or the members change. */
+  nearest(endpoints: readonly Endpoint[]): readonly Endpoint[] {
+    if (this.#prefer.length === 0 || endpoints.length < 2) return endpoints;
+    let nearest = this.#nearest.get(endpoints);
+    if (nearest === undefined) {
+      const contacts = endpoints.map(({ contact }) => contact);
+      const nearness = nearnessOf(this.#cluster, contacts, this.#prefer) as Nearness;
+      nearest = nearestBy(nearness)(endpoints, (endpoint) => endpoint);
+      this.#nearest.set(endpoints, nearest);
+    }
+    return nearest;
+  }
+
+  /** Whether a service has instances, if only unhealthy ones. */
+  isService(name: string): boolean {
+    return this.get(`${name}.service`).length > 0 || this.get(`${name}.failing`).length > 0;
   }
 
   /** The same array until it changes. */
@@ -69,6 +94,7 @@ export class NameIndex {
     for (const change of news) {
       if (change.type === 'registered') this.#set(change.contact.id, change.contact);
       if (change.type === 'ended') this.#set(change.contact.id, undefined);
+      if (change.type === 'health') this.#set(`!${change.contact.id}`, change.health && change.contact);
       if (change.type === 'member') this.#setMember(change.member);
       if (change.type === 'forgotten') this.#set(` ${change.member.id}`, undefined);
     }
@@ -78,12 +104,14 @@ export class NameIndex {
     this.#branches.clear();
     this.#contacts.clear();
     for (const contact of this.#cluster.list()) this.#set(contact.id, contact);
+    for (const { contact } of this.#cluster.unhealthy()) this.#set(`!${contact.id}`, contact);
     for (const member of this.#cluster.members()) this.#setMember(member);
   }
 
   #setMember(member: Member): void {
     const { id, transport } = member;
     const { name } = member.tags;
+    this.#nearest = new WeakMap();
     const contact =
       isServing(member) && name && transport ? { id, transport, member: name.toLowerCase() } : undefined;
     if (contact !== undefined) this.#members.add(contact);
@@ -92,10 +120,10 @@ export class NameIndex {
 
   #set(key: string, contact: Contact | undefined): void {
     const before = this.#contacts.get(key);
-    if (before !== undefined) for (const name of this.#namesOf(before)) this.#put(name, key, undefined);
+    if (before !== undefined) for (const name of this.#namesOf(key, before)) this.#put(name, key, undefined);
     if (contact === undefined) return void this.#contacts.delete(key);
     this.#contacts.set(key, contact);
-    for (const name of this.#namesOf(contact)) this.#put(name, key, contact);
+    for (const name of this.#namesOf(key, contact)) this.#put(name, key, contact);
   }
 
   #put(name: string, key: string, contact: Contact | undefined): void {
@@ -113,18 +141,22 @@ export class NameIndex {
     }
   }
 
-  #namesOf(contact: Contact): readonly string[] {
-    const names = reverseNames(endpointOf(contact)?.host ?? '');
-    if (this.isMember(contact)) return [...names, `${contact.member}.node`];
+  #namesOf(key: string, contact: Contact): readonly string[] {
     const { service } = contact;
+    if (key.startsWith('!')) return typeof service === 'string' ? [lowerCase(`${service}.failing`)] : [];
+    const endpoint = endpointOf(contact);
+    const names = endpoint ? [endpoint.host, otherFamilyOf(endpoint) ?? ''].flatMap(reverseNames) : [];
+    if (this.isMember(contact)) return [...names, `${contact.member}.node`];
     const name = nameOf(contact.id);
     if (name !== undefined) names.push(`${name}.entity`);
     if (typeof service === 'string')
       names.push(`${service}.service`, ...tagsOf(contact).map((tag) => `${tag}.${service}.tag`));
-    // DNS ignores the case of ASCII letters only: the Kelvin sign must not match `k`.
-    return names.map((one) => one.replace(/[A-Z]+/g, (capitals) => capitals.toLowerCase()));
+    return names.map(lowerCase);
   }
 }
+
+/** DNS ignores the case of ASCII letters only: the Kelvin sign must not match `k`. */
+export const lowerCase = (name: string) => name.replace(/[A-Z]+/g, (capitals) => capitals.toLowerCase());
 
 /** `7.0.0.10.in-addr.arpa` for 10.0.0.7; none for a host name. */
 function reverseNames(host: string): string[] {

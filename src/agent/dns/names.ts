@@ -1,11 +1,11 @@
 // Resolves a name in a zone of the DNS server to a service, a member, an address or an entity.
 
 import { printIp } from '../../base/address/ip.js';
-import { idOf } from '../../index.js';
+import { type Contact, idOf } from '../../index.js';
 import type { Endpoint } from '../../resolve/endpoint.js';
 import { endpointsOf, type NameSource, resolveName } from '../../resolve/endpoints.js';
 import type { Lookups } from './lookups.js';
-import type { NameIndex } from './name-index.js';
+import { lowerCase, type NameIndex } from './name-index.js';
 
 /** The endpoints of a name; `undefined` if the name does not exist. */
 export type Found = readonly Endpoint[] | undefined;
@@ -26,7 +26,7 @@ export class Names {
   constructor(index: NameIndex, lookups: Lookups, datacenter: string) {
     this.#index = index;
     this.#datacenter = new RegExp(
-      `^${datacenter}$|(?<=(?:^|\\.)(?:service|node|addr|_[^.]+))\\.${datacenter}$`,
+      `^dc$|(?:^|(?<=(?:^|\\.)(?:service|node|addr|_[^.]+))\\.)${datacenter}(?:\\.dc)?$`,
     );
     const entity = (name: string) => {
       const named = index.get(`${name}.entity`);
@@ -56,14 +56,42 @@ export class Names {
     const [, service, tag, suffix] = UNDERSCORED.exec(name) ?? [];
     const isProtocol = tag === 'tcp' || tag === 'udp';
     if (service !== undefined && isProtocol && suffix === undefined) return this.#named(service, source);
-    let keys: readonly string[] = [];
-    if (service !== undefined) keys = [isProtocol ? `${service}.service` : `${tag}.${service}.tag`];
-    else if (name.endsWith('.service')) keys = [name, name.replace(/service$/, 'tag')];
-    else if (name.endsWith('.node')) keys = [name];
-    else if (!INNER.test(name)) return addressIn(name) ?? this.#named(name, source);
-    for (const key of keys) if (index.get(key).length > 0) return endpointsOf(index.get(key));
+    let found: readonly Contact[] = [];
+    if (service !== undefined) found = this.#instances(service, isProtocol ? undefined : tag);
+    else if (name.endsWith('.service'))
+      found = this.#instances(...this.#split(name.slice(0, -'.service'.length)));
+    else if (name.endsWith('.node')) found = index.get(name);
+    else if (!INNER.test(name) && !this.#isAboveUnderscored(name))
+      return addressIn(name) ?? this.#named(name, source);
+    if (found.length > 0) return endpointsOf(found);
+    const isAbove =
+      [name, name.replace(/service$/, 'tag')].some((key) => index.hasBelow(key)) ||
+      this.#isAboveUnderscored(name);
     // Only the list is used, so that these names do not depend on the rate limit of lookups.
-    return this.#named(relative, this.#listed, INNER.test(name) || keys.some((key) => index.has(key)));
+    return this.#named(relative, this.#listed, INNER.test(name) || isAbove);
+  }
+
+  /** The longest end of the labels that is a service, even a failing one, and the tag before it. */
+  #split(labels: string): [service: string, tag?: string] {
+    if (this.#index.isService(labels)) return [labels];
+    for (let at = labels.indexOf('.'); at !== -1; at = labels.indexOf('.', at + 1))
+      if (this.#index.isService(labels.slice(at + 1))) return [labels.slice(at + 1), labels.slice(0, at)];
+    return [labels];
+  }
+
+  #instances(service: string, tag?: string): readonly Contact[] {
+    if (tag === undefined) return this.#index.get(`${service}.service`);
+    // The tag `a.b` of the service `c` has the same labels as the tag `a` of the service `b.c`.
+    const tagged = this.#index.get(`${tag}.${service}.tag`);
+    const isOwn = (contact: Contact) => lowerCase(String(contact.service)) === service;
+    return tagged.every(isOwn) ? tagged : tagged.filter(isOwn);
+  }
+
+  /** `example._tcp.service` is above `_shop.example._tcp.service`. */
+  #isAboveUnderscored(name: string): boolean {
+    const [, end, suffix] = /^(.+)\._[^.]+(\.service)?$/.exec(name) ?? [];
+    if (end === undefined) return false;
+    return this.#index.hasBelow(`${end}.service`) || (!suffix && this.#index.hasBelow(`${end}.entity`));
   }
 
   /** Resolves a name in an entity zone. */

@@ -16,6 +16,19 @@ const MAX_STRING_BYTES = 255;
 export const isDnsName = (name: string) =>
   name.length <= 253 && /^[!--/-~]{1,63}(?:\.[!--/-~]{1,63})*$/.test(name);
 
+/** The IPv6 address of an endpoint that has an IPv4 address, or the reverse: by Consul's tag, or of its node. */
+export function otherFamilyOf({ host, contact }: Endpoint): string | undefined {
+  const own = canonicalIp(host);
+  if (own === undefined) return undefined;
+  const tagged = Object(Object(contact.data).taggedAddresses)[own.includes(':') ? 'lan_ipv4' : 'lan_ipv6'];
+  const ofNode = [contact.transport ?? []]
+    .flat()
+    .flatMap(({ via, host }) => (via === undefined ? [host] : []));
+  return [Object(tagged).address, ...(ofNode.includes(host) ? ofNode : [])]
+    .map((text) => canonicalIp(String(text)))
+    .find((ip) => ip !== undefined && ip.includes(':') !== own.includes(':'));
+}
+
 /** A record without its name. It is encoded on first use, since most answers send only a few records. */
 export class DnsRecord {
   /** The address of the record's target. */
@@ -82,7 +95,10 @@ export class ZoneRecords {
   }
 
   pointers(names: Iterable<string>): DnsRecord[] {
-    return [...new Set(names)].filter(isDnsName).map((name) => new DnsRecord('PTR', this.#ttl, name));
+    return [...new Set(names)]
+      .sort()
+      .filter(isDnsName)
+      .map((name) => new DnsRecord('PTR', this.#ttl, name));
   }
 
   /** The records of one type. A name may have only one CNAME, so a random one comes first. */
@@ -115,7 +131,11 @@ export class ZoneRecords {
   #addresses(endpoints: readonly Endpoint[], type: number): DnsRecord[] {
     const hosts = new Map<string, Host>();
     const records = new Map<string, DnsRecord>();
-    for (const { host: text, port, weight } of endpoints) {
+    for (const endpoint of endpoints) {
+      const { host: text, port, weight } = endpoint;
+      const second = type === types.SRV ? undefined : otherFamilyOf(endpoint);
+      const other = second === undefined ? undefined : this.#hostOf(second);
+      if (other?.type === type) records.set(other.name, other.address as DnsRecord);
       const host = hosts.get(text) ?? this.#hostOf(text);
       hosts.set(text, host);
       const { name, address } = host;

@@ -20,7 +20,7 @@ export interface Answer {
   readonly rcode: Rcode;
   /** A chain of CNAMEs. `records` are then those of its last target. */
   readonly aliases?: readonly DnsRecord[];
-  /** Their order is changed in place. */
+  /** Their order is changed in place, except for the type PTR: programs take the first name of an address. */
   readonly records?: DnsRecord[];
   /** For an answer without records: the zone and its SOA record. */
   readonly authority?: { readonly zone: string; readonly soa: DnsRecord };
@@ -57,7 +57,8 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
   }
   const start = at;
   const lacksAlias = linked < aliases.length;
-  while (!lacksAlias && ends.length < records.length && put(owner, draw(records, ends.length, random).bytes))
+  const chance = query.type === types.PTR ? () => 0 : random;
+  while (!lacksAlias && ends.length < records.length && put(owner, draw(records, ends.length, chance).bytes))
     ends.push(at);
   const isPartial = lacksAlias || ends.length < records.length;
   const isTruncated = answer.isTruncated || (isPartial && maxBytes < MAX_TCP_BYTES);
@@ -65,7 +66,9 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
     ends.length = Math.min(ends.length, limits.dns.truncatedRecords);
     at = ends.at(-1) ?? start;
   }
-  const hasSoa = authority && put(HEADER_BYTES + name.length - authority.zone.length, authority.soa.bytes);
+  // The zone is the end of the last name.
+  const nameEnd = owner + (aliases.at(-1)?.target ?? name).length;
+  const hasSoa = authority && !lacksAlias && put(nameEnd - authority.zone.length, authority.soa.bytes);
   const added: DnsRecord[] = [];
   for (let i = 0; i < ends.length; i++) {
     const { glue, targetAt, bytes: record } = records[i] as DnsRecord;

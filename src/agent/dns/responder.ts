@@ -28,7 +28,7 @@ export class Responder {
   constructor(parts: AgentParts, settings: DnsSettings, server: string) {
     this.#whyNotReady = parts.whyNotReady;
     this.#random = cheapRandom(randomFraction(parts.runtime) * 2 ** 32);
-    this.#index = new NameIndex(parts.cluster);
+    this.#index = new NameIndex(parts.cluster, parts.prefer);
     this.lookups = new Lookups(parts, settings.lookupsPerSecond);
     const { lookups } = this;
     this.#zones = new Zones({ index: this.#index, lookups, settings, server, random: this.#random });

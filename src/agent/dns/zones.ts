@@ -2,6 +2,7 @@
 
 import { nameOf } from '../../base/id/name.js';
 import type { Contact } from '../../index.js';
+import type { Endpoint } from '../../resolve/endpoint.js';
 import type { Lookups } from './lookups.js';
 import type { NameIndex } from './name-index.js';
 import { type Found, Names } from './names.js';
@@ -71,7 +72,7 @@ export class Zones {
       return answerOf(zone, type, type === types.PTR ? this.#pointers(zone, name) : []);
     }
     const answer = (endpoints: Found) => {
-      const found = endpoints && records.of(endpoints, type, this.#parts.random);
+      const found = endpoints && this.#recordsOf(zone, endpoints, type);
       const [first] = found ?? [];
       if (found === undefined || first?.target === undefined) return answerOf(zone, type, found);
       if (type === types.CNAME) return answerOf(zone, type, [first]);
@@ -81,6 +82,13 @@ export class Zones {
     };
     const found = this.#find(zone, name, true);
     return found instanceof Promise ? found.then(answer) : answer(found);
+  }
+
+  /** Those of the nearest endpoints. If these have none, those of all, but clients would prefer a far AAAA. */
+  #recordsOf({ records }: Zone, endpoints: readonly Endpoint[], type: number): DnsRecord[] {
+    const { index, random } = this.#parts;
+    const near = records.of(index.nearest(endpoints), type, random);
+    return near.length > 0 || type === types.AAAA ? near : records.of(endpoints, type, random);
   }
 
   #find(zone: Zone, name: string, mayLookUp: boolean): Found | Promise<Found> {
@@ -107,7 +115,7 @@ export class Zones {
     const zone = this.of(target);
     if (zone === undefined) return { rcode: 'NOERROR', aliases };
     if (aliases.length > MAX_ALIASES) return { rcode: 'SERVFAIL' };
-    const { authority: _, ...answer } = await this.answer(zone, target, type, aliases);
+    const answer = await this.answer(zone, target, type, aliases);
     return answer.rcode === 'SERVFAIL' ? answer : { aliases, ...answer };
   }
 

@@ -7,7 +7,8 @@ import { reply } from './reply.js';
 
 export { reply };
 
-const JSON_TYPE = 'application/json; charset=utf-8';
+/** JSON has no charset (RFC 8259 §11), and gateways in Lua compare the whole text. */
+const JSON_TYPE = 'application/json';
 /** `no-cache`: clients ask each time, because the list changes at any moment. */
 export const JSON_HEADERS = { 'Content-Type': JSON_TYPE, 'Cache-Control': 'no-cache' };
 

@@ -1,5 +1,6 @@
 // Options of the HTTP interface.
 
+import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import type { limits } from '../../base/limits.js';
 import type { Token } from './guards/tokens.js';
 
@@ -14,6 +15,8 @@ export interface HttpOptions {
   readonly tokens?: readonly Token[];
   /** Allows other addresses than loopback without tokens, so any client can write. Default false. */
   readonly insecure?: boolean;
+  /** The interface speaks only HTTPS. With `ca` and `requestCert`, clients need a certificate, too. */
+  readonly tls?: Omit<TlsOptions, 'servername'>;
   /** Allowed in `Host`, besides `localhost` and IP addresses: `agent.example.net`, `*.example.net`. */
   readonly allowedHosts?: readonly string[];
   /** Origins of web pages on other servers that may use this agent: `https://ops.example.net`. */

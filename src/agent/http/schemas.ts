@@ -71,6 +71,7 @@ export const member = object({
   tags: { type: 'object', additionalProperties: text },
   'waitsFor?': listOf(text),
   'maintenance?': { ...text, description: 'The reason, while the agent is in maintenance.' },
+  'storeError?': { ...text, description: 'The reason, while the agent cannot store.' },
   'endedAt?': count,
   'graceEndsAt?': count,
 });

@@ -12,6 +12,7 @@ import { maxOpenFiles } from '../metrics/process-metrics.js';
 import type { AgentParts } from '../parts.js';
 import { failureText, headersOf, statusOf } from './answer.js';
 import { makeApp } from './app.js';
+import { createSecureServer, serverTls } from './encryption.js';
 import { makeFront } from './front.js';
 import { Connections } from './guards/connections.js';
 import { Guard } from './guards/guard.js';
@@ -62,25 +63,26 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
     setTimer: runtime.setTimer.bind(runtime),
   });
   const handle = measured(front.handle, app, parts);
-  const server = createServer(
-    {
-      maxHeaderSize: current.headerBytes,
-      connectionsCheckingInterval: Math.min(CHECK_MS, current.headersMs),
-      // The guard refuses a missing Host header, with the usual error body.
-      requireHostHeader: false,
-    },
-    handle,
-  );
+  const serverOptions = {
+    maxHeaderSize: current.headerBytes,
+    connectionsCheckingInterval: Math.min(CHECK_MS, current.headersMs),
+    // The guard refuses a missing Host header, with the usual error body.
+    requireHostHeader: false,
+  };
+  const secure = options.tls && createSecureServer(options.tls, serverOptions, handle, connections);
+  const server: Server = secure ?? createServer(serverOptions, handle);
   limit(server, current);
   server.on('checkContinue', handle);
   server.on('connection', (socket) => {
     const refusal = connections.add(socket);
     if (refusal === undefined) return;
     logRefusal(refusal, socket.remoteAddress);
-    refuse(socket, refusal);
+    if (secure) socket.destroy();
+    else refuse(socket, refusal);
   });
   server.on('clientError', (error, duplex) => {
     const socket = duplex as Socket;
+    if (/^ERR_(?:SSL|TLS)_/.test(Object(error).code)) return void socket.destroy();
     const refusal = refusalOf(error, socket);
     // Browsers open connections that they never use.
     if (refusal instanceof OverLimit && socket.bytesRead > 0) logRefusal(refusal, socket.remoteAddress);
@@ -95,15 +97,19 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
   server.on('error', (err) => log.warn({ err }, 'an HTTP connection could not be accepted'));
   const { address, port: bound } = server.address() as AddressInfo;
   return {
-    url: `http://${endpoint(address, bound)}`,
+    url: `${secure ? 'https' : 'http'}://${endpoint(address, bound)}`,
     reload: (changed) => {
       const next = limitsOf(changed);
+      // Turning TLS or its demand for certificates on or off needs a restart.
+      const isRenewal = changed.tls && !changed.tls.requestCert === !options.tls?.requestCert;
+      const context = changed.tls && serverTls(changed.tls);
       guard = guardOf({ ...changed, host, port }, next);
+      if (context && isRenewal) secure?.setSecureContext(context);
       current = next;
       limit(server, current);
       front.recheck();
     },
-    close: () => closeServer(server, runtime),
+    close: () => closeServer(server, connections, runtime),
   };
 
   function guardOf(given: HttpOptions, limits: HttpLimits): Guard {
@@ -129,11 +135,15 @@ function limit(server: Server, current: HttpLimits): void {
 }
 
 /** Ends idle connections repeatedly, because `server.close` would wait for those that are kept alive. */
-function closeServer(server: Server, runtime: AgentParts['runtime']): Promise<void> {
+function closeServer(
+  server: Server,
+  connections: Connections,
+  runtime: AgentParts['runtime'],
+): Promise<void> {
   return new Promise((resolve) => {
     let sweeps = 0;
     const sweep = () => {
-      if (++sweeps > MAX_SWEEPS) server.closeAllConnections();
+      if (++sweeps > MAX_SWEEPS) connections.destroy();
       else server.closeIdleConnections();
       timer = runtime.setTimer(SWEEP_MS, sweep);
     };

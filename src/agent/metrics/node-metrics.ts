@@ -2,6 +2,7 @@
 
 import { failingCounts } from '../failing-counts.js';
 import type { AgentParts } from '../parts.js';
+import { whyMinority } from '../readiness.js';
 
 const STATES = ['alive', 'suspect', 'dead', 'left'] as const;
 const HEALTH_STATES = ['warning', 'critical', 'maintenance'] as const;
@@ -32,6 +33,9 @@ export function addNodeMetrics({ metrics, node, cluster, registry, store, whyNot
   );
   metrics.gauge('ready', '1 if the agent knows the list of its cluster.', () =>
     Number(whyNotReady() === undefined),
+  );
+  metrics.gauge('minority', '1 while the agent reaches less than half of the members that it knows.', () =>
+    Number(whyMinority(cluster) !== undefined),
   );
   metrics.gauge('store_writable', '0 while the agent cannot store.', () => Number(store.error === undefined));
   metrics.gauge('services', 'Services that have an instance.', () => cluster.services.names.length);

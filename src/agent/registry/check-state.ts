@@ -12,6 +12,8 @@ export interface CheckState {
   readonly result?: Health | undefined;
   /** The text of the last report. */
   readonly output?: string | undefined;
+  /** When a report has last reached other members and watchers. Absent if the result is from no report. */
+  readonly toldAt?: number | undefined;
   /** When a TTL check fails without a renewal. */
   readonly dueAt?: number | undefined;
   /** When the check became critical. Only a check with `endAfterCritical` has it. */
@@ -22,8 +24,13 @@ export interface CheckState {
 
 export type { Report };
 
+export const NOT_PROBED = 'not probed yet';
 const INTERVAL_SECONDS = 10;
 const OUTPUT_LENGTH = 4_096;
+/** A new text with the same status is passed on after this time, as in Consul. */
+const RETELL_MS = 300_000;
+
+const NO_REPORT = { output: undefined, toldAt: undefined };
 
 export const isCritical = ({ result }: CheckState) => result?.status === 'critical';
 
@@ -39,7 +46,7 @@ export function worstOf(states: readonly CheckState[]): Health | undefined {
 /** A new check, before its first result. */
 export function begun(state: CheckState, now: number): CheckState {
   const { ttl, status = ttl === undefined ? 'critical' : 'passing' } = state.check;
-  const reason = ttl === undefined ? 'not probed yet' : 'the service has not reported yet';
+  const reason = ttl === undefined ? NOT_PROBED : 'the service has not reported yet';
   return withResult(state, status === 'passing' ? undefined : { status, reason }, now);
 }
 
@@ -57,10 +64,14 @@ export function extended(state: CheckState, now: number): CheckState {
 /** Only its next probe can pass a probed check, so that takes only a report of a failure. */
 export function reported(state: CheckState, { status, output }: Report, now: number): CheckState {
   if (state.check.ttl === undefined && status !== 'critical') return state;
-  const result = status === 'passing' ? undefined : unhealthy(status, output || `reported as ${status}`);
+  const isQuiet =
+    status === (state.result?.status ?? 'passing') && Math.abs(now - (state.toldAt ?? Infinity)) < RETELL_MS;
+  const fresh = status === 'passing' ? undefined : unhealthy(status, output || `reported as ${status}`);
+  const isSame = isSameHealth(fresh, state.result) && output === undefined && state.output === undefined;
+  const [result, toldAt] = isQuiet || isSame ? [state.result, state.toldAt] : [fresh, now];
   // The good probes before a reported failure do not count.
   const streak = state.check.ttl === undefined ? 0 : undefined;
-  const next = changed(state, { streak, output: output?.slice(0, OUTPUT_LENGTH) || undefined });
+  const next = changed(state, { streak, toldAt, output: output?.slice(0, OUTPUT_LENGTH) || undefined });
   return extended(withResult(next, result, now), now);
 }
 
@@ -78,14 +89,20 @@ export function probed(state: CheckState, found: Health | undefined, now: number
     result = { status: 'warning', reason: found.reason };
   const streak = sign * count;
   if (streak === state.streak && isSameHealth(result, state.result)) return state;
-  return withResult(changed(state, { streak, output: undefined }), result, now);
+  return withResult(changed(state, { streak, ...NO_REPORT }), result, now);
 }
 
 /** A TTL check was not renewed in time. A reported failure keeps its reason. */
 export function overdue(state: CheckState, now: number): CheckState {
   if (isCritical(state)) return state;
   const reason = `not renewed within ${state.check.ttl} s`;
-  return withResult(changed(state, { output: undefined }), { status: 'critical', reason }, now);
+  return withResult(changed(state, NO_REPORT), { status: 'critical', reason }, now);
+}
+
+/** Makes a critical check end its registration later, by at most the time for which it has been critical. */
+export function postponed(state: CheckState, ms: number, now: number): CheckState {
+  const { criticalAt } = state;
+  return criticalAt === undefined ? state : changed(state, { criticalAt: Math.min(criticalAt + ms, now) });
 }
 
 /** The time until the check ends its registration; infinite unless it is critical and has such a time. */
@@ -108,6 +125,6 @@ export function timerMs(state: CheckState, now: number, share = 1): number | und
 
 /** Lists each field, so that all states share one hidden class. */
 function changed(state: CheckState, fields: Partial<CheckState>): CheckState {
-  const { check, remote, result, output, dueAt, criticalAt, streak } = state;
-  return { check, remote, result, output, dueAt, criticalAt, streak, ...fields };
+  const { check, remote, result, output, toldAt, dueAt, criticalAt, streak } = state;
+  return { check, remote, result, output, toldAt, dueAt, criticalAt, streak, ...fields };
 }

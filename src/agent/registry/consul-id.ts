@@ -18,5 +18,5 @@ export function defaultCheckId(serviceId: string, index = 0, count = 1): string 
   return count === 1 ? `service:${serviceId}` : `service:${serviceId}:${index + 1}`;
 }
 
-/** A service without a check holds a reported failure as a maintenance with this reason. */
+/** A service without a check shows a reported failure as a maintenance with this reason. */
 export const REPORTED_FAILURE = 'the service has reported a failure';

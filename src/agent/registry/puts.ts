@@ -20,6 +20,7 @@ import { etagOf } from './etag.js';
 import { readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
 import type { Preconditions, WriteOptions } from './preconditions.js';
+import type { CheckPolicy } from './probes/policy.js';
 import type { Prober } from './probes/prober.js';
 import { type CheckChange, checksWithout, keptState, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
@@ -38,6 +39,8 @@ export interface PutOptions extends WriteOptions {
   readonly standby?: boolean | undefined;
   /** Whether the put passes a TTL check that fails. Default true. */
   readonly isHeartbeat?: boolean;
+  /** As in `Terms`. The put does not wait for first probes. */
+  readonly isDeclared?: boolean;
   /** The registration begins in this maintenance. */
   readonly maintenance?: Health | undefined;
   /** Its error refuses a handle whose record is gone, because a successor may not be known yet. */
@@ -67,6 +70,7 @@ const ID_BYTES = 24;
 export interface PutsParts {
   readonly rows: AgentRows;
   readonly runtime: Runtime;
+  readonly policy: CheckPolicy;
   readonly prober: Prober;
   readonly records: Records;
   readonly order: WriteOrder;
@@ -99,7 +103,7 @@ export class Puts {
     let known: readonly number[] | undefined;
     const probe = () => {
       known = this.#otherWrites(id);
-      return this.#probe(id, checked, options);
+      return options.isDeclared ? Promise.resolve() : this.#probe(id, checked, options);
     };
     const { ended, ...registered } = await this.#parts.order.runProbed(id, checked.checks, probe, () => {
       // A client that has given up may have sent its next write to another agent.
@@ -135,7 +139,7 @@ export class Puts {
 
   #admit({ check, checks: more, from }: PutOptions): Checked {
     const checks = readChecks(check, more);
-    return { checks, remote: this.#parts.prober.admit(checks, from), results: new Map() };
+    return { checks, remote: this.#parts.policy.admit(checks, from), results: new Map() };
   }
 
   async #put(
@@ -144,7 +148,7 @@ export class Puts {
     options: PutOptions,
   ): Promise<Registered & { readonly ended: readonly Listing[] }> {
     const { id } = given;
-    const { ttl, standby, isHeartbeat = true, maintenance } = options;
+    const { ttl, standby, isHeartbeat = true, isDeclared } = options;
     const before = this.#preconditions.check(id, options, !standby);
     const notReady = options.handle !== undefined && before === undefined && options.whyNotReady?.();
     if (notReady) throw notReady;
@@ -173,7 +177,9 @@ export class Puts {
     const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
     const filled = same?.filled ?? filledFields(given, contact);
     const isOfConsul = hasConsulId(given, this.#parts.rows.host.contact.id) || undefined;
-    const terms = { contact, stamp, handle, digest, filled, isStandby, isOfConsul, ttl };
+    const terms = { contact, stamp, handle, digest, filled, isStandby, isOfConsul, isDeclared, ttl };
+    const maintenance =
+      options.maintenance ?? (before ? undefined : this.#rivals.maintenanceOf(given, ended));
     const answer = contact.contact;
     const record = (await this.#records.apply(
       id,

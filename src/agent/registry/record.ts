@@ -11,6 +11,7 @@ import {
   isCritical,
   isSameHealth,
   overdue,
+  postponed,
   probed,
   type Report,
   remainingMs,
@@ -35,6 +36,8 @@ export interface Terms {
   readonly isStandby?: boolean | undefined;
   /** The id is a `consulId`, so it changes with the key of the agent. */
   readonly isOfConsul?: boolean | undefined;
+  /** It comes from the agent's configuration, and ends when that lacks it. */
+  readonly isDeclared?: boolean | undefined;
   /** Length of the lease in seconds. */
   readonly ttl?: number | undefined;
 }
@@ -44,8 +47,17 @@ export interface RegistrationRecord extends Terms {
   readonly expiresAt?: number | undefined;
   /** Absent if there are none. */
   readonly checks?: readonly CheckState[] | undefined;
+  /** The operator's decision. */
   readonly maintenance?: Health | undefined;
+  /** The lease is over. The record stays until `expiresAt` only to keep its maintenance. */
+  readonly isLapsed?: boolean | undefined;
+  /** A service without a check has reported a failure. */
+  readonly hasFailed?: boolean | undefined;
 }
+
+/** How long a maintenance outlives the lease of its record. */
+export const LAPSED_MS = 7 * 86_400_000;
+const FAILURE: Health = { status: 'maintenance', reason: REPORTED_FAILURE };
 
 /** The next checks of a record. */
 export interface CheckChange {
@@ -72,6 +84,7 @@ export type RecordEvent =
   /** A client reports the health of its service. */
   | { readonly type: 'report'; readonly report: Report }
   | { readonly type: 'maintenance'; readonly maintenance: Health | undefined }
+  | { readonly type: 'failure'; readonly hasFailed: boolean }
   | { readonly type: 'delete' }
   /** Holders or signatures need another version of the same registration. */
   | { readonly type: 'revised'; readonly contact: EncodedContact }
@@ -85,7 +98,13 @@ export type RecordEvent =
 export type TimerEvent =
   | { readonly type: 'lease end'; readonly expiresAt: number }
   | { readonly type: 'overdue'; readonly state: CheckState }
-  | { readonly type: 'probed'; readonly check: Check; readonly result: Health | undefined };
+  /** `excusedMs`: the agent's own outages since the probe before. */
+  | {
+      readonly type: 'probed';
+      readonly check: Check;
+      readonly result: Health | undefined;
+      readonly excusedMs?: number;
+    };
 
 export interface Effects {
   /** `first`: the change applies once it is stored. `later`: it applies at once, even if storing fails. */
@@ -110,34 +129,36 @@ export function transition(
   if (event.type === 'delete') return { record: undefined, store: 'first' };
   if (record === undefined) return { record };
   switch (event.type) {
-    case 'renew':
-      return renewed(
-        record,
-        record.checks?.map((state) => passed(state, now)),
-        now,
-      );
+    case 'renew': {
+      const checks = record.checks?.map((state) => passed(state, now));
+      return { ...renewed(record, checks, now), store: 'later' };
+    }
     case 'checks': {
       const { checks, checkMs } = changedChecks(record, event, now);
-      const maintenance = keptMaintenance(record, checks);
-      return { record: { ...record, checks, maintenance }, checkMs, store: 'first' };
+      const next = { ...record, checks, ...(checks && record.hasFailed && { hasFailed: undefined }) };
+      return { record: next, checkMs, store: 'first' };
     }
     case 'report':
       return report(record, event.report, now);
+    case 'failure':
+      return { record: { ...record, hasFailed: event.hasFailed || undefined }, store: 'later' };
     case 'maintenance':
-      return { record: { ...record, maintenance: event.maintenance }, store: 'first' };
+      return { record: maintained(record, event.maintenance), store: 'first' };
     case 'revised':
       return { record: { ...record, contact: event.contact }, store: 'first' };
     case 'superseded':
       return { record: undefined, store: 'later' };
     case 'lease end':
-      return event.expiresAt === record.expiresAt ? { record: undefined, store: 'later' } : { record };
+      return event.expiresAt === record.expiresAt ? lapsed(record, now) : { record };
     case 'overdue':
       return record.checks?.includes(event.state)
         ? checked(record, overdue(event.state, now), now)
         : { record };
     case 'probed': {
       const state = record.checks?.find(({ check }) => check === event.check);
-      return state ? checked(record, probed(state, event.result, now), now) : { record };
+      if (state === undefined) return { record };
+      const before = event.excusedMs ? postponed(state, event.excusedMs, now) : state;
+      return checked(record, probed(before, event.result, now), now);
     }
     case 'restored':
       return restored(event.excusedMs ? excused(record, event.excusedMs, now) : record, now);
@@ -146,7 +167,12 @@ export function transition(
 
 /** `ofAgent`: the maintenance of the whole agent. */
 export function healthOf(record: RegistrationRecord | undefined, ofAgent?: Health): Health | undefined {
-  return record && (record.maintenance ?? ofAgent ?? (record.checks && worstOf(record.checks)));
+  return record && (maintenanceOf(record) ?? ofAgent ?? (record.checks && worstOf(record.checks)));
+}
+
+/** Readers see a reported failure as a maintenance, because no check can hold it. */
+export function maintenanceOf(record: RegistrationRecord | undefined): Health | undefined {
+  return record?.maintenance ?? (record?.hasFailed ? FAILURE : undefined);
 }
 
 /** The check that a report is about. */
@@ -201,17 +227,32 @@ function put(
 ): Transition {
   const { terms } = event;
   const { checks, checkMs } = changedChecks(before, event, now, event.isHeartbeat);
-  const maintenance = keptMaintenance(before, checks) ?? event.maintenance;
-  const next = renewed(maintenance ? { ...terms, maintenance } : terms, checks, now);
-  return checks ? { ...next, checkMs } : next;
+  const maintenance = before?.maintenance ?? event.maintenance;
+  const hasFailed = checks ? undefined : before?.hasFailed;
+  const next = renewed(maintenance || hasFailed ? { ...terms, maintenance, hasFailed } : terms, checks, now);
+  const isRenewal =
+    before?.stamp === terms.stamp &&
+    before.ttl === terms.ttl &&
+    before.checks?.length === checks?.length &&
+    (checks ?? []).every(({ check }, index) => check === before.checks?.[index]?.check);
+  return { ...next, checkMs, store: isRenewal ? 'later' : 'first' };
 }
 
-/** A reported failure only stands in for a check, so it ends when the record gets one. */
-function keptMaintenance(
-  before: RegistrationRecord | undefined,
-  checks: RegistrationRecord['checks'],
-): Health | undefined {
-  return checks && before?.maintenance?.reason === REPORTED_FAILURE ? undefined : before?.maintenance;
+function maintained(
+  record: RegistrationRecord,
+  maintenance: Health | undefined,
+): RegistrationRecord | undefined {
+  if (maintenance !== undefined) return { ...record, maintenance };
+  // Without another maintenance, the operator means the reported failure.
+  const hasFailed = record.maintenance && record.hasFailed;
+  return record.isLapsed ? undefined : { ...record, maintenance, hasFailed };
+}
+
+/** A program that has missed its renewals must not come back without the maintenance. */
+function lapsed(record: RegistrationRecord, now: number): Transition {
+  if (record.maintenance === undefined || record.isLapsed) return { record: undefined, store: 'later' };
+  const next = { ...record, isLapsed: true, expiresAt: now + LAPSED_MS };
+  return { record: next, leaseMs: LAPSED_MS, store: 'later' };
 }
 
 function changedChecks(
@@ -226,7 +267,12 @@ function changedChecks(
       const isPassed = isHeartbeat && check.ttl !== undefined;
       const failure = check.status && !isPassed ? failureOf(before, check.id) : undefined;
       const state = failure ? withResult({ check, remote }, failure, now) : begun({ check, remote }, now);
-      return results?.has(check) ? probed(state, results.get(check), now) : extended(state, now);
+      if (results?.has(check)) return probed(state, results.get(check), now);
+      // A known instance keeps its health until the first result.
+      const isPending = before !== undefined && check.ttl === undefined && check.status === undefined;
+      return isPending
+        ? withResult({ check, remote }, worstOf(before.checks ?? []), now)
+        : extended(state, now);
     }
     const isUnchanged = kept.remote === remote && isDeepStrictEqual(kept.check, check);
     const state = isUnchanged ? kept : withResult({ ...kept, check, remote }, kept.result, now);
@@ -239,7 +285,8 @@ function changedChecks(
     const goesOn = (old: CheckState) =>
       old === state || (old.remote === state.remote && isSameProbe(old.check, state.check));
     if (before?.checks?.some(goesOn)) return undefined;
-    return timerMs(state, now, isCritical(state) && state.streak === undefined ? 0 : 1);
+    const isDue = state.streak === undefined && (isCritical(state) || state.check.status === undefined);
+    return timerMs(state, now, isDue ? 0 : 1);
   });
   return checks.length === 0 ? {} : { checks, checkMs };
 }
@@ -257,27 +304,28 @@ function report(record: RegistrationRecord, report: Report, now: number): Transi
   const target = stateOf(record, report.check);
   if (target === undefined) return { record };
   const checks = record.checks?.map((state) => (state === target ? reported(state, report, now) : state));
-  const next = renewed(record, checks, now);
+  const next = { ...renewed(record, checks, now), store: 'later' } as const;
   if (report.status !== 'critical') return next;
   // A new timer also ends a probe under way, whose result would be older than the report.
   const checkMs = checks?.map((state, i) => (state === record.checks?.[i] ? undefined : timerMs(state, now)));
-  return { ...next, checkMs, store: 'later' };
+  return { ...next, checkMs };
 }
 
 /** Restarts the lease, and the timers of the TTL checks that have changed. */
 function renewed(record: RegistrationRecord, checks: RegistrationRecord['checks'], now: number): Transition {
   const leaseMs = record.ttl && 1_000 * record.ttl;
-  if (leaseMs === undefined && checks === undefined) return { record, store: 'first' };
+  if (leaseMs === undefined && checks === undefined) return { record };
   const checkMs = checks?.map((state, index) =>
     state.check.ttl === undefined || state === record.checks?.[index] ? undefined : timerMs(state, now),
   );
   // A spread that adds fields would give each record a hidden class of its own (bench: `agent --what rows`).
   const next = Object.assign({}, record, { expiresAt: leaseMs && now + leaseMs }, checks && { checks });
-  return { record: next, store: 'first', leaseMs, checkMs };
+  return { record: next.isLapsed ? { ...next, isLapsed: undefined } : next, leaseMs, checkMs };
 }
 
 /** The timer of a check has rung, and `state` is the outcome. */
-function checked(record: RegistrationRecord, state: CheckState, now: number): Transition {
+function checked(record: RegistrationRecord, outcome: CheckState, now: number): Transition {
+  const state = spared(record, outcome, now);
   if (remainingMs(state, now) <= 0) return { record: undefined, store: 'later' };
   const { checks = [] } = record;
   const before = checks.find(({ check }) => check === state.check) as CheckState;
@@ -286,6 +334,11 @@ function checked(record: RegistrationRecord, state: CheckState, now: number): Tr
   const next = { ...record, checks: checks.map((one) => (one === before ? state : one)) };
   const isSame = isSameHealth(state.result, before.result) && before.streak !== undefined;
   return isSame ? { record: next, checkMs } : { record: next, checkMs, store: 'later' };
+}
+
+/** No check ends a record in maintenance. Its time begins again. */
+function spared({ maintenance }: RegistrationRecord, state: CheckState, now: number): CheckState {
+  return maintenance && remainingMs(state, now) <= 0 ? postponed(state, Infinity, now) : state;
 }
 
 /** Restarts the times that only a client can restart, unless they ran out more than `ms` ago. */
@@ -297,20 +350,22 @@ function excused(record: RegistrationRecord, ms: number, now: number): Registrat
     const leftMs = remainingMs(state, now);
     return leftMs <= 0 && leftMs > -ms ? withResult({ ...state, criticalAt: now }, state.result, now) : state;
   });
-  const lease = ttl !== undefined && expiresAt > now - ms && { expiresAt: now + 1_000 * ttl };
+  const lease = ttl !== undefined &&
+    !record.isLapsed &&
+    expiresAt > now - ms && { expiresAt: now + 1_000 * ttl };
   return lease || checks ? Object.assign({}, record, lease, checks && { checks }) : record;
 }
 
 /** If the clock was set back, a lease or TTL check still lasts no longer than its length. */
 function restored(record: RegistrationRecord, now: number): Transition {
-  const { ttl, expiresAt = now, checks: stored, digest } = record;
+  const { ttl, expiresAt = now, digest, isLapsed } = record;
   if (ttl !== undefined && expiresAt <= now) {
-    if (record.maintenance === undefined) return { record: undefined, store: 'later' };
-    // The client could not renew. If the record expired, its next put would list the server without the
-    // maintenance.
+    if (record.maintenance === undefined || isLapsed) return { record: undefined, store: 'later' };
+    // The client could not renew.
     return { ...restored({ ...record, expiresAt: now + 1_000 * ttl }, now), store: 'later' };
   }
-  const leaseMs = ttl && Math.min(expiresAt - now, 1_000 * ttl);
+  const leaseMs = ttl && Math.min(expiresAt - now, isLapsed ? LAPSED_MS : 1_000 * ttl);
+  const stored = record.checks?.map((state) => spared(record, state, now));
   if (stored === undefined) return { record, leaseMs };
   // A probed check gets one more probe: its target may have recovered while the agent was stopped.
   if (stored.some((state) => state.check.ttl && remainingMs(state, now) <= 0))

@@ -10,12 +10,14 @@ import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import { type ContactId, DisgoverError, type Logger, type Runtime } from '../../index.js';
 import type { Store } from '../store/store.js';
 import { CheckIndex } from './check-index.js';
-import { isSameHealth } from './check-state.js';
+import { isSameHealth, NOT_PROBED } from './check-state.js';
+import { Outages } from './outages.js';
 import type { Prober } from './probes/prober.js';
 import { Queues } from './queues.js';
 import {
   describeHealth,
   healthOf,
+  maintenanceOf,
   type RecordEvent,
   type RegistrationRecord,
   rowStateOf,
@@ -63,6 +65,7 @@ export class Records {
     this.#timers = new Timers({
       runtime,
       prober,
+      outages: new Outages(runtime, store),
       onEvent: (id, event) => this.later(id, () => this.apply(id, event())),
     });
     store.onRecovered(() => {
@@ -174,7 +177,11 @@ export class Records {
   }
 
   /** Loads a stored record at the start. `isChanged`: it differs from the one on the disk. */
-  async restore(record: RegistrationRecord, isChanged: boolean): Promise<void> {
+  async restore(
+    record: RegistrationRecord,
+    isChanged: boolean,
+    tombstones: readonly Tombstone[] = [],
+  ): Promise<void> {
     const { id } = record.contact;
     this.#lastStamp = Math.max(this.#lastStamp, record.stamp);
     const { rows, graceMs, runtime } = this.#parts;
@@ -182,8 +189,10 @@ export class Records {
     const excusedMs = rows.isInGrace() ? Number.POSITIVE_INFINITY : graceMs;
     const next = transition(record, { type: 'restored', excusedMs }, wallClock(runtime));
     // The store still has the registration if this fails, so it is served anyway.
-    if (isChanged || next.store) await this.#save(id, next.record).catch(() => this.#unsaved.add(id));
+    if (isChanged || next.store)
+      await this.#save(id, next.record, tombstones).catch(() => this.#unsaved.add(id));
     this.#publish(id, next, 'restored');
+    for (const tombstone of tombstones) rows.rules.tombstones.add(tombstone);
   }
 
   /** Writes the record and the tombstones of an id as they are in memory, as soon as the store works. */
@@ -241,7 +250,7 @@ export class Records {
     if (record?.checks !== before?.checks) this.#checkIndex.update(id, before?.checks, record?.checks);
     const isSame = isSameHealth(this.healthOf(record), this.healthOf(before));
     const isSameRow = isSame && record?.contact === before?.contact && record?.stamp === before?.stamp;
-    if (record && !isSameHealth(healthOf(record), healthOf(before))) this.#logHealth(record);
+    if (record && !isSameHealth(loggedHealth(record), loggedHealth(before))) this.#logHealth(record);
     if (!isSameRow) this.#setRow(id, record, cause);
     if (!isSameRow || !showsSame(record, before)) for (const listener of this.#listeners) listener(id);
   }
@@ -273,11 +282,17 @@ export class Records {
   }
 }
 
+/** A check that waits for its first probe is no news. */
+function loggedHealth(record: RegistrationRecord | undefined): Health | undefined {
+  const health = healthOf(record);
+  return health?.reason === NOT_PROBED ? undefined : health;
+}
+
 /** Whether readers of single checks see no difference. */
 function showsSame(a: RegistrationRecord | undefined, b: RegistrationRecord | undefined): boolean {
-  if (a?.maintenance !== b?.maintenance || a?.checks?.length !== b?.checks?.length) return false;
-  return (a?.checks ?? []).every(({ check, result, output }, index) => {
+  if (maintenanceOf(a) !== maintenanceOf(b) || a?.checks?.length !== b?.checks?.length) return false;
+  return (a?.checks ?? []).every(({ check, result, toldAt }, index) => {
     const other = b?.checks?.[index];
-    return check === other?.check && output === other.output && isSameHealth(result, other.result);
+    return check === other?.check && toldAt === other.toldAt && isSameHealth(result, other.result);
   });
 }

@@ -69,10 +69,11 @@ export class Registry implements RowListener {
   readonly #maintenance: AgentMaintenance;
   readonly #reconciler: Reconciler;
   readonly #storedTombstones: StoredTombstones;
+  #onMembers = () => {};
 
   constructor(parts: RegistryParts) {
     this.#parts = parts;
-    this.#rivals = new Rivals(parts.rows);
+    this.#rivals = new Rivals(parts.rows, parts.store.nodeIds());
     const policy = new CheckPolicy({ runtime: parts.runtime, networks: parts.checkNetworks ?? [] });
     const prober = new Prober({ ...parts, policy });
     this.#records = new Records({
@@ -84,7 +85,7 @@ export class Registry implements RowListener {
     const shared = { ...parts, records: this.#records, order: this.#order, rivals: this.#rivals };
     const preconditions = new Preconditions(shared);
     this.#preconditions = preconditions;
-    this.#puts = new Puts({ ...shared, preconditions, prober });
+    this.#puts = new Puts({ ...shared, preconditions, policy, prober });
     this.#deletes = new Deletes({ ...shared, preconditions, find: (id, options) => this.find(id, options) });
     this.#maintenance = new AgentMaintenance(shared);
     this.#reconciler = new Reconciler(shared);
@@ -227,12 +228,17 @@ export class Registry implements RowListener {
       const state = record && stateOf(record, report.check);
       if (state === undefined || (options.needsTtl && state.check.ttl === undefined)) return false;
       await this.#records.apply(id, { type: 'report', report });
-      if (!this.#records.isUnsaved(id)) return true;
+      if (report.status !== 'critical' || !this.#records.isUnsaved(id)) return true;
       throw new DisgoverError(
         'OUTCOME_UNKNOWN',
         'the failure is not stored, so a restart may undo it: repeat it',
       );
     });
+  }
+
+  /** For a service without checks. Resolves to false if it is not registered here. */
+  async setFailure(id: ContactId, hasFailed: boolean, options: WriteOptions = {}): Promise<boolean> {
+    return (await this.#change(id, { type: 'failure', hasFailed }, options)) !== undefined;
   }
 
   /** Begins maintenance, or ends it without a reason. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`. */
@@ -242,7 +248,12 @@ export class Registry implements RowListener {
     options: WriteOptions = {},
   ): Promise<boolean> {
     const maintenance = reason === undefined ? undefined : unhealthy('maintenance', reason);
-    if (await this.#change(id, { type: 'maintenance', maintenance }, options)) return true;
+    const isHere = await this.#order.run(id, async () => {
+      if (this.#preconditions.check(id, options) === undefined) return false;
+      await this.#records.apply(id, { type: 'maintenance', maintenance });
+      return true;
+    });
+    if (isHere) return true;
     const others = this.#rivals.all(id);
     const other = others.find(isLiving) ?? others[0];
     if (other === undefined) return false;
@@ -281,6 +292,12 @@ export class Registry implements RowListener {
 
   onMember(id: ContactId): void {
     this.#storedTombstones.onMember(id);
+    this.#onMembers();
+  }
+
+  /** Calls the listener when a member has changed or was forgotten. */
+  onMembers(listener: () => void): void {
+    this.#onMembers = listener;
   }
 
   onTombstone(id: ContactId): void {

@@ -6,6 +6,7 @@ import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
+import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Contact, ContactId, DisgoverError, Logger } from '../../index.js';
 import { defined } from '../defined.js';
 import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
@@ -66,10 +67,11 @@ export async function restore(parts: RestoreParts): Promise<void> {
 
 /** Restores the stored version at the present address. A new address alone is not stored. */
 async function restoreRecord(
-  { host, records, rivals }: RestoreParts,
+  parts: RestoreParts,
   stored: StoredRecord,
   hasNewFields: boolean,
 ): Promise<void> {
+  const { host, records, rivals } = parts;
   const isSigned = host.refusalOf !== undefined;
   const contact = EncodedContact.from(
     isSigned ? stored.contact : relocated(host, stored.contact, hasNewFields),
@@ -80,7 +82,10 @@ async function restoreRecord(
   const mark = !stored.isOfConsul && hasConsulId(stored.contact, host.contact.id) && { isOfConsul: true };
   const record = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
   const winner = rivals.winnerOver(record);
-  if (rivals.isDeleted(record)) records.dropStored(record, DELETED);
+  const isDeleted = rivals.isDeleted(record);
+  const repetition = isDeleted ? rivals.repetitionOf(record) : undefined;
+  if (repetition !== undefined) await takeBack(parts, record, repetition);
+  else if (isDeleted) records.dropStored(record, DELETED);
   else if (winner !== undefined && !rivals.isOnlyRenewed(winner, record)) records.dropStored(record, LOST);
   else if (!isSigned) await records.restore(record, hasNewFields || mark !== false);
   else {
@@ -94,17 +99,30 @@ async function restoreRecord(
     host.versions.retract(contact);
 }
 
+/** Restores a record of a backup that the agent has put again under a later key, in place of that put. */
+async function takeBack(parts: RestoreParts, record: RegistrationRecord, later: Listing): Promise<void> {
+  const { host, records, rivals } = parts;
+  const { id } = record.contact;
+  const tombstones = rivals.tombstonesFor(rivals.of(record.contact), false);
+  const contact = versionAfter(host, record, host.versions.latest(id) ?? later.contact.contact);
+  const maintenance = rivals.maintenanceOf(contact.contact, [later]) ?? record.maintenance;
+  await records.restore({ ...record, contact, maintenance, stamp: records.nextStamp(id) }, true, tombstones);
+}
+
 /** Restores a Consul service that was stored under an earlier key of the agent. */
 async function move(parts: RestoreParts, stored: StoredRecord, id: ContactId): Promise<void> {
   const { records, rivals } = parts;
   const { id: former, service, data } = stored.contact;
-  const record = { ...stored, contact: EncodedContact.from(stored.contact) };
+  const record = withCheckList(
+    { ...stored, contact: EncodedContact.from(stored.contact) },
+    parts.host.contact.id,
+  );
   if (rivals.isDeleted(record)) return records.dropStored(record, DELETED);
   if (records.get(id)) return records.saveLater(former);
   const terms = termsOf(parts, defined({ id, service, data }) as Given);
   // Both writes begin in one turn, so they share a transaction.
   records.saveLater(former);
-  await records.restore({ ...stored, ...terms }, true);
+  await records.restore({ ...record, ...terms }, true);
 }
 
 function relocated(host: NodeExtensionHost, stored: Contact, hasNewFields: boolean): Contact {

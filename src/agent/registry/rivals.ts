@@ -5,14 +5,19 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { canonicalJson } from '../../base/wire/json.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
+import type { Health } from '../../cluster/directory/row-state.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import { addressOf, memberOf } from '../../cluster/member.js';
+import type { Member } from '../../cluster/members/member-list.js';
 import { hasEnded } from '../../cluster/members/state.js';
 import { runOf } from '../../cluster/runs.js';
-import { type Contact, type ContactId, DisgoverError } from '../../index.js';
+import { type Contact, type ContactId, type ContactInput, DisgoverError } from '../../index.js';
+import { REPORTED_FAILURE } from './consul-id.js';
 import type { Handle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
 
@@ -23,17 +28,24 @@ const MAX_SHARED = 10_000;
 
 export const isLiving = ({ status }: Listing) => status !== 'hidden';
 
+function repeats({ service, data }: ContactInput, { contact: { contact } }: Listing): boolean {
+  return service === contact.service && canonicalJson(data ?? null) === canonicalJson(contact.data ?? null);
+}
+
 export class Rivals {
   readonly #rows: AgentRows;
   readonly #self: ContactId;
+  readonly #ownIds: readonly ContactId[];
   /** In seconds since the Unix epoch. */
   readonly #startedAt: number;
   /** Ids that a record has shared with other hosts. A lone part that is left may not show that it is one. */
   readonly #shared = new LatestMap<ContactId, true>(MAX_SHARED);
 
-  constructor(rows: AgentRows) {
+  /** `formerIds`: those with which the data folder has run. */
+  constructor(rows: AgentRows, formerIds: readonly ContactId[] = []) {
     this.#rows = rows;
     this.#self = rows.host.contact.id as ContactId;
+    this.#ownIds = [...new Set([this.#self, ...formerIds])];
     this.#startedAt = wallClock(rows.host.runtime) / 1_000;
   }
 
@@ -61,7 +73,32 @@ export class Rivals {
   }
 
   isDeleted({ contact, stamp }: RegistrationRecord): boolean {
-    return this.#rows.rules.isDeleted(this.#self, contact, stamp);
+    return this.#ownIds.some((origin) => this.#rows.rules.isDeleted(origin, contact, stamp));
+  }
+
+  /** The row in which this agent has repeated the contact under another key, in a run that has ended. */
+  repetitionOf({ contact }: RegistrationRecord): Listing | undefined {
+    const { members } = this.#rows;
+    const me = members.get(this.#self) as Member;
+    const isOwn = (origin: ContactId) => {
+      const other = members.get(origin);
+      if (other === undefined || memberOf(other).tags.name !== memberOf(me).tags.name) return false;
+      return hasEnded(other) || haveSameAddresses(other.contact, me.contact);
+    };
+    const rows = this.of(contact);
+    const isRepetition = (row: Listing) => row.state && isOwn(row.origin) && repeats(contact.contact, row);
+    return rows.every(isRepetition) ? rows[0] : undefined;
+  }
+
+  /** A put that repeats a contact at another agent keeps its maintenance, but not that of a whole agent. */
+  maintenanceOf(given: ContactInput, ended: readonly Listing[]): Health | undefined {
+    return ended.find((row) => {
+      const { status, reason } = row.state?.health ?? {};
+      const ofAgent = this.#rows.members.get(row.origin)?.contact.contact.maintenance;
+      return (
+        status === 'maintenance' && reason !== ofAgent && reason !== REPORTED_FAILURE && repeats(given, row)
+      );
+    })?.state?.health;
   }
 
   /** The row of a living host that the arbiter prefers to the record. */

@@ -1,7 +1,7 @@
-// Reads the one check of a record that was stored before schema 3.
+// Reads the health of records that earlier releases have stored, such as the one check before schema 3.
 
 import { isLoopback, unmapped } from '../../base/address/host.js';
-import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
+import type { Health } from '../../cluster/directory/row-state.js';
 import { type Check, targetOf } from './check.js';
 import { consulId, REPORTED_FAILURE } from './consul-id.js';
 import type { RegistrationRecord } from './record.js';
@@ -14,12 +14,12 @@ export interface SingleCheck {
 
 /** `node`: the id of this agent. */
 export function withCheckList(stored: RegistrationRecord & SingleCheck, node: string): RegistrationRecord {
+  // Earlier releases stored a reported failure as a maintenance.
+  if (stored.maintenance?.reason === REPORTED_FAILURE)
+    return withCheckList({ ...stored, maintenance: undefined, hasFailed: true }, node);
   if (stored.check === undefined && stored.result === undefined) return stored;
   const { check, dueAt, result, ...record } = stored;
-  if (check === undefined) {
-    const failure = result?.status === 'critical' ? unhealthy('maintenance', REPORTED_FAILURE) : undefined;
-    return { ...record, maintenance: record.maintenance ?? failure };
-  }
+  if (check === undefined) return result?.status === 'critical' ? { ...record, hasFailed: true } : record;
   const { id, data } = record.contact.contact;
   const serviceId = Object(data).id;
   const named = id === consulId(node, serviceId) ? { ...check, id: `service:${serviceId}` } : check;

@@ -4,15 +4,20 @@ import { type Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { ContactId, Runtime } from '../../index.js';
 import { type Check, isSameProbe } from './check.js';
 import type { CheckState } from './check-state.js';
+import type { Outages } from './outages.js';
 import type { Prober, Probing } from './probes/prober.js';
 import type { TimerEvent, Transition } from './record.js';
 
 export interface TimersParts {
   readonly runtime: Runtime;
   readonly prober: Prober;
+  readonly outages: Outages;
   /** `event` is called when the earlier changes of the record are done. */
   readonly onEvent: (id: ContactId, event: () => TimerEvent) => void;
 }
+
+/** Keeps timers from ringing again and again while the disk fails. */
+const MIN_EXCUSED_MS = 1_000;
 
 interface CheckTimer {
   /** A put may replace it with one that has the same probe. */
@@ -41,6 +46,7 @@ export class Timers {
 
   stop(): void {
     this.#alarms.clear();
+    this.#parts.outages.stop();
   }
 
   #setLease(id: ContactId, { record, leaseMs }: Transition): void {
@@ -49,7 +55,7 @@ export class Timers {
     this.#leases.get(id)?.cancel();
     if (expiresAt === undefined) return void this.#leases.delete(id);
     const ring = () => this.#parts.onEvent(id, () => ({ type: 'lease end', expiresAt }));
-    this.#leases.set(id, this.#alarms.after(leaseMs as number, ring));
+    this.#leases.set(id, this.#afterUptime(leaseMs as number, ring));
   }
 
   #setChecks(id: ContactId, { record, checkMs }: Transition): void {
@@ -70,17 +76,40 @@ export class Timers {
   }
 
   #after(ms: number, id: ContactId, state: CheckState): CheckTimer {
-    const { prober, onEvent } = this.#parts;
+    const { prober, outages, onEvent } = this.#parts;
     const { check, remote } = state;
-    const alarm = this.#alarms.after(ms, async () => {
-      if (check.ttl !== undefined) return onEvent(id, () => ({ type: 'overdue', state }));
+    const since = outages.totalMs();
+    const probe = async () => {
       timer.probing = prober.begin(check, remote);
       const result = await timer.probing.result;
       if (timer.probing === undefined) return;
-      onEvent(id, () => ({ type: 'probed', check: timer.check, result }));
-    });
+      onEvent(id, () => ({ type: 'probed', check: timer.check, result, excusedMs: this.#excusedMs(since) }));
+    };
+    const alarm =
+      check.ttl === undefined
+        ? this.#alarms.after(ms, probe)
+        : this.#afterUptime(ms, () => onEvent(id, () => ({ type: 'overdue', state })));
     const timer: CheckTimer = { check, alarm, probing: undefined };
     return timer;
+  }
+
+  /** An alarm whose time stands still during the agent's outages. */
+  #afterUptime(ms: number, ring: () => void): Alarm {
+    let since = this.#parts.outages.totalMs();
+    const check = () => {
+      const excusedMs = this.#excusedMs(since);
+      if (excusedMs === 0) return ring();
+      since = this.#parts.outages.totalMs();
+      alarm = this.#alarms.after(Math.min(excusedMs, Math.max(ms, MIN_EXCUSED_MS)), check);
+    };
+    let alarm = this.#alarms.after(ms, check);
+    return { cancel: () => alarm.cancel() };
+  }
+
+  /** `since`: an earlier total of the outages. */
+  #excusedMs(since: number): number {
+    const ms = this.#parts.outages.totalMs() - since;
+    return ms > 0 ? Math.max(ms, MIN_EXCUSED_MS) : 0;
   }
 }
 

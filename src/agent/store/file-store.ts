@@ -17,6 +17,7 @@ import type { LegacyRecord, Store, StoredRecord } from './store.js';
 
 /** Registrations to read at once. The event loop has a turn between two pages (bench: `agent --what rows`). */
 const PAGE = 400;
+const MAX_NODE_IDS = 16;
 /** Replaces other addresses than `:transport`, unless that is NULL. The contact's text stays canonical. */
 const SELECT_PAGE = `
   SELECT id,
@@ -119,6 +120,10 @@ export class FileStore implements Store {
     return this.#commits.error;
   }
 
+  onFailed(listener: () => void): void {
+    this.#commits.onFailed = listener;
+  }
+
   onRecovered(listener: () => void): void {
     this.#commits.onRecovered(listener);
   }
@@ -143,14 +148,15 @@ export class FileStore implements Store {
     });
   }
 
-  nodeId(): ContactId | undefined {
-    return (this.#database.prepare('SELECT id FROM node').raw().all() as [ContactId][])[0]?.[0];
+  nodeIds(): readonly ContactId[] {
+    return this.#database.prepare('SELECT id FROM node ORDER BY rowid').raw().all().flat() as ContactId[];
   }
 
   keepNodeId(id: ContactId): Promise<void> {
+    const ids = [...this.nodeIds().filter((other) => other !== id), id].slice(-MAX_NODE_IDS);
     return this.#commits.write(() => {
       this.#database.exec('DELETE FROM node');
-      this.#database.prepare('INSERT INTO node VALUES (?)').run(id);
+      for (const one of ids) this.#database.prepare('INSERT INTO node VALUES (?)').run(one);
     });
   }
 
@@ -180,7 +186,7 @@ function recordOf([id, contact, ttl, expiresAt, check, state]: SavedRegistration
   | LegacyRecord {
   const record = state === null ? {} : JSON.parse(state);
   record.contact = state === null ? JSON.parse(contact) : contactOfJson(id, contact);
-  if (state !== null) record.filled = shared(record.filled);
+  if (state !== null) record.filled = shared(record.filled ?? []);
   if (ttl !== null) record.ttl = ttl;
   if (expiresAt !== null) record.expiresAt = expiresAt;
   if (check !== null) record.check = JSON.parse(check);

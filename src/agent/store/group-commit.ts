@@ -34,6 +34,7 @@ const RETRY_MS = 1_000;
 type LogFile = Pick<FileHandle, 'datasync' | 'close'>;
 
 export class GroupCommit {
+  onFailed = () => {};
   readonly #database: Database;
   readonly #runtime: Runtime;
   readonly #logger: Logger;
@@ -126,6 +127,7 @@ export class GroupCommit {
       const error = code === 'OUTCOME_UNKNOWN' ? new DisgoverError(code, unknown, { cause }) : this.#error;
       for (const { reject } of writes) reject(error);
       this.#warn(this.#error);
+      if (!this.#isClosed) this.onFailed();
       if (!this.#isClosed) this.#retry ??= this.#runtime.setTimer(RETRY_MS, () => this.#tryDisk());
       return;
     }

@@ -1,4 +1,4 @@
-// Opens the database of an agent, for one process at a time. A damaged file is replaced by a new one.
+// Opens the database of an agent, for one process at a time. Damaged rows are dropped, and a damaged file is replaced.
 
 import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
@@ -11,7 +11,9 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { loadSqlite } from '../../control/backends/load-sqlite.js';
 import { reasonOf } from '../../io/files/read-file.js';
+import { damagedRows } from './damaged-rows.js';
 import { migrate } from './schema.js';
+import { transact } from './transact.js';
 
 export const FILE = 'disgover.db';
 /** Time to wait for the lock. An ending agent releases it within this time. */
@@ -31,12 +33,30 @@ export async function openDatabase(folder: string, runtime: Runtime, log: Logger
     throw new DisgoverError('DATA_DIR_NOT_WRITABLE', `${quote(folder)}: ${reasonOf(cause)}`, { cause });
   }
   const database = open(Sqlite, path, folder);
-  if (database !== undefined) return database;
   const aside = `${path}.damaged-${Math.floor(wallClock(runtime))}`;
+  if (database !== undefined) return withoutDamagedRows(database, folder, aside, log);
   for (const end of ['', '-wal']) if (existsSync(path + end)) await rename(path + end, aside + end);
   const message = `${quote(path)} was damaged: moved aside to ${quote(aside)}, and replaced by an empty file`;
   log.warn({ code: 'ERR_STORAGE_RECOVERED' }, `STORAGE_RECOVERED: ${message}`);
   return open(Sqlite, path, folder) as Database;
+}
+
+/** Keeps a copy of the file as it was. */
+function withoutDamagedRows(database: Database, folder: string, aside: string, log: Logger): Database {
+  try {
+    const rows = damagedRows(database);
+    if (rows.length === 0) return database;
+    // Closing a second descriptor of the file would release its lock, so SQLite makes the copy.
+    database.prepare('VACUUM INTO ?').run(aside);
+    transact(database, () => database.exec(rows.map(({ deletion }) => deletion).join(';')));
+    const tables = [...new Set(rows.map(({ table }) => table))].join(', ');
+    const message = `${rows.length} damaged rows were dropped from ${tables}: ${quote(aside)} has them`;
+    log.warn({ code: 'ERR_STORAGE_RECOVERED' }, `STORAGE_RECOVERED: ${message}`);
+    return database;
+  } catch (cause) {
+    closeDatabase(database);
+    throw refusalOf(undefined, folder, cause);
+  }
 }
 
 /** Releases the lock first, which would otherwise be held until the statements are garbage-collected. */

@@ -42,14 +42,15 @@ export interface Store {
   saveTombstones(id: ContactId, tombstones: readonly Tombstone[]): Promise<void>;
   /** The error of the last write, until the store works again. */
   readonly error: DisgoverError | undefined;
+  onFailed(listener: () => void): void;
   onRecovered(listener: () => void): void;
   /** The store for the rows of other members. `own`: the id of this node. */
   directory(own: ContactId): DirectoryStore | undefined;
-  /** The members of the last run, as seeds if no other seed answers. */
+  /** The members of the last run, the living ones first. */
   peers(): readonly Contact[];
   keepPeers(peers: readonly Contact[]): Promise<void>;
-  /** The id with which the agent has last run. */
-  nodeId(): ContactId | undefined;
+  /** The latest ids with which the agent has run, the last one last. */
+  nodeIds(): readonly ContactId[];
   keepNodeId(id: ContactId): Promise<void>;
   /** The reason for the maintenance of the whole agent, while it lasts. */
   maintenance(): string | undefined;
@@ -67,11 +68,12 @@ export const noStore: Store = Object.freeze({
   save: async () => {},
   saveTombstones: async () => {},
   error: undefined,
+  onFailed() {},
   onRecovered() {},
   directory: () => undefined,
   peers: () => [],
   keepPeers: async () => {},
-  nodeId: () => undefined,
+  nodeIds: () => [],
   keepNodeId: async () => {},
   maintenance: () => undefined,
   keepMaintenance: async () => {},

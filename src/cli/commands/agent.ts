@@ -4,12 +4,13 @@ import { setFlagsFromString } from 'node:v8';
 import type { Command } from 'commander';
 import { type Configuration, configure, type Sources } from '../../agent/config/configure.js';
 import { exampleOfConfiguration } from '../../agent/config/example.js';
+import { settingsInEffect, textOfSetting } from '../../agent/config/in-effect.js';
 import { keyNames } from '../../agent/config/keys.js';
 import { ConfigurationError, textOfProblem } from '../../agent/config/problem.js';
 import { changesForLater } from '../../agent/config/reload.js';
 import { type Agent, startAgent } from '../../agent/index.js';
 import { endpoint } from '../../base/address/host.js';
-import { asDisgoverError } from '../../base/errors.js';
+import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
@@ -26,7 +27,7 @@ Each flag is also a key of the configuration file and a variable DISGOVER_….
 disgover agent --example lists all keys, with the limits of the HTTP interface.
 When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM end it. Its
 registrations are withdrawn then, or after --grace. SIGHUP reads the
-configuration again, with its secrets, tokens and certificates.
+configuration again, with its services, secrets, tokens and certificates.
 `;
 
 /** By default, V8 lets the heap grow to four times its live size (bench: `agent --what growth`). */
@@ -46,6 +47,7 @@ export function define(command: Command, context: Context): void {
     .description('Runs a node with an HTTP interface, beside an application in any language.')
     .addOption(configFlag())
     .option('--check', 'check the configuration and start nothing')
+    .option('--print', 'with --check: print the settings in effect, without secrets')
     .option('--example', 'print an annotated configuration file')
     .addOption(tokenFlag('use --token-file'));
   for (const name of keyNames) {
@@ -56,11 +58,14 @@ export function define(command: Command, context: Context): void {
   }
   command.addHelpText('after', NOTES).action(async (given: Readonly<Record<string, unknown>>) => {
     if (given.example) return context.output.line(exampleOfConfiguration().trimEnd());
+    if (given.print && !given.check) throw new DisgoverError('BAD_OPTION', '--print needs --check');
     const sources = sourcesOf(given, keyNames);
     const configuration = await configure(sources, { isRunning: given.check === true && 'perhaps' });
     if (!given.check) return run(configuration, sources, context);
     for (const note of configuration.notes) context.output.notice(note);
-    context.output.result({ ok: true }, () => ['the configuration is valid']);
+    const settings = given.print ? settingsInEffect(configuration) : undefined;
+    const lines = settings?.map(textOfSetting) ?? ['the configuration is valid'];
+    context.output.result({ ok: true, settings }, () => lines);
   });
 }
 
@@ -134,7 +139,7 @@ function reloader(
     try {
       const agent = await starting;
       const after = await configure(sources, { isRunning: true });
-      agent.reload(after.options);
+      await agent.reload(after.options);
       await log.setLevel(after.settings['log.level']);
       const others = changesForLater(first, after);
       for (const note of after.notes) log.warn(note);

@@ -26,6 +26,9 @@ const keyNames = [
   'tls.cert_file',
   'tls.key_file',
   'tls.ca_file',
+  'http.cert_file',
+  'http.key_file',
+  'http.client_ca_file',
 ] as const;
 
 export function define(command: Command, { output, interruption }: Context): void {

@@ -138,6 +138,23 @@ export class Members {
     this.#take({ ...member, state, suspectedBy: [], endedAt: this.#seconds() });
   }
 
+  /** Lists an unknown member of an earlier run as dead. Any claim about it is newer, if it is still known. */
+  remember(contact: EncodedContact): void {
+    if ((this.#list.get(contact.id) ?? this.#list.forgotten(contact.id)) !== undefined) return;
+    this.#take({ contact, state: 'dead', incarnation: 1, suspectedBy: [], endedAt: this.#seconds() });
+  }
+
+  /** Pings some dead members. They may be alive in a separated part of the network. */
+  recall(count: number): void {
+    const { runtime, network, probeMs } = this.#parts;
+    const dead = [...this.#list].filter(
+      ({ state, contact }) => state === 'dead' && this.#isNeighbour(contact.id),
+    );
+    // The ping carries the claim that the member is dead, and its answer refutes it.
+    for (const { contact } of picked(runtime, dead, count))
+      network.ping(contact, { timeoutMs: probeMs, isAnew: false }, () => {});
+  }
+
   /** Makes all members forget one that has ended. Returns false if it lives or is unknown. */
   forget(id: ContactId): boolean {
     const member = this.#list.get(id);
@@ -316,17 +333,10 @@ export class Members {
     if (isRefused) this.#suspicions.refuse(id);
   }
 
-  /** Pings a dead member. It may be alive in a separated part of the network. */
   #retry(): void {
     this.#alarms.after(RETRY_MS, () => this.#retry());
     for (const member of this.#list.reap()) this.#parts.onChange(undefined, member);
-    const dead = [...this.#list].filter(
-      ({ state, contact }) => state === 'dead' && this.#isNeighbour(contact.id),
-    );
-    const [one] = picked(this.#parts.runtime, dead, 1);
-    // The ping carries the claim that the member is dead, and its answer refutes it.
-    if (one !== undefined)
-      this.#parts.network.ping(one.contact, { timeoutMs: this.#parts.probeMs, isAnew: false }, () => {});
+    this.recall(1);
   }
 
   #neighbours(): Member[] {

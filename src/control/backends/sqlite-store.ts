@@ -1,6 +1,7 @@
 // The tables of the control plane's file. Each method is one synchronous transaction, so that a process that
 // is stopped at another point holds no lock. For the same reason, no transaction waits for the disk.
 
+import { isUtf8 } from 'node:buffer';
 import type { Database, Statement } from 'libsql';
 import { DisgoverError } from '../../base/errors.js';
 import { controlLimits } from '../limits.js';
@@ -57,6 +58,15 @@ export class SqliteStore {
           'CONTROL_FILE_UNREADABLE',
           `the file has version ${version}, this release reads ${VERSION}`,
         );
+      // libsql would abort the process when it reads such a text.
+      for (const table of ['entries', 'changes']) {
+        const texts = `select cast(group_concat(key || ' ' || coalesce(value, '')) as blob) as bytes from ${table}`;
+        if (this.#all<{ bytes: ArrayBuffer | null }>(texts).some(({ bytes }) => bytes && !isUtf8(bytes)))
+          throw new DisgoverError(
+            'CONTROL_FILE_UNREADABLE',
+            'a text in the file is damaged: restore a backup',
+          );
+      }
     });
   }
 

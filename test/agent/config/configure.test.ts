@@ -189,6 +189,31 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
     'TLS_KEY_MISMATCH: tls.key_file: missing, there is only tls.cert_file',
   ],
   ['a certificate with the key of another', tls('server', 'other'), /^1 TLS_KEY_MISMATCH: tls.cert_file/],
+  [
+    'HTTPS with a certificate that has expired',
+    tls('expired', 'expired').replaceAll('tls.', 'http.'),
+    /^1 TLS_EXPIRED: http.cert_file: /,
+  ],
+  ['an empty tag', '[tags]\nzone = ""', '2 BAD_OPTION: tags.zone is empty'],
+  ['a preferred tag that the agent lacks', 'prefer = "zone"', /^1 BAD_OPTION: prefer names the tag "zone"/],
+  [
+    'mistakes in several services',
+    '[[service]]\nname = "a"\nprot = 1\n[[service]]\nport = 1\n[[service]]\nname = "b"\n[[service.check]]\nttl = "5s"\n[[service.check]]\ntcp = "a:1"\ninterval = 5\n[[service.check]]\nhttp = "a"',
+    /^3 UNKNOWN_OPTION: unknown key "prot"/,
+    /^4 BAD_OPTION: a service needs a name/,
+    /^12 BAD_DURATION: service.check.interval: /,
+    /^13 BAD_CHECK: http must be a URL/,
+  ],
+  [
+    'a service twice',
+    'service = [{ name = "a" },\n{ name = "a" }]',
+    /^2 BAD_OPTION: another service has the id/,
+  ],
+  [
+    'a check of another machine',
+    '[[service]]\nname = "a"\ncheck = { tcp = "203.0.113.7:80" }',
+    /^3 BAD_CHECK: .*checks.networks/,
+  ],
   ['a certificate that has expired', tls('expired', 'expired'), /^1 TLS_EXPIRED: tls.cert_file: /],
   [
     'a certificate that is not there',

@@ -26,8 +26,14 @@ async function setUp(world: World, options: Partial<DnsOptions>) {
   /** The records, or the code of an answer without any. `NODATA`: the name exists. */
   const dig = async (name: string, type = 'A') => {
     const { rcode, answers, authorities } = await ask(name, type, {}, 'tcp');
-    const isNegative = answers.length === 0 && ['NOERROR', 'NXDOMAIN'].includes(rcode);
+    const last = answers.at(-1);
+    const endsInZone = last?.type === 'CNAME' && type !== 'CNAME' && `${last.data}`.endsWith('.disgover');
+    const isNegative = (last === undefined || endsInZone) && ['NOERROR', 'NXDOMAIN'].includes(rcode);
     expect(authorities.map(({ type }) => type)).to.deep.equal(isNegative ? ['SOA'] : []);
+    for (const soa of authorities)
+      expect(
+        `.${endsInZone ? last.data : name}`.toLowerCase().endsWith(`.${soa.name.toLowerCase()}`),
+      ).to.equal(true);
     if (answers.length > 0) return answers.map(textOf).sort().join(', ');
     return rcode === 'NOERROR' ? 'NODATA' : rcode;
   };
@@ -222,6 +228,48 @@ describe('DNS: an entity', () => {
 
 describe('DNS: a service', () => {
   it(
+    'has both address families, and the same first name at each address',
+    served(async ({ put, dig, ask }) => {
+      await put('b', web('10.0.0.7', { taggedAddresses: { lan_ipv6: { address: 'fd00::7' } } }));
+      await put('a', { data: { host: '10.0.0.7' } });
+      expect([await dig('web.service.disgover'), await dig('web.service.disgover', 'AAAA')]).to.deep.equal([
+        'A 10.0.0.7',
+        'AAAA fd00::7',
+      ]);
+      expect(await dig(`7.${'0.'.repeat(29)}d.f.ip6.arpa`, 'PTR')).to.equal('PTR b.disgover');
+      for (let i = 0; i < 10; i++)
+        expect((await ask('7.0.0.10.in-addr.arpa', 'PTR')).answers[0]?.data).to.equal('a.disgover');
+    }),
+  );
+
+  it(
+    'takes the data centre with the label dc, too',
+    served(async ({ put, dig }) => {
+      await put('one', web('10.0.0.7:80', { tags: ['blue'] }));
+      for (const name of ['web.service', 'blue.web.service', '_web._tcp.service', '0a000007.addr'])
+        expect(await dig(`${name}.dc1.dc.disgover`)).to.equal('A 10.0.0.7');
+      for (const name of ['dc', 'dc1.dc', 'service.dc1.dc'])
+        expect(await dig(`${name}.disgover`)).to.equal('NODATA');
+    }),
+  );
+
+  it(
+    'with a dot in its name is never taken for a tag, and the names above it exist',
+    served(async ({ host, put, dig }) => {
+      await put('dotted', { service: 'eu.pay', data: { host: '10.0.0.1', tags: ['new'] } });
+      await put('tagged', { service: 'pay', data: { host: '10.0.0.2', tags: ['eu', 'new.eu'] } });
+      for (const name of ['eu.pay.service', 'new.eu.pay.service', '_eu.pay._new.service'])
+        expect(await dig(`${name}.disgover`)).to.equal('A 10.0.0.1');
+      for (const name of ['pay._tcp.service', 'pay._tcp'])
+        expect(await dig(`${name}.disgover`)).to.equal('NODATA');
+      await host.ask('PUT', '/v1/names/dotted/maintenance');
+      await put('other', {});
+      expect(await dig('eu.pay.service.disgover')).to.be.oneOf(['NXDOMAIN', 'NODATA']);
+      expect(await dig('_pay._eu.service.disgover')).to.equal('A 10.0.0.2');
+    }),
+  );
+
+  it(
     'has its healthy instances under all of its names',
     served(
       async ({ host, world, put, dig }) => {
@@ -347,7 +395,12 @@ describe('DNS: a service', () => {
   it("is correct after more changes than the cluster's feed keeps", () => {
     const changes = new Feed<ClusterChange>(1);
     let list: readonly Contact[] = [{ id: idOf('a'), service: 'web' }];
-    const index = new NameIndex({ changes, list: () => list, members: () => [] });
+    const index = new NameIndex({
+      changes,
+      list: () => list,
+      members: () => [],
+      unhealthy: () => [],
+    } as never);
     index.update();
     list = ['b', 'c'].map((name) => ({ id: idOf(name), service: 'web' }));
     for (const contact of list) changes.push({ type: 'registered', number: changes.last + 1, contact });

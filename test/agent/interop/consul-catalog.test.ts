@@ -4,7 +4,7 @@ import { limits } from '../../../src/base/limits.js';
 import type { Machine } from '../../histories/machine.js';
 import { outcome, put, restart, story } from '../../support/simulated-agents.js';
 
-const TTL = { TTL: '1h' };
+const TTL = { TTL: '1h', Status: 'passing' };
 
 const register = (machine: Machine, body: object) => machine.ask('PUT', '/v1/agent/service/register', body);
 const write = (machine: Machine, path: string, body?: object) =>
@@ -105,6 +105,18 @@ describe("a blocking read of Consul's API", () => {
 });
 
 describe("Consul's catalog", () => {
+  it(
+    'has indexes that Lua can print, and answers one of an earlier release at once',
+    story(async ({ world, a }) => {
+      for (const path of ['catalog/services', 'status/leader'])
+        expect(await indexOf(a, path)).to.be.below(1e14);
+      const before = world.runtime.now();
+      for (const index of ['1798375201152861', '1.7983752011529e+15', '1.7983752011529e%2B15'])
+        expect(await read(a, `catalog/services?index=${index}`)).to.deep.equal({});
+      expect(world.runtime.now() - before).to.be.below(1_000);
+    }),
+  );
+
   it(
     'shows the checks of an instance at another agent as one',
     story(async ({ a, b, sleep }) => {

@@ -115,7 +115,7 @@ describe('the Consul-compatible API', () => {
         }[];
         return instances.map(({ Service }) => [Service.ID, Service.Port]);
       };
-      const check = { name: 'alive', ttl: '10s' };
+      const check = { name: 'alive', ttl: '10s', status: 'passing' };
       await local.service.register({ name: 'web', id: 'web-1', port: 80, check } as never);
       await local.service.register({ name: 'web', port: 81, tags: ['x'], meta: { a: 'b' } });
       expect(await ports()).to.have.deep.members([

@@ -11,7 +11,7 @@ describe('the definition of a service, as clients of Consul send it', () => {
     const definition = {
       name: 'web',
       data: { id: 'web', address: '10.0.0.7', port: 80, tags: ['a'], enableTagOverride: true },
-      checks: [{ ...defaults, ttl: 90 }],
+      checks: [{ ...defaults, status: 'critical', ttl: 90 }],
     };
     const service = { Name: 'web', Address: '10.0.0.7', Port: 80, Tags: ['a'], EnableTagOverride: true };
     expect(readDefinition({ ...service, Check: { TTL: '1m30s' } })).to.deep.equal(definition);
@@ -80,7 +80,7 @@ describe('the definition of a service, as clients of Consul send it', () => {
     expect(checkOf({ TCP: 'a:1', ...others })).to.deep.equal({ ...probe, tcp: 'a:1' });
     const grpc = { ...probe, grpc: 'a:1/b', tls: true, tlsSkipVerify: true };
     expect(checkOf({ GRPC: 'a:1/b', GRPCUseTLS: true, ...others })).to.deep.equal(grpc);
-    expect(checkOf({ TTL: '2s', ...others })).to.deep.equal({ ...defaults, ttl: 2 });
+    expect(checkOf({ TTL: '2s', ...others })).to.deep.equal({ ...defaults, status: 'critical', ttl: 2 });
   });
 
   const refused: [service: object, message: string][] = [

@@ -55,7 +55,10 @@ describe('a token for one service', () => {
             .map(({ ServiceID, Status }) => `${ServiceID} ${Status}`);
         };
         for (const Name of names)
-          await put(all, 'service/register', { Name, Check: { CheckID: 'alive', TTL: '1h' } });
+          await put(all, 'service/register', {
+            Name,
+            Check: { CheckID: 'alive', TTL: '1h', Status: 'passing' },
+          });
         expect(await put(web, 'check/fail/alive')).to.equal(200);
         expect(await checks()).to.have.members(['web critical', 'api passing']);
         expect(await put(web, 'check/deregister/alive')).to.equal(200);

@@ -114,6 +114,22 @@ describe('the page of an agent', () => {
     await second.registry.delete(id);
   });
 
+  it('shows the failing instances of a service, and the grace time of their member', async () => {
+    const third = await start({ tags: { name: 'east' }, node: { seeds: [first.node.contact] } });
+    await third.registry.put(
+      { id: idOf('belt'), service: 'moving' },
+      { check: { ttl: 600, status: 'critical' } },
+    );
+    await page.getByRole('link', { name: 'services' }).click();
+    await row('moving 0 1 failing').click();
+    await page.getByLabel('Details').getByText('has not reported yet').waitFor();
+    await third.close({ graceMs: 60_000 });
+    await page.getByRole('link', { name: 'members' }).click();
+    await row('east').getByText('listed until').waitFor();
+    first.cluster.forget(third.id);
+    await row('east').waitFor({ state: 'detached' });
+  });
+
   it('says that the agent is not ready, or cannot store', async () => {
     const health = await (await fetch(`${first.http}/v1/health`)).json();
     for (const [status, message, text] of [

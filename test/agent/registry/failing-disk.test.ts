@@ -52,14 +52,13 @@ describe('an agent whose disk is full', () => {
   );
 
   it(
-    'still ends leases and fails checks, and stores that later',
+    'still fails a probed check, and stores that later',
     story(async ({ world, a, sleep, agreed }) => {
-      await put(a, 'lease', { data: 1, ttl: 5 });
       await put(a, 'check', { data: 1, check: { tcp: '127.0.0.1:1', interval: 1 } });
       a.disk.fault = 'full';
       world.failing.add('127.0.0.1:1');
       await sleep(7_000);
-      expect([await agreed('lease'), await agreed('check')]).to.deep.equal([undefined, undefined]);
+      expect(await agreed('check')).to.equal(undefined);
       a.disk.fault = undefined;
       await sleep(3_000);
       await restart(a, 'power cut');

@@ -61,7 +61,8 @@ const effectsOf = ({ record: _, ...effects }: Transition) => JSON.parse(JSON.str
 describe('the record of a registration', () => {
   describe('at a put', () => {
     it('is stored first, and has no timer without a lease or a check', () => {
-      expect(after(0, undefined, put())).to.deep.equal({ record: terms, store: 'first' });
+      const next = after(0, undefined, put());
+      expect([next.record, effectsOf(next)]).to.deep.equal([terms, { store: 'first' }]);
     });
 
     it('starts its lease and its TTL check', () => {
@@ -81,7 +82,7 @@ describe('the record of a registration', () => {
       const before = recordOf(put({ check: tcp }, refused));
       const next = after(4, before, put({ check: { ...tcp } }));
       expect(healthOf(next.record)).to.deep.equal(refused);
-      expect(effectsOf(next)).to.deep.equal({ store: 'first', checkMs: [null] });
+      expect(next.checkMs).to.deep.equal([undefined]);
       const probed = after(10, next.record, { type: 'probed', check: tcp, result: undefined });
       expect(healthOf(probed.record)).to.equal(undefined);
     });
@@ -120,10 +121,21 @@ describe('the record of a registration', () => {
     });
   });
 
+  describe('in maintenance', () => {
+    it('ends seven days after its lease', () => {
+      const before = recordOf(put({ ttl: 30 }), { type: 'maintenance', maintenance: backup });
+      const { record, leaseMs } = after(30, before, { type: 'lease end', expiresAt: START + 30_000 });
+      expect([healthOf(record), leaseMs]).to.deep.equal([backup, 7 * 86_400_000]);
+      const expiresAt = record?.expiresAt as number;
+      expect(transition(record, { type: 'lease end', expiresAt }, expiresAt).record).to.equal(undefined);
+      expect(transition(record, { type: 'restored' }, expiresAt).record).to.equal(undefined);
+    });
+  });
+
   describe('at a renewal', () => {
     it('restarts the lease, and keeps its contact, stamp and handle', () => {
       const next = after(20, recordOf(put({ ttl: 30 })), { type: 'renew' });
-      expect(effectsOf(next)).to.deep.equal({ store: 'first', leaseMs: 30_000 });
+      expect(effectsOf(next)).to.deep.equal({ store: 'later', leaseMs: 30_000 });
       expect(next.record).to.include({ ...terms, expiresAt: START + 50_000 });
     });
 
@@ -140,16 +152,15 @@ describe('the record of a registration', () => {
   });
 
   describe('at a result of its check', () => {
-    it('takes a reported pass or warning once it is stored, and a failure at once', () => {
+    it('takes a report at once', () => {
       const before = recordOf(put({ check: { ttl: 5 } }));
-      for (const [result, store] of [
-        [undefined, 'first'],
-        [slow, 'first'],
-        [refused, 'later'],
-      ] as const) {
+      for (const result of [undefined, slow, refused]) {
         const next = after(2, before, report(result));
         expect(first(next.record)).to.deep.include({ result, dueAt: START + 7_000 });
-        expect(effectsOf(next)).to.deep.equal({ store, checkMs: [result === refused ? null : 5_000] });
+        expect(effectsOf(next)).to.deep.equal({
+          store: 'later',
+          checkMs: [result === refused ? null : 5_000],
+        });
       }
     });
 

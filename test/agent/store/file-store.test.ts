@@ -1,4 +1,4 @@
-import { readdirSync, renameSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -51,6 +51,26 @@ describe('FileStore', () => {
       expect(registrations(after)).to.have.length(2);
       await after.close();
     }));
+
+  for (const [damage, offset, bit] of [
+    ['UTF-8', 3, 0x80],
+    ['JSON', 0, 0x01],
+  ] as const)
+    it(`drops only the row in which a flipped bit breaks ${damage}, and keeps a copy`, () =>
+      withDataFolder(async (folder) => {
+        const before = await openStore(folder);
+        await Promise.all([keep(before, printer), keep(before, lamp)]);
+        await before.close();
+        const bytes = readFileSync(join(folder, FILE));
+        const at = bytes.indexOf('"no paper"') + offset;
+        bytes.writeUInt8(bytes.readUInt8(at) ^ bit, at);
+        writeFileSync(join(folder, FILE), bytes);
+        const after = await openStore(folder);
+        expect(registrations(after)).to.deep.equal([plain(lamp)]);
+        await after.close();
+        expect(warnings.join()).to.include('1 damaged rows');
+        expect(readdirSync(folder).filter((file) => file.includes('damaged'))).to.have.length(1);
+      }));
 
   it('keeps its data through a restart', () =>
     withDataFolder(async (folder) => {

@@ -26,6 +26,7 @@ export class Connections {
   readonly #maxFiles: number;
   // Bounded by the limits and `MAX_REFUSED`.
   readonly #all = new Map<Socket, Connection>();
+  readonly #wrapped = new WeakMap<Socket, Socket>();
   // Admitted connections by address. Bounded by their number.
   readonly #counts = new Map<string, number>();
   #admitted = 0;
@@ -52,9 +53,20 @@ export class Connections {
     return this.#all.size - this.#admitted > MAX_REFUSED ? refusal : undefined;
   }
 
+  /** The requests of a connection arrive at another socket, which wraps it. */
+  move(socket: Socket, wrapper: Socket): void {
+    this.#wrapped.set(wrapper, socket);
+  }
+
+  /** Ends all connections, also those within a handshake. */
+  destroy(): void {
+    for (const socket of this.#all.keys()) socket.destroy();
+  }
+
   /** Counts a request. Returns why it is refused; `undefined` if it is accepted. */
   admit(outgoing: ServerResponse): OverLimit | undefined {
-    const connection = this.#all.get(outgoing.req.socket);
+    const { socket } = outgoing.req;
+    const connection = this.#all.get(socket) ?? this.#all.get(this.#wrapped.get(socket) as Socket);
     if (connection === undefined) return undefined;
     const { refusal, unanswered } = connection;
     unanswered.add(outgoing);

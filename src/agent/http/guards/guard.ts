@@ -54,7 +54,8 @@ export class Guard {
   refusalOf(incoming: IncomingMessage): Refusal | undefined {
     moveConsulToken(incoming);
     const { method, headers, rawHeaders, url = '' } = incoming;
-    const { host, origin } = headers;
+    // Only HTTP/1.1 needs the header (RFC 9112 §3.2). Browsers always send it.
+    const { host = incoming.httpVersion === '1.0' ? 'localhost' : undefined, origin } = headers;
     if (rawHeaders.length > 2 * this.#options.limits.headers)
       return new OverLimit(
         'HEADERS_TOO_LARGE',

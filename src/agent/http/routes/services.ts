@@ -1,9 +1,10 @@
 // Routes of the services and their living instances.
 
+import { checkPrefer, nearnessOf } from '../../../resolve/nearness.js';
 import { failingCounts } from '../../failing-counts.js';
 import { json } from '../answer.js';
 import { inTurns, longJson } from '../long-list.js';
-import { duration, health, integer } from '../query.js';
+import { duration, health, integer, text as textParameter } from '../query.js';
 import { type Route, route } from '../route.js';
 import { contact, count, listOf, object, text } from '../schemas.js';
 import { instancesOf, shownContact } from '../shown.js';
@@ -44,31 +45,45 @@ export const serviceRoutes: readonly Route[] = [
       'The living instances of a service. With `after` and `wait`, the answer comes as soon as they change.',
     query: {
       health,
+      prefer: textParameter(
+        "Tag names with commas between them, for `nearness`. Default: the agent's setting.",
+      ),
       after: integer('`X-Disgover-Index` of the previous answer.', 0, Number.MAX_SAFE_INTEGER),
       wait: duration('How long to wait for a change; default not at all.'),
     },
     answers: {
       200: {
         description: 'Sorted by id. Empty if the service has no instance.',
-        schema: object({ name: text, instances: listOf(contact) }),
+        schema: object({
+          name: text,
+          instances: listOf(contact),
+          'nearness?': {
+            ...object({ near: listOf(listOf(text)), places: listOf(count) }),
+            description:
+              'For each tag name: the ids of the instances that are where this agent is, and the number of places.',
+          },
+        }),
         headers: { 'X-Disgover-Index': 'The number of the last change of this service. It only rises.' },
       },
     },
-    run: async (call, { cluster, runtime, permits }) => {
+    run: async (call, { cluster, runtime, permits, prefer: usual }) => {
       const { services } = cluster;
       const { name, query } = call;
       const { after, wait } = query;
+      const prefer = checkPrefer(query.prefer?.split(',').filter(Boolean) ?? usual);
       if (after !== undefined && wait !== undefined && services.number(name) === after) {
         const release = permits.acquire(call.caller);
         await waited(call, runtime, wait, (signal) => services.changed(after, { name, signal })).finally(
           release,
         );
       }
+      const nearness = nearnessOf(cluster, services.find(name), prefer);
+      const end = nearness ? `],"nearness":${JSON.stringify(nearness)}}` : ']}';
       return longJson(
         inTurns(instancesOf(cluster, name, query.health), runtime),
         (instance) => JSON.stringify(shownContact(instance)),
         {
-          around: [`{"name":${JSON.stringify(name)},"instances":[`, ']}'],
+          around: [`{"name":${JSON.stringify(name)},"instances":[`, end],
           headers: { 'X-Disgover-Index': String(services.number(name)) },
         },
       );

@@ -1,6 +1,7 @@
 // Routes that report the state of this agent: health, routing table, bootstrap.
 
 import { statfs } from 'node:fs/promises';
+import { whyMinority } from '../../readiness.js';
 import { version } from '../../version.js';
 import { json } from '../answer.js';
 import { type Route, route } from '../route.js';
@@ -13,6 +14,10 @@ const health = object({
   status: { enum: ['ok', 'starting', 'closing', 'waiting', 'read-only'] },
   'code?': text,
   'message?': { ...text, description: 'Why the agent is `waiting` or `read-only`.' },
+  'warning?': {
+    ...text,
+    description: 'The agent serves, but reaches less than half of the members that it knows.',
+  },
   id,
   name: text,
   state: joinState,
@@ -80,6 +85,7 @@ export const stateRoutes: readonly Route[] = [
       const body = {
         status: state === 'ready' ? (trouble ?? 'ok') : state,
         ...(error && { code: error.code, message: error.message }),
+        warning: whyMinority(cluster),
         id: node.id,
         name,
         state: node.state,

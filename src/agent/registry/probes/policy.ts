@@ -1,11 +1,13 @@
 // Decides which addresses a check may connect to. Without a rule, a client could use the agent to reach hosts
 // that it cannot reach itself.
 
+import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type Cidr, holds } from '../../../base/address/cidr.js';
 import { isLoopback, isWildcard } from '../../../base/address/host.js';
 import { canonicalIp, parseIp } from '../../../base/address/ip.js';
-import type { Runtime } from '../../../index.js';
+import { DisgoverError, type Runtime } from '../../../index.js';
+import { type Check, targetOf } from '../check.js';
 
 /** Reading the interfaces takes longer than a probe, so their addresses are kept for this time. */
 const INTERFACES_MS = 1_000;
@@ -25,6 +27,21 @@ export class CheckPolicy {
 
   constructor(parts: CheckPolicyParts) {
     this.#parts = parts;
+  }
+
+  /**
+   * Refuses checks of forbidden addresses. Names are judged at each probe. Returns `remote` of their states.
+   * @throws DisgoverError `ERR_BAD_CHECK`.
+   */
+  admit(checks: readonly Check[], client: string | undefined): string | undefined {
+    const targets = checks.flatMap((check) => targetOf(check) ?? []);
+    const remote = targets.length === 0 ? undefined : this.remoteOf(client);
+    for (const { host } of targets) {
+      const address = host === 'localhost' ? '127.0.0.1' : host;
+      const refusal = isIP(address) === 0 ? undefined : this.refusalOf(address, remote);
+      if (refusal !== undefined) throw new DisgoverError('BAD_CHECK', refusal);
+    }
+    return remote;
   }
 
   /** The address of a client on another machine. `undefined` for a client on this one. */
@@ -58,7 +75,7 @@ function canonical(address: string): string {
   return canonicalIp(address) ?? address;
 }
 
-function interfaceAddresses(): readonly string[] {
+export function interfaceAddresses(): readonly string[] {
   try {
     return Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   } catch {

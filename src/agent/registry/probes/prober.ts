@@ -1,9 +1,8 @@
 // Runs the probes of an agent under its policy.
 
-import { isIP } from 'node:net';
 import type { Health } from '../../../cluster/directory/row-state.js';
-import { DisgoverError, type Runtime } from '../../../index.js';
-import { type Check, targetOf } from '../check.js';
+import type { Runtime } from '../../../index.js';
+import type { Check } from '../check.js';
 import type { Probe } from '../probe.js';
 import type { CheckPolicy } from './policy.js';
 
@@ -32,22 +31,6 @@ export class Prober {
 
   constructor(parts: ProberParts) {
     this.#parts = parts;
-  }
-
-  /**
-   * Refuses checks of forbidden addresses. Names are judged at each probe. Returns `remote` of their states.
-   * @throws DisgoverError `ERR_BAD_CHECK`.
-   */
-  admit(checks: readonly Check[], client: string | undefined): string | undefined {
-    const { policy } = this.#parts;
-    const targets = checks.flatMap((check) => targetOf(check) ?? []);
-    const remote = targets.length === 0 ? undefined : policy.remoteOf(client);
-    for (const { host } of targets) {
-      const address = host === 'localhost' ? '127.0.0.1' : host;
-      const refusal = isIP(address) === 0 ? undefined : policy.refusalOf(address, remote);
-      if (refusal !== undefined) throw new DisgoverError('BAD_CHECK', refusal);
-    }
-    return remote;
   }
 
   /** Probes a new check, while its client waits. */

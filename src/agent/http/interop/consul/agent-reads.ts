@@ -21,6 +21,7 @@ import {
   type Routes,
 } from './request.js';
 import { checksOf, type HealthCheck, maintenanceChecksOf, memberOf, SAMPLE } from './shapes.js';
+import { indexOfTime } from './topics.js';
 
 /** The statuses of `agent/health/service`, the worst first, each with its HTTP status. */
 const HTTP_STATUS = { maintenance: 503, critical: 503, warning: 429, passing: 200 };
@@ -89,7 +90,7 @@ export function addAgentReads(routes: Routes, parts: HttpParts, catalog: () => C
 
   function unblocked(asked: Asked, value: unknown): Response {
     queryOf(asked);
-    return json(value, indexHeaders(cluster.changes.last));
+    return json(value, indexHeaders(indexOfTime(cluster.changes.last)));
   }
 
   function instanceOf(serviceId: string): Instance {

@@ -12,7 +12,7 @@ import type { ContactId } from '../../../../index.js';
 import type { AgentParts } from '../../../parts.js';
 import { inTurns } from '../../long-list.js';
 import { type Host, hostOf, type Instance, listedInstance, ownInstance } from './instance.js';
-import { Topics } from './topics.js';
+import { indexOfTime, Topics } from './topics.js';
 
 export type CatalogParts = Pick<AgentParts, 'cluster' | 'registry' | 'runtime' | 'node' | 'log'>;
 
@@ -43,8 +43,7 @@ export class Catalog {
   constructor(parts: CatalogParts) {
     this.#parts = parts;
     const { cluster, registry, runtime } = parts;
-    // Microseconds: no earlier process has had a million changes a second.
-    this.topics = new Topics(Math.max(cluster.changes.last, Math.floor(wallClock(runtime) * 1_000)));
+    this.topics = new Topics(indexOfTime(Math.max(cluster.changes.last, wallClock(runtime) * 1_000)));
     // One check can change while the row of its registration stays the same.
     registry.onChange((id) => {
       if (!this.#instances.has(id)) return;

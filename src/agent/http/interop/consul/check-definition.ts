@@ -39,7 +39,7 @@ export function readCheck(fields: Fields): Check {
   const tlsIf = (flag: string) => fields.flag(flag) && { tls: true, ...tls };
   const ttl = fields.seconds('TTL');
   const kinds = Object.entries({
-    ttl: { ...common, ttl: ttl && Math.min(ttl, MAX_TTL_SECONDS) },
+    ttl: { ...common, status: common.status ?? 'critical', ttl: ttl && Math.min(ttl, MAX_TTL_SECONDS) },
     http: { ...probe, ...requestIn(fields), ...tls },
     tcp: { ...probe, tcp: fields.text('TCP'), ...tlsIf('TCPUseTLS') },
     grpc: { ...probe, grpc: fields.text('GRPC'), ...tlsIf('GRPCUseTLS') },

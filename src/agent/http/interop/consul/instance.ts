@@ -7,7 +7,7 @@ import { endpointOf, tagsOf } from '../../../../resolve/endpoint.js';
 import { kindOf } from '../../../registry/check.js';
 import { defaultCheckId, hasConsulId } from '../../../registry/consul-id.js';
 import { instanceOf as serverOf } from '../../../registry/instances.js';
-import type { RegistrationRecord } from '../../../registry/record.js';
+import { maintenanceOf, type RegistrationRecord } from '../../../registry/record.js';
 import { detailsOf, textsOf } from '../service-instances.js';
 
 /** The only data centre. */
@@ -121,7 +121,8 @@ export function listedInstance(
 
 /** An instance of this agent, with each of its checks. */
 export function ownInstance(record: RegistrationRecord, host: Host): Instance | undefined {
-  const { checks = [], maintenance } = record;
+  const { checks = [] } = record;
+  const maintenance = maintenanceOf(record);
   const { contact } = record.contact;
   return instanceOf(contact, host, ({ ID }) => {
     const states: readonly CheckState[] = checks.map(({ check, result, output = result?.reason }, i) => ({

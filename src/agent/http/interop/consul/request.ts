@@ -54,7 +54,10 @@ export function filterIn(query: URLSearchParams, sample: object): Filter {
 
 export function indexIn(query: URLSearchParams): number {
   const text = query.get('index') || '0';
-  return /^\d+$/.test(text) ? Number(text) : refuseQuery(`index must be a whole number, got ${quote(text)}`);
+  // Lua prints the 16 digits of earlier releases with an exponent.
+  return /^\d+(?:(?:\.\d+)?e[+ ]\d+)?$/.test(text)
+    ? Number(text.replace(' ', '+'))
+    : refuseQuery(`index must be a whole number, got ${quote(text)}`);
 }
 
 export function indexHeaders(index: number): Readonly<Record<string, string>> {

@@ -4,6 +4,12 @@ import { LatestMap } from '../../../../base/runtime/latest-map.js';
 
 const MAX_INDEXES = 50_000;
 
+/**
+ * An index above those of earlier processes, unless these had 10,000 changes a second on average. It has 14
+ * digits, since gateways in Lua print no more.
+ */
+export const indexOfTime = (microseconds: number) => Math.floor(microseconds / 100);
+
 export class Topics {
   // The index of the last change of each topic.
   readonly #indexes = new LatestMap<string, number>(MAX_INDEXES);

@@ -5,7 +5,7 @@ import type { Contact, ContactId } from '../../../../index.js';
 import type { AgentParts } from '../../../parts.js';
 import type { CheckStatus } from '../../../registry/check.js';
 import type { Report } from '../../../registry/check-state.js';
-import { consulId, defaultCheckId, REPORTED_FAILURE } from '../../../registry/consul-id.js';
+import { consulId, defaultCheckId } from '../../../registry/consul-id.js';
 import type { WriteOptions } from '../../../registry/preconditions.js';
 import { reply } from '../../answer.js';
 import { bytesOf, readObject } from '../../body.js';
@@ -95,12 +95,9 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
     const serviceId = check.slice(defaultCheckId('').length);
     const record = check === defaultCheckId(serviceId) ? recordOf(parts, serviceId) : undefined;
     if (record === undefined) return false;
-    const { contact, checks = [], maintenance } = record;
+    const { contact, checks = [] } = record;
     if (checks.length > 0) return checks.length === 1 && registry.report(contact.id, report, rights);
-    // No check can hold the failure, so it becomes a maintenance. One with another reason stays.
-    const other = maintenance?.reason === REPORTED_FAILURE ? undefined : maintenance?.reason;
-    const reason = other ?? (report.status === 'critical' ? REPORTED_FAILURE : undefined);
-    return registry.setMaintenance(contact.id, reason, rights);
+    return registry.setFailure(contact.id, report.status === 'critical', rights);
   }
 }
 

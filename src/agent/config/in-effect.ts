@@ -1,0 +1,37 @@
+// Describes the settings in effect for `disgover agent --check --print`, without secrets.
+
+import { kindOf, targetOf } from '../registry/check.js';
+import type { Configuration } from './configure.js';
+import { type Key, keyNames, keys, plain } from './keys.js';
+
+export interface SettingInEffect {
+  readonly name: string;
+  /** As it was written. Absent if the default holds. */
+  readonly value?: unknown;
+  /** The file and line, the variable or the flag; or else the default in words. */
+  readonly from: string;
+}
+
+/** Secrets are in files, apart from the credentials and queries of URLs, and the requests of checks. */
+export function settingsInEffect({ written, places, options }: Configuration): readonly SettingInEffect[] {
+  const settings = keyNames.map((name) => {
+    const [text, place] = [written.get(name), places.get(name)];
+    const { default: absent = 'none' }: Key<unknown> = keys[name];
+    if (text === undefined || place === undefined) return { name, from: `default: ${plain(absent)}` };
+    const value = JSON.parse(text, (_key, part) => (typeof part === 'string' ? withoutSecrets(part) : part));
+    return { name, value, from: place.file === undefined ? place.name : `${place.file}:${place.line}` };
+  });
+  const services = (options.services ?? []).map(({ name, id = name, data, checks = [] }) => {
+    const shown = checks.map((check) => `${kindOf(check)} ${targetOf(check)?.label ?? `${check.ttl}s`}`);
+    return { name: 'service', value: { name, id, port: data?.port, checks: shown }, from: 'the file' };
+  });
+  return [...settings, ...services];
+}
+
+export function textOfSetting({ name, value, from }: SettingInEffect): string {
+  return value === undefined ? `# ${name}: ${from}` : `${name} = ${JSON.stringify(value)}  # ${from}`;
+}
+
+function withoutSecrets(text: string): string {
+  return text.includes('://') ? text.replace(/(?<=:\/\/).*@/s, '…@').replace(/[?#].*/s, '?…') : text;
+}

@@ -1,0 +1,80 @@
+import { expect } from 'chai';
+import type { DeclaredService } from '../../src/agent/index.js';
+import type { Machine } from '../histories/machine.js';
+import { expectThrowsCode } from '../support/expect-code.js';
+import { put, story } from '../support/simulated-agents.js';
+
+const web = { name: 'web', data: { port: 80 }, checks: [{ tcp: '127.0.0.1:80' }] };
+const db = { name: 'db', id: 'db-1', data: { port: 5_432 } };
+
+const listed = ({ cluster }: Machine) =>
+  cluster
+    .list()
+    .map(({ data }) => Object.values(data as object).join(':'))
+    .sort();
+const reload = ({ agent }: Machine, services?: readonly DeclaredService[]) =>
+  agent.reload({ node: { transport: [] }, http: { host: '', port: 0 }, ...(services && { services }) });
+
+describe('the services of an agent’s configuration', () => {
+  it(
+    'are registered at each agent that has them, and a replaced machine comes back with them',
+    story(
+      async ({ a, b, sleep }) => {
+        expect(a.cluster.services.find('web')).to.have.length(3);
+        await b.stop();
+        [b.disk.flushed, b.key] = [[], 1];
+        await b.start({ services: [web] });
+        await sleep(30_000);
+        expect(a.cluster.services.find('web')).to.have.length(3);
+      },
+      { agent: { services: [web] } },
+    ),
+  );
+
+  it(
+    'follow additions, changes and removals, and leave other registrations alone',
+    story(async ({ a, b, sleep }) => {
+      await put(a, 'own', { data: { id: 'own' } });
+      await reload(a, [web, db]);
+      await sleep(1_000);
+      expect(listed(b)).to.deep.equal(['db-1:5432', 'own', 'web:80']);
+      const { last } = b.cluster.changes;
+      await reload(a, [web, db]);
+      await reload(a);
+      expectThrowsCode(() => reload(a, [db, db]), 'ERR_BAD_OPTION');
+      await sleep(1_000);
+      expect(b.cluster.changes.last).to.equal(last);
+      await reload(a, [{ ...web, data: { port: 81 } }]);
+      await sleep(1_000);
+      expect(listed(b)).to.deep.equal(['own', 'web:81']);
+      await a.stop('close');
+      await a.start({ services: [db] });
+      await sleep(1_000);
+      expect(listed(b)).to.deep.equal(['db-1:5432', 'own']);
+    }),
+  );
+
+  it(
+    'keep their maintenance through a change and a restart',
+    story(async ({ a, sleep }) => {
+      await reload(a, [db]);
+      await a.ask('PUT', '/v1/agent/service/maintenance/db-1?enable=true');
+      await a.stop();
+      await a.start({ services: [{ ...db, data: { port: 1 } }] });
+      await sleep(1_000);
+      expect(a.cluster.unhealthy().map(({ health }) => health.status)).to.deep.equal(['maintenance']);
+    }),
+  );
+
+  it(
+    'are registered when a full disk has room again',
+    story(async ({ a, sleep }) => {
+      a.disk.fault = 'full';
+      await reload(a, [db]);
+      expect(a.log.join()).to.include('not up to date');
+      a.disk.fault = undefined;
+      await sleep(2_000);
+      expect(listed(a)).to.deep.equal(['db-1:5432']);
+    }),
+  );
+});

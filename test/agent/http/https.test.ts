@@ -1,0 +1,77 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import type { Agent, HttpOptions } from '../../../src/agent/index.js';
+import { fetchByHttp } from '../../../src/cli/fetch-by-http.js';
+import { AgentClient } from '../../../src/client/index.js';
+import { withAgents } from '../../support/agents.js';
+import { mutualTls, pair, pem } from '../../support/certificates.js';
+import { built, Command } from '../../support/command.js';
+import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+
+const address = { host: '127.0.0.1', port: 0 };
+const served = (http: Partial<HttpOptions>, use: (agent: Agent) => Promise<unknown>) =>
+  withAgents(1, { http: { ...address, ...http } }, ([agent]) => use(agent));
+const ca = pem('ca.crt');
+const clientOf = ({ http }: Agent, tls: object = { ca }) =>
+  new AgentClient({ url: http, fetch: fetchByHttp({ ...tls, agent: false }) });
+const socketTo = ({ http }: Agent) => connect(Number(new URL(http).port), address.host);
+
+describe('an agent with HTTPS', () => {
+  it('serves clients that trust its authority, and no plain request', () =>
+    served({ tls: pair('server') }, async (agent) => {
+      expect(agent.http).to.match(/^https:/);
+      expect((await clientOf(agent).health()).status).to.equal('ok');
+      await expectCode(clientOf(agent, {}).health(), 'ERR_AGENT_NOT_RUNNING');
+      await expectCode(
+        new AgentClient({ url: agent.http.replace('https', 'http') }).health(),
+        'ERR_AGENT_NOT_RUNNING',
+      );
+    }));
+
+  it('takes a new certificate at a reload, and keeps the old one if the new one is unusable', () =>
+    served({ tls: pair('server') }, async (agent) => {
+      const reload = (name: string) =>
+        agent.reload({ node: { transport: [] }, http: { ...address, tls: pair(name) } });
+      expectThrowsCode(() => reload('expired'), 'ERR_TLS_EXPIRED');
+      await clientOf(agent).health();
+      await reload('other');
+      await expectCode(clientOf(agent).health(), 'ERR_AGENT_NOT_RUNNING');
+    }));
+
+  it('can demand certificates of clients, which commands take from the environment', () =>
+    served({ tls: mutualTls }, async (agent) => {
+      await expectCode(clientOf(agent).health(), 'ERR_AGENT_NOT_RUNNING');
+      await built();
+      const path = (name: string) => fileURLToPath(new URL(`../../fixtures/tls/${name}`, import.meta.url));
+      const { code, stdout } = await new Command(['members', '--json'], {
+        DISGOVER_AGENT: agent.http,
+        DISGOVER_AGENT_CA: path('ca.crt'),
+        DISGOVER_AGENT_CERT: path('client.crt'),
+        DISGOVER_AGENT_KEY: path('client.key'),
+      }).ended;
+      expect([code, stdout.includes(agent.id)]).to.deep.equal([0, true]);
+    }));
+
+  it('counts a connection without a handshake towards its limit, and ends it when it closes', async () => {
+    let closed: Promise<unknown> | undefined;
+    await served({ tls: pair('server'), limits: { connections: 1, watchers: 0 } }, async (agent) => {
+      const silent = socketTo(agent).on('error', () => {});
+      closed = once(silent.resume(), 'close');
+      await once(silent, 'connect');
+      await expectCode(clientOf(agent).members(), 'ERR_BUSY');
+    });
+    await closed;
+  });
+});
+
+describe('a request without a Host header', () => {
+  it('is answered in HTTP/1.0, as HAProxy sends it', () =>
+    served({}, async (agent) => {
+      const socket = socketTo(agent);
+      socket.write('GET /v1/health HTTP/1.0\r\n\r\n');
+      expect(await text(socket)).to.match(/^HTTP\/1\.1 200 .*\r\nContent-Type: application\/json\r\n/s);
+    }));
+});
