@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { Choose } from './history.js';
 import type { Machine } from './machine.js';
 import type { Scene } from './scene.js';
-import type { Action } from './writes.js';
+import { type Action, putLeased, renew } from './writes.js';
 
 /** An agent has stored what it has listed after this time, if its disk works. */
 const STORED_MS = 100;
@@ -29,7 +29,7 @@ export async function start(scene: Scene, machine: Machine, choose?: Choose): Pr
   const change = choose?.([...same, 'a new port', 'a new port', 'a new key', 'a new disk', 'its backup']);
   const backup = change === 'a new disk' ? { image: [], entries: [] } : backups.get(machine);
   if (change === 'a new port') machine.port++;
-  if (change === 'a new key' || change === 'a new disk') machine.key++;
+  if (change === 'a new key' || change === 'a new disk') machine.key = ++scene.keys;
   if (backup !== undefined && (change === 'a new disk' || change === 'its backup')) {
     machine.disk.flushed = backup.image;
     model.restore(machine.slot, backup.entries);
@@ -43,6 +43,10 @@ export async function start(scene: Scene, machine: Machine, choose?: Choose): Pr
       (entry.leaseMs ?? entry.heartbeatMs)
     )
       entry.isStateUnsure = true;
+  // The stored times know nothing of outages, and may lack the renewals of such a time.
+  if (scene.outages.some(({ slot }) => slot === machine.slot))
+    for (const entry of model.entries)
+      entry.isStateUnsure ||= entry.slot === machine.slot && Boolean(entry.leaseMs ?? entry.heartbeatMs);
   scene.note(machine, `starts with ${change ?? same[0]}`);
   await (scene.control === undefined ? machine.start() : scene.control.start(machine));
   for (const other of world.machines) {
@@ -60,6 +64,26 @@ function cut(scene: Scene, from: readonly Machine[], to: readonly Machine[], isO
     linkedSince.set(link, Number.POSITIVE_INFINITY);
     repairs.push(() => linkedSince.set(link, scene.now));
   }
+}
+
+async function heal(scene: Scene): Promise<void> {
+  scene.note(undefined, 'links, processes and disks work again');
+  for (const repair of [...scene.repairs.splice(0), ...scene.diskRepairs.splice(0)]) repair();
+  for (const machine of scene.world.machines) {
+    // The agent tries its disk again within two seconds.
+    if (machine.disk.fault !== undefined) scene.heardAt.set(machine, scene.now + 2_000);
+    machine.disk.fault = undefined;
+  }
+  await scene.world.runtime.sleep(50);
+}
+
+/** Returns the function that ends it. */
+function beginOutage(scene: Scene, { slot }: Machine, isPause: boolean): () => void {
+  const outage = { slot, isPause, from: scene.now, to: Number.POSITIVE_INFINITY };
+  scene.outages.push(outage);
+  return () => {
+    outage.to = scene.now;
+  };
 }
 
 export const faults = {
@@ -103,33 +127,32 @@ export const faults = {
     cut(scene, from, to, isOneWay);
   },
 
-  pause(scene, choose) {
+  /** Some pauses outlast a lease that has just begun. */
+  async pause(scene, choose, value) {
     const machine = choose(scene.running);
     if (machine === undefined) return;
+    const sent =
+      machine.kind === 'agent' && choose([true, false]) && (await putLeased(scene, machine, choose, value));
     scene.note(machine, 'pauses');
     cut(
       scene,
       [machine],
       scene.world.machines.filter((other) => other !== machine),
     );
-    scene.repairs.push(machine.pause());
+    scene.repairs.push(machine.pause(), beginOutage(scene, machine, true));
+    if (!sent) return;
+    await scene.world.runtime.sleep(20_000);
+    await heal(scene);
+    await renew(scene, sent);
   },
 
-  async heal(scene) {
-    scene.note(undefined, 'links, processes and disks work again');
-    for (const repair of scene.repairs.splice(0)) repair();
-    for (const machine of scene.world.machines) {
-      // The agent tries its disk again within two seconds.
-      if (machine.disk.fault !== undefined) scene.heardAt.set(machine, scene.now + 2_000);
-      machine.disk.fault = undefined;
-    }
-    await scene.world.runtime.sleep(50);
-  },
+  heal,
 
   disk(scene, choose) {
     const machine = choose(scene.agents);
     if (machine === undefined) return;
     machine.disk.fault = choose(['full', 'flush'] as const);
+    scene.diskRepairs.push(beginOutage(scene, machine, false));
     scene.note(machine, `the disk fails: ${machine.disk.fault}`);
   },
 

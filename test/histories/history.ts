@@ -31,7 +31,8 @@ const weights = {
   forget: 2,
   settle: 2,
 };
-/** The further steps of a history with a control plane. */
+/** The further steps of a history without a control plane, and with one. */
+const plainWeights = { badDay: 2 };
 const controlWeights = {
   approve: 7,
   deny: 4,
@@ -62,7 +63,7 @@ export const arbiters = [
   'nested set',
 ] as const;
 
-export type Kind = keyof typeof weights | keyof typeof controlWeights;
+export type Kind = keyof typeof weights | keyof typeof plainWeights | keyof typeof controlWeights;
 
 export interface Step {
   /** The position in the whole history. */
@@ -102,7 +103,7 @@ export function chooser(seed: number): Choose {
 
 export function historyOf(seed: number, length = 40, hasControl = false): History {
   const choose = chooser(seed);
-  const kinds = kindsOf({ ...weights, ...(hasControl && controlWeights) });
+  const kinds = kindsOf({ ...weights, ...(hasControl ? controlWeights : plainWeights) });
   return {
     seed,
     arbiter: arbiters[seed % arbiters.length] as History['arbiter'],

@@ -60,6 +60,7 @@ export class Machine {
   /** The next process has this port, and the key with this number. */
   port = 7_000;
   key = 0;
+  secret: Uint8Array | undefined;
   clockMs = 0;
   /** The grace time of the next process. */
   graceMs = 0;
@@ -110,6 +111,7 @@ export class Machine {
       transport: memory({ network, host, port }),
       seeds: machines.filter((other) => other !== this).map(({ host, port }) => `memory://${host}:${port}`),
       identity: this.identity,
+      ...(this.secret && { secret: this.secret }),
       runtime: this.#process,
       logger: { debug() {}, info: write, warn: write, error: write },
       ...nodeOptions(slot),

@@ -17,7 +17,7 @@ export interface Write {
 
 export interface Entry extends Write {
   renewedAt: number;
-  /** Set by a report of the client: maintenance, or `fail` of Consul's API. */
+  /** In maintenance. That also keeps the entry after its lease. */
   isOut: boolean;
   /** The client has reported one of several checks as critical. A put or a renewal passes it. */
   isReportedCritical: boolean;
@@ -41,6 +41,8 @@ export interface Facts {
   isUp(slot: number): boolean;
   failsCheck(value: number): boolean;
   hasBadDisk(slot: number): boolean;
+  /** For how long the agent was certainly, and at most, paused or unable to store since a time. */
+  outageMs(slot: number, since: number): readonly [least: number, most: number];
 }
 
 /** An agent counts a lease from a moment between the request and its answer. */
@@ -147,7 +149,8 @@ export class Model {
 
   /** Whether a restart within a grace time certainly begins the entry's lease and heartbeat anew. */
   isRenewable(entry: Entry): boolean {
-    return this.exists(entry) && !this.#isOver(entry, 'heartbeatMs', -MARGIN_MS);
+    const isOver = (time: 'leaseMs' | 'heartbeatMs') => this.#isOver(entry, time, -MARGIN_MS);
+    return this.exists(entry) && !isOver('leaseMs') && !isOver('heartbeatMs');
   }
 
   /**
@@ -168,7 +171,7 @@ export class Model {
       const hasTombstone = [...entry.tombstoneAt].some(isUp);
       if (hasTombstone) for (const slot of agents) entry.tombstoneAt.add(slot);
       if (!isUp(entry.slot)) continue;
-      entry.isDropped ||= hasTombstone || (!entry.isStateUnsure && this.#isOver(entry, 'leaseMs', MARGIN_MS));
+      entry.isDropped ||= hasTombstone || (!entry.isStateUnsure && this.#hasLapsed(entry, MARGIN_MS));
       entry.isHistory = entry.isDropped;
       if (!entry.isDropped) for (const slot of agents) entry.seenAt.add(slot);
     }
@@ -212,13 +215,20 @@ export class Model {
       entry.tombstoneAt.add(slot);
   }
 
+  /** With a positive margin: whether the time is certainly over. With a negative one: whether it may be. */
   #isOver(entry: Entry, time: 'leaseMs' | 'heartbeatMs', marginMs: number): boolean {
-    return this.#facts.now() > entry.renewedAt + (entry[time] ?? Number.POSITIVE_INFINITY) + marginMs;
+    const [least, most] = this.#facts.outageMs(entry.slot, entry.renewedAt);
+    const endsAt = entry.renewedAt + (entry[time] ?? Number.POSITIVE_INFINITY);
+    return this.#facts.now() > endsAt + marginMs + (marginMs > 0 ? most : least);
+  }
+
+  #hasLapsed(entry: Entry, marginMs: number): boolean {
+    return !entry.isOut && this.#isOver(entry, 'leaseMs', marginMs);
   }
 
   #isKept(entry: Entry): boolean {
     const { isDropped, mayBeGone, isStateUnsure } = entry;
-    return !isDropped && !mayBeGone && !isStateUnsure && !this.#isOver(entry, 'leaseMs', -MARGIN_MS);
+    return !isDropped && !mayBeGone && !isStateUnsure && !this.#hasLapsed(entry, -MARGIN_MS);
   }
 
   #mayCount(entry: Entry): boolean {

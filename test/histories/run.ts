@@ -1,6 +1,7 @@
 // Runs a history on real agents in virtual time.
 
 import assert from 'node:assert/strict';
+import { badDay } from './bad-days.js';
 import { checkControl, checkTerms } from './control/checks.js';
 import { controlSteps, operate } from './control/steps.js';
 import { faults, start } from './faults.js';
@@ -38,7 +39,7 @@ async function settle(scene: Scene): Promise<void> {
   scene.outsiders.clear();
 }
 
-const actions: Record<Kind, Action> = { ...writes, ...faults, ...controlSteps, grace, settle };
+const actions: Record<Kind, Action> = { ...writes, ...faults, ...controlSteps, badDay, grace, settle };
 
 /** Resolves to the story of the history if something is wrong in it. */
 export async function run(history: History, print?: Print): Promise<string | undefined> {

@@ -79,6 +79,11 @@ export class Scene {
   readonly backups = new Map<Machine, { readonly image: Image; readonly entries: readonly Entry[] }>();
   /** Functions that end the current partitions and pauses. */
   readonly repairs: (() => void)[] = [];
+  /** The number of the last new key. A machine may return to a former one. */
+  keys = 1_000;
+  readonly diskRepairs: (() => void)[] = [];
+  /** The pauses and the times of failing disks. One that lasts has an infinite end. */
+  readonly outages: { slot: number; isPause: boolean; from: number; to: number }[] = [];
   /** Since when a link has worked, by the slots at its ends. */
   readonly linkedSince = new Map<string, number>();
   /** When a member has last written or listed something new. */
@@ -99,6 +104,7 @@ export class Scene {
     this.model = new Model({
       now: () => this.now,
       hasBadDisk: (slot) => this.world.machines.some((one) => one.slot === slot && one.disk.fault),
+      outageMs: (slot, since) => this.#outageMs(slot, since),
       isUp: (slot) =>
         this.world.machines.some((one) => one.slot === slot && one.isUp && !this.outsiders.has(one)),
       failsCheck: (value) => targetsOf(value).some((target) => this.world.failing.has(target)),
@@ -124,6 +130,11 @@ export class Scene {
     return this.running.filter(({ kind }) => kind === 'agent');
   }
 
+  /** Also those that are stopped. */
+  get agentMachines(): Machine[] {
+    return this.world.machines.filter(({ kind }) => kind === 'agent');
+  }
+
   keyOf(name: string, { slot }: Machine): string {
     return this.isSet ? `${name}@${slot}` : name;
   }
@@ -137,6 +148,17 @@ export class Scene {
   /** Tells a detail, which is no part of the story. */
   trace(machine: Machine | undefined, text: string): void {
     this.#print?.(this.#lineOf(machine, text).replace(/(?<=\d) /, '     | '));
+  }
+
+  /** An agent overlooks a short pause, and learns the state of its disk only by a write. */
+  #outageMs(slot: number, since: number): [least: number, most: number] {
+    let [least, most] = [0, 0];
+    for (const { isPause, from, to } of this.outages.filter((one) => one.slot === slot)) {
+      const ms = Math.min(to, this.now) - Math.max(from, since);
+      if (isPause) least += Math.max(0, ms - 2_000);
+      most += Math.max(0, ms + 4_000);
+    }
+    return [least, most];
   }
 
   #lineOf(machine: Machine | undefined, text: string): string {

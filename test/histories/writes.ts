@@ -35,7 +35,7 @@ function contactOf(scene: Scene, { slot }: Machine, choose: Choose, port: number
   return { service: 'web', data };
 }
 
-async function put(scene: Scene, sent: Omit<Sent, 'entry' | 'handle'>, write: Write, headers = {}) {
+export async function put(scene: Scene, sent: Omit<Sent, 'entry' | 'handle'>, write: Write, headers = {}) {
   const { machine, name, body } = sent;
   const answer = await send(scene, machine, 'PUT', `/v1/names/${name}`, body, headers);
   if (!answer.mayCount) return answer.status;
@@ -66,6 +66,25 @@ export function checksOf(body: object): readonly Check[] {
 
 function certainlyHas({ model }: Scene, key: string, { slot }: Machine): boolean {
   return model.hosted(key, slot).some((entry) => model.exists(entry));
+}
+
+/** Registers a name with a short lease. */
+export async function putLeased(scene: Scene, machine: Machine, choose: Choose, value: number) {
+  const name = choose(names);
+  const body = { ...contactOf(scene, machine, choose, value), ttl: 12 };
+  const write = { key: scene.keyOf(name, machine), value, slot: machine.slot, leaseMs: 12_000 };
+  await put(scene, { machine, name, body }, { ...write, kind: 'record' });
+  return scene.sent.find(({ entry }) => entry.value === value);
+}
+
+/** A failing disk refuses no renewal. */
+export async function renew(scene: Scene, { machine, name, entry, handle }: Sent): Promise<void> {
+  const answer = await send(scene, machine, 'POST', `/v1/names/${name}/renew`, undefined, {
+    [HANDLE]: handle,
+  });
+  assert(!(answer.isSure && entry.isDropped), 'an ended registration was renewed');
+  assert(!scene.model.exists(entry) || answer.status === 200, 'a renewal was refused');
+  if (answer.isSure) Object.assign(entry, { renewedAt: scene.now, isReportedCritical: false });
 }
 
 export const writes = {
@@ -133,15 +152,8 @@ export const writes = {
 
   async renew(scene, choose) {
     const sent = recent(scene, choose);
-    if (sent === undefined || (sent.entry.leaseMs ?? sent.entry.heartbeatMs) === undefined) return;
-    const { machine, name, entry, handle } = sent;
-    const answer = await send(scene, machine, 'POST', `/v1/names/${name}/renew`, undefined, {
-      [HANDLE]: handle,
-    });
-    assert(!(answer.isSure && entry.isDropped), 'an ended registration was renewed');
-    assert(!scene.model.exists(entry) || [200, 503].includes(answer.status), 'a renewal was refused');
-    if (answer.isSure) Object.assign(entry, { renewedAt: scene.now, isReportedCritical: false });
-    else entry.isStateUnsure ||= answer.mayCount;
+    if (sent !== undefined && (sent.entry.leaseMs ?? sent.entry.heartbeatMs) !== undefined)
+      await renew(scene, sent);
   },
 
   async report(scene, choose) {
@@ -154,7 +166,8 @@ export const writes = {
     const { machine, name, entry, handle } = sent;
     const body = { check: 'beat', status: choose(['passing', 'warning', 'critical', 'critical']) };
     const answer = await send(scene, machine, 'POST', `/v1/names/${name}/report`, body, { [HANDLE]: handle });
-    assert(!scene.model.exists(entry) || [204, 503].includes(answer.status), 'a report was refused');
+    const isTaken = answer.status === 204 || (answer.mayCount && body.status === 'critical');
+    assert(!scene.model.exists(entry) || isTaken, 'a report was refused');
     if (answer.isSure)
       Object.assign(entry, { renewedAt: scene.now, isReportedCritical: body.status === 'critical' });
     else entry.isStateUnsure ||= answer.mayCount;
@@ -207,8 +220,11 @@ export const writes = {
     scene.note(undefined, `${target} ${failing.has(target) ? 'fails' : 'recovers'}`);
   },
 
-  async maintenance(scene, choose) {
-    const sent = recent(scene, choose);
+  /** Some instances in maintenance let their lease lapse, and then repeat their put. */
+  async maintenance(scene, choose, value) {
+    const usual = recent(scene, choose);
+    const agent = choose([undefined, choose(scene.agents)]);
+    const sent = agent ? await putLeased(scene, agent, choose, value) : usual;
     if (sent === undefined) return;
     const { machine, name, entry } = sent;
     const isOut = !entry.isOut;
@@ -217,6 +233,9 @@ export const writes = {
       if (answer.isSure) one.isOut = isOut;
       else one.isStateUnsure ||= answer.mayCount;
     }
+    if (agent === undefined) return;
+    await scene.world.runtime.sleep(20_000);
+    await put(scene, sent, entry);
   },
 
   async agentMaintenance(scene, choose) {
@@ -239,10 +258,11 @@ export const writes = {
     const key = `consul ${slot}`;
     const entries = model.hosted(key, slot);
     if (entries.length === 0) {
-      const body = { Name: 'shop', Port: value, Check: { TTL: `${HEARTBEAT_SECONDS}s` } };
+      const Status = choose([undefined, 'passing']);
+      const body = { Name: 'shop', Port: value, Check: { TTL: `${HEARTBEAT_SECONDS}s`, Status } };
       const { isSure, mayCount } = await send(scene, machine, 'PUT', '/v1/agent/service/register', body);
-      if (mayCount)
-        model.put({ key, value, slot, kind: 'record', heartbeatMs: 1_000 * HEARTBEAT_SECONDS }, isSure);
+      const write = { key, value, slot, kind: 'record', heartbeatMs: 1_000 * HEARTBEAT_SECONDS } as const;
+      if (mayCount) model.put(write, isSure).isReportedCritical = Status === undefined;
       return;
     }
     const what = choose(['pass', 'pass', 'warn', 'fail', 'fail', 'deregister']);
@@ -253,7 +273,7 @@ export const writes = {
     if (what === 'deregister') return model.delete(key, slot, isSure);
     const isStateUnsure = machine.disk.fault !== undefined;
     for (const entry of entries)
-      Object.assign(entry, { isOut: what === 'fail', renewedAt: scene.now, isStateUnsure });
+      Object.assign(entry, { isReportedCritical: what === 'fail', renewedAt: scene.now, isStateUnsure });
   },
 
   async server(scene, choose, value) {

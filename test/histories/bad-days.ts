@@ -1,0 +1,75 @@
+// Steps in which an agent misses a secret, loses its disk, or all lose power. Each begins after a calm time, so
+// that only one outcome is right. Histories with a control plane have steps of their own for such days.
+
+import assert from 'node:assert/strict';
+import { idOf } from '../../src/index.js';
+import { faults, start, stop } from './faults.js';
+import type { Choose } from './history.js';
+import type { Machine } from './machine.js';
+import type { Data, Scene } from './scene.js';
+import { type Action, put, writes } from './writes.js';
+
+const CALM_MS = 45_000;
+
+/** Chooses `wanted` where it can. */
+const preferring =
+  (choose: Choose, ...wanted: unknown[]): Choose =>
+  (items) =>
+    items.find((item) => wanted.includes(item)) ?? choose(items);
+
+async function missSecret(scene: Scene, machine: Machine, choose: Choose): Promise<void> {
+  await stop(scene, machine, choose);
+  machine.secret = new Uint8Array(32);
+  await start(scene, machine);
+  scene.note(machine, 'has another secret than the others');
+  await scene.world.runtime.sleep(CALM_MS);
+  assert(machine.agent.whyNotReady()?.message.includes('BAD_SECRET'), 'a refused agent is ready');
+  for (const other of scene.agents)
+    assert(
+      other === machine || !other.agent.whyNotReady(),
+      `${other.slot} is not ready beside a refused agent`,
+    );
+  await stop(scene, machine, choose);
+  machine.secret = undefined;
+  await start(scene, machine);
+}
+
+async function loseDisk(scene: Scene, machine: Machine, choose: Choose, value: number): Promise<void> {
+  const { world, model } = scene;
+  await writes.put(scene, (items) => (items.includes(machine as never) ? machine : items[0]) as never, value);
+  const sent = scene.sent.find(({ entry }) => entry.value === value);
+  await world.runtime.sleep(2_000);
+  if (sent === undefined || scene.isSet || !model.exists(sent.entry)) return;
+  const { key } = machine;
+  faults.backup(scene);
+  await stop(scene, machine, choose);
+  await start(scene, machine, preferring(choose, 'a new disk'));
+  const status = await put(scene, sent, sent.entry);
+  await world.runtime.sleep(2_000);
+  const isListed = () => (machine.cluster.get(idOf(sent.name))?.data as Data | undefined)?.port === value;
+  const wasListed = status < 300 && isListed();
+  await stop(scene, machine, choose);
+  machine.key = key;
+  await start(scene, machine, preferring(choose, 'its backup'));
+  await world.runtime.sleep(CALM_MS);
+  assert(!wasListed || isListed(), 'a backup has lost a name that was repeated under a later key');
+}
+
+async function losePower(scene: Scene, missing: Machine, choose: Choose): Promise<void> {
+  const { id } = missing.node;
+  for (const machine of scene.running) await stop(scene, machine, preferring(choose, 'power cut'));
+  await Promise.all(scene.agentMachines.flatMap((one) => (one === missing ? [] : start(scene, one))));
+  await scene.world.runtime.sleep(CALM_MS);
+  for (const { slot, cluster } of scene.running)
+    assert(
+      cluster.members().some((member) => member.id === id),
+      `${slot} has forgotten ${missing.slot}`,
+    );
+}
+
+export const badDay: Action = async (scene, choose, value) => {
+  await faults.heal(scene);
+  for (const machine of scene.world.machines) if (!machine.isUp) await start(scene, machine);
+  await scene.world.runtime.sleep(CALM_MS);
+  await choose([missSecret, loseDisk, losePower])(scene, choose(scene.agents), choose, value);
+};
