@@ -1,15 +1,18 @@
 // What the agent does in a second, and how soon: one file a figure.
 
 import { measureBesideConsul, measureGrowth } from './agent/costs.js';
+import { measureDeclared } from './agent/declared.js';
 import { measureDeploys } from './agent/deploys.js';
 import { measureFind } from './agent/find.js';
 import { measureIdle } from './agent/idle.js';
 import { measureKills } from './agent/kills.js';
+import { measureOutage } from './agent/outage.js';
 import { measureRows } from './agent/rows.js';
 import { measureSpread } from './agent/spread.js';
 import { measureWatch } from './agent/watch.js';
 import { WORK_NAMES } from './agent/work.js';
 import { measureWrites } from './agent/writes.js';
+import { measureZones } from './agent/zones.js';
 import { choices, file, type Given, integer, seed } from './lib/parameters.js';
 import { record } from './lib/results.js';
 
@@ -22,6 +25,9 @@ const names = [
   'idle',
   'spread',
   'deploys',
+  'outage',
+  'declared',
+  'zones',
   'consul',
   'growth',
 ] as const;
@@ -61,6 +67,9 @@ const figures = {
   idle: measureIdle,
   spread: measureSpread,
   deploys: measureDeploys,
+  outage: measureOutage,
+  declared: measureDeclared,
+  zones: measureZones,
   consul: measureBesideConsul,
   growth: measureGrowth,
 };

@@ -77,6 +77,10 @@ export class AgentProcess {
     return new AgentProcess(child, ready, performance.now() - startedAt);
   }
 
+  get pid(): number | undefined {
+    return this.#process.pid;
+  }
+
   /** Resident memory, in bytes. */
   get rss(): number {
     const [, pages] = readFileSync(`/proc/${this.#process.pid}/statm`, 'utf8').split(' ');

@@ -1,0 +1,40 @@
+// Three agents with data folders, for one measurement.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { AgentProcess } from './agent-process.js';
+
+export type Trio = readonly [AgentProcess, AgentProcess, AgentProcess];
+
+/** `tomlOf` gives the configuration file of each. `use` begins when the last one is ready. */
+export async function withTrio<Result>(
+  tomlOf: (slot: number) => string,
+  use: (agents: Trio) => Promise<Result>,
+): Promise<Result> {
+  const folder = mkdtempSync(join(tmpdir(), 'disgover-trio-'));
+  const agents: AgentProcess[] = [];
+  try {
+    for (let slot = 0; slot < 3; slot++) {
+      const file = join(folder, `${slot}.toml`);
+      writeFileSync(file, `data_dir = "${slot}"\n${tomlOf(slot)}`);
+      agents.push(
+        await AgentProcess.start('--config', file, ...(agents[0] ? ['--seed', agents[0].listen] : [])),
+      );
+    }
+    return await use(agents as unknown as Trio);
+  } finally {
+    await Promise.all(agents.map((agent) => agent.end()));
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** The milliseconds until the condition holds; infinite after 30 seconds. */
+export async function msUntil(holds: () => Promise<boolean>): Promise<number> {
+  const startedAt = performance.now();
+  while (performance.now() - startedAt < 30_000) {
+    if (await holds()) return performance.now() - startedAt;
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  }
+  return Number.POSITIVE_INFINITY;
+}
