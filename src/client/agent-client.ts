@@ -272,11 +272,13 @@ export class AgentClient {
     name: string,
     { health, prefer, ...call }: ServiceOptions = {},
   ): Promise<Service<Data>> {
-    const query = { health, prefer: prefer && (prefer.join() || ',') };
-    return this.#connection.json(`services/${encodeURIComponent(name)}`, {
-      ...call,
-      query,
-      field: 'instances',
+    const path = `services/${encodeURIComponent(name)}`;
+    const ask = (query: Query) =>
+      this.#connection.json<Service<Data>>(path, { ...call, query, field: 'instances' });
+    return ask({ health, prefer: prefer && (prefer.join() || ',') }).catch((error) => {
+      // An agent of an earlier release knows no zones.
+      if (prefer === undefined || error?.code !== 'ERR_UNKNOWN_QUERY') throw error;
+      return ask({ health });
     });
   }
 

@@ -61,7 +61,9 @@ const LOCAL = 'http://127.0.0.1:8642';
 const DEFAULT_MS = 10_000;
 const NO_CONTENT = 204;
 /** Codes of Node.js for a certificate that is refused, and for a server without TLS. */
-const OF_TLS = /CERT|^ERR_(?:SSL|TLS)_|^EPROTO$|^UNABLE_TO_/;
+const OF_TLS = /CERT|^ERR_(?:O?SSL|TLS)_|^EPROTO$|^UNABLE_TO_/;
+/** An agent with HTTPS closes the connection of a client that it cannot accept. */
+const CLOSED = /^(?:ECONNRESET|EPIPE|UND_ERR_SOCKET)$/;
 
 export class Connection {
   readonly url: URL;
@@ -145,9 +147,10 @@ export class Connection {
     } catch (cause) {
       signal.throwIfAborted();
       const reason = reasonOf(cause);
-      const advice = OF_TLS.test(reason)
+      let advice = OF_TLS.test(reason)
         ? 'check the scheme and the certificates'
         : 'start with "disgover agent"';
+      if (CLOSED.test(reason)) advice = 'the agent has stopped, or it needs https:// or another certificate';
       const detail = `${advice} (${this.address}: ${reason})`;
       throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause });
     }
@@ -194,7 +197,7 @@ function reasonOf(error: unknown): string {
     readonly code?: string;
     readonly message?: string;
   };
-  return code ?? message ?? 'no answer';
+  return code ?? message ?? Object(error).code ?? 'no answer';
 }
 
 /** Exists in browsers only. */

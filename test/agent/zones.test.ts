@@ -42,6 +42,25 @@ describe('with prefer', () => {
     }),
   );
 
+  it(
+    'DNS answers with far addresses before a near host name',
+    inZones(async (world, caller) => {
+      await put(caller, 'db-1', { service: 'db', data: { address: 'db.example' } });
+      await put(world.machines[2] as Machine, 'db-2', { service: 'db', data: { address: '10.0.0.2' } });
+      await world.runtime.sleep(1_000);
+      const { answers } = await dnsOf(caller.agent)('db.service.disgover', 'A');
+      expect(answers.map(({ data }) => data)).to.deep.equal(['10.0.0.2']);
+    }),
+  );
+
+  it('a client gets all instances from an agent that knows no zones', async () => {
+    const fetch = async ({ search }: URL) =>
+      search
+        ? Response.json({ code: 'ERR_UNKNOWN_QUERY' }, { status: 400 })
+        : Response.json({ instances: [] });
+    expect(await new AgentClient({ fetch }).service('web', { prefer })).to.deep.equal({ instances: [] });
+  });
+
   for (const source of ['a cluster', 'an agent'])
     it(
       `the resolver of ${source} calls its zone, and its region when those calls fail`,

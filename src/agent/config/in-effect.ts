@@ -23,7 +23,9 @@ export function settingsInEffect({ written, places, options }: Configuration): r
   });
   const services = (options.services ?? []).map(({ name, id = name, data, checks = [] }) => {
     const shown = checks.map((check) => `${kindOf(check)} ${targetOf(check)?.label ?? `${check.ttl}s`}`);
-    return { name: 'service', value: { name, id, port: data?.port, checks: shown }, from: 'the file' };
+    const { address, port, url, tags } = data ?? {};
+    const value = { name, id, address, port, url: url && withoutSecrets(String(url)), tags, checks: shown };
+    return { name: 'service', value, from: 'the file' };
   });
   return [...settings, ...services];
 }

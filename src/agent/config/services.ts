@@ -1,10 +1,13 @@
 // Reads the tables `[[service]]` of the configuration file.
 
-import { DisgoverError, typeName } from '../../base/errors.js';
+import { isWildcard } from '../../base/address/host.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import { DisgoverError, detailOf, typeName } from '../../base/errors.js';
 import { unknownName } from '../../base/option-names.js';
+import { endpointOf } from '../../resolve/endpoint.js';
 import { type Check, fields, PROBED_KINDS, readChecks } from '../registry/check.js';
 import { checkService, type DeclaredService } from '../registry/declared.js';
-import { duration, integer, type Kind, text, type Where } from './kinds.js';
+import { integer, type Kind, text, type Where } from './kinds.js';
 import type { Place, Problem } from './problem.js';
 
 export interface PlacedService {
@@ -28,21 +31,32 @@ const table: Read = (value, { name }) => {
   if (typeName(value) === 'object') return asJson(value);
   throw new DisgoverError('BAD_OPTION', `${name} must be a table`);
 };
-const seconds: Read = (value, where) => {
-  // A bare number is milliseconds in the rest of the file, and seconds in the checks of requests.
-  const ms = typeof value === 'string' ? duration('1s', '576h').read(value, where) : Number.NaN;
-  if (ms % 1_000 === 0) return ms / 1_000;
-  throw new DisgoverError('BAD_DURATION', `${where.name}: whole seconds with a unit, such as "10s"`);
+const SECONDS = { s: 1, m: 60, h: 3_600 };
+/** A bare number is milliseconds in the rest of the file, and seconds in the checks of requests. */
+const seconds: Read = (value, { name }) => {
+  const [, count, unit] = /^(\d+)([smh])$/.exec(String(value)) ?? [];
+  if (unit !== undefined) return Number(count) * SECONDS[unit as keyof typeof SECONDS];
+  throw new DisgoverError('BAD_DURATION', `${name}: a whole number with s, m or h, such as "10s"`);
 };
+const address: Read = (value, where) => {
+  const host = endpointOf({ data: { address: text.read(value, where) } } as Contact)?.host;
+  if (host !== undefined && !isWildcard(host)) return value;
+  throw new DisgoverError('BAD_OPTION', `${where.name} must have a host that callers can reach`);
+};
+const tableOfTexts: Read = (value, where) => {
+  for (const one of Object.values(table(value, where) as Table)) text.read(one, where);
+  return value;
+};
+const snakeCase = (name: string) => name.replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
 
 const ofService: Readonly<Record<string, Read>> = {
-  ...{ name: text.read, id: text.read, address: text.read, url: text.read, port, weight: port },
-  ...{ tags: texts, meta: table, locality: table, data: table, check: (value) => value },
+  ...{ name: text.read, id: text.read, address, url: address, port, weight: port },
+  ...{ tags: texts, meta: table, locality: tableOfTexts, data: table, check: (value) => value },
 };
 const TIMES = ['ttl', 'interval', 'timeout', 'endAfterCritical'];
 const ofCheck = Object.fromEntries(
   [...PROBED_KINDS, ...Object.keys(fields)].map((name): [string, Read] => [
-    name.replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`),
+    snakeCase(name),
     TIMES.includes(name) ? seconds : asJson,
   ]),
 );
@@ -67,8 +81,18 @@ function readCheck(path: string, given: Table, file: ServicesFile): Check {
   const check = Object.fromEntries(
     entries.map(([key, value]) => [key.replace(/_(.)/g, (_, letter) => letter.toUpperCase()), value]),
   );
-  if (file.problems.length === before) attempt(path, file, () => readChecks(check));
+  if (file.problems.length === before) attempt(path, file, () => checkAsWritten(check));
   return check;
+}
+
+/** @throws as `readChecks`, with the names that the file has for the fields. */
+function checkAsWritten(check: Check): void {
+  try {
+    readChecks(check);
+  } catch (fault) {
+    const names = new RegExp(`\\b(?:${Object.keys(fields).join('|')})\\b`, 'g');
+    throw new DisgoverError('BAD_CHECK', detailOf(fault as DisgoverError).replace(names, snakeCase));
+  }
 }
 
 /** One table may stand for a list of tables. */

@@ -84,11 +84,14 @@ export class Zones {
     return found instanceof Promise ? found.then(answer) : answer(found);
   }
 
-  /** Those of the nearest endpoints. If these have none, those of all, but clients would prefer a far AAAA. */
+  /** Those of the nearest endpoints. Far addresses come before no answer, and before a near CNAME. */
   #recordsOf({ records }: Zone, endpoints: readonly Endpoint[], type: number): DnsRecord[] {
     const { index, random } = this.#parts;
     const near = records.of(index.nearest(endpoints), type, random);
-    return near.length > 0 || type === types.AAAA ? near : records.of(endpoints, type, random);
+    // Clients would prefer a far AAAA to a near A.
+    if (near.length > 0 ? near[0]?.target === undefined : type === types.AAAA) return near;
+    const all = records.of(endpoints, type, random);
+    return near.length > 0 && all[0]?.target !== undefined ? near : all;
   }
 
   #find(zone: Zone, name: string, mayLookUp: boolean): Found | Promise<Found> {

@@ -13,6 +13,12 @@ export function serverTls(tls: TlsOptions) {
   return { ...checkTls('http', tls, { listens: true }).server, minVersion: 'TLSv1.2' } as const;
 }
 
+/** The demand for certificates of clients changes only at a restart. Until then, its authority stays too. */
+export function renewalOf(running: TlsOptions, changed: TlsOptions): TlsOptions {
+  if (!changed.requestCert === !running.requestCert) return changed;
+  return { ...changed, requestCert: running.requestCert, ca: running.ca } as TlsOptions;
+}
+
 /** A connection counts from its first byte on, and its requests arrive at the socket that TLS puts around it. */
 export function createSecureServer(
   tls: TlsOptions,

@@ -12,7 +12,7 @@ import { maxOpenFiles } from '../metrics/process-metrics.js';
 import type { AgentParts } from '../parts.js';
 import { failureText, headersOf, statusOf } from './answer.js';
 import { makeApp } from './app.js';
-import { createSecureServer, serverTls } from './encryption.js';
+import { createSecureServer, renewalOf, serverTls } from './encryption.js';
 import { makeFront } from './front.js';
 import { Connections } from './guards/connections.js';
 import { Guard } from './guards/guard.js';
@@ -69,7 +69,8 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
     // The guard refuses a missing Host header, with the usual error body.
     requireHostHeader: false,
   };
-  const secure = options.tls && createSecureServer(options.tls, serverOptions, handle, connections);
+  let { tls } = options;
+  const secure = tls && createSecureServer(tls, serverOptions, handle, connections);
   const server: Server = secure ?? createServer(serverOptions, handle);
   limit(server, current);
   server.on('checkContinue', handle);
@@ -100,11 +101,11 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
     url: `${secure ? 'https' : 'http'}://${endpoint(address, bound)}`,
     reload: (changed) => {
       const next = limitsOf(changed);
-      // Turning TLS or its demand for certificates on or off needs a restart.
-      const isRenewal = changed.tls && !changed.tls.requestCert === !options.tls?.requestCert;
-      const context = changed.tls && serverTls(changed.tls);
+      const renewed = tls && changed.tls && renewalOf(tls, changed.tls);
+      const context = renewed && serverTls(renewed);
       guard = guardOf({ ...changed, host, port }, next);
-      if (context && isRenewal) secure?.setSecureContext(context);
+      if (context) secure?.setSecureContext(context);
+      tls = renewed ?? tls;
       current = next;
       limit(server, current);
       front.recheck();

@@ -19,6 +19,9 @@ export async function readFileBytes(
   maxBytes = MAX_BYTES,
   tooLongCode = code,
 ): Promise<Uint8Array> {
+  // The message below would show a part of the key.
+  if (path.includes('-----BEGIN '))
+    throw new DisgoverError(code, 'expected the path of a file, got its content');
   let bytes: Uint8Array;
   try {
     const file = await open(path, 'r');

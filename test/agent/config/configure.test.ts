@@ -205,6 +205,14 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
     /^13 BAD_CHECK: http must be a URL/,
   ],
   [
+    'a service that no caller can reach',
+    '[[service]]\nname = "a"\naddress = "0.0.0.0"\nurl = "/path"\nlocality.zone = 1\ncheck = { ttl = "9s", end_after_critical = "721h" }',
+    /^3 BAD_OPTION: service.address must have a host/,
+    /^4 BAD_OPTION: service.url must have a host/,
+    /^5 BAD_OPTION: service.locality/,
+    /^6 BAD_CHECK: end_after_critical must be/,
+  ],
+  [
     'a service twice',
     'service = [{ name = "a" },\n{ name = "a" }]',
     /^2 BAD_OPTION: another service has the id/,

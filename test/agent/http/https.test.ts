@@ -41,6 +41,21 @@ describe('an agent with HTTPS', () => {
       await expectCode(clientOf(agent).health(), 'ERR_AGENT_NOT_RUNNING');
     }));
 
+  it('takes a new certificate while the demand for those of clients waits for a restart', () =>
+    served({ tls: pair('other') }, async (agent) => {
+      await agent.reload({ node: { transport: [] }, http: { ...address, tls: mutualTls } });
+      expect((await clientOf(agent).health()).status).to.equal('ok');
+    }));
+
+  it('shows no part of a key that a command gets in place of its path', async () => {
+    await built();
+    const { stderr } = await new Command(['members'], {
+      DISGOVER_AGENT: 'https://127.0.0.1:1',
+      DISGOVER_AGENT_KEY: String(pem('client.key')),
+    }).ended;
+    expect(stderr).to.include('KEY_FILE_UNREADABLE').and.not.include('BEGIN');
+  });
+
   it('can demand certificates of clients, which commands take from the environment', () =>
     served({ tls: mutualTls }, async (agent) => {
       await expectCode(clientOf(agent).health(), 'ERR_AGENT_NOT_RUNNING');
