@@ -81,7 +81,9 @@ export function keepPeers(parts: Parts, rows: AgentRows): () => void {
       ({ id, transport, tags, roles, state }) =>
         defined({ id, transport, tags, roles, hasLeft: state === 'left' || undefined }) as Contact,
     );
-    const all = [...peers, ...former.filter(({ id }) => rows.members.get(id) === undefined)];
+    // An agent that has moved must not dial its former cluster at the next start.
+    const awaited = former.length > 0 && hasLostMembers(parts, rows, former) ? former : [];
+    const all = [...peers, ...awaited.filter(({ id }) => rows.members.get(id) === undefined)];
     const text = JSON.stringify(all);
     hasOthers ||= peers.length > 0;
     if (text === stored || !hasOthers) return;

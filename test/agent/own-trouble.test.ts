@@ -236,6 +236,27 @@ describe('a data folder', () => {
     }),
   );
 
+  let hasMoved = false;
+
+  it(
+    'forgets the former cluster as soon as the agent has moved to another one',
+    story(
+      async ({ world, a, c, sleep }) => {
+        await c.stop();
+        hasMoved = true;
+        const other = await world.add();
+        for (const ms of [2_000, 30_000]) {
+          if (c.isUp) await c.stop();
+          await c.start();
+          await sleep(ms);
+        }
+        expect(states(other)).to.deep.equal(['m2 alive', 'm3 alive']);
+        expect(states(a)).to.not.include('m3 alive');
+      },
+      { node: (slot) => (hasMoved ? { seeds: slot === 2 ? ['memory://127.1.0.4:7000'] : [] } : {}) },
+    ),
+  );
+
   let hasLink = true;
   const seedsOf = (slot: number) =>
     [slot ^ 1, ...(hasLink ? [0] : [])].map((one) => `memory://127.1.0.${one + 1}:7000`);

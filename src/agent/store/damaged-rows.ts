@@ -15,10 +15,18 @@ const tables: Readonly<Record<string, readonly [texts: readonly string[], json: 
   node: [['id'], []],
 };
 
+/** The rows of other members are fetched again. */
+const REFETCH = 'DELETE FROM directory; DELETE FROM origins';
+const repairs: Readonly<Record<string, string>> = {
+  directory: REFETCH,
+  origins: REFETCH,
+  maintenance: "UPDATE maintenance SET reason = 'the stored reason is damaged'",
+};
+
 export interface DamagedRow {
   readonly table: string;
-  /** The statement that deletes it. */
-  readonly deletion: string;
+  /** The statement that deletes or replaces it. */
+  readonly repair: string;
 }
 
 export function damagedRows(database: Database): readonly DamagedRow[] {
@@ -34,10 +42,8 @@ export function damagedRows(database: Database): readonly DamagedRow[] {
       .filter((row) => !isSound(row))
       .map(([bytes]) => {
         const hex = Buffer.from(bytes as ArrayBuffer).toString('hex');
-        // The rows of other members are fetched again.
-        const isCopy = table === 'directory' || table === 'origins';
         const own = `DELETE FROM ${table} WHERE CAST(${joined} AS BLOB) = x'${hex}'`;
-        return { table, deletion: isCopy ? 'DELETE FROM directory; DELETE FROM origins' : own };
+        return { table, repair: repairs[table] ?? own };
       });
   });
 }

@@ -48,7 +48,7 @@ function withoutDamagedRows(database: Database, folder: string, aside: string, l
     if (rows.length === 0) return database;
     // Closing a second descriptor of the file would release its lock, so SQLite makes the copy.
     database.prepare('VACUUM INTO ?').run(aside);
-    transact(database, () => database.exec(rows.map(({ deletion }) => deletion).join(';')));
+    transact(database, () => database.exec(rows.map(({ repair }) => repair).join(';')));
     const tables = [...new Set(rows.map(({ table }) => table))].join(', ');
     const message = `${rows.length} damaged rows were dropped from ${tables}: ${quote(aside)} has them`;
     log.warn({ code: 'ERR_STORAGE_RECOVERED' }, `STORAGE_RECOVERED: ${message}`);

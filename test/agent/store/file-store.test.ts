@@ -72,6 +72,19 @@ describe('FileStore', () => {
         expect(readdirSync(folder).filter((file) => file.includes('damaged'))).to.have.length(1);
       }));
 
+  it('keeps the maintenance of the agent although its reason is damaged', () =>
+    withDataFolder(async (folder) => {
+      const before = await openStore(folder);
+      await before.keepMaintenance('a new kernel');
+      await before.close();
+      const bytes = readFileSync(join(folder, FILE));
+      bytes.writeUInt8(0xff, bytes.indexOf('a new kernel'));
+      writeFileSync(join(folder, FILE), bytes);
+      const after = await openStore(folder);
+      expect(after.maintenance()).to.equal('the stored reason is damaged');
+      await after.close();
+    }));
+
   it('keeps its data through a restart', () =>
     withDataFolder(async (folder) => {
       const before = await openStore(folder);
