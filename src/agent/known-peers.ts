@@ -92,9 +92,13 @@ export function keepPeers(parts: Parts, rows: AgentRows): () => void {
       stored = '';
     });
   };
-  const onMember = () => {
-    // The first member is stored at once. Without it, a restarted agent would take itself for a new cluster.
-    timer ??= runtime.setTimer(hasOthers ? GATHER_MS : 0, keep);
+  const onMember = (id?: ContactId) => {
+    // Two changes cannot wait. Without its first member, a restarted agent would take itself for a new
+    // cluster. And a forgotten member would come back.
+    const isUrgent = !hasOthers || (id !== undefined && rows.members.get(id) === undefined);
+    if (timer !== undefined && !isUrgent) return;
+    timer?.cancel();
+    timer = runtime.setTimer(isUrgent ? 0 : GATHER_MS, keep);
   };
   const remembering = runtime.setTimer(REMEMBER_MS, () => {
     if (hasLostMembers(parts, rows, former)) rows.remember(former.filter(({ hasLeft }) => !hasLeft));
@@ -102,7 +106,7 @@ export function keepPeers(parts: Parts, rows: AgentRows): () => void {
     onMember();
   });
   let isEnded = false;
-  parts.registry.onMembers(() => isEnded || onMember());
+  parts.registry.onMembers((id) => isEnded || onMember(id));
   store.onRecovered(() => isEnded || onMember());
   keep();
   return () => {

@@ -230,7 +230,7 @@ describe('a data folder', () => {
       await blackout();
       expect(states(b)).to.deep.equal(['m0 alive', 'm1 alive', 'm2 dead']);
       a.cluster.forget(c.node.id);
-      await sleep(5_000);
+      await sleep(500);
       await blackout();
       expect(states(b)).to.deep.equal(['m0 alive', 'm1 alive']);
     }),

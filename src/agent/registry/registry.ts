@@ -69,7 +69,7 @@ export class Registry implements RowListener {
   readonly #maintenance: AgentMaintenance;
   readonly #reconciler: Reconciler;
   readonly #storedTombstones: StoredTombstones;
-  #onMembers = () => {};
+  #onMembers = (_id: ContactId) => {};
 
   constructor(parts: RegistryParts) {
     this.#parts = parts;
@@ -292,11 +292,11 @@ export class Registry implements RowListener {
 
   onMember(id: ContactId): void {
     this.#storedTombstones.onMember(id);
-    this.#onMembers();
+    this.#onMembers(id);
   }
 
   /** Calls the listener when a member has changed or was forgotten. */
-  onMembers(listener: () => void): void {
+  onMembers(listener: (id: ContactId) => void): void {
     this.#onMembers = listener;
   }
 

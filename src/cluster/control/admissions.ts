@@ -141,6 +141,7 @@ export class Admissions {
       isControlled: () => this.#isControlled(),
       isDeciding: () =>
         this.#controllers.deciding.some(({ id }) => id === contact.id) && this.gate.isAdmitted(contact.id),
+      admittedAt: () => decisions.admitted(contact.id) && decisions.position,
       onAdmitted: (leader) => this.#onAdmitted(leader),
       onStanding: onView,
     });

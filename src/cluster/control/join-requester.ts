@@ -9,7 +9,7 @@ import { jittered } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Standing } from './authority.js';
 import { whyRefused } from './control-view.js';
-import { areRelated, isLater, positionIn } from './decisions.js';
+import { areRelated, isLater, type LogPosition, positionIn } from './decisions.js';
 import { askPeer } from './join-handler.js';
 
 const RETRY_MS = 1_000;
@@ -29,6 +29,8 @@ export interface JoinRequesterParts {
   readonly isControlled: () => boolean;
   /** Whether this node is an admitted controller that can decide. */
   readonly isDeciding: () => boolean;
+  /** The position of the known decisions, if they have this node as a member. */
+  readonly admittedAt: () => LogPosition | undefined;
   readonly onAnswer: (peer: ContactId, answer: Contact) => void;
   /** Joins the members after admission. Resolves to false if that fails: they may not know of it yet. */
   readonly onAdmitted: (leader: ContactId | undefined) => Promise<boolean>;
@@ -130,15 +132,19 @@ export class JoinRequester {
 
   /** Resolves to `undefined` if no member answers. Does not reject. */
   async #ask(only?: ContactId): Promise<Standing['standing'] | undefined> {
+    const { isDeciding, admittedAt, onAdmitted } = this.#parts;
     // The host throws if the node has closed meanwhile.
     const answer = await this.#answer(only).catch(() => undefined);
     this.#last = answer;
-    if (answer === undefined) return this.#parts.isDeciding() ? 'member' : undefined;
+    if (answer === undefined) return isDeciding() ? 'member' : undefined;
     const { standing, leader } = answer;
     if (standing !== 'member') return standing === 'refused' ? standing : 'guest';
-    if (await this.#parts.onAdmitted(leader as ContactId | undefined)) return 'member';
-    // Only members name a position. A controller that is the only member has no other member to join.
-    return answer.position === undefined && this.#parts.isDeciding() ? 'member' : 'guest';
+    if (await onAdmitted(leader as ContactId | undefined)) return 'member';
+    // There may be no member to join: a controller is the only one, or the peer has missed its own removal.
+    const isAlone =
+      (answer.position === undefined && isDeciding()) ||
+      (leader === undefined && outranks({ position: admittedAt() }, answer));
+    return isAlone ? 'member' : 'guest';
   }
 
   /**
@@ -175,7 +181,7 @@ export class JoinRequester {
 }
 
 /** Whether answer `a` has later decisions than `b`. Only a member with current decisions names a position. */
-function outranks(a: Contact | undefined, b: Contact | undefined): boolean {
+function outranks(a: Partial<Contact> | undefined, b: Contact | undefined): boolean {
   const [first, second] = [positionIn(a?.position), positionIn(b?.position)];
   if (first === undefined || second === undefined) return first !== undefined;
   return areRelated(first, second) && isLater(first, second);
