@@ -347,7 +347,7 @@ export class Disgover {
   }
 
   /**
-   * Replaces the group's secrets. Open sessions stay open. `docs/ACCESS.md` explains how to rotate one.
+   * Replaces the group's secrets. Open sessions stay open. `docs/SECURITY.md` explains how to rotate one.
    * @throws DisgoverError `ERR_BAD_KEY`, `ERR_BAD_OPTION`. The old secrets then stay.
    */
   setSecret(secret: SecretRing): void {

@@ -139,7 +139,7 @@ describe('backups', () => {
         await agent.close();
       }
 
-      const restore = codeIn('docs/BACKUPS.md', 'systemctl stop')
+      const restore = codeIn('docs/DEPLOYMENT.md', 'systemctl stop')
         .replace('/var/lib/disgover', at('data'))
         .replace('/backups/monday', at('monday'));
       await promisify(execFile)('sh', ['-ec', `systemctl() { :; }\n${restore}`]);

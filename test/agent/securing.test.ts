@@ -1,4 +1,4 @@
-// The steps of docs/GUIDE-SECURING.md, with agents that read real files.
+// The steps of docs/SECURITY.md, with agents that read real files.
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes, X509Certificate } from 'node:crypto';
@@ -23,7 +23,7 @@ import { namesAt } from '../support/listed-names.js';
 import { codeIn } from '../support/manual.js';
 import { until } from '../support/until.js';
 
-const GUIDE = 'docs/GUIDE-SECURING.md';
+const GUIDE = 'docs/SECURITY.md';
 const TLS = codeIn(GUIDE, '[tls]');
 
 /** The files of one agent, and the agent while it runs. */

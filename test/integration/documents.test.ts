@@ -48,7 +48,7 @@ describe('the documents', () => {
     const agent = new DisgoverCommand(['agent', '--http', '127.0.0.1:0', '--json']);
     try {
       const { http } = JSON.parse(await agent.line());
-      const asking = program('docs/CLIENT.md', 'new AgentClient()');
+      const asking = program('docs/HTTP.md', 'new AgentClient()');
       const code = asking.replace('new AgentClient()', `new AgentClient({ url: '${http}' })`);
       expect(await linesOf(inline(code))).to.deep.equal(["{ url: 'http://10.0.0.7:8080' }"]);
     } finally {
@@ -58,7 +58,7 @@ describe('the documents', () => {
 
   it('have two programs that find each other from two processes', async () => {
     // At a free port, since others may use the one that is written there.
-    const hosting = program('docs/GUIDE-NAMES.md', "console.log('listening'").replace(
+    const hosting = program('docs/NAMES.md', "console.log('listening'").replace(
       'port: 6742',
       'port: 0',
     );
@@ -68,7 +68,7 @@ describe('the documents', () => {
       port = /^listening .*port: (\d+)/.exec(line)?.[1];
       if (port !== undefined) break;
     }
-    const finding = program('docs/GUIDE-NAMES.md', "seeds: ['tcp://127.0.0.1:6742']").replace(
+    const finding = program('docs/NAMES.md', "seeds: ['tcp://127.0.0.1:6742']").replace(
       '6742',
       port as string,
     );
@@ -80,7 +80,7 @@ describe('the documents', () => {
     const agent = new DisgoverCommand(['agent', '--json', '--http', '127.0.0.1:0']);
     try {
       const { http } = JSON.parse(await agent.line());
-      const shell = /^```sh\n(curl .*?)^```$/ms.exec(readInRoot('docs/GUIDE-NAMES.md'))?.[1] as string;
+      const shell = /^```sh\n(curl .*?)^```$/ms.exec(readInRoot('docs/NAMES.md'))?.[1] as string;
       // npx needs longer to start than the command.
       const disgover = sized(`'${process.execPath}' '${main}'`, 'npx disgover');
       const asking = shell
@@ -111,7 +111,7 @@ describe('the documents', () => {
   });
 
   it('have an arbiter that keeps all laws', async () => {
-    const arbiter = program('docs/GUIDE-ARBITER.md', 'priorityOf');
+    const arbiter = program('docs/ARBITERS.md', 'priorityOf');
     const check = program('docs/TESTING.md', 'assertArbiter').replace(
       /^import .* from '\.\/mine\.mjs';$/m,
       '',
@@ -121,8 +121,8 @@ describe('the documents', () => {
   });
 
   it('have an arbiter under which a later registration loses', async () => {
-    const arbiter = program('docs/GUIDE-ARBITER.md', 'priorityOf');
-    const using = program('docs/GUIDE-ARBITER.md', 'winner').replace(/^import .*priority\.mjs';$/m, '');
+    const arbiter = program('docs/ARBITERS.md', 'priorityOf');
+    const using = program('docs/ARBITERS.md', 'winner').replace(/^import .*priority\.mjs';$/m, '');
     expect(await linesOf(inline(`${arbiter}\n${using}`))).to.deep.equal(['{ priority: 2 }']);
   });
 
@@ -143,7 +143,7 @@ describe('the documents', () => {
 
   it('have a node that keeps its key, and refuses a node without the secret', async () => {
     writeFileSync(join(folder, 'group.secret'), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
-    const started = inFolder(program('docs/ACCESS.md', 'admit:'));
+    const started = inFolder(program('docs/SECURITY.md', 'admit:'));
     const rest = `const options = { transport: tcp(), group: 'shop-production', seeds: [node.contact] };
       const stranger = await Disgover.start({ ...options, logger: { debug() {}, info() {}, warn() {}, error() {} } });
       console.log(stranger.state, await stranger.find('Zg==').catch(({ cause }) => cause.code));

@@ -18,7 +18,8 @@ import { startBeside } from '../support/agents.js';
 import { pair, pem } from '../support/certificates.js';
 import { expectCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
-import { linesOf, readInRoot } from '../support/programs.js';
+import { codeIn } from '../support/manual.js';
+import { linesOf } from '../support/programs.js';
 import { until } from '../support/until.js';
 
 const host = '127.0.0.1';
@@ -574,7 +575,7 @@ describe('the resolver', () => {
   });
 
   it('works as in the sample program of its manual', async () => {
-    const program = /^```js\n(.*?)^```$/ms.exec(readInRoot('docs/RESOLVER.md'))?.[1] as string;
+    const program = codeIn('docs/NAMES.md', '/invoices');
     expect(await linesOf(['--input-type=module', '--eval', program])).to.deep.equal(['billing /invoices']);
   });
 });

@@ -10,11 +10,11 @@ import { readInRoot } from './programs.js';
 
 export const execute = (program: string, args: readonly string[]) => promisify(execFile)(program, args);
 
-/** The first code block below a heading of docs/DNS.md, with `port` in place of the agent's port. */
+/** The first code block below a heading of docs/NAMES.md, with `port` in place of the agent's port. */
 export function fromManual(heading: string, port: number): string {
-  const section = readInRoot('docs/DNS.md').split(`# ${heading}\n`)[1] ?? '';
+  const section = readInRoot('docs/NAMES.md').split(`# ${heading}\n`)[1] ?? '';
   const block = /^```\w*\n(.*?)^```$/ms.exec(section)?.[1];
-  if (block === undefined) throw new Error(`docs/DNS.md has no code below "${heading}"`);
+  if (block === undefined) throw new Error(`docs/NAMES.md has no code below "${heading}"`);
   return block.replaceAll('8653', `${port}`);
 }
 

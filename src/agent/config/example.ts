@@ -1,9 +1,9 @@
-// Generates disgover.example.toml and the table of keys in docs/CONFIGURATION.md.
+// Generates disgover.example.toml and the table of keys in docs/AGENT.md.
 
 import { type Key, keyNames, keys, plain } from './keys.js';
 
 const HEAD = `# The configuration of \`disgover agent --config disgover.toml\`.
-# Every key is optional; those below show an example each. docs/CONFIGURATION.md explains them.
+# Every key is optional; those below show an example each. docs/AGENT.md explains them.
 # A flag or a variable wins over this file. SIGHUP reads it again.
 `;
 

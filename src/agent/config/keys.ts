@@ -1,5 +1,5 @@
 // All configuration keys. Flags, environment variables, the TOML file, its example and the table in
-// docs/CONFIGURATION.md derive from this table.
+// docs/AGENT.md derive from this table.
 
 import { limits } from '../../base/limits.js';
 import { defaultSizes, orderRanges } from '../../control/orders/order-sizes.js';
