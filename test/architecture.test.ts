@@ -122,7 +122,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
     },
   ],
   'a node without a cluster loads nothing of it': [
-    'src/node/engine.ts → src/cluster/exchange.ts',
+    'src/node/engine.ts → src/cluster/gossip/exchange.ts',
     reserved(
       ['src/cluster/'],
       ...['src/cluster/', 'src/control/', 'src/agent/', 'src/cli/', 'src/client/', 'src/resolve/'],
@@ -145,7 +145,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       )(arrow),
   ],
   'the client of an agent rests on errors, ids and signals, and knows the engine by its types': [
-    'src/client/agent-client.ts → src/cluster/changes.ts',
+    'src/client/agent-client.ts → src/cluster/list/changes.ts',
     (arrow) =>
       !arrow.isType && only(['src/client/'], ...base, 'src/base/id/', 'src/base/runtime/abort.ts')(arrow),
   ],
@@ -170,7 +170,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       )(arrow),
   ],
   'a cluster reaches its node by the contract of extensions': [
-    'src/cluster/exchange.ts → src/dht/routing/routing.ts',
+    'src/cluster/gossip/exchange.ts → src/dht/routing/routing.ts',
     (arrow) =>
       !(arrow.isType && arrow.to === 'src/node/disgover.ts') &&
       only(
@@ -184,7 +184,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       )(arrow),
   ],
   'members and the directory of a cluster do not know each other, nor the exchange between them': [
-    'src/cluster/members/members.ts → src/cluster/codec.ts',
+    'src/cluster/members/members.ts → src/cluster/wire/codec.ts',
     (arrow) =>
       ['src/cluster/members/', 'src/cluster/directory/'].some(
         (part) => isIn(arrow.from, part) && isIn(arrow.to, 'src/cluster/') && !isIn(arrow.to, part),

@@ -16,7 +16,7 @@ export { EncodedContact } from '../src/base/wire/contact-codec.js';
 export { decode } from '../src/base/wire/decode.js';
 export { encode } from '../src/base/wire/encode.js';
 export { Kind } from '../src/base/wire/messages.js';
-export { GossipTimer } from '../src/cluster/gossip-timer.js';
+export { GossipTimer } from '../src/cluster/gossip/gossip-timer.js';
 export { claimBytes } from '../src/cluster/members/claim.js';
 export { Members } from '../src/cluster/members/members.js';
 export { areNeighbours, hashOf } from '../src/cluster/members/neighbours.js';

@@ -2,7 +2,7 @@
 
 import type { Alarms } from '../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { GossipTimer } from '../../src/cluster/gossip-timer.js';
+import type { GossipTimer } from '../../src/cluster/gossip/gossip-timer.js';
 import type { claimBytes } from '../../src/cluster/members/claim.js';
 import type { Members } from '../../src/cluster/members/members.js';
 import type { areNeighbours, hashOf } from '../../src/cluster/members/neighbours.js';

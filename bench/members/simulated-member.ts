@@ -3,7 +3,7 @@
 import type { Timer } from '../../src/base/contracts/runtime.js';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { GossipTimer } from '../../src/cluster/gossip-timer.js';
+import type { GossipTimer } from '../../src/cluster/gossip/gossip-timer.js';
 import type { Claim } from '../../src/cluster/members/claim.js';
 import type { Member } from '../../src/cluster/members/member-list.js';
 import type { Members } from '../../src/cluster/members/members.js';

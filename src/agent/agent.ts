@@ -7,7 +7,7 @@ import { DisgoverError, detailOf, shown } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
-import type { AgentRows } from '../cluster/agent-rows.js';
+import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import { type Cluster, joinAs } from '../cluster/join-cluster.js';
 import {
   backendOfUrl,

@@ -1,6 +1,6 @@
 // Whether the agent knows the cluster's list. Empty answers would make load balancers drop all servers.
 
-import type { AgentRows } from '../cluster/agent-rows.js';
+import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import type { Cluster } from '../cluster/index.js';
 import { isLiving } from '../cluster/members/state.js';
 import { whyOutside } from '../cluster/twins/twins.js';

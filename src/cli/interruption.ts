@@ -3,7 +3,7 @@
 
 import { isatty } from 'node:tty';
 import { DisgoverError } from '../base/errors.js';
-import { Interrupted } from './failure.js';
+import { Interrupted } from './output/failure.js';
 
 const GRACE_MS = { SIGINT: 2_000, SIGTERM: 5_000, SIGHUP: 5_000 } as const;
 

@@ -3,10 +3,10 @@
 
 import type { Command } from 'commander';
 import { DisgoverError } from '../base/errors.js';
-import { exitCodes } from './exit-codes.js';
-import { failureOf } from './failure.js';
 import { deferHangUp, interruption } from './interruption.js';
-import { Output } from './output.js';
+import { exitCodes } from './output/exit-codes.js';
+import { failureOf } from './output/failure.js';
+import { Output } from './output/output.js';
 import { makeProgram } from './program.js';
 
 const args = process.argv.slice(2);

@@ -1,8 +1,8 @@
 // Contacts and changes as an agent shows them.
 
 import type { Contact } from '../base/contracts/contact.js';
-import type { ClusterChange } from '../cluster/changes.js';
 import type { Health as EntryHealth } from '../cluster/directory/row-state.js';
+import type { ClusterChange } from '../cluster/list/changes.js';
 
 export type { EntryHealth };
 

@@ -3,8 +3,8 @@
 export type { Contact, ContactInput } from '../base/contracts/contact.js';
 export { DisgoverError, type ErrorCode } from '../base/errors.js';
 export { type ContactId, type IdInput, idOf } from '../base/id/contact-id.js';
-export type { ClusterChange } from '../cluster/changes.js';
 export type { Office, Order } from '../cluster/control/orders.js';
+export type { ClusterChange } from '../cluster/list/changes.js';
 export type { Member } from '../cluster/member.js';
 export type { BootstrapReport } from '../dht/bootstrap/report.js';
 export type { LookupTrace } from '../dht/lookup/trace.js';

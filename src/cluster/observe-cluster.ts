@@ -6,16 +6,16 @@ import type { ContactId } from '../base/id/contact-id.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
-import { AntiEntropy } from './anti-entropy.js';
 import { attach, mayKnowOnlySeed, meetNeighbours } from './attach.js';
-import type { ClusterChange } from './changes.js';
-import type { WatchOptions } from './cluster-list.js';
-import { ClusterList } from './cluster-list.js';
-import { type Item, readItems, TAG } from './codec.js';
 import { CONTROL } from './directory/control-origin.js';
-import type { Unhealthy } from './health-list.js';
+import { AntiEntropy } from './gossip/anti-entropy.js';
+import type { ClusterChange } from './list/changes.js';
+import type { WatchOptions } from './list/cluster-list.js';
+import { ClusterList } from './list/cluster-list.js';
+import type { Unhealthy } from './list/health-list.js';
 import type { Member } from './member.js';
 import { MemberList } from './members/member-list.js';
+import { type Item, readItems, TAG } from './wire/codec.js';
 
 /** Time between two comparisons. For equal lists, each costs about 100 bytes. */
 const PERIOD_MS = 500;

@@ -1,8 +1,8 @@
 // The notices of a running agent about its control plane, in virtual time.
 
 import { expect } from 'chai';
-import { AgentLog } from '../../src/cli/agent-log.js';
-import type { Output } from '../../src/cli/output.js';
+import { AgentLog } from '../../src/cli/output/agent-log.js';
+import type { Output } from '../../src/cli/output/output.js';
 import { World } from '../histories/machine.js';
 
 describe('the log of an agent', () => {

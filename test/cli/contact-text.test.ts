@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { contactLines, idText, notFoundText } from '../../src/cli/contact-text.js';
+import { contactLines, idText, notFoundText } from '../../src/cli/output/contact-text.js';
 import { contactIdOfBytes, idOf, parseContactId } from '../../src/index.js';
 
 describe('idText', () => {

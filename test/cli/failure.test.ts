@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { CommanderError } from 'commander';
 import { DisgoverError, type FaultCode } from '../../src/base/errors.js';
-import { exitCodeOf, exitCodeOfSeeds } from '../../src/cli/exit-codes.js';
-import { failureOf, Interrupted, NegativeAnswer, SeedsRefused } from '../../src/cli/failure.js';
+import { exitCodeOf, exitCodeOfSeeds } from '../../src/cli/output/exit-codes.js';
+import { failureOf, Interrupted, NegativeAnswer, SeedsRefused } from '../../src/cli/output/failure.js';
 
 describe('exitCodeOf', () => {
   const cases: [number, FaultCode[]][] = [

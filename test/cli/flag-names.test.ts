@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { inFlags } from '../../src/cli/flag-names.js';
+import { inFlags } from '../../src/cli/output/flag-names.js';
 
 describe('inFlags', () => {
   it('says that another service answers, if its first bytes were read as a frame length', () => {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ErrorCode } from '../../src/base/errors.js';
-import { type Input, readJson } from '../../src/cli/json-input.js';
+import { type Input, readJson } from '../../src/cli/input/json-input.js';
 import { expectCode } from '../support/expect-code.js';
 
 /** Another program's output, in two pieces. */

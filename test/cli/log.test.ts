@@ -5,7 +5,7 @@ import { expect } from 'chai';
 describe('logAt', () => {
   it('keeps secrets out of the log', async () => {
     const program = `
-      import { logAt } from './src/cli/log.ts';
+      import { logAt } from './src/cli/output/log.ts';
       const headers = { authorization: 'Bearer s3cret', accept: 'all' };
       logAt('info').info({ token: 's3cret', group: { secret: 's3cret' }, request: { headers } }, 'said');
       logAt('info').debug({}, 'not said');`;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { DisgoverError, faultOfPeer } from '../../src/base/errors.js';
-import { Notices } from '../../src/cli/notices.js';
+import { Notices } from '../../src/cli/output/notices.js';
 import { Events } from '../../src/dht/events.js';
 
 const SEED = { type: 'tcp', host: '10.0.0.7', port: 6742 };

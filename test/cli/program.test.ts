@@ -1,9 +1,9 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { type Failure, failureOf } from '../../src/cli/failure.js';
-import { Output } from '../../src/cli/output.js';
+import { parseRegistration } from '../../src/cli/input/registration.js';
+import { type Failure, failureOf } from '../../src/cli/output/failure.js';
+import { Output } from '../../src/cli/output/output.js';
 import { makeProgram } from '../../src/cli/program.js';
-import { parseRegistration } from '../../src/cli/registration.js';
 import { idOf } from '../../src/index.js';
 import { freePort } from '../support/free-port.js';
 

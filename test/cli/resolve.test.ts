@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { type Agent, startAgent } from '../../src/agent/index.js';
-import { failureOf } from '../../src/cli/failure.js';
-import { Output } from '../../src/cli/output.js';
+import { failureOf } from '../../src/cli/output/failure.js';
+import { Output } from '../../src/cli/output/output.js';
 import { makeProgram } from '../../src/cli/program.js';
 import { AgentClient } from '../../src/client/index.js';
 import { Disgover, idOf } from '../../src/index.js';

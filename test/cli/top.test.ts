@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import pc from 'picocolors';
-import { ClusterState } from '../../src/cli/cluster-state.js';
+import { ClusterState } from '../../src/cli/requests/cluster-state.js';
 import { Activity } from '../../src/cli/top/activity.js';
 import type { ControlPlane } from '../../src/cli/top/control-plane.js';
 import { view } from '../../src/cli/top/view.js';

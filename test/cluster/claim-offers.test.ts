@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { ExtensionHost } from '../../src/base/contracts/extension.js';
-import { ClaimOffers, TAKES_OFFERS } from '../../src/cluster/claim-offers.js';
-import { type Item, MessageBuilder, readItems } from '../../src/cluster/codec.js';
+import { ClaimOffers, TAKES_OFFERS } from '../../src/cluster/gossip/claim-offers.js';
 import { type Claim, fingerprintOf } from '../../src/cluster/members/claim.js';
+import { type Item, MessageBuilder, readItems } from '../../src/cluster/wire/codec.js';
 import { idOf } from '../support/ids.js';
 import { claimOn, memberContact } from '../support/members.js';
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { type Item, itemBytes, MessageBuilder, readItems } from '../../src/cluster/codec.js';
 import { GROUPS } from '../../src/cluster/directory/tombstones.js';
 import type { MemberState } from '../../src/cluster/members/state.js';
+import { type Item, itemBytes, MessageBuilder, readItems } from '../../src/cluster/wire/codec.js';
 import { contactId, encodedContact } from '../support/arbitraries.js';
 import { batch, batchWithStates, plain, tombstone, u32 } from '../support/cluster-items.js';
 import { bytesOfHex, hexOf, readVectors } from '../support/vectors.js';

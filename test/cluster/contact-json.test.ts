@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { utf8 } from '../../src/base/id/bytes.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { jsonOf } from '../../src/cluster/contact-json.js';
+import { jsonOf } from '../../src/cluster/wire/contact-json.js';
 
 describe('jsonOf', () => {
   const id = Uint8Array.of(3, 1, 2, 3);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Feed, Reader } from '../../src/cluster/feed.js';
+import { Feed, Reader } from '../../src/cluster/list/feed.js';
 
 /** A feed of sums, of which three changes are kept. */
 const feedOf = (...numbers: number[]) => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
-import { Meetings } from '../../src/cluster/meetings.js';
+import { Meetings } from '../../src/cluster/gossip/meetings.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { idOf } from '../support/ids.js';
 import { memberContact } from '../support/members.js';

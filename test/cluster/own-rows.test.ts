@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import { limits } from '../../src/base/limits.js';
 import { Directory } from '../../src/cluster/directory/directory.js';
-import { OwnRows } from '../../src/cluster/own-rows.js';
+import { OwnRows } from '../../src/cluster/hosting/own-rows.js';
 import { LocalRegistrations } from '../../src/dht/contacts/local-registrations.js';
 import { encodedOf } from '../support/contacts.js';
 import { idOf } from '../support/ids.js';

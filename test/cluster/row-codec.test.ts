@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { type Item, itemBytes, readItems } from '../../src/cluster/codec.js';
 import { type Batch, split } from '../../src/cluster/directory/batch.js';
 import type { RowState } from '../../src/cluster/directory/row-state.js';
+import { type Item, itemBytes, readItems } from '../../src/cluster/wire/codec.js';
 import { idOf } from '../../src/index.js';
 import { batch, batchWithStates, plain, tombstone } from '../support/cluster-items.js';
 

@@ -3,7 +3,7 @@ import { signed } from '../../arbiters/signed.js';
 import { Refusal } from '../../src/base/errors.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { hashOf, type Tombstone } from '../../src/cluster/directory/tombstones.js';
-import { RowRules } from '../../src/cluster/row-rules.js';
+import { RowRules } from '../../src/cluster/list/row-rules.js';
 import { contactIdOfBytes, Disgover, idOf } from '../../src/index.js';
 import { Hub, memory } from '../../transports/memory/index.js';
 import { identityOf } from '../histories/machine.js';

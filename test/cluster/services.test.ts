@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { Directory } from '../../src/cluster/directory/directory.js';
-import { ServiceList } from '../../src/cluster/service-list.js';
-import { Services, service } from '../../src/cluster/services.js';
+import { ServiceList } from '../../src/cluster/list/service-list.js';
+import { Services, service } from '../../src/cluster/list/services.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { type Item, itemBytes } from '../../src/cluster/codec.js';
+import { type Item, itemBytes } from '../../src/cluster/wire/codec.js';
 import type { ExtensionHost } from '../../src/index.js';
 import { count, listed, names, SimulatedClusters } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect } from 'chai';
 import type { Agent } from '../../src/agent/index.js';
-import { transportText } from '../../src/cli/contact-text.js';
+import { transportText } from '../../src/cli/output/contact-text.js';
 import { AgentClient } from '../../src/client/index.js';
 import { startBeside } from '../support/agents.js';
 import { built, Command, main } from '../support/command.js';

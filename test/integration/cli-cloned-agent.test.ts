@@ -1,7 +1,7 @@
 import { cpSync, rmSync } from 'node:fs';
 import { expect } from 'chai';
 import type { Agent } from '../../src/agent/index.js';
-import { transportText } from '../../src/cli/contact-text.js';
+import { transportText } from '../../src/cli/output/contact-text.js';
 import { AgentClient } from '../../src/client/index.js';
 import { startBeside } from '../support/agents.js';
 import { built, run } from '../support/command.js';

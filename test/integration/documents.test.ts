@@ -58,10 +58,7 @@ describe('the documents', () => {
 
   it('have two programs that find each other from two processes', async () => {
     // At a free port, since others may use the one that is written there.
-    const hosting = program('docs/NAMES.md', "console.log('listening'").replace(
-      'port: 6742',
-      'port: 0',
-    );
+    const hosting = program('docs/NAMES.md', "console.log('listening'").replace('port: 6742', 'port: 0');
     host = spawn(process.execPath, inline(hosting), { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
     let port: string | undefined;
     for await (const line of createInterface({ input: host.stdout as NodeJS.ReadableStream })) {

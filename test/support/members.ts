@@ -3,7 +3,7 @@
 import type { MembersParts } from '../../bench/members/parts.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { GossipTimer } from '../../src/cluster/gossip-timer.js';
+import { GossipTimer } from '../../src/cluster/gossip/gossip-timer.js';
 import { type Claim, claimBytes } from '../../src/cluster/members/claim.js';
 import { Members } from '../../src/cluster/members/members.js';
 import { areNeighbours, hashOf } from '../../src/cluster/members/neighbours.js';

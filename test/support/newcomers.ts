@@ -1,9 +1,9 @@
 // Counts the rows that the leader of the control plane sends to a newcomer, in virtual time.
 
 import { decode } from '../../src/base/wire/decode.js';
-import { readItems, TAG } from '../../src/cluster/codec.js';
 import { CONTROL } from '../../src/cluster/directory/control-origin.js';
 import { joinCluster } from '../../src/cluster/index.js';
+import { readItems, TAG } from '../../src/cluster/wire/codec.js';
 import type { Link, Transport } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { controlled } from './controlled-clusters.js';

@@ -1,8 +1,8 @@
 // The maintenance of a whole agent. It is stored once, and covers all records without changing them.
 
 import { sleep } from '../../base/runtime/sleep.js';
-import type { AgentRows } from '../../cluster/agent-rows.js';
 import { unhealthy } from '../../cluster/directory/row-state.js';
+import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import type { Logger, Runtime } from '../../index.js';
 import type { Store } from '../store/store.js';
 import type { Records } from './records.js';

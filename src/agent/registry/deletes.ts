@@ -1,7 +1,7 @@
 // Deletes an entity at any agent: its own record, and the rows of other hosts by tombstones.
 
-import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
+import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
 import { type Contact, type ContactId, type Disgover, DisgoverError, type FindOptions } from '../../index.js';
 import type { Preconditions, WriteOptions } from './preconditions.js';

@@ -1,9 +1,9 @@
 // Registers or changes an entity: probes its new checks, chooses its version, and ends its rivals.
 
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Health } from '../../cluster/directory/row-state.js';
+import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import {
   type Contact,
   type ContactId,

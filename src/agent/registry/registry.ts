@@ -1,10 +1,10 @@
 // The registrations of this agent, for all its interfaces. Each write becomes an event of a record.
 
 import type { Cidr } from '../../base/address/cidr.js';
-import type { AgentRows, RowListener } from '../../cluster/agent-rows.js';
 import type { Row } from '../../cluster/directory/batch.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
+import type { AgentRows, RowListener } from '../../cluster/hosting/agent-rows.js';
 import { startOf } from '../../cluster/twins/process.js';
 import {
   bytesOfContactId,

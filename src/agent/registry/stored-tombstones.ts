@@ -2,8 +2,8 @@
 // so they wait until it meets a member of that run.
 
 import type { ContactId } from '../../base/id/contact-id.js';
-import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
+import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import type { Store } from '../store/store.js';
 
 export interface StoredTombstonesParts {

@@ -14,13 +14,13 @@ import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
-import { AgentLog } from '../agent-log.js';
-import { configFlag, sourcesOf } from '../config-flags.js';
-import { transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { Interrupted } from '../failure.js';
-import { keyFlag, tokenFlag } from '../flags.js';
+import { configFlag, sourcesOf } from '../input/config-flags.js';
+import { keyFlag, tokenFlag } from '../input/flags.js';
 import { aborted, handleHangUp } from '../interruption.js';
+import { AgentLog } from '../output/agent-log.js';
+import { transportText } from '../output/contact-text.js';
+import { Interrupted } from '../output/failure.js';
 
 const NOTES = `
 Each flag is also a key of the configuration file and a variable DISGOVER_….

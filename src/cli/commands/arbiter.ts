@@ -5,11 +5,11 @@ import { quote } from '../../base/errors.js';
 import type { ContactInput } from '../../index.js';
 import { parseJson } from '../../io/files/parse-json.js';
 import { readFileBytes } from '../../io/files/read-file.js';
-import { checkFile } from '../arbiter-check.js';
+import { checkFile } from '../arbiter/arbiter-check.js';
 import type { Context } from '../context.js';
-import { NegativeAnswer } from '../failure.js';
-import { flag, parseInteger, timeoutFlag } from '../flags.js';
-import { writtenContact } from '../registration.js';
+import { flag, parseInteger, timeoutFlag } from '../input/flags.js';
+import { writtenContact } from '../input/registration.js';
+import { NegativeAnswer } from '../output/failure.js';
 
 interface Flags {
   readonly samples?: string;

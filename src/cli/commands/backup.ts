@@ -4,10 +4,10 @@ import type { Command } from 'commander';
 import { planBackup } from '../../agent/backup/plan-backup.js';
 import { writeBackup } from '../../agent/backup/write-backup.js';
 import { readConfigFile } from '../../agent/config/config-file.js';
-import { configFlag, sourcesOf } from '../config-flags.js';
 import type { Context } from '../context.js';
-import { keyFlag } from '../flags.js';
-import { aligned, printable } from '../output.js';
+import { configFlag, sourcesOf } from '../input/config-flags.js';
+import { keyFlag } from '../input/flags.js';
+import { aligned, printable } from '../output/output.js';
 
 const NOTES = `
 Run it on the agent's host, with the agent's configuration file, variables or

@@ -5,14 +5,14 @@ import type { Command } from 'commander';
 import { DisgoverError, quote } from '../../base/errors.js';
 import type { AgentClient, Control, Member } from '../../client/index.js';
 import { withoutPassword } from '../../control/backends/store-url.js';
-import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import { transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { controlText } from '../control-text.js';
-import { timeoutFlag } from '../flags.js';
-import { aligned, printable } from '../output.js';
-import { askOnlyAgent } from '../question.js';
-import type { Call } from '../temporary-node.js';
+import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
+import { timeoutFlag } from '../input/flags.js';
+import { transportText } from '../output/contact-text.js';
+import { controlText } from '../output/control-text.js';
+import { aligned, printable } from '../output/output.js';
+import { askOnlyAgent } from '../requests/question.js';
+import type { Call } from '../requests/temporary-node.js';
 
 const NOTES = `
 approve, deny, remove and epoch need an agent that is a controller: name it with

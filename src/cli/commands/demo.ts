@@ -9,8 +9,8 @@ import type { Context } from '../context.js';
 import { DemoProcess } from '../demo/demo-process.js';
 import { Stage } from '../demo/stage.js';
 import { type Cast, names, runStory } from '../demo/story.js';
-import { NegativeAnswer } from '../failure.js';
 import { aborted, bounded, throwIfInterrupted } from '../interruption.js';
+import { NegativeAnswer } from '../output/failure.js';
 
 /** A generous limit for slow machines. The tour takes some seconds. */
 const STORY_MS = 180_000;

@@ -2,13 +2,13 @@
 
 import type { Command } from 'commander';
 import type { AgentClient, ContactId } from '../../client/index.js';
-import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import { idText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { nameFlag, targetOf, timeoutFlag } from '../flags.js';
-import { missAtAgent, notFound } from '../miss.js';
-import { askOnlyAgent } from '../question.js';
-import type { Call } from '../temporary-node.js';
+import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
+import { nameFlag, targetOf, timeoutFlag } from '../input/flags.js';
+import { idText } from '../output/contact-text.js';
+import { missAtAgent, notFound } from '../output/miss.js';
+import { askOnlyAgent } from '../requests/question.js';
+import type { Call } from '../requests/temporary-node.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;

@@ -14,18 +14,18 @@ import type {
   SourceReport,
   Warning,
 } from '../../index.js';
-import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import { idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { controlText } from '../control-text.js';
-import { exitCodeOfSeeds, exitCodes } from '../exit-codes.js';
-import { SeedsRefused } from '../failure.js';
-import { inFlags } from '../flag-names.js';
-import { timeoutFlag } from '../flags.js';
+import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
+import { timeoutFlag } from '../input/flags.js';
+import { addNodeFlags, type NodeFlags } from '../input/node-flags.js';
 import { bounded } from '../interruption.js';
-import { addNodeFlags, type NodeFlags } from '../node-flags.js';
-import { askAgent, asksNetwork } from '../question.js';
-import type { Call } from '../temporary-node.js';
+import { idText, transportText } from '../output/contact-text.js';
+import { controlText } from '../output/control-text.js';
+import { exitCodeOfSeeds, exitCodes } from '../output/exit-codes.js';
+import { SeedsRefused } from '../output/failure.js';
+import { inFlags } from '../output/flag-names.js';
+import { askAgent, asksNetwork } from '../requests/question.js';
+import type { Call } from '../requests/temporary-node.js';
 
 type Flags = NodeFlags & AgentFlags;
 
@@ -50,7 +50,7 @@ export function define(command: Command, context: Context): void {
     .addHelpText('after', NOTES)
     .action(async ({ cluster: _, ...flags }: Flags) => {
       const report = asksNetwork(flags)
-        ? await (await import('../temporary-node.js')).withTemporaryNode(flags, context, examine)
+        ? await (await import('../requests/temporary-node.js')).withTemporaryNode(flags, context, examine)
         : await askAgent(flags, context, reportOfAgent);
       output.result(report, linesOf);
       if (report.health?.twin?.isFirst === false)

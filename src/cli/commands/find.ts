@@ -5,12 +5,12 @@ import { shownContact } from '../../agent/http/shown.js';
 import { parseAge } from '../../base/duration.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Contact } from '../../client/index.js';
-import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { flag, nameFlag, parseCount, pathsFlag, targetOf } from '../flags.js';
+import { flag, nameFlag, parseCount, pathsFlag, targetOf } from '../input/flags.js';
 import { throwIfInterrupted } from '../interruption.js';
-import { type Miss, missAtAgent, notFound } from '../miss.js';
-import { type AskFlags, addAskFlags, ask, askOnlyNetwork } from '../question.js';
+import { contactLines, idText } from '../output/contact-text.js';
+import { type Miss, missAtAgent, notFound } from '../output/miss.js';
+import { type AskFlags, addAskFlags, ask, askOnlyNetwork } from '../requests/question.js';
 
 interface Flags extends AskFlags {
   readonly name?: ContactId;
@@ -65,7 +65,7 @@ export function define(command: Command, context: Context): void {
           const endsAt = performance.now() + call.timeoutMs;
           const contact = await node.find(target, { ...call, ...wanted, agree, paths });
           if (contact) return { contact };
-          const { missInCluster } = await import('../observed-cluster.js');
+          const { missInCluster } = await import('../requests/observed-cluster.js');
           const timeoutMs = Math.max(1, Math.ceil(endsAt - performance.now()));
           return missInCluster(node, target, { ...call, timeoutMs });
         },

@@ -8,7 +8,6 @@ import { version } from '../../agent/version.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { cellsOf, type HopsOptions } from '../../testing/hops/cells.js';
 import type { Context } from '../context.js';
-import { flag, parseInteger } from '../flags.js';
 import { csvOf } from '../hops/csv.js';
 import { flagOf, parameterFlags, parseList } from '../hops/flags.js';
 import { digestOfArbiter, digestOfProgram, type InputFlags, readSetting } from '../hops/inputs.js';
@@ -18,6 +17,7 @@ import { reportPage } from '../hops/report/page.js';
 import { digestOf, SavedCells } from '../hops/saved-cells.js';
 import { runSweep } from '../hops/sweep.js';
 import { terminalLines } from '../hops/terminal.js';
+import { flag, parseInteger } from '../input/flags.js';
 
 /** The flags that decide the results. */
 type SweepFlags = Omit<HopsOptions, keyof InputFlags> & InputFlags;

@@ -4,14 +4,14 @@ import { type Command, Option } from 'commander';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { AgentClient, Decision } from '../../client/index.js';
-import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import { checkEnd } from '../cluster-source.js';
 import type { Context } from '../context.js';
-import { decisionLine } from '../decision-text.js';
-import { timeoutFlag } from '../flags.js';
-import { jsonText } from '../output.js';
-import { askOnlyAgent } from '../question.js';
-import type { Call } from '../temporary-node.js';
+import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
+import { timeoutFlag } from '../input/flags.js';
+import { decisionLine } from '../output/decision-text.js';
+import { jsonText } from '../output/output.js';
+import { checkEnd } from '../requests/cluster-source.js';
+import { askOnlyAgent } from '../requests/question.js';
+import type { Call } from '../requests/temporary-node.js';
 
 interface Flags extends AgentFlags {
   readonly follow?: boolean;

@@ -7,11 +7,11 @@ import { quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { HealthFilter } from '../../client/index.js';
 import type { Contact } from '../../index.js';
-import { type Listing, listed, printList } from '../cluster-table.js';
-import { healthCells, idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { healthFlag, whereFlag } from '../flags.js';
-import { type AskFlags, addAskFlags } from '../question.js';
+import { healthFlag, whereFlag } from '../input/flags.js';
+import { type Listing, listed, printList } from '../output/cluster-table.js';
+import { healthCells, idText, transportText } from '../output/contact-text.js';
+import { type AskFlags, addAskFlags } from '../requests/question.js';
 
 interface Flags extends AskFlags, HealthFilter {
   readonly where?: readonly Pair[];

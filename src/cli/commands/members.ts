@@ -5,13 +5,13 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import type { AgentClient } from '../../client/index.js';
 import type { Guest, Member } from '../../cluster/index.js';
 import { memberStates, summedUp } from '../../cluster/member-states.js';
-import { addAgentFlags } from '../agent-flags.js';
-import { type Listing, printChanges, printList } from '../cluster-table.js';
-import { rolesText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { listFlag, timeoutFlag, watchFlag } from '../flags.js';
-import { type AskFlags, addAskFlags, askOnlyAgent } from '../question.js';
-import type { Call } from '../temporary-node.js';
+import { addAgentFlags } from '../input/agent-flags.js';
+import { listFlag, timeoutFlag, watchFlag } from '../input/flags.js';
+import { type Listing, printChanges, printList } from '../output/cluster-table.js';
+import { rolesText, transportText } from '../output/contact-text.js';
+import { type AskFlags, addAskFlags, askOnlyAgent } from '../requests/question.js';
+import type { Call } from '../requests/temporary-node.js';
 
 const members: Listing<Member | Guest> = {
   head: ['state', 'address', 'roles', 'tags', 'id'],

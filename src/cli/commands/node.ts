@@ -13,14 +13,14 @@ import {
 import { defined } from '../../agent/defined.js';
 import { type Contact, Disgover, DisgoverError, type Logger } from '../../index.js';
 import { isSourceUrl } from '../../sources/source-of-url.js';
-import { idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { choiceFlag } from '../flags.js';
-import { optionsOfFlags } from '../group-options.js';
+import { choiceFlag } from '../input/flags.js';
+import { optionsOfFlags } from '../input/group-options.js';
+import { addNodeFlags, type NodeFlags } from '../input/node-flags.js';
+import { seedsOption, seedTexts } from '../input/seeds.js';
 import { aborted, throwIfInterrupted } from '../interruption.js';
-import { addNodeFlags, type NodeFlags } from '../node-flags.js';
-import { ALONE, Notices } from '../notices.js';
-import { seedsOption, seedTexts } from '../seeds.js';
+import { idText, transportText } from '../output/contact-text.js';
+import { ALONE, Notices } from '../output/notices.js';
 
 const NOTES = `
 --register takes {"name": "printer", "data": {"room": 7}}, which others find with
@@ -44,7 +44,7 @@ export function define(command: Command, context: Context): void {
     .addHelpText('after', NOTES)
     .action(async ({ logLevel, ...flags }: NodeFlags & { readonly logLevel?: LogLevel }) => {
       checkClusterFlags(flags);
-      const log = logLevel && (await import('../log.js')).logAt(logLevel);
+      const log = logLevel && (await import('../output/log.js')).logAt(logLevel);
       const notice = (text: string) => (log ? log.warn({}, text) : output.notice(text));
       if (flags.listen?.some(needsRoot)) notice(RUNNING_AS_ROOT);
       const seeds = seedTexts(flags.seed).filter((text) => !isSourceUrl(text));

@@ -2,12 +2,12 @@
 
 import type { Command } from 'commander';
 import type { Orders } from '../../client/index.js';
-import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import { transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { timeoutFlag } from '../flags.js';
-import { aligned } from '../output.js';
-import { askOnlyAgent } from '../question.js';
+import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
+import { timeoutFlag } from '../input/flags.js';
+import { transportText } from '../output/contact-text.js';
+import { aligned } from '../output/output.js';
+import { askOnlyAgent } from '../requests/question.js';
 
 export function define(command: Command, context: Context): void {
   command.description(

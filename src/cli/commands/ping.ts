@@ -3,14 +3,14 @@
 import type { Command } from 'commander';
 import { parseAddress } from '../../dht/bootstrap/seed.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
-import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { NegativeAnswer } from '../failure.js';
-import { nameFlag, targetOf, timeoutFlag } from '../flags.js';
-import { addGroupFlags } from '../group-flags.js';
+import { nameFlag, targetOf, timeoutFlag } from '../input/flags.js';
+import { addGroupFlags } from '../input/group-flags.js';
 import { bounded } from '../interruption.js';
-import { milliseconds } from '../output.js';
-import { type ClientFlags, withTemporaryNode } from '../temporary-node.js';
+import { contactLines, idText } from '../output/contact-text.js';
+import { NegativeAnswer } from '../output/failure.js';
+import { milliseconds } from '../output/output.js';
+import { type ClientFlags, withTemporaryNode } from '../requests/temporary-node.js';
 
 interface Flags extends Omit<ClientFlags, 'seed'> {
   readonly name?: ContactId;

@@ -5,17 +5,17 @@ import { checkOfUrl } from '../../agent/registry/check.js';
 import { parseDuration } from '../../base/duration.js';
 import { DisgoverError, detailOf, quote } from '../../base/errors.js';
 import type { AgentClient, Check, ContactId, ContactInput } from '../../client/index.js';
-import { holdClaim } from '../claim.js';
-import { connectionNotices } from '../cluster-source.js';
-import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { flag, listFlag, nameFlag, targetOf } from '../flags.js';
+import { flag, listFlag, nameFlag, targetOf } from '../input/flags.js';
+import { readJson } from '../input/json-input.js';
+import { writtenContact, writtenInstance } from '../input/registration.js';
 import { throwIfInterrupted } from '../interruption.js';
-import { readJson } from '../json-input.js';
-import { failingText, healthAtAgent } from '../miss.js';
-import { type AskFlags, addAskFlags, askOnlyAgent, asksNetwork } from '../question.js';
-import { writtenContact, writtenInstance } from '../registration.js';
-import type { Call } from '../temporary-node.js';
+import { contactLines, idText } from '../output/contact-text.js';
+import { failingText, healthAtAgent } from '../output/miss.js';
+import { holdClaim } from '../requests/claim.js';
+import { connectionNotices } from '../requests/cluster-source.js';
+import { type AskFlags, addAskFlags, askOnlyAgent, asksNetwork } from '../requests/question.js';
+import type { Call } from '../requests/temporary-node.js';
 
 /** A check, or its JSON as for --data. */
 type CheckFlag = Check | string;

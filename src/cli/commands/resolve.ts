@@ -9,14 +9,14 @@ import type { Contact, ContactId, Disgover } from '../../index.js';
 import { checkReady, namedAtAgent } from '../../resolve/at-agent.js';
 import { type Endpoint, targetOf } from '../../resolve/endpoint.js';
 import { contactsNamed, endpointsOf, otherCase } from '../../resolve/endpoints.js';
-import { linesOf, printChanges, type Table } from '../cluster-table.js';
-import { idText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { NegativeAnswer } from '../failure.js';
-import { watchFlag } from '../flags.js';
-import { failingText, healthAtAgent, unlessRefused } from '../miss.js';
-import { type AskFlags, addAskFlags, ask, askAgent, asksNetwork } from '../question.js';
-import type { Call } from '../temporary-node.js';
+import { watchFlag } from '../input/flags.js';
+import { linesOf, printChanges, type Table } from '../output/cluster-table.js';
+import { idText } from '../output/contact-text.js';
+import { NegativeAnswer } from '../output/failure.js';
+import { failingText, healthAtAgent, unlessRefused } from '../output/miss.js';
+import { type AskFlags, addAskFlags, ask, askAgent, asksNetwork } from '../requests/question.js';
+import type { Call } from '../requests/temporary-node.js';
 
 interface Flags extends AskFlags {
   readonly watch?: boolean;
@@ -93,7 +93,7 @@ async function atAgent(agent: AgentClient, name: string, call: Call): Promise<Na
 
 /** Reads the list of a member. Entities of nodes outside the cluster need a lookup. */
 async function inNetwork(node: Disgover, name: string, call: Call): Promise<Named> {
-  const { observerOf } = await import('../observed-cluster.js');
+  const { observerOf } = await import('../requests/observed-cluster.js');
   const endsAt = performance.now() + call.timeoutMs;
   const observer = await observerOf(node, call);
   const contacts = namedIn(observer?.list() ?? [], name);

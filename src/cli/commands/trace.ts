@@ -2,12 +2,12 @@
 
 import type { Command } from 'commander';
 import type { ContactId, LookupStep, LookupTrace } from '../../index.js';
-import { contactLines } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { nameFlag, pathsFlag, targetOf } from '../flags.js';
-import { type Miss, missAtAgent, notFound } from '../miss.js';
-import { aligned, cut, milliseconds } from '../output.js';
-import { type AskFlags, addAskFlags, ask } from '../question.js';
+import { nameFlag, pathsFlag, targetOf } from '../input/flags.js';
+import { contactLines } from '../output/contact-text.js';
+import { type Miss, missAtAgent, notFound } from '../output/miss.js';
+import { aligned, cut, milliseconds } from '../output/output.js';
+import { type AskFlags, addAskFlags, ask } from '../requests/question.js';
 
 interface Flags extends AskFlags {
   readonly name?: ContactId;
@@ -37,7 +37,7 @@ export function define(command: Command, context: Context): void {
       network: async (node, call) => {
         const trace = await node.trace(target, { ...call, paths });
         if (trace.found === undefined)
-          miss = await (await import('../observed-cluster.js')).missInCluster(node, target, call);
+          miss = await (await import('../requests/observed-cluster.js')).missInCluster(node, target, call);
         return trace;
       },
     });

@@ -3,13 +3,13 @@
 import type { Command } from 'commander';
 import { type Condition, meets } from '../../base/contact-where.js';
 import type { Contact, Member } from '../../client/index.js';
-import { checkEnd, readCluster } from '../cluster-source.js';
-import { printChanges, type Table } from '../cluster-table.js';
-import { idText, rolesText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { whereFlag } from '../flags.js';
-import { jsonText } from '../output.js';
-import { type AskFlags, addAskFlags } from '../question.js';
+import { whereFlag } from '../input/flags.js';
+import { printChanges, type Table } from '../output/cluster-table.js';
+import { idText, rolesText, transportText } from '../output/contact-text.js';
+import { jsonText } from '../output/output.js';
+import { checkEnd, readCluster } from '../requests/cluster-source.js';
+import { type AskFlags, addAskFlags } from '../requests/question.js';
 
 interface Flags extends AskFlags {
   readonly where?: readonly Condition[];

@@ -4,11 +4,11 @@ import type { Command } from 'commander';
 import { Refusal } from '../../base/errors.js';
 import { bytesOfContactId, checkContactId, idOf } from '../../base/id/contact-id.js';
 import type { ContactId } from '../../index.js';
-import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import { idText, MIN_RANDOM_BYTES, nameOf, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { nameFlag, targetOf, timeoutFlag } from '../flags.js';
-import { askOnlyAgent } from '../question.js';
+import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
+import { nameFlag, targetOf, timeoutFlag } from '../input/flags.js';
+import { idText, MIN_RANDOM_BYTES, nameOf, transportText } from '../output/contact-text.js';
+import { askOnlyAgent } from '../requests/question.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;

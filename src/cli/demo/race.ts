@@ -4,7 +4,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { tcp } from '../../../transports/tcp/index.js';
 import { Disgover } from '../../index.js';
-import { transportText } from '../contact-text.js';
+import { transportText } from '../output/contact-text.js';
 import { timed } from './scene.js';
 import type { Stage, Step } from './stage.js';
 

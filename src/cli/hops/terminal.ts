@@ -1,7 +1,7 @@
 // The results of a sweep as lines of text.
 
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
-import { aligned, printable } from '../output.js';
+import { aligned, printable } from '../output/output.js';
 import {
   figuresTable,
   foundText,

@@ -2,7 +2,7 @@
 
 import type { Control, Decision } from '../../client/index.js';
 import type { Context } from '../context.js';
-import { type AskFlags, askAgent, asksNetwork } from '../question.js';
+import { type AskFlags, askAgent, asksNetwork } from '../requests/question.js';
 
 export interface ControlPlane {
   readonly control: Control;

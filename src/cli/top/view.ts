@@ -3,11 +3,11 @@
 import type { Contact, Decision, Member } from '../../client/index.js';
 import type { Guest } from '../../cluster/index.js';
 import { summedUp } from '../../cluster/member-states.js';
-import type { ClusterState } from '../cluster-state.js';
-import { rolesText, transportText } from '../contact-text.js';
-import { controlText } from '../control-text.js';
-import { decisionLine } from '../decision-text.js';
-import { aligned, type Colors, cut, printable } from '../output.js';
+import { rolesText, transportText } from '../output/contact-text.js';
+import { controlText } from '../output/control-text.js';
+import { decisionLine } from '../output/decision-text.js';
+import { aligned, type Colors, cut, printable } from '../output/output.js';
+import type { ClusterState } from '../requests/cluster-state.js';
 import type { ControlPlane } from './control-plane.js';
 
 export interface Size {

@@ -4,7 +4,7 @@ import type { Contact } from '../../base/contracts/contact.js';
 import type { AskOptions, ExtensionHost } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { itemBytes, readItems } from '../codec.js';
+import { itemBytes, readItems } from '../wire/codec.js';
 import type { Authority, JoinRequest } from './authority.js';
 import { isCertified } from './certificate.js';
 import { areRelated, type Decisions, positionIn } from './decisions.js';

@@ -3,7 +3,7 @@
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Disgover } from '../../node/disgover.js';
 import { attach } from '../attach.js';
-import { TAG } from '../codec.js';
+import { TAG } from '../wire/codec.js';
 import { greetingOf, passIn } from './greeting.js';
 
 export interface Pass {

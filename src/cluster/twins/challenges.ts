@@ -4,9 +4,9 @@
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
-import { itemBytes } from '../codec.js';
 import type { Claim } from '../members/claim.js';
 import type { Members } from '../members/members.js';
+import { itemBytes } from '../wire/codec.js';
 import { isDialable, mayBeTwins, startOf } from './process.js';
 import { ANSWER_MS } from './twins.js';
 

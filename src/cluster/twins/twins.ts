@@ -14,11 +14,11 @@ import { picked } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { placeOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { runOf } from '../list/runs.js';
 import { addressOf } from '../member.js';
 import type { Claim } from '../members/claim.js';
 import type { Members } from '../members/members.js';
 import { isLiving } from '../members/state.js';
-import { runOf } from '../runs.js';
 import { isDialable, mayBeTwins, startOf } from './process.js';
 
 /** The timeout for a process that may have crashed. */

@@ -3,8 +3,8 @@
 import { expect } from 'chai';
 import { NameIndex } from '../../../src/agent/dns/name-index.js';
 import type { DnsOptions } from '../../../src/agent/index.js';
-import { Feed } from '../../../src/cluster/feed.js';
 import type { ClusterChange } from '../../../src/cluster/index.js';
+import { Feed } from '../../../src/cluster/list/feed.js';
 import { type Contact, Disgover, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { type Machine, World } from '../../histories/machine.js';

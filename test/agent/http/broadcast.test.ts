@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { Broadcast, type Watcher } from '../../../src/agent/http/watch/broadcast.js';
 import { ChangeFilter, type ChangeQuery } from '../../../src/agent/http/watch/change-filter.js';
 import { limits } from '../../../src/base/limits.js';
-import { Feed } from '../../../src/cluster/feed.js';
 import type { Cluster, ClusterChange } from '../../../src/cluster/index.js';
+import { Feed } from '../../../src/cluster/list/feed.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 
 /** A cluster of which only the changes matter, and one watcher for each query. */

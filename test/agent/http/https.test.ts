@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import type { Agent, HttpOptions } from '../../../src/agent/index.js';
-import { fetchByHttp } from '../../../src/cli/fetch-by-http.js';
+import { fetchByHttp } from '../../../src/cli/requests/fetch-by-http.js';
 import { AgentClient } from '../../../src/client/index.js';
 import { withAgents } from '../../support/agents.js';
 import { mutualTls, pair, pem } from '../../support/certificates.js';

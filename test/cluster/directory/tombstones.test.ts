@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import type { Item } from '../../../src/cluster/codec.js';
 import {
   type Cursor,
   cursorOf,
@@ -10,6 +9,7 @@ import {
   type Tombstone,
   Tombstones,
 } from '../../../src/cluster/directory/tombstones.js';
+import type { Item } from '../../../src/cluster/wire/codec.js';
 import { type ContactId, idOf } from '../../../src/index.js';
 import { readVectors } from '../../support/vectors.js';
 

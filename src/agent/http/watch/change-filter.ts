@@ -2,8 +2,8 @@
 
 import type { Condition } from '../../../base/contact-where.js';
 import type { Runtime } from '../../../base/contracts/runtime.js';
-import { replaced } from '../../../cluster/changes.js';
 import type { Cluster, ClusterChange } from '../../../cluster/index.js';
+import { replaced } from '../../../cluster/list/changes.js';
 import type { Contact } from '../../../index.js';
 import { inTurns, longBytes } from '../long-list.js';
 import { type HealthQuery, meetsShown, shownChange, shownJson } from '../shown.js';

@@ -1,0 +1,65 @@
+// The flags that select an agent and its token. No flag takes the token itself, because every user of the
+// machine can read command lines.
+
+import type { Command } from 'commander';
+import { checkNotEmpty, DisgoverError, quote } from '../../base/errors.js';
+import { AgentClient } from '../../client/index.js';
+import { readFileBytes } from '../../io/files/read-file.js';
+import { readSecretFile } from '../../io/files/read-secret-file.js';
+import { fetchByHttp } from '../requests/fetch-by-http.js';
+import { flag, tokenFlag } from './flags.js';
+
+export interface AgentFlags {
+  readonly agent?: string;
+  readonly tokenFile?: string;
+  readonly timeout?: number;
+}
+
+/** A larger file cannot be a token file. */
+const MAX_BYTES = 4_096;
+
+export function addAgentFlags(command: Command): Command {
+  return command
+    .optionsGroup('Options of the agent:')
+    .addOption(
+      flag('--agent <url>', 'URL of the agent (default: DISGOVER_AGENT, or http://127.0.0.1:8642)', String),
+    )
+    .addOption(flag('--token-file <path>', 'file with the token for the agent (or DISGOVER_TOKEN)', String))
+    .addOption(tokenFlag('use --token-file or DISGOVER_TOKEN'));
+}
+
+/** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`, `ERR_TOKEN_FILE_…`. */
+export async function agentOf({ agent, tokenFile, timeout }: AgentFlags): Promise<AgentClient> {
+  const url = agent ?? process.env.DISGOVER_AGENT;
+  const variable = checkNotEmpty('BAD_OPTION', 'DISGOVER_TOKEN', process.env.DISGOVER_TOKEN);
+  const token = tokenFile === undefined ? variable : await readToken(tokenFile);
+  return new AgentClient({
+    fetch: fetchByHttp(await tlsOfEnvironment()),
+    ...(url && { url }),
+    ...(token && { token }),
+    ...(timeout !== undefined && { timeoutMs: timeout }),
+  });
+}
+
+/** The files for an agent with HTTPS: its authority, and this client's certificate and key. */
+async function tlsOfEnvironment(): Promise<object> {
+  const tls: Record<string, Buffer> = {};
+  for (const name of ['ca', 'cert', 'key']) {
+    const path = process.env[`DISGOVER_AGENT_${name.toUpperCase()}`];
+    if (path) tls[name] = Buffer.from(await readFileBytes(path, 'KEY_FILE_UNREADABLE'));
+  }
+  return tls;
+}
+
+/** Reads the first word of the file, so that the token file of an agent works as well. */
+async function readToken(file: string): Promise<string> {
+  checkNotEmpty('BAD_OPTION', '--token-file', file);
+  const bytes = await readSecretFile(file, 'TOKEN_FILE_MISSING', MAX_BYTES, 'TOKEN_FILE_TOO_LARGE');
+  const [token] = new TextDecoder()
+    .decode(bytes)
+    .replace(/^\s*#.*$/gm, '')
+    .trim()
+    .split(/\s/);
+  if (token) return token;
+  throw new DisgoverError('TOKEN_FILE_EMPTY', `${quote(file)} holds no token`);
+}

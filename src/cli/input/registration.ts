@@ -1,0 +1,49 @@
+// Parses an entity on the command line.
+
+import type { ContactInput } from '../../base/contracts/contact.js';
+import { DisgoverError, quote, typeName } from '../../base/errors.js';
+import { idOf } from '../../base/id/contact-id.js';
+import { parseJson } from '../../io/files/parse-json.js';
+
+/**
+ * `{ "name": "printer", "data": … }` or `{ "id": "cHJpbnRlcg==", "data": … }`. The UTF-8 bytes of a name are
+ * the id. Without name and id, the id is random. Other properties belong to the arbiter.
+ * @throws DisgoverError `ERR_BAD_JSON`, `ERR_BAD_CONTACT`, `ERR_BAD_ID`.
+ */
+export function parseRegistration(text: string): ContactInput {
+  if (/^[\p{L}\d][\p{L}\d._-]*$/u.test(text))
+    throw new DisgoverError('BAD_JSON', `--register: write '{"name": ${quote(text)}}', got ${quote(text)}`);
+  return writtenContact(parseJson(text, '--register'), '--register');
+}
+
+/** `where`: the source, for messages. @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`. */
+export function writtenContact(value: unknown, where: string): ContactInput {
+  if (typeName(value) !== 'object') {
+    throw new DisgoverError('BAD_CONTACT', `${where}: expected object, got ${typeName(value)}`);
+  }
+  const { name, ...contact } = value as ContactInput;
+  if (name === undefined) return contact;
+  if (typeof name !== 'string') {
+    throw new DisgoverError('BAD_CONTACT', `${where}: name: expected string, got ${typeName(name)}`);
+  }
+  if (contact.id !== undefined && contact.id !== idOf(name))
+    throw new DisgoverError('BAD_CONTACT', `${where}: either name or id`);
+  return { ...contact, id: idOf(name) };
+}
+
+/**
+ * Reads the JSON that comes with `--service` alone. It is the whole contact if it has `data`, or a name or id
+ * but no address. Otherwise its unknown fields become the data.
+ */
+export function writtenInstance(value: unknown): unknown {
+  if (typeName(value) !== 'object') return { data: value };
+  const has = (...fields: readonly string[]) => fields.some((field) => Object.hasOwn(value as object, field));
+  if (has('data') || (has('id', 'name') && !has('url', 'address', 'host', 'port'))) return value;
+  const { id, name, service, ttl, check, standby, ...others } = value as ContactInput;
+  const { checks, ...rest } = others;
+  // A field `checks` of another form is data, as in earlier releases.
+  const hasChecks = Array.isArray(checks) && checks.some((one) => typeName(one) === 'object');
+  const data = hasChecks ? rest : others;
+  const terms = { ttl, check, ...(hasChecks && { checks }), standby };
+  return { id, name, service, ...terms, ...(Object.keys(data).length > 0 && { data }) };
+}

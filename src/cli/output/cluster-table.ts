@@ -1,0 +1,152 @@
+// Prints members or contacts as a table, once or at each change.
+
+import type { AgentClient, HealthFilter } from '../../client/index.js';
+import type { ClusterChange } from '../../cluster/index.js';
+import type { Contact } from '../../index.js';
+import type { Context } from '../context.js';
+import { checkEnd, readCluster } from '../requests/cluster-source.js';
+import { ClusterState, firstState } from '../requests/cluster-state.js';
+import { type AskFlags, askAgent, asksNetwork } from '../requests/question.js';
+import type { Call } from '../requests/temporary-node.js';
+import { NegativeAnswer } from './failure.js';
+import { aligned, cut, jsonText, type Output, printable } from './output.js';
+
+/** The items that a command lists, and their columns. */
+export interface Table<Item extends { readonly id: string }> extends HealthFilter {
+  readonly head: readonly string[];
+  items(state: ClusterState): readonly Item[];
+  cells(item: Item): readonly string[];
+  /** Chooses the items that get a row at first, and sums up the others in a line. JSON has all items. */
+  shorten?(items: readonly Item[]): { readonly rows: readonly Item[]; readonly summary: readonly string[] };
+}
+
+export interface Listing<Item extends { readonly id: string }> extends Table<Item> {
+  /** Gets the items from an agent without reading the whole list. */
+  ask(agent: AgentClient, call: Call): Promise<readonly Item[]>;
+  /** The message for an empty list. */
+  readonly none: string;
+  /** Whether an empty list ends the command with exit code 1, because the user asked for certain items. */
+  readonly isWanted?: boolean;
+}
+
+const CELL = 60;
+
+/** @throws NegativeAnswer if the list is empty and `isWanted`; errors of the source. */
+export async function printList<Item extends { readonly id: string }>(
+  flags: AskFlags,
+  context: Context,
+  listing: Listing<Item>,
+): Promise<void> {
+  const { output } = context;
+  const { health } = listing;
+  const ask = async (agent: AgentClient, call: Call) => {
+    const items = await listing.ask(agent, call);
+    // The agent may not know the list yet. A second process with the same key gets no updates.
+    const state = await agent.health(call).catch(() => undefined);
+    const isDoubtful = items.length === 0 || state?.twin?.isFirst === false;
+    if (state?.status === 'waiting' && isDoubtful) output.notice(`${state.message}`);
+    return items;
+  };
+  const items = asksNetwork(flags)
+    ? await readCluster(flags, context, async (changes) => listing.items(await firstState(changes)), {
+        health,
+      })
+    : await askAgent(flags, context, ask);
+  output.result(items, (items) => (items.length === 0 ? [] : linesOf(output, listing, items)));
+  if (items.length > 0) return;
+  if (listing.isWanted) throw new NegativeAnswer('NOT_FOUND', listing.none);
+  output.notice(listing.none);
+}
+
+/** Collects all pages of `AgentClient.list`. */
+export async function listed(contacts: AsyncIterable<Contact>): Promise<readonly Contact[]> {
+  const all: Contact[] = [];
+  for await (const contact of contacts) all.push(contact);
+  return all;
+}
+
+/** Prints the items, then each change: `+` new, `~` changed, `-` gone. JSON repeats all items each time. */
+export async function printChanges<Item extends { readonly id: string }>(
+  flags: AskFlags,
+  context: Context,
+  table: Table<Item>,
+): Promise<void> {
+  const { output, interruption } = context;
+  const read = async (changes: AsyncIterable<ClusterChange>) => {
+    const state = new ClusterState();
+    const printer = output.isJson ? new JsonPrinter(output) : new RowPrinter(output, table);
+    let next: NodeJS.Immediate | undefined;
+    const print = () => {
+      next = undefined;
+      printer.print(table.items(state));
+    };
+    for await (const change of changes) {
+      state.apply(change);
+      // Changes that come together are printed together.
+      next ??= setImmediate(print);
+    }
+    clearImmediate(next);
+  };
+  await readCluster(flags, context, read, { health: table.health });
+  checkEnd(interruption);
+}
+
+class JsonPrinter {
+  readonly #output: Output;
+  #last = '';
+
+  constructor(output: Output) {
+    this.#output = output;
+  }
+
+  print(items: readonly unknown[]): void {
+    const text = jsonText(items);
+    if (text !== this.#last) this.#output.line(text);
+    this.#last = text;
+  }
+}
+
+class RowPrinter<Item extends { readonly id: string }> {
+  readonly #output: Output;
+  readonly #table: Table<Item>;
+  readonly #widths: number[] = [];
+  #last: ReadonlyMap<string, readonly string[]> | undefined;
+
+  constructor(output: Output, table: Table<Item>) {
+    this.#output = output;
+    this.#table = table;
+  }
+
+  print(items: readonly Item[]): void {
+    const time = new Date().toTimeString().slice(0, 8);
+    const rows = new Map(items.map((item) => [item.id, cellsOf(this.#table, item)]));
+    const before = this.#last;
+    this.#last = rows;
+    const changed: (readonly string[])[] = [];
+    if (before === undefined) changed.push(['time', ' ', ...this.#table.head]);
+    const first = before === undefined ? this.#table.shorten?.(items) : undefined;
+    for (const { id } of first?.rows ?? items) {
+      const cells = rows.get(id) ?? [];
+      const known = before?.get(id);
+      if (known?.join('\n') === cells.join('\n')) continue;
+      changed.push([time, before === undefined ? ' ' : known === undefined ? '+' : '~', ...cells]);
+    }
+    for (const [id, cells] of before ?? []) if (!rows.has(id)) changed.push([time, '-', ...cells]);
+    for (const line of aligned(changed, [], this.#widths)) this.#output.line(this.#output.fitted(line));
+    for (const line of first?.summary ?? []) this.#output.line(line);
+  }
+}
+
+export function linesOf<Item extends { readonly id: string }>(
+  output: Output,
+  table: Table<Item>,
+  items: readonly Item[],
+): string[] {
+  const { rows, summary } = table.shorten?.(items) ?? { rows: items, summary: [] };
+  const lines = aligned([table.head, ...rows.map((item) => cellsOf(table, item))]);
+  return [...lines.map((line) => output.fitted(line)), ...summary];
+}
+
+function cellsOf<Item extends { readonly id: string }>(table: Table<Item>, item: Item): string[] {
+  return table.cells(item).map((cell) => cut(printable(cell), CELL));
+}

@@ -1,0 +1,248 @@
+// Turns errors into a message on stderr and an exit code.
+
+import { constants } from 'node:os';
+import { CommanderError } from 'commander';
+import { ConfigurationError, textOfProblem } from '../../agent/config/problem.js';
+import { version } from '../../agent/version.js';
+import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
+import { AgentError } from '../../client/agent-error.js';
+import { withoutPassword } from '../../control/backends/store-url.js';
+import { exitCodeOf, exitCodes } from './exit-codes.js';
+import { inFlags } from './flag-names.js';
+
+/** A negative answer, such as "not found". It is not an error of the command. */
+export class NegativeAnswer extends Error {
+  override readonly name = 'NegativeAnswer';
+  readonly code: FaultCode;
+
+  constructor(code: Extract<FaultCode, 'NOT_FOUND' | 'DEMO_FAILED' | 'ARBITER_UNLAWFUL'>, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** All seeds have answered without accepting the node, and with the same exit code. */
+export class SeedsRefused extends Error {
+  override readonly name = 'SeedsRefused';
+  override readonly cause: DisgoverError;
+  readonly exitCode: number;
+
+  constructor(cause: DisgoverError, exitCode: number) {
+    super(cause.message, { cause });
+    this.cause = cause;
+    this.exitCode = exitCode;
+  }
+}
+
+export type EndingSignal = 'SIGINT' | 'SIGTERM' | 'SIGHUP';
+
+/** A signal ended the command. */
+export class Interrupted extends Error {
+  override readonly name = 'Interrupted';
+  readonly signal: EndingSignal;
+
+  constructor(signal: EndingSignal) {
+    super(signal);
+    this.signal = signal;
+  }
+
+  get exitCode(): number {
+    return exitCodes.signal + constants.signals[this.signal];
+  }
+}
+
+export interface Report {
+  readonly code: string;
+  readonly message: string;
+  /** The code of the cause. */
+  readonly cause?: string;
+  /** Identifies the request in the log of the agent that refused it. */
+  readonly requestId?: string;
+  /** All problems of a configuration. */
+  readonly problems?: readonly ReportedProblem[];
+}
+
+export interface ReportedProblem {
+  readonly code: string;
+  readonly message: string;
+  /** The key, flag or variable. */
+  readonly name?: string;
+  readonly file?: string;
+  readonly line?: number;
+}
+
+export interface Failure {
+  readonly exitCode: number;
+  /** The message to print. Absent if there is nothing to print. */
+  readonly report?: Report;
+  /** The readable form, if it is more than `report.message`. */
+  readonly lines?: readonly string[];
+  /** The help was printed instead of the message. */
+  readonly isInHelp?: true;
+}
+
+export function failureOf(error: unknown): Failure {
+  if (error instanceof Interrupted) return { exitCode: error.exitCode };
+  if (error instanceof NegativeAnswer) return failure(exitCodes.negative, error.code, error.message);
+  if (error instanceof SeedsRefused) return { exitCode: error.exitCode, report: reportOf(error.cause) };
+  if (error instanceof ConfigurationError) return configurationFailure(error);
+  if (error instanceof CommanderError) return usageFailure(error);
+  if (hasCause(error, /^E[MN]FILE$/)) {
+    return failure(exitCodes.system, 'TOO_MANY_OPEN_FILES', `ulimit -n is ${maxOpenFiles()}`);
+  }
+  if (error instanceof AgentError) return { exitCode: exitCodeOf(error.fault), report: reportOf(error) };
+  if (error instanceof DisgoverError && error.fault !== 'INTERNAL') {
+    // The data folder has passed the check of the configuration. SQLite does not say that inodes are lacking.
+    const mayPass = isOfSystem(error) || error.fault === 'DATA_DIR_NOT_WRITABLE';
+    const exitCode = mayPass ? exitCodes.system : exitCodeOf(error.fault);
+    return { exitCode, report: reportOf(error) };
+  }
+  const detail = `please report: disgover ${version}, Node ${process.version}, ${quote(String(error))}`;
+  return failure(exitCodes.internal, 'INTERNAL', `${detail}; --debug shows the trace`);
+}
+
+/** Wrong flags, and a folder given as the file, get the same exit codes as in other commands. */
+function configurationFailure(error: ConfigurationError): Failure {
+  const { problems, code, message } = error;
+  const isOfFlags = problems.every(
+    ({ fault: { fault }, place: { name } }) =>
+      fault === 'CONFIG_IS_DIRECTORY' || (name.startsWith('--') && name !== '--config'),
+  );
+  const ofMistake = isOfFlags ? exitCodeOf(error.fault) : exitCodes.configuration;
+  return {
+    exitCode: problems.every(({ fault }) => isOfSystem(fault)) ? exitCodes.system : ofMistake,
+    lines: problems.map(textOfProblem),
+    report: {
+      code,
+      message,
+      problems: problems.map(({ fault: { code, message }, place: { name, ...place } }) => ({
+        code,
+        message,
+        ...(name !== '' && { name }),
+        ...place,
+      })),
+    },
+  };
+}
+
+function reportOf(error: DisgoverError): Report {
+  const { code, message, cause } = error;
+  const { requestId, status = 0 } = error instanceof AgentError ? error : {};
+  // For errors within the agent, the request id leads to the details in its log.
+  const text = status < 500 || requestId === undefined ? message : `${message} (request ${requestId})`;
+  return {
+    code,
+    message: inFlags(text),
+    ...(cause instanceof DisgoverError && { cause: cause.code }),
+    ...(requestId !== undefined && { requestId }),
+  };
+}
+
+function failure(exitCode: number, code: FaultCode, detail: string): Failure {
+  return { exitCode, report: { code: `ERR_${code}`, message: `${code}: ${detail}` } };
+}
+
+const usageCodes: Readonly<Record<string, FaultCode>> = {
+  'commander.unknownCommand': 'UNKNOWN_COMMAND',
+  'commander.unknownOption': 'UNKNOWN_FLAG',
+  'commander.optionMissingArgument': 'MISSING_VALUE',
+  'commander.missingArgument': 'MISSING_ARGUMENT',
+};
+
+/** Exit code 0 means that the requested help or version was printed. */
+function usageFailure({ code, exitCode, message }: CommanderError): Failure {
+  if (exitCode === 0) return { exitCode };
+  if (code === 'commander.help')
+    return { ...failure(exitCodes.usage, 'MISSING_ARGUMENT', 'a command'), isInHelp: true };
+  const fault = usageCodes[code] ?? 'BAD_OPTION';
+  // Commander gives only prose: `error: unknown command 'fnd'\n(Did you mean find?)`.
+  const [, given] = /'(.*)'/s.exec(message) ?? [];
+  const [, listed] = /\(Did you mean (?:one of )?(.*)\?\)$/.exec(message) ?? [];
+  const similar = meantBy(fault, given) ?? listed;
+  const what =
+    given === undefined || fault === 'BAD_OPTION'
+      ? message.replace(/^error: /, '')
+      : quote(withoutPassword(given));
+  return failure(
+    exitCodes.usage,
+    fault,
+    similar === undefined ? what : `${what} (did you mean "${similar.replaceAll(', ', '", "')}")`,
+  );
+}
+
+/** Names of the same commands in other tools. */
+const commandFor: Readonly<Record<string, string>> = {
+  announce: 'register',
+  add: 'register',
+  put: 'register',
+  publish: 'register',
+  unregister: 'deregister',
+  withdraw: 'deregister',
+  remove: 'deregister',
+  rm: 'deregister',
+  delete: 'deregister',
+  start: 'node',
+  run: 'node',
+  serve: 'node',
+  join: 'node --seed',
+  get: 'find',
+  lookup: 'find',
+  dig: 'resolve',
+  search: 'find',
+  list: 'ls',
+  contacts: 'ls',
+  nodes: 'members',
+  status: 'doctor',
+  events: 'watch',
+  check: 'arbiter check',
+  version: '--version',
+};
+
+const LISTEN = '--listen tcp://HOST:PORT';
+
+/** Names of the same flags in other tools. */
+const flagFor: Readonly<Record<string, string>> = {
+  '--port': LISTEN,
+  '-p': LISTEN,
+  '--host': LISTEN,
+  '--bind': LISTEN,
+  '--join': '--seed',
+  '--peer': '--seed',
+  '--bootstrap': '--seed',
+  '--secret': '--secret-file',
+  '--key': '--key-file',
+  '--identity': '--key-file',
+  '--cert': '--tls-cert',
+  '--ca': '--tls-ca',
+  '-v': '--version',
+  '--url': '--agent',
+  '--server': '--agent',
+  '--output': '--json',
+  '-o': '--json',
+};
+
+function meantBy(fault: FaultCode, given = ''): string | undefined {
+  if (fault === 'UNKNOWN_COMMAND') return Object.hasOwn(commandFor, given) ? commandFor[given] : undefined;
+  if (fault !== 'UNKNOWN_FLAG') return undefined;
+  if (Object.hasOwn(flagFor, given)) return flagFor[given];
+  return /^-\w{2,}$/.test(given) ? `-${given}` : undefined;
+}
+
+/** A busy port, a missing address, or a full or failing disk. The same start may succeed later. */
+function isOfSystem(error: DisgoverError): boolean {
+  return exitCodeOf(error.fault) === exitCodes.system || hasCause(error, /^(?:ENOSPC|EDQUOT|EIO)$/);
+}
+
+function hasCause(error: unknown, code: RegExp): boolean {
+  for (let at = error; at instanceof Error; at = at.cause) {
+    if (code.test((at as NodeJS.ErrnoException).code ?? '')) return true;
+  }
+  return false;
+}
+
+function maxOpenFiles(): unknown {
+  const report = process.report?.getReport() as
+    | { userLimits?: { open_files?: { soft?: unknown } } }
+    | undefined;
+  return report?.userLimits?.open_files?.soft ?? 'too low';
+}

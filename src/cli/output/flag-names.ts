@@ -1,0 +1,26 @@
+// Replaces the names of the library's options in messages by the flags of the command line.
+
+import { renameOptions } from '../../agent/config/option-names.js';
+
+/** `tls.ca_file` → `--tls-ca`. The table of keys has the flags too, but would slow down `--help`. */
+function flagOf(key: string): string {
+  return key === 'origins' ? '--origin' : `--${key.replace(/^(tls\..*)_file$/, '$1').replace(/[._]/g, '-')}`;
+}
+
+export function inFlags(message: string): string {
+  return renameOptions(message, flagOf)
+    .text.replace(/^(BAD_OPTION: )group\b/, '$1--group')
+    .replace('ask an agent, or', 'ask an agent with --agent, or')
+    .replace('start all with the same arbiter', 'give all the same --arbiter')
+    .replace(tooLarge, strangerIn);
+}
+
+const tooLarge = /\b(FRAME_TOO_LARGE: )(\d+) B > \d+ B before the peer is proved/g;
+
+/** Recognizes another service, whose first four bytes were read as a length: `HTTP` is 1,213,486,160. */
+function strangerIn(message: string, code: string, length: string): string {
+  const first = Buffer.alloc(4);
+  first.writeUInt32BE(Number(length));
+  const text = first.toString('latin1');
+  return /^[ -~]+$/.test(text) ? `${code}another service answers at this address: "${text}…"` : message;
+}

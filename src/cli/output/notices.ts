@@ -1,0 +1,105 @@
+// The readable notices of a running node: why seeds fail, when it joins, which nodes it refuses, and errors
+// that lose contacts. Repeated failures are printed once.
+
+import { hostOfEndpoint } from '../../base/address/host.js';
+import { type FaultCode, SAID_BY_PEER } from '../../base/errors.js';
+import type { Disgover, Logger } from '../../index.js';
+import { transportText } from './contact-text.js';
+import { inFlags } from './flag-names.js';
+import type { Output } from './output.js';
+import { type SeedError, seedErrorLogger } from './seed-errors.js';
+
+/** How long refusals with the same host and code (a kind) are not repeated. */
+const KIND_MS = 10_000;
+/** Bounds the notices about peers with many addresses. Further kinds are dropped until one expires. */
+const MAX_KINDS = 64;
+
+type Refused = Parameters<Parameters<typeof Disgover.prototype.on<'refused'>>[1]>[0];
+
+export const ALONE =
+  'alone: no other node is known, so this node forms a group of its own (--expect 1 confirms that)';
+
+export class Notices {
+  /** The logger for the options of the node. It reports why seeds fail, from the start on. */
+  readonly logger: Logger = seedErrorLogger(
+    (error) => this.#onSeedFailed(error),
+    (source, message) => this.#onSourceFailed(source, message),
+    (message) => this.#output.notice(inFlags(message)),
+  );
+  readonly #output: Pick<Output, 'notice'>;
+  readonly #now: () => number;
+  // Seeds and codes already reported. Bounded by the seeds and codes; cleared when the node joins.
+  readonly #reportedSeeds = new Set<string>();
+  // Sources and messages already reported. Bounded by MAX_KINDS.
+  readonly #reportedSources = new Set<string>();
+  // Kinds of the failed seeds. Bounded and cleared like #reportedSeeds.
+  readonly #kindsOfSeeds = new Set<string>();
+  // Kind → time of its last notice, the oldest first. Bounded by MAX_KINDS.
+  readonly #reportedAt = new Map<string, number>();
+
+  constructor(output: Pick<Output, 'notice'>, now: () => number = () => performance.now()) {
+    this.#output = output;
+    this.#now = now;
+  }
+
+  /**
+   * Call it when the node has started. `expect`: the option of the node. `isOutside`: whether the node is a
+   * guest or refused; its join state then means nothing.
+   */
+  watch(node: Pick<Disgover, 'on' | 'state'>, expect?: number, isOutside = () => false): void {
+    node.on('state', ({ state }) => {
+      if (isOutside()) return;
+      if (state === 'joined') this.#onJoined();
+      if (state === 'isolated') this.#output.notice('no node answers any more: trying the seeds again');
+      if (state === 'alone' && expect !== 1) this.#output.notice(ALONE);
+    });
+    node.on('refused', (refused) => this.#onRefused(refused));
+  }
+
+  #onSeedFailed({ seed, code, message }: SeedError): void {
+    // A list of seeds that all nodes share contains the node's own address.
+    if (code === 'SELF_CONNECT') return;
+    const address = transportText(seed);
+    for (const { host = '' } of seed) this.#kindsOfSeeds.add(kindOf(host, code));
+    const reported = `${address} ${code}`;
+    if (this.#reportedSeeds.has(reported)) return;
+    this.#reportedSeeds.add(reported);
+    this.#output.notice(`seed ${address}: ${inFlags(message)}`);
+  }
+
+  #onSourceFailed(source: string, message: string): void {
+    const reported = `${source} ${message}`;
+    if (this.#reportedSources.has(reported)) return;
+    if (this.#reportedSources.size >= MAX_KINDS) this.#reportedSources.clear();
+    this.#reportedSources.add(reported);
+    this.#output.notice(`source ${source}: ${inFlags(message)}`);
+  }
+
+  #onJoined(): void {
+    this.#reportedSeeds.clear();
+    this.#kindsOfSeeds.clear();
+    this.#output.notice('joined');
+  }
+
+  #onRefused({ remote, code, detail }: Refused): void {
+    // Normal for every node until the control plane admits it.
+    if (code === 'GUEST' || (code === 'NOT_ADMITTED' && detail === 'by an extension')) return;
+    const host = hostOfEndpoint(remote);
+    const kind = kindOf(host, code);
+    // Already reported as the failure of a seed.
+    if (this.#kindsOfSeeds.has(kind)) return;
+    const now = this.#now();
+    for (const [oldest, reportedAt] of this.#reportedAt) {
+      if (now - reportedAt < KIND_MS) break;
+      this.#reportedAt.delete(oldest);
+    }
+    if (this.#reportedAt.has(kind) || this.#reportedAt.size >= MAX_KINDS) return;
+    this.#reportedAt.set(kind, now);
+    const by = detail.startsWith(SAID_BY_PEER) ? 'refused by' : 'refused';
+    this.#output.notice(`${by} ${host}: ${code}: ${inFlags(detail)}`);
+  }
+}
+
+function kindOf(host: string, code: FaultCode): string {
+  return `${host} ${code}`;
+}

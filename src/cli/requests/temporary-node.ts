@@ -1,0 +1,77 @@
+// A temporary node for one question. It only dials, and closes when it has the answer.
+
+import { tcp } from '../../../transports/tcp/index.js';
+import { ws } from '../../../transports/ws/index.js';
+import type { FaultCode } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { Disgover, DisgoverError } from '../../index.js';
+import type { Context } from '../context.js';
+import type { GroupFlags } from '../input/group-flags.js';
+import { optionsOfFlags } from '../input/group-options.js';
+import { seedsOption, seedTexts } from '../input/seeds.js';
+import { bounded } from '../interruption.js';
+import { exitCodeOfSeeds } from '../output/exit-codes.js';
+import { SeedsRefused } from '../output/failure.js';
+import { seedErrorLogger } from '../output/seed-errors.js';
+
+export interface ClientFlags extends GroupFlags {
+  readonly seed?: readonly string[];
+  readonly timeout?: number;
+}
+
+/** Options for the question: the signal, and the time that is left after joining. */
+export interface Call {
+  readonly signal: AbortSignal;
+  readonly timeoutMs: number;
+}
+
+/** @throws DisgoverError `ERR_MISSING_ARGUMENT` without seeds; otherwise as `withTemporaryNode`. */
+export function askNetwork<Answer>(
+  flags: ClientFlags,
+  { output, interruption }: Context,
+  ask: (node: Disgover, call: Call) => Promise<Answer>,
+): Promise<Answer> {
+  if (seedTexts(flags.seed).length === 0)
+    throw new DisgoverError('MISSING_ARGUMENT', '--seed tcp://HOST:PORT, or the variable DISGOVER_SEEDS');
+  return withTemporaryNode(flags, { output, interruption }, ask);
+}
+
+/**
+ * @throws SeedsRefused where no seed lets the command in; what `Disgover.start` and `ask` throw;
+ * DisgoverError `ERR_TIMEOUT`; the reason of the interruption.
+ */
+export async function withTemporaryNode<Answer>(
+  { seed, timeout = limits.lookupMs, ...flags }: ClientFlags,
+  { output, interruption }: Context,
+  ask: (node: Disgover, call: Call) => Promise<Answer>,
+): Promise<Answer> {
+  const startedAt = performance.now();
+  const { tls, ...options } = await optionsOfFlags(flags, output);
+  const dialOnly = { listen: false, ...(tls && { tls }) };
+  // Addresses of a seed → its last error. Bounded by the seeds.
+  const seedErrors = new Map<string, FaultCode>();
+  let sourceError: string | undefined;
+  const logger = seedErrorLogger(
+    ({ seed, code }) => seedErrors.set(JSON.stringify(seed), code),
+    (source, message) => {
+      sourceError = `source ${source}: ${message}`;
+    },
+  );
+  const node = await Disgover.start(
+    { transport: [tcp(dialOnly), ws(dialOnly)], seeds: seedsOption(seed), logger, ...options },
+    { signal: bounded(interruption, timeout, 'no seed has answered') },
+  );
+  try {
+    const left = timeout - (performance.now() - startedAt);
+    return await ask(node, { signal: interruption, timeoutMs: Math.max(1, Math.ceil(left)) });
+  } catch (error) {
+    if (!(error instanceof DisgoverError) || error.code !== 'ERR_NO_NODES') throw error;
+    // Without seeds, only the error of the source explains the failure.
+    if (seedErrors.size === 0 && sourceError !== undefined)
+      throw new DisgoverError('NO_NODES', sourceError, { cause: error });
+    const exitCode = exitCodeOfSeeds([...seedErrors.values()]);
+    throw exitCode === undefined ? error : new SeedsRefused(error, exitCode);
+  } finally {
+    await node.close();
+  }
+}

@@ -1,0 +1,433 @@
+// Anti-entropy (push-pull): two members compare their lists and exchange the differences, which repairs lost
+// gossip. For equal lists, each side sends only a digest. Otherwise members are compared by hashes of groups,
+// and rows by the last known number of each origin.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import { equalBytes } from '../../base/id/bytes.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { abortable } from '../../base/runtime/abort.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { jittered, picked } from '../../base/runtime/random.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { CONTROL } from '../directory/control-origin.js';
+import type { Directory } from '../directory/directory.js';
+import type { Grace, Graces } from '../list/graces.js';
+import type { RowRules } from '../list/row-rules.js';
+import { runOf } from '../list/runs.js';
+import type { KnownMembers, Member } from '../members/member-list.js';
+import { ProbeOrder } from '../members/probe-order.js';
+import { DIGEST_BYTES, type Item, MessageBuilder, type Position, readItems } from '../wire/codec.js';
+import { Deliveries } from './deliveries.js';
+import { RowSources } from './row-sources.js';
+import { TombstoneSync } from './tombstone-sync.js';
+
+/** Time limit for one question of a comparison. */
+const ANSWER_MS = 2_000;
+/** The limit on positions in a question and in its answer. */
+const POSITIONS = 60;
+/** Groups of members in the digest. */
+const DIGEST_GROUPS = 4;
+/** Number of nodes that are asked at the same time whether they are members. */
+const MAX_PARALLEL = 8;
+/** Up to this many members, a comparison is cheap and does not wait for other ones. */
+export const SHORT_LIST = 16;
+
+/** The result of a comparison: claims and rows that were new to the other member, and to this one. */
+export interface Compared {
+  readonly sent: number;
+  readonly received: number;
+}
+
+export interface AntiEntropyParts {
+  readonly alarms: Alarms;
+  readonly host: ExtensionHost;
+  readonly members: KnownMembers;
+  readonly directory: Directory;
+  readonly rules: RowRules;
+  readonly graces: Pick<Graces, 'get' | 'recent'>;
+  /** Whether the peer is a guest, with which no lists are exchanged. */
+  readonly isGuest?: (peer: ContactId) => boolean;
+  /** Called when both sides know the same members. Resolves to false if a twin holds this node's id. */
+  readonly place?: () => Promise<boolean>;
+  /** Called when this node has received everything that another member had. */
+  onCompared(): void;
+  /** Applies claims and rows. Returns how many of them were new. */
+  hear(peer: ContactId, items: readonly Item[]): number;
+  /** Others have rows of this node with higher numbers than its own: they come from an earlier process. */
+  onRemembered(number: number): void;
+}
+
+export class AntiEntropy {
+  readonly tombstones: TombstoneSync;
+  /** Whether a comparison has succeeded. */
+  hasCompared = false;
+  readonly #parts: AntiEntropyParts;
+  readonly #deliveries: Deliveries;
+  readonly #sources: RowSources;
+  // At most one comparison per member.
+  readonly #underWay = new Map<ContactId, Promise<Compared | undefined>>();
+  // The row counts of running `compareFully` calls. Bounded by the members.
+  readonly #rowCounts = new Map<ContactId, { sent: number; received: number }>();
+  /** Rows are compared with one member at a time. Otherwise each of them would send all rows. */
+  #rowsCompared: Promise<void> = Promise.resolve();
+  /** Long lists of members are compared with one member at a time, for the same reason. */
+  #reconciled: Promise<unknown> = Promise.resolve();
+  readonly #partners: ProbeOrder;
+  /** Whether this node has once had the members and rows of another one. */
+  #hasLists = false;
+  #turn: Alarm | undefined;
+
+  constructor(parts: AntiEntropyParts) {
+    this.#parts = parts;
+    const ids = () => Array.from(parts.members.list, ({ contact }) => contact.id);
+    this.#partners = new ProbeOrder(parts.host.runtime, () => ids().filter((id) => this.#isPartner(id)));
+    const { alarms, host, members, directory, hear } = parts;
+    this.tombstones = new TombstoneSync(host, parts.rules);
+    this.#sources = new RowSources(host.runtime, members);
+    const onSent = (peer: ContactId, rows: number) => this.#count(peer, 'sent', rows);
+    this.#deliveries = new Deliveries({ alarms, host, members, directory, hear, onSent });
+  }
+
+  /** Compares with a random member every `periodMs`. */
+  start(periodMs: number): void {
+    const { alarms, host } = this.#parts;
+    this.#turn = alarms.after(jittered(host.runtime, periodMs, 0.2), () => {
+      this.start(periodMs);
+      const partner = this.partner();
+      if (partner !== undefined) void this.with(partner);
+    });
+  }
+
+  stop(): void {
+    this.#turn?.cancel();
+  }
+
+  /** The next living member, in random rounds that include each of them once. */
+  partner(): EncodedContact | undefined {
+    const { list } = this.#parts.members;
+    const id = this.#partners.next((id) => this.#isPartner(id));
+    return id && list.get(id)?.contact;
+  }
+
+  #isPartner(id: ContactId): boolean {
+    const { list, me } = this.#parts.members;
+    const member = list.get(id);
+    // A suspect may have moved to another cluster, and a comparison would join the two.
+    return member?.state === 'alive' && id !== me.contact.id;
+  }
+
+  /**
+   * Compares the lists with a node. Resolves when both are equal, or to `undefined` if the node is not a
+   * member or does not answer. `isOptional` skips a long list if another comparison has added the node
+   * meanwhile.
+   */
+  with(contact: EncodedContact, isOptional = false): Promise<Compared | undefined> {
+    const { id } = contact;
+    const underWay = this.#underWay.get(id);
+    if (underWay !== undefined) return underWay;
+    const comparison = this.#compare(contact, isOptional).finally(() => this.#underWay.delete(id));
+    this.#underWay.set(id, comparison);
+    return comparison;
+  }
+
+  /** Like `with`, but also waits until the other member has received its missing rows, and counts them. */
+  async compareFully(contact: EncodedContact): Promise<Compared | undefined> {
+    const { id } = contact;
+    const rows = { sent: 0, received: 0 };
+    this.#rowCounts.set(id, rows);
+    try {
+      const compared = await this.with(contact);
+      if (compared === undefined) return undefined;
+      await this.#deliveries.delivered(id);
+      return { sent: compared.sent + rows.sent, received: compared.received + rows.received };
+    } finally {
+      this.#rowCounts.delete(id);
+    }
+  }
+
+  /** A member has sent news outside of an answer. */
+  heard(peer: ContactId, news: number): void {
+    this.#count(peer, 'received', news);
+  }
+
+  #count(peer: ContactId, way: keyof Compared, news: number): void {
+    const rows = this.#rowCounts.get(peer);
+    if (rows !== undefined) rows[way] += news;
+  }
+
+  /** Compares with any member among the nodes and peers. Resolves to false if there is none. */
+  async withAny(nodes: readonly Contact[], signal: AbortSignal | undefined): Promise<boolean> {
+    const known = new Map([...this.#parts.host.peers(), ...nodes].map((contact) => [contact.id, contact]));
+    const left = [...known.values()];
+    while (left.length > 0) {
+      const asked = left.splice(0, MAX_PARALLEL);
+      const compared = asked.map((contact) => this.with(EncodedContact.from(contact), !this.hasCompared));
+      if (await abortable(firstOf(compared), signal)) return true;
+    }
+    return false;
+  }
+
+  /** Like `withAny`, but waits for all comparisons that are under way. */
+  async withSeveral(nodes: readonly Contact[]): Promise<void> {
+    await this.withAny(nodes, undefined);
+    await Promise.all(this.#underWay.values());
+  }
+
+  /** Makes this newly admitted node fetch the rows from members other than the leader first. */
+  spare(leader: ContactId | undefined): void {
+    this.#sources.spare(leader);
+  }
+
+  /** The peer knows an origin up to a number. Asks it for rows that are missing here. */
+  has(peer: ContactId, position: Position): void {
+    if (position.origin !== CONTROL && !this.#sources.isAsked(peer)) return;
+    const [other] = this.#withoutOwn([position]);
+    if (other !== undefined && other.number > this.#parts.directory.upTo(other.origin))
+      this.#deliveries.want(peer, other);
+  }
+
+  /** Asks the peer for the rows of an origin that are missing here. */
+  request(peer: ContactId, origin: ContactId): void {
+    this.#deliveries.request(peer, origin);
+  }
+
+  /** Asks a member that keeps the states of rows for those of an agent, if possible the agent itself. */
+  wantStates(origin: ContactId): void {
+    const { members, host } = this.#parts;
+    const others = [...members.list].filter(
+      (one) => this.#isPartner(one.contact.id) && runOf(one) !== undefined,
+    );
+    const source = this.#isPartner(origin) ? origin : picked(host.runtime, others, 1)[0]?.contact.id;
+    if (source !== undefined) this.#deliveries.request(source, origin);
+  }
+
+  /** Rows of an origin have arrived. */
+  onRows(origin: ContactId): void {
+    this.#deliveries.onRows(origin);
+  }
+
+  /** Answers a question of another member. */
+  answer(peer: ContactId, item: Item): readonly Item[] {
+    const { members } = this.#parts;
+    switch (item.type) {
+      case 'digest':
+        return [{ type: 'digest', digest: this.#digest() }, ...this.tombstones.digest(), ...this.#graces()];
+      case 'tombstoneGroups':
+        return this.tombstones.answer(item);
+      case 'groups': {
+        const { length } = members.list.hashes();
+        const hashes = members.list.hashes(Math.max(length, item.hashes.length));
+        const claims = members.list.differing(item.hashes).flatMap((claim) => this.#itemsOf(claim));
+        return [{ type: 'groups', hashes }, ...claims];
+      }
+      case 'positions':
+        return this.#answerPositions(peer, item);
+      case 'want':
+        this.#deliveries.deliver(peer, item.position);
+        return [];
+      default:
+        return [];
+    }
+  }
+
+  async #compare(contact: EncodedContact, isOptional: boolean): Promise<Compared | undefined> {
+    const count = { sent: 0, received: 0 };
+    try {
+      const answer = await this.#ask(
+        contact,
+        { type: 'digest', digest: this.#digest() },
+        count,
+        this.tombstones.digest(),
+      );
+      const theirs = answer?.find((item) => item.type === 'digest');
+      if (theirs === undefined || this.#parts.isGuest?.(contact.id)) return undefined;
+      const isEqual = equalBytes(theirs.digest, this.#digest());
+      const isLong = this.#parts.members.list.size > SHORT_LIST || !this.hasCompared;
+      const reconcile = () => this.#reconcile(contact, theirs.digest, count, isOptional);
+      const isPlaced = await (isEqual || !isLong ? reconcile() : this.#inTurn(reconcile));
+      if (!isPlaced) return count;
+      const tombstones = answer?.find((item) => item.type === 'tombstoneDigest');
+      if (tombstones !== undefined) await this.tombstones.fetch(contact, tombstones.digest);
+      this.hasCompared = true;
+      this.#parts.onCompared();
+      return count;
+    } catch {
+      // The prober will detect whether the member has ended.
+      return undefined;
+    }
+  }
+
+  #inTurn(reconcile: () => Promise<boolean>): Promise<boolean> {
+    const reconciled = this.#reconciled.then(reconcile);
+    this.#reconciled = reconciled.catch(() => {});
+    return reconciled;
+  }
+
+  /** Exchanges the differences. Resolves to false if a twin holds this node's id. */
+  async #reconcile(
+    contact: EncodedContact,
+    digest: Uint8Array,
+    count: { sent: number; received: number },
+    isOptional: boolean,
+  ): Promise<boolean> {
+    const { members, directory, place } = this.#parts;
+    if (isOptional && this.#hasLists && members.list.size > SHORT_LIST && this.#isPartner(contact.id))
+      return true;
+    const wasWithheld = members.list.standIn !== undefined;
+    if (!equalBytes(digest, this.#digest())) await this.#compareMembers(contact, count);
+    if ((await place?.()) === false) return false;
+    if (wasWithheld) await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
+    this.#settle();
+    if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.#sources.hasAll();
+    else {
+      const compared = this.#rowsCompared.then(() => this.#takeRows(contact, count));
+      this.#rowsCompared = compared.catch(() => {});
+      await compared;
+    }
+    this.#hasLists = true;
+    return true;
+  }
+
+  /** Call it when both sides know the same members, including those that ended within the last day. */
+  #settle(): void {
+    const { directory, members } = this.#parts;
+    directory.settle((origin) => members.list.get(origin) !== undefined);
+  }
+
+  /** `first`: a claim that the other member is known to lack. */
+  async #compareMembers(
+    contact: EncodedContact,
+    count: { sent: number; received: number },
+    first?: Member,
+  ): Promise<void> {
+    const { list } = this.#parts.members;
+    const exchanged = new Map<ContactId, number>();
+    let claims: Item[] = first === undefined ? [] : [{ type: 'claim', claim: first }];
+    count.sent += claims.length;
+    let groups = list.hashes().length;
+    for (let rounds = 0; rounds <= 4 * groups; rounds++) {
+      const question: Item = { type: 'groups', hashes: list.hashes(groups) };
+      const answer = await this.#ask(contact, question, count, claims);
+      const theirs = answer?.find((item) => item.type === 'groups');
+      if (theirs === undefined) return;
+      groups = theirs.hashes.length;
+      for (const item of answer ?? [])
+        if (item.type === 'claim') exchanged.set(item.claim.contact.id, item.claim.incarnation);
+      const differing = list.differing(theirs.hashes);
+      if (differing.length === 0) return;
+      const news = differing.filter(({ contact, incarnation }) => exchanged.get(contact.id) !== incarnation);
+      claims = news.flatMap((claim) => this.#itemsOf(claim));
+      for (const { contact, incarnation } of news) exchanged.set(contact.id, incarnation);
+      count.sent += news.length;
+    }
+  }
+
+  /** The grace times that run or have ended early. Two members with equal lists may differ in these. */
+  #graces(): Item[] {
+    const { graces, members } = this.#parts;
+    // Each member waits for the rows of one that is back.
+    const isBack = ({ id, incarnation }: Grace) => (members.list.get(id)?.incarnation ?? 0) > incarnation;
+    return graces
+      .recent()
+      .flatMap((grace) => (grace.ms > 0 || !isBack(grace) ? { type: 'grace', grace } : []));
+  }
+
+  /** A member's grace time comes first, so that no message has the claim of its departure without it. */
+  #itemsOf(claim: Member): Item[] {
+    const grace = this.#parts.graces.get(claim.contact.id);
+    const item: Item = { type: 'claim', claim };
+    return grace?.incarnation === claim.incarnation ? [{ type: 'grace', grace }, item] : [item];
+  }
+
+  async #takeRows(contact: EncodedContact, count: { received: number }): Promise<void> {
+    // A source may fail because it is new itself or has ended.
+    for (const source of this.#sources.before(contact))
+      await this.#compareRows(source, count).catch(() => {});
+    this.#sources.hasAll();
+    await this.#compareRows(contact, count);
+  }
+
+  async #compareRows(contact: EncodedContact, count: { received: number }): Promise<void> {
+    const { directory } = this.#parts;
+    for (let after: string | undefined = ''; after !== undefined; ) {
+      const positions = directory.positions(after, POSITIONS);
+      const isLast: boolean = positions.length < POSITIONS;
+      const answer = await this.#ask(contact, { type: 'positions', after, isLast, positions }, count);
+      const theirs = answer?.find((item) => item.type === 'positions');
+      if (theirs === undefined) return;
+      await this.#deliveries.arrived(this.#withoutOwn(theirs.positions));
+      if (!theirs.isLast) after = theirs.positions.at(-1)?.origin;
+      else after = isLast ? undefined : positions.at(-1)?.origin;
+    }
+  }
+
+  /** Sends the rows of origins in which this node is ahead, and asks for those in which the peer is ahead. */
+  #answerPositions(
+    peer: ContactId,
+    { after, isLast, positions }: Extract<Item, { type: 'positions' }>,
+  ): readonly Item[] {
+    const theirs = new Map(positions.map(({ origin, number }) => [origin, number]));
+    const end = positions.at(-1)?.origin ?? '';
+    const isWithin = ({ origin }: Position) => isLast || origin <= end;
+    const { directory } = this.#parts;
+    const ahead = directory
+      .positions(after, Number.POSITIVE_INFINITY)
+      .filter((position) => isWithin(position) && position.number > (theirs.get(position.origin) ?? 0));
+    const answered = ahead.slice(0, POSITIONS);
+    for (const { origin } of answered)
+      if (origin !== peer) this.#deliveries.deliver(peer, { origin, number: theirs.get(origin) ?? 0 });
+    for (const position of positions) this.has(peer, position);
+    return [{ type: 'positions', after, isLast: answered.length === ahead.length, positions: answered }];
+  }
+
+  /** Removes this node's own position, as only this node writes its rows. */
+  #withoutOwn(positions: readonly Position[]): readonly Position[] {
+    const { members, directory, onRemembered } = this.#parts;
+    const { id } = members.me.contact;
+    const own = positions.find(({ origin }) => origin === id);
+    if (own === undefined) return positions;
+    if (own.number > directory.upTo(id)) onRemembered(own.number);
+    return positions.filter((position) => position !== own);
+  }
+
+  /** `news`: items to send along with the question, as far as they fit. */
+  async #ask(
+    contact: EncodedContact,
+    question: Item,
+    count: { received: number },
+    news: readonly Item[] = [],
+  ): Promise<readonly Item[] | undefined> {
+    const message = new MessageBuilder(limits.partsBytes, question);
+    for (const item of news) message.add(item);
+    const answer = await this.#parts.host.ask(contact.contact, message.bytes, { timeoutMs: ANSWER_MS });
+    if (answer === undefined) return undefined;
+    const items = readItems(answer);
+    count.received += this.#parts.hear(contact.id, items);
+    return items;
+  }
+
+  #digest(): Uint8Array {
+    const { members, directory } = this.#parts;
+    const digest = new Uint8Array(DIGEST_BYTES);
+    const view = new DataView(digest.buffer);
+    for (const [i, hash] of members.list.hashes(DIGEST_GROUPS).entries()) view.setUint32(4 * i, hash);
+    digest.set(directory.digest, 4 * DIGEST_GROUPS);
+    return digest;
+  }
+}
+
+/** Resolves to true when the first comparison succeeds, and to false when all have failed. */
+async function firstOf(compared: readonly Promise<Compared | undefined>[]): Promise<boolean> {
+  try {
+    await Promise.any(
+      compared.map(async (each) => {
+        if ((await each) === undefined) throw new Error('no member');
+      }),
+    );
+    return true;
+  } catch {
+    return false;
+  }
+}

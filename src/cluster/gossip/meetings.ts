@@ -1,0 +1,62 @@
+// Starts anti-entropy with nodes that are new or back. After a join or a partition many appear together, and
+// one comparison covers all of them.
+
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { type AntiEntropy, SHORT_LIST } from './anti-entropy.js';
+
+/** Time for the claim of a new member to arrive by gossip. */
+const GOSSIP_MS = 1_500;
+
+export interface MeetingsParts {
+  readonly alarms: Alarms;
+  readonly antiEntropy: Pick<AntiEntropy, 'with' | 'hasCompared'>;
+  /** Number of living members. */
+  living(): number;
+  /** Whether the node may be a member, and is not listed as living. */
+  isStranger(id: ContactId): boolean;
+}
+
+export class Meetings {
+  readonly #parts: MeetingsParts;
+  // Bounded by the sessions that open within GOSSIP_MS.
+  readonly #waiting = new Set<ContactId>();
+  #returned: EncodedContact | undefined;
+  #isCatchingUp = false;
+
+  constructor(parts: MeetingsParts) {
+    this.#parts = parts;
+  }
+
+  /** The node may be a member. If it is just joining, it fetches the lists from another member. */
+  met(node: EncodedContact): void {
+    const { alarms, antiEntropy, living, isStranger } = this.#parts;
+    const { id } = node;
+    const compare = () => void (isStranger(id) && antiEntropy.with(node, true));
+    if (living() <= SHORT_LIST || !antiEntropy.hasCompared) return compare();
+    if (this.#waiting.has(id)) return;
+    this.#waiting.add(id);
+    alarms.after(GOSSIP_MS, () => {
+      this.#waiting.delete(id);
+      compare();
+    });
+  }
+
+  /** A dead member is back. Of those that return during a comparison, the last one is asked next. */
+  async returned(member: EncodedContact): Promise<void> {
+    const { antiEntropy, living } = this.#parts;
+    if (living() <= SHORT_LIST) return void antiEntropy.with(member);
+    this.#returned = member;
+    if (this.#isCatchingUp) return;
+    this.#isCatchingUp = true;
+    for (let next = this.#next(); next !== undefined; next = this.#next()) await antiEntropy.with(next);
+    this.#isCatchingUp = false;
+  }
+
+  #next(): EncodedContact | undefined {
+    const next = this.#returned;
+    this.#returned = undefined;
+    return next;
+  }
+}

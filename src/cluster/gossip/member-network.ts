@@ -1,0 +1,150 @@
+// Connects the list of members to the network, through the extension of the node.
+
+import type { AskOptions, NodeExtensionHost } from '../../base/contracts/extension.js';
+import { DisgoverError, type ErrorCode, isRefused } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Claim } from '../members/claim.js';
+import type { MemberNetwork } from '../members/network.js';
+import { itemBytes, MessageBuilder, readItems } from '../wire/codec.js';
+import { isOurs } from './recall.js';
+
+export interface MemberNetworkParts {
+  readonly host: NodeExtensionHost;
+  /** Receives the bytes that a member has sent with an answer. */
+  hear(peer: ContactId, bytes: Uint8Array): void;
+  isMember(id: ContactId): boolean;
+  /** The claim about a member, also one that has ended. */
+  claimOn(id: ContactId): Claim | undefined;
+  /** Whether the node is or was a member of this cluster. */
+  isKnown(id: ContactId): boolean;
+  /** Whether this process waits outside the cluster. It suspects no member then. */
+  isOutside(): boolean;
+  wake(): void;
+  /** Another member does not accept this node as a member. */
+  onTurnedAway(code: ErrorCode): void;
+  compareWith(contact: EncodedContact): void;
+}
+
+/** How long the next process of a member may take to join the cluster. */
+const REJOIN_MS = 10_000;
+
+const MAX_FAILURES = 64;
+
+export class SessionNetwork implements MemberNetwork {
+  /** Why the last pings of some members have failed. */
+  readonly failures = new LatestMap<ContactId, DisgoverError>(MAX_FAILURES);
+  readonly #parts: MemberNetworkParts;
+  // When a member's node has greeted as a plain one. Such a process answers pings, too.
+  readonly #plainSince = new WeakMap<Claim, number>();
+
+  constructor(parts: MemberNetworkParts) {
+    this.#parts = parts;
+  }
+
+  /** The node has opened a session without the greeting of a member. */
+  onPlain(id: ContactId): void {
+    const claim = this.#parts.claimOn(id);
+    if (claim?.state === 'alive' && !this.#plainSince.has(claim))
+      this.#plainSince.set(claim, this.#parts.host.runtime.now());
+  }
+
+  ping(
+    contact: EncodedContact,
+    { timeoutMs, isAnew }: { readonly timeoutMs: number; readonly isAnew: boolean },
+    onEnd: (end: 'answered' | 'silent' | 'refused') => void,
+  ): void {
+    const { claimOn, isOutside } = this.#parts;
+    if (isOutside()) return onEnd('answered');
+    const claim = claimOn(contact.id);
+    const how = { timeoutMs, anew: isAnew };
+    const isMissing = claim !== undefined && (claim.state !== 'alive' || this.#hasStayedPlain(claim));
+    const onAnswer = (end: 'answered' | 'refused') => {
+      this.failures.delete(contact.id);
+      onEnd(end);
+    };
+    (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onAnswer, (error) => {
+      if (error instanceof DisgoverError) this.failures.set(contact.id, error);
+      if (isTurnedAway(error)) this.#parts.onTurnedAway(error.code);
+      // This node cannot dial the member. The member counts as alive while it keeps a session open.
+      const isConnected = isCode(error, 'ERR_NO_TRANSPORT_FOR') && this.peers().includes(contact.id);
+      if (isConnected) onEnd('answered');
+      else onEnd(isRefused(error) ? 'refused' : 'silent');
+    });
+  }
+
+  #hasStayedPlain(claim: Claim): boolean {
+    return this.#parts.host.runtime.now() - (this.#plainSince.get(claim) ?? Infinity) > REJOIN_MS;
+  }
+
+  async #ping(contact: EncodedContact, how: AskOptions): Promise<'answered'> {
+    const { host, hear } = this.#parts;
+    const bytes = await host.ask(contact.contact, undefined, how);
+    if (bytes !== undefined) hear(contact.id, bytes);
+    return 'answered';
+  }
+
+  /** Pings a suspect or a dead member, with the claim that it has to refute. */
+  async #recall(claim: Claim, how: AskOptions): Promise<'answered' | 'refused'> {
+    const { host, hear, isKnown } = this.#parts;
+    const { contact } = claim;
+    const question = new MessageBuilder(limits.partsBytes, { type: 'recall' });
+    question.add({ type: 'claim', claim });
+    const bytes = await host.ask(contact.contact, question.bytes, { ...how, visit: true });
+    if (bytes === undefined) return this.#hasStayedPlain(claim) ? 'refused' : 'answered';
+    this.#plainSince.delete(claim);
+    const answer = readItems(bytes);
+    if (isOurs(answer, isKnown) === false) return 'refused';
+    hear(contact.id, bytes);
+    // The member has restarted and does not know this one. An ordinary link introduces them.
+    return answer.some(({ type }) => type === 'claim') ? 'answered' : this.#ping(contact, how);
+  }
+
+  pingThrough(
+    helper: EncodedContact,
+    id: ContactId,
+    timeoutMs: number,
+    onEnd: (end: 'answered' | 'silent' | 'not') => void,
+  ): void {
+    const { host, hear } = this.#parts;
+    host.ask(helper.contact, itemBytes({ type: 'probe', id }), { timeoutMs }).then(
+      (bytes = new Uint8Array()) => {
+        hear(helper.id, bytes);
+        const hasAnswered = readItems(bytes).some(
+          (item) => item.type === 'probed' && item.id === id && item.hasAnswered,
+        );
+        onEnd(hasAnswered ? 'answered' : 'not');
+      },
+      () => onEnd('silent'),
+    );
+  }
+
+  wake(): void {
+    this.#parts.wake();
+  }
+
+  peers(): readonly ContactId[] {
+    const { host, isMember } = this.#parts;
+    return host
+      .peers()
+      .map(({ id }) => id)
+      .filter(isMember);
+  }
+
+  compareWith(contact: EncodedContact): void {
+    this.#parts.compareWith(contact);
+  }
+}
+
+/** Whether the member refuses this node because it is not a member. */
+function isTurnedAway(error: unknown): error is DisgoverError {
+  return ['ERR_EPOCH_MISMATCH', 'ERR_GUEST', 'ERR_NOT_ADMITTED'].some((code) =>
+    isCode(error, code as ErrorCode),
+  );
+}
+
+function isCode(error: unknown, code: DisgoverError['code']): boolean {
+  return error instanceof DisgoverError && error.code === code;
+}

@@ -1,0 +1,57 @@
+// Asks a missing member whether it still belongs to this cluster. It may have moved to another one, with its
+// id and its address. The question travels over a visit, so that it introduces neither side to the other.
+
+import type { Fallback } from '../../base/contracts/bootstrap-source.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { picked } from '../../base/runtime/random.js';
+import { type Item, itemBytes, readItems, TAG } from '../wire/codec.js';
+
+/** Most members that an answer names. */
+export const NAMED = 8;
+
+/** The evidence of which cluster a node belongs to, besides its member list. */
+export interface Ties {
+  /** The members of its last run. */
+  readonly formerMembers: readonly ContactId[];
+  /** The seeds that have answered, even with a refusal. */
+  answeredSeeds(): readonly { readonly id?: string }[];
+}
+
+/**
+ * Returns members that an unknown asker must know to prove that it is in this node's cluster. Returns
+ * `undefined` if no answer is possible yet, because a seed has answered but its id is unknown.
+ */
+export function companyOf(
+  runtime: Runtime,
+  asker: ContactId,
+  living: readonly ContactId[],
+  { formerMembers, answeredSeeds }: Ties,
+): ContactId[] | undefined {
+  // Without an answer from a seed, the node cannot have moved since its last run.
+  if (formerMembers.includes(asker) && answeredSeeds().length === 0) return [];
+  // A node that has not joined yet belongs to the cluster of its seeds.
+  const present = living.length > 0 ? living : answeredSeeds().map(({ id }) => id as ContactId | undefined);
+  const ids = present.filter((id) => id !== undefined);
+  if (ids.length === 0 && present.length > 0) return undefined;
+  const former = formerMembers.includes(asker) ? [] : formerMembers;
+  return picked(runtime, [...new Set([...ids, ...former])], NAMED);
+}
+
+/**
+ * Whether the asker knows every member that the answer names. `undefined` if the answer has no such list: the
+ * node is not a member yet, or runs an earlier release.
+ */
+export function isOurs(answer: readonly Item[], isKnown: (id: ContactId) => boolean): boolean | undefined {
+  return answer.find((item) => item.type === 'company')?.ids.every(isKnown);
+}
+
+/** Returns the check for seeds from an earlier run: it rejects a node that has moved to another cluster. */
+export function recalling(formerMembers: readonly ContactId[]): Fallback {
+  return {
+    async accepts(ask) {
+      const answer = await ask(TAG, itemBytes({ type: 'recall' }));
+      return answer === undefined || isOurs(readItems(answer), (id) => formerMembers.includes(id)) !== false;
+    },
+  };
+}

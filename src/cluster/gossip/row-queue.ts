@@ -1,0 +1,79 @@
+// The gossip queue of rows. New rows of the same origin are sent together.
+
+import type { ContactId } from '../../base/id/contact-id.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import type { Directory } from '../directory/directory.js';
+import { type Gossip, isSpread } from '../members/retransmit.js';
+import type { MessageBuilder } from '../wire/codec.js';
+
+interface News extends Gossip {
+  /** Rows up to this number are no longer news. */
+  after: number;
+  upTo: number;
+}
+
+/** The limit on origins with news. The oldest is dropped, and anti-entropy delivers its rows later. */
+const MAX_NEWS = 1_024;
+
+export interface RowQueueParts {
+  readonly directory: Directory;
+  /** The id of this node. */
+  readonly own: ContactId;
+  /** Number of living members. */
+  members(): number;
+}
+
+export class RowQueue {
+  readonly #parts: RowQueueParts;
+  readonly #news = new LatestMap<ContactId, News>(MAX_NEWS);
+
+  constructor(parts: RowQueueParts) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#news.size;
+  }
+
+  /** The origin has new rows after this number. `from`: the member that has sent them. */
+  add(origin: ContactId, after: number, from?: ContactId): void {
+    const waiting = this.#news.get(origin);
+    this.#news.set(origin, {
+      // Includes earlier news that was not sent yet.
+      after: waiting?.sends === 0 ? Math.min(waiting.after, after) : after,
+      upTo: this.#parts.directory.upTo(origin),
+      isOwn: origin === this.#parts.own,
+      sends: 0,
+      knownBy: new Set(from === undefined ? [] : [from]),
+    });
+  }
+
+  /** The member has ended and no longer counts as informed. */
+  ended(member: ContactId): void {
+    for (const { knownBy } of this.#news.values()) knownBy.delete(member);
+  }
+
+  /** A member knows the origin up to this number. */
+  knows(member: ContactId, origin: ContactId, upTo: number): void {
+    const news = this.#news.get(origin);
+    if (news === undefined || upTo < news.upTo) return;
+    news.knownBy.add(member);
+    if (news.knownBy.size >= this.#parts.members() - 1) this.#news.delete(origin);
+  }
+
+  /** Adds news to a message. Rows that do not fit are replaced by their last number, and the peer asks. */
+  put(message: MessageBuilder, peer: ContactId): void {
+    const { directory, members } = this.#parts;
+    const living = members();
+
+    for (const [origin, news] of [...this.#news]) {
+      if (origin === peer || news.knownBy.has(peer)) continue;
+      const batch = directory.batch(origin, news.after, message.room);
+      const isWhole = batch?.upTo === news.upTo && message.add({ type: 'batch', batch });
+      if (!isWhole && !message.add({ type: 'has', position: { origin, number: news.upTo } })) return;
+      news.sends++;
+      news.knownBy.add(peer);
+      if (isSpread(news, living)) this.#news.delete(origin);
+    }
+  }
+}

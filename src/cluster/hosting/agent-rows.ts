@@ -1,0 +1,47 @@
+// The parts of a cluster through which an agent lists its records. Not for applications.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { NodeExtensionHost, Staleness } from '../../base/contracts/extension.js';
+import type { DisgoverError } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Directory } from '../directory/directory.js';
+import type { Listing } from '../directory/merged-contacts.js';
+import type { RowRules } from '../list/row-rules.js';
+import type { MemberList } from '../members/member-list.js';
+import type { OwnRows } from './own-rows.js';
+
+export interface AgentRows {
+  readonly host: NodeExtensionHost;
+  readonly directory: Pick<Directory, 'find' | 'isMerge' | 'listings' | 'origin'>;
+  readonly members: Pick<MemberList, 'get' | 'living'>;
+  readonly own: Pick<OwnRows, 'draft' | 'set'>;
+  readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'>;
+  /** Changes fields of this member's contact. */
+  readonly describe: (
+    fields: { readonly [Name in 'maintenance' | 'storeError']?: string | undefined },
+  ) => void;
+  /** Lists the members of the last run that no member knows as dead, and asks some whether they run. */
+  readonly remember: (members: readonly Contact[]) => void;
+  /** Why the last pings of some members have failed. */
+  readonly failures: () => Iterable<readonly [member: ContactId, error: DisgoverError]>;
+  /** Checks a DHT replica against the list. */
+  readonly vet: (copy: EncodedContact) => Staleness | undefined;
+  /** Whether this member has once had the whole list of another one. */
+  readonly hasCompared: () => boolean;
+  /** Compares the lists with several other members. */
+  readonly compareWithSeveral: () => Promise<void>;
+  /** Whether the others still count down the grace time of this member's last run. */
+  readonly isInGrace: () => boolean;
+  /** Sets how long the others keep this member's rows after it has left. */
+  readonly setGrace: (ms: number) => void;
+}
+
+export interface RowListener {
+  /** A row of the id has changed, whether or not readers see it. */
+  onListings(id: ContactId, listings: readonly Listing[]): void;
+  /** The id has a new tombstone, or one has expired. */
+  onTombstone(id: ContactId): void;
+  /** A member has changed, or was forgotten. */
+  onMember(id: ContactId): void;
+}

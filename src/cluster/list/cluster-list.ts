@@ -1,0 +1,326 @@
+// The list of a cluster for its readers: the current members and contacts, and each change.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { NodeExtensionHost, Staleness } from '../../base/contracts/extension.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { checkOptionNames } from '../../base/option-names.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { ControlView } from '../control/control-view.js';
+import { Decisions } from '../control/decisions.js';
+import { type Office, Orders } from '../control/orders.js';
+import type { Row } from '../directory/batch.js';
+import { CONTROL } from '../directory/control-origin.js';
+import { Directory } from '../directory/directory.js';
+import type { Listing, Change as RowChange } from '../directory/merged-contacts.js';
+import type { DirectoryStore } from '../directory/store.js';
+import { type Member, memberOf } from '../member.js';
+import type { Member as KnownMember, MemberList } from '../members/member-list.js';
+import { jsonOf } from '../wire/contact-json.js';
+import { type ClusterChange, type ClusterNews, replaced } from './changes.js';
+import { Feed, Reader, type ReadOptions } from './feed.js';
+import { graceOf } from './graces.js';
+import { HealthList } from './health-list.js';
+import { RowRules } from './row-rules.js';
+import { Runs } from './runs.js';
+
+export interface PageOptions {
+  /** The page begins with the first id after this one. By default it begins with the first of all. */
+  readonly after?: string;
+  /** The page has at most this many contacts. Default 100. */
+  readonly limit?: number;
+  /** Another name for `limit`, which takes precedence. */
+  readonly most?: number;
+  readonly where?: (contact: Contact) => boolean;
+}
+
+export interface Page {
+  readonly contacts: readonly Contact[];
+  /** `after` for the next page; absent on the last one. */
+  readonly next?: ContactId | undefined;
+}
+
+export interface WatchOptions extends ReadOptions {
+  /** Also report entries that warn, fail or are in maintenance. Default false. */
+  readonly health?: boolean;
+}
+
+/** The kept changes, for callers that serve many readers. */
+export type ChangeFeed = Pick<Feed<ClusterChange>, 'last' | 'isEnded' | 'after' | 'onNext'>;
+
+/** `host` and `known` are functions because they are created later. The first change needs them. */
+export interface ClusterListParts {
+  readonly host: () => NodeExtensionHost;
+  readonly known: () => Pick<MemberList, 'get' | typeof Symbol.iterator>;
+  readonly store?: DirectoryStore | undefined;
+  /** The control plane has made a decision. `ended`: nodes that are no longer members. */
+  readonly onDecided?: (ended: readonly ContactId[]) => void;
+  /** Contacts have changed, and the changes are in the feed. `last`: the number of the last one. */
+  readonly onRows?: (changes: readonly RowChange[], last: number) => void;
+  /** A row of the id has changed, whether or not readers see it. */
+  readonly onListings?: (id: ContactId, listings: readonly Listing[]) => void;
+  /** The health of an instance has changed, with the change `number`. */
+  readonly onHealth?: (service: string, number: number) => void;
+  readonly onTombstone?: (id: ContactId) => void;
+}
+
+export class ClusterList {
+  readonly directory: Directory;
+  readonly rules: RowRules;
+  readonly runs: Runs;
+  readonly health = new HealthList();
+  readonly decisions = new Decisions(
+    () => this.#parts.host().runtime.now(),
+    (): number => this.directory.upTo(CONTROL),
+  );
+  readonly orders = new Orders({
+    nodeOf: (member) => this.decisions.nodeOf(member),
+    addressOf: (node) => this.#parts.known().get(node)?.contact.contact.transport,
+  });
+  readonly #parts: ClusterListParts;
+  readonly #feed = new Feed<ClusterChange>(limits.feedChanges);
+  #control: ControlView = { state: 'none' };
+  #office: Office | undefined;
+
+  constructor(parts: ClusterListParts) {
+    this.#parts = parts;
+    this.directory = new Directory({
+      now: () => parts.host().runtime.now(),
+      arbitrate: (a, b) => EncodedContact.from(parts.host().arbitrate(a.contact, b.contact)),
+      isHidden: (origin) => this.runs.isHidden(origin),
+      isDeleted: (origin, contact, stamp) => this.rules.isDeleted(origin, contact, stamp),
+      isAdmitted: (origin, contact, known) => this.rules.isAdmitted(origin, contact, known),
+      onApplied: (origin) => this.runs.onRows(origin),
+      onRows: (rows) => {
+        for (const { id } of rows) this.#onListings(id);
+      },
+      onChange: (changes) => this.#onRows(changes),
+      onDecided: (rows) => this.#onDecided(rows),
+      ...(parts.store && { store: parts.store }),
+    });
+    const { directory } = this;
+    const { host, known, onTombstone = () => {} } = parts;
+    this.runs = new Runs({
+      host,
+      known,
+      directory,
+      isAdmitted: (id) => this.decisions.system === undefined || this.decisions.admitted(id) !== undefined,
+      onGrace: (member) => this.#emit({ type: 'member', member: this.#shown(member) }),
+    });
+    this.rules = new RowRules({
+      host,
+      contactOf: (member) => known().get(member)?.contact,
+      refresh: (id) => directory.refresh(id),
+      onTombstone,
+    });
+  }
+
+  /** Starts the change numbers above those of earlier processes, and returns the starting number. */
+  start(): number {
+    this.#feed.continueAfter(Math.floor(wallClock(this.#parts.host().runtime)) * 1_000);
+    return this.#feed.last;
+  }
+
+  /** Ends all readers. */
+  end(): void {
+    this.#feed.end();
+    this.runs.stop();
+    this.rules.stop();
+  }
+
+  members(): readonly Member[] {
+    return Array.from(this.#parts.known(), (member) => this.#shown(member));
+  }
+
+  /**
+   * With a control plane, a member that has left is shown as `dead` until its departure is in the log. A
+   * grace time postpones that entry, so such a member is `left` at once.
+   */
+  #shown(member: KnownMember): Member {
+    if (graceOf(member) !== undefined) return memberOf(member, this.runs.graceEndOf(member));
+    const isLogged = this.decisions.admitted(member.contact.id) === undefined;
+    return memberOf(member.state !== 'left' || isLogged ? member : { ...member, state: 'dead' });
+  }
+
+  contacts(): readonly Contact[] {
+    return [...this.directory.contacts()].map(({ contact }) => contact);
+  }
+
+  *eachAsJson(where?: (contact: Contact) => boolean): Generator<string, undefined> {
+    for (const encoded of this.directory.contacts()) {
+      const isWanted = where === undefined || where(encoded.contact);
+      if (where !== undefined) encoded.forgetParsed();
+      yield isWanted ? jsonOf(encoded) : '';
+    }
+    return undefined;
+  }
+
+  get(id: ContactId): Contact | undefined {
+    return this.directory.find(id)?.contact;
+  }
+
+  /** The living members whose rows make up the listed contact. Rows that have lost to it are left out. */
+  hosts(id: ContactId): readonly ContactId[] {
+    const listed = this.directory.find(id);
+    if (listed === undefined) return [];
+    const counting = this.directory.listings(id).filter(({ status }) => status === 'counts');
+    const isMerge = this.directory.isMerge(listed);
+    const hasPart = ({ contact }: Listing) =>
+      isMerge || contact.equals(listed) || this.#parts.host().isShared(contact.contact, listed.contact);
+    return counting.filter(hasPart).map(({ origin }) => origin);
+  }
+
+  /** The arbiter's choice among all rows of an id, also those that do not count. */
+  latest(id: ContactId): Contact | undefined {
+    let latest = this.get(id);
+    for (const { status, contact } of this.directory.listings(id))
+      if (status !== 'counts' && status !== 'refused')
+        latest = latest ? this.#parts.host().arbitrate(latest, contact.contact) : contact.contact;
+    return latest;
+  }
+
+  /** Checks a DHT replica against the list. `isCurrent`: the list should be complete. */
+  vet(copy: EncodedContact, isCurrent: boolean): Staleness | undefined {
+    const { directory, runs } = this;
+    if (directory.find(copy.id)?.equals(copy) || this.#parts.known().get(copy.id)) return undefined;
+    const listings = directory.listings(copy.id).filter(({ contact }) => contact.equals(copy));
+    if (listings.some(({ status }) => status === 'counts')) return undefined;
+    // A node outside the cluster may host the same contact at the address of an ended run.
+    if (listings.some(({ status }) => status !== 'hidden' && status !== 'refused')) return 'ended';
+    return listings.length > 0 || (isCurrent && directory.isComplete && runs.isOfMember(copy))
+      ? 'doubtful'
+      : undefined;
+  }
+
+  page({ after = '', most = 100, limit = most, where = () => true }: PageOptions): Page {
+    const contacts: Contact[] = [];
+    let read = 0;
+    let last: ContactId | undefined;
+    for (const encoded of this.directory.contactsAfter(after)) {
+      if (contacts.length === limit || read++ === limits.contactsReadForPage) return { contacts, next: last };
+      last = encoded.id;
+      const { contact } = encoded;
+      if (where(contact)) contacts.push(contact);
+      encoded.forgetParsed();
+    }
+    return { contacts };
+  }
+
+  get changes(): ChangeFeed {
+    return this.#feed;
+  }
+
+  watch(options: WatchOptions): AsyncIterableIterator<ClusterChange, undefined> {
+    checkOptionNames('watch', options, ['after', 'signal', 'health']);
+    const { health = false } = options;
+    const all = (): ClusterChange => {
+      const orders = this.orders.all;
+      return {
+        type: 'all',
+        number: this.#feed.last,
+        members: this.members(),
+        contacts: this.contacts(),
+        ...(health && { unhealthy: this.health.all() }),
+        ...(orders.length > 0 && { orders }),
+        ...(this.#office && { office: this.#office }),
+      };
+    };
+    return new Reader(this.#feed, all, { ...options, isWanted: ({ type }) => health || type !== 'health' });
+  }
+
+  /** The contact of this member has changed. */
+  onOwn(member: KnownMember, before: KnownMember): void {
+    if (member.state !== 'left' && !before.contact.equals(member.contact))
+      this.#emit({ type: 'member', member: memberOf(member) });
+  }
+
+  /** Another member has changed. `member` is absent if it was forgotten. */
+  onMember(member: KnownMember | undefined, before: KnownMember | undefined): void {
+    const { contact } = (member ?? before) as KnownMember;
+    if (member !== undefined) this.runs.beginGrace(member, before);
+    if (member === undefined) this.#emit({ type: 'forgotten', member: this.#shown(before as KnownMember) });
+    else if (before?.state !== member.state || !before.contact.equals(member.contact))
+      this.#emit({ type: 'member', member: this.#shown(member) });
+    if (member === undefined) this.runs.onForgotten(contact.id);
+    else this.runs.onMember(member, before);
+  }
+
+  #onListings(id: ContactId): void {
+    const listings = this.directory.listings(id);
+    const before = this.health.get(id)?.contact;
+    const changed = this.health.refresh(id, listings);
+    if (changed !== undefined) {
+      const change = this.#emit({ type: 'health', ...changed });
+      if (before !== undefined) replaced.set(change, EncodedContact.from(before));
+      for (const service of new Set([before?.service, changed.contact.service]))
+        if (typeof service === 'string') this.#parts.onHealth?.(service, change.number);
+    }
+    this.#parts.onListings?.(id, listings);
+  }
+
+  #onDecided(rows: readonly Row[]): void {
+    const cluster = this.decisions.system?.cluster;
+    const ended = this.decisions.take(rows);
+    for (const id of ended) {
+      const member = this.#parts.known().get(id);
+      if (member?.state === 'left') this.#emit({ type: 'member', member: memberOf(member) });
+    }
+    this.runs.onDecided();
+    const orders = this.orders.take(rows, cluster === this.decisions.system?.cluster);
+    for (const order of orders.changed) this.#emit({ type: 'order', order });
+    for (const name of orders.ended) this.#emit({ type: 'disbanded', name });
+    this.#onOffice();
+    this.#parts.onDecided?.(ended);
+  }
+
+  /** Present if this node is the herald of an order, as far as it knows. */
+  get office(): Office | undefined {
+    return this.#office;
+  }
+
+  #onOffice(): void {
+    // A removed member does not hear of its successor.
+    const isOutside = this.#control.state === 'guest' || this.#control.state === 'refused';
+    const office = isOutside ? undefined : this.orders.officeOf(this.#parts.host().contact.id as ContactId);
+    const before = this.#office;
+    if (office?.order === before?.order && office?.term === before?.term) return;
+    this.#office = office;
+    if (before !== undefined) this.#emit({ type: 'dismissed', office: before });
+    if (office !== undefined) this.#emit({ type: 'appointed', office });
+  }
+
+  /** Reports the control plane if it has changed. */
+  onControl(control: ControlView): void {
+    const { state, cause, cluster, epoch, leader, member } = this.#control;
+    this.#control = control;
+    const isSame =
+      state === control.state &&
+      cause === control.cause &&
+      cluster === control.cluster &&
+      epoch === control.epoch &&
+      leader === control.leader &&
+      member === control.member;
+    if (!isSame) this.#emit({ type: 'control', control });
+    this.#onOffice();
+  }
+
+  #onRows(changes: readonly RowChange[]): void {
+    for (const { before, contact } of changes) {
+      if (contact !== undefined) {
+        const change = this.#emit({ type: 'registered', contact: contact.contact });
+        if (before !== undefined) replaced.set(change, before);
+      } else if (before !== undefined) this.#emit({ type: 'ended', contact: before.contact });
+    }
+    this.#parts.onRows?.(changes, this.#feed.last);
+    // A parsed contact takes ten times the memory of its bytes, and few are read.
+    for (const { contact } of changes) contact?.forgetParsed();
+  }
+
+  #emit(news: ClusterNews): ClusterChange {
+    // A spread that adds a field would give each change a hidden class of its own.
+    const change = Object.assign({}, news, { number: this.#feed.last + 1 });
+    this.#feed.push(change);
+    return change;
+  }
+}

@@ -1,0 +1,42 @@
+// The entries of living members that warn, fail or are in maintenance: at most one for each id.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Listing } from '../directory/merged-contacts.js';
+import type { Health } from '../directory/row-state.js';
+
+export interface Unhealthy {
+  readonly contact: Contact;
+  readonly health: Health;
+}
+
+export class HealthList {
+  // Bounded by the rows of the directory.
+  readonly #entries = new Map<ContactId, Listing>();
+
+  get(id: ContactId): Unhealthy | undefined {
+    const { contact, state } = this.#entries.get(id) ?? {};
+    return contact && state?.health && { contact: contact.contact, health: state.health };
+  }
+
+  /** Sorted by id. */
+  all(): readonly Unhealthy[] {
+    return [...this.#entries.keys()].sort().flatMap((id) => this.get(id) ?? []);
+  }
+
+  /** Returns the entry if it has changed; without `health` if it passes again or has ended. */
+  refresh(
+    id: ContactId,
+    listings: readonly Listing[],
+  ): (Pick<Unhealthy, 'contact'> & Partial<Unhealthy>) | undefined {
+    const before = this.#entries.get(id);
+    const unhealthy = listings.filter(
+      ({ status, state }) => status === 'failing' || (status === 'counts' && state?.health),
+    );
+    const entry = unhealthy.find(({ state }) => !state?.isStandby) ?? unhealthy[0];
+    if (entry?.state === before?.state) return undefined;
+    if (entry === undefined) this.#entries.delete(id);
+    else this.#entries.set(id, entry);
+    return this.get(id) ?? (before && { contact: before.contact.contact });
+  }
+}

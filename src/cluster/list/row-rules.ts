@@ -1,0 +1,106 @@
+// Decides which rows readers may see: those without a tombstone that pass the arbiter's admission.
+// All rows are replicated either way.
+
+import type { NodeExtensionHost } from '../../base/contracts/extension.js';
+import type { Timer } from '../../base/contracts/runtime.js';
+import { type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { hashOf, ownerOf, type Tombstone, Tombstones } from '../directory/tombstones.js';
+
+const RETRY_MS = 250;
+
+export interface RowRulesParts {
+  readonly host: () => NodeExtensionHost;
+  readonly contactOf: (member: ContactId) => EncodedContact | undefined;
+  /** The rules may give another result for the rows of this id. */
+  readonly refresh: (id: ContactId) => void;
+  readonly onTombstone: (id: ContactId) => void;
+}
+
+export class RowRules {
+  readonly tombstones: Tombstones;
+  readonly #parts: RowRulesParts;
+  readonly #admitted = new WeakSet<EncodedContact>();
+  // Ids with a row whose admission check was rate-limited. Bounded by the rows.
+  readonly #deferred = new Set<ContactId>();
+  #retry: Timer | undefined;
+
+  constructor(parts: RowRulesParts) {
+    this.#parts = parts;
+    this.tombstones = new Tombstones(
+      () => wallClock(parts.host().runtime),
+      (id) => {
+        parts.refresh(id);
+        parts.onTombstone(id);
+      },
+    );
+  }
+
+  /** An agent keeps its stamps when it gets a new key, so the exact stamp is deleted at every origin. */
+  isDeleted(origin: ContactId, contact: EncodedContact, stamp: number): boolean {
+    return this.tombstones.of(contact.id).some((tombstone) => {
+      const isCovered = tombstone.origin === origin ? tombstone.stamp >= stamp : tombstone.stamp === stamp;
+      return isCovered && ownerOf(tombstone) === this.ownerOf(contact);
+    });
+  }
+
+  isAdmitted(origin: ContactId, contact: EncodedContact, known: EncodedContact | undefined): boolean {
+    const host = this.#parts.host();
+    const { refusalOf } = host;
+    if (refusalOf === undefined) return true;
+    const isRival = known !== undefined && this.ownerOf(known) !== this.ownerOf(contact);
+    if (!isRival && (origin === host.contact.id || this.#admitted.has(contact))) return true;
+    const member = this.#parts.contactOf(origin);
+    const isListed = member !== undefined && haveSameAddresses(member, contact);
+    const refusal = refusalOf(contact.contact, known?.contact, isListed);
+    if (refusal === undefined) this.#admitted.add(contact);
+    if (refusal === 'RATE_LIMITED') {
+      this.#deferred.add(contact.id);
+      this.#retry ??= host.runtime.setTimer(RETRY_MS, () => this.#admitDeferred());
+    }
+    return refusal === undefined;
+  }
+
+  /** The tombstone that ends a row; `undefined` if another key has signed the row. */
+  tombstoneFor(origin: ContactId, contact: EncodedContact, stamp: number): Tombstone | undefined {
+    const { runtime, versions } = this.#parts.host();
+    const plain = { id: contact.id, origin, stamp, at: Math.floor(wallClock(runtime) / 1_000) };
+    const owner = this.ownerOf(contact);
+    if (owner === '') return plain;
+    const proof = versions.next({ id: contactIdOfBytes(hashOf(plain, owner)) }, undefined) as EncodedContact;
+    return this.ownerOf(proof) === owner ? { ...plain, proof } : undefined;
+  }
+
+  /** Adds the tombstone of another member, unless its proof is forged. */
+  receive(tombstone: Tombstone): void {
+    if (!this.tombstones.lacks(tombstone)) return;
+    const { proof } = tombstone;
+    if (proof !== undefined) {
+      if (proof.id !== contactIdOfBytes(hashOf(tombstone, ownerOf(tombstone)))) return;
+      if (this.#parts.host().refusalOf?.(proof.contact, undefined) !== undefined) return;
+    }
+    this.tombstones.add(tombstone);
+  }
+
+  stop(): void {
+    this.#retry?.cancel();
+  }
+
+  #admitDeferred(): void {
+    this.#retry = undefined;
+    for (const id of this.#deferred) {
+      if (this.#retry !== undefined) return;
+      this.#deferred.delete(id);
+      this.#parts.refresh(id);
+    }
+  }
+
+  /** The key that has signed the contact; empty in groups without signatures. */
+  ownerOf(contact: EncodedContact): string {
+    if (this.#parts.host().refusalOf === undefined) return '';
+    const { key, signature } = contact.contact;
+    return typeof key === 'string' && signature !== undefined ? key : '';
+  }
+}

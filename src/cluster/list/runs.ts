@@ -1,0 +1,238 @@
+// Shows and hides the rows of members. Rows belong to a run: the lifetime of one process of a member.
+// The rows of a run that has ended with a grace time stay visible until the next run replaces them.
+
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import type { Timer } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import { placeOf } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Directory } from '../directory/directory.js';
+import { LONG_AGO } from '../members/claim.js';
+import type { Member, MemberList } from '../members/member-list.js';
+import { hasEnded, isLiving } from '../members/state.js';
+import { type Grace, Graces, graceOf, replacedBy } from './graces.js';
+
+/** Longest time for which the rows of a returning member wait for a comparison. */
+const CATCH_UP_MS = 3_000;
+/** The time in which the rows of an agent with a new key reach the other members, once one has them. */
+const SPREAD_MS = 10_000;
+
+/** The number from which the member's process counts its rows. Members of earlier releases name none. */
+export function runOf(member: Pick<Member, 'contact'> | undefined): number | undefined {
+  const run = member?.contact.contact.run;
+  return typeof run === 'number' ? run : undefined;
+}
+
+/** Whether the member is an agent whose rows have states. */
+export function hasStates(member: Pick<Member, 'contact'> | undefined): boolean {
+  return member?.contact.contact.states === true;
+}
+
+export interface RunsParts {
+  readonly host: () => ExtensionHost;
+  readonly known: () => Pick<MemberList, 'get'>;
+  readonly directory: Directory;
+  /** False if a control plane keeps the node out. */
+  readonly isAdmitted: (id: ContactId) => boolean;
+  /** The member is unchanged, but its grace time has begun or ended here. */
+  readonly onGrace: (member: Member) => void;
+}
+
+export class Runs {
+  readonly graces: Graces;
+  readonly #parts: RunsParts;
+  // Members with rows of an earlier run, and the row number that replaces them. Bounded by the members.
+  readonly #restarted = new Map<ContactId, number>();
+  // Members that are back in the same run. They may have deleted rows meanwhile. Bounded likewise.
+  readonly #returning = new Set<ContactId>();
+  // Members whose rows a grace time keeps visible, with the contact of the ended run. Bounded likewise.
+  readonly #kept = new Map<ContactId, EncodedContact>();
+  #catchUp: Timer | undefined;
+  /** The addresses that members have had, each with its latest member. */
+  readonly #places = new LatestMap<string, ContactId>(limits.members);
+
+  constructor(parts: RunsParts) {
+    this.#parts = parts;
+    this.graces = new Graces(
+      () => parts.host().runtime,
+      (id) => this.#reviewGrace(id),
+    );
+  }
+
+  isHidden(origin: ContactId): boolean {
+    if (this.#returning.has(origin)) return true;
+    const kept = this.#kept.get(origin);
+    // The agent may have left before all of its rows had told of the maintenance.
+    if (kept !== undefined) return kept.contact.maintenance !== undefined;
+    return this.#living(origin) === undefined || this.#restarted.has(origin);
+  }
+
+  /** When the rows of a member that has left end, in milliseconds since the Unix epoch. */
+  graceEndOf(member: Member): number | undefined {
+    const { id } = member.contact;
+    return hasEnded(member) && this.#isInGrace(id) ? this.graces.running(id)?.endsAt : undefined;
+  }
+
+  /**
+   * Call it before `onMember`. Only a member that sees a run end knows that the grace time begins now. The
+   * others get the time that is left through `onGrace`.
+   */
+  beginGrace(member: Member, before: Member | undefined): void {
+    const grace = graceOf(member);
+    if (grace !== undefined && (isLiving(before) || this.#kept.has(grace.id))) this.graces.take(grace);
+  }
+
+  /** Another member has told how much of a grace time is left. */
+  onGrace(grace: Grace): void {
+    this.graces.take(grace);
+    this.#reviewGrace(grace.id);
+  }
+
+  /** The control plane has made a decision. */
+  onDecided(): void {
+    for (const id of this.graces.ids()) this.#reviewGrace(id);
+  }
+
+  onForgotten(id: ContactId): void {
+    this.graces.delete(id);
+    this.#turn(id);
+    this.#parts.directory.retire(id);
+  }
+
+  /** Whether the contact has the address of a present or former member. */
+  isOfMember(contact: EncodedContact): boolean {
+    const place = placeOf(contact);
+    const own = this.#parts.known().get(this.#parts.host().contact.id as ContactId);
+    return place !== '' && (this.#places.has(place) || (own !== undefined && placeOf(own.contact) === place));
+  }
+
+  /** Another member has changed. */
+  onMember(member: Member, before: Member | undefined): void {
+    const { directory } = this.#parts;
+    const host = this.#parts.host();
+    const { id, contact } = member.contact;
+    const place = placeOf(member.contact);
+    const wasOver = !isLiving(before);
+    const run = runOf(member) ?? 0;
+    // An older member or a store has dropped the states, so failing rows would count.
+    if (hasStates(member) && !directory.origin(id)?.hasStates && directory.upTo(id) >= run)
+      directory.forget(id);
+    if (isLiving(member) || !this.#places.has(place)) this.#places.set(place, id);
+    if (hasEnded(member)) {
+      this.#restarted.delete(id);
+      if (!wasOver && !this.#isInGrace(id)) this.#vacate(member.contact);
+    } else {
+      const hasMoved = !wasOver && run !== (runOf(before) ?? 0) && place !== placeOf(before.contact);
+      if (hasMoved) this.#vacate(before.contact);
+      if (wasOver || hasMoved) host.answered(contact);
+      if (wasOver || (run !== (runOf(before) ?? 0) && (this.isHidden(id) || this.#kept.has(id))))
+        this.#await(id, run, runOf(before) ?? 0);
+    }
+    this.#turn(id);
+    this.#endReplaced(id);
+  }
+
+  /** The origin has new rows. */
+  onRows(origin: ContactId): void {
+    const { directory } = this.#parts;
+    if (directory.upTo(origin) >= (this.#restarted.get(origin) ?? Number.POSITIVE_INFINITY)) {
+      this.#restarted.delete(origin);
+      this.#turn(origin);
+    }
+    this.#endReplaced(origin);
+  }
+
+  /** The lists were compared with another member. */
+  onCompared(): void {
+    this.#catchUp?.cancel();
+    this.#catchUp = undefined;
+    for (const id of this.#returning) {
+      this.#returning.delete(id);
+      this.#parts.directory.turned(id);
+    }
+  }
+
+  stop(): void {
+    this.#catchUp?.cancel();
+    this.graces.stop();
+  }
+
+  /** Whether a grace time covers the member: it has left, or is back and has not sent its rows yet. */
+  #isInGrace(id: ContactId): boolean {
+    const grace = this.graces.running(id);
+    const member = grace && this.#parts.known().get(id);
+    if (grace === undefined || member === undefined || !this.#parts.isAdmitted(id)) return false;
+    if (isLiving(member)) return member.incarnation > grace.incarnation && this.#restarted.has(id);
+    return member.incarnation <= grace.incarnation && member.endedAt !== LONG_AGO;
+  }
+
+  /** When the rows of an agent with a new key are here, those of its former id end. */
+  #endReplaced(successor: ContactId): void {
+    const member = this.#parts.known().get(successor);
+    const former = member && replacedBy(member);
+    if (former === undefined || this.#parts.directory.upTo(successor) < (runOf(member) ?? 0)) return;
+    if (this.graces.running(former.id)?.incarnation !== former.incarnation) return;
+    this.graces.end({ ...former, ms: SPREAD_MS });
+    this.#reviewGrace(former.id);
+  }
+
+  #reviewGrace(id: ContactId): void {
+    if (this.#isInGrace(id) === this.#kept.has(id)) return;
+    const member = this.#parts.known().get(id);
+    if (member !== undefined && hasEnded(member)) this.#parts.onGrace(member);
+    this.#turn(id);
+  }
+
+  /** Shows or hides the rows of a member. */
+  #turn(id: ContactId): void {
+    const { directory, known } = this.#parts;
+    const kept = this.#kept.get(id);
+    if (this.#isInGrace(id)) {
+      if (directory.origin(id)?.isHidden && kept === undefined) this.#awaitComparison(id);
+      this.#kept.set(id, kept ?? (known().get(id) as Member).contact);
+    } else if (kept !== undefined) {
+      this.#kept.delete(id);
+      const { incarnation = Number.POSITIVE_INFINITY } = this.graces.running(id) ?? {};
+      // The grace time of a later departure may arrive before its claim.
+      if (incarnation <= (known().get(id)?.incarnation ?? 0)) this.graces.end({ id, incarnation, ms: 0 });
+      const successor = this.#living(id)?.contact;
+      if (successor === undefined || placeOf(successor) !== placeOf(kept)) this.#vacate(kept);
+    }
+    directory.turned(id);
+  }
+
+  /** A run has ended. The copies of its contacts end with it, unless another member has its address now. */
+  #vacate(former: EncodedContact): void {
+    const host = this.#parts.host();
+    const place = placeOf(former);
+    host.gone(former.contact);
+    const successor = this.#living(this.#places.get(place) ?? former.id)?.contact;
+    if (successor !== undefined && placeOf(successor) === place) host.answered(successor.contact);
+  }
+
+  /** Keeps the rows of a member hidden until they are current. */
+  #await(id: ContactId, run: number, formerRun: number): void {
+    const { directory } = this.#parts;
+    if (directory.origin(id)?.isEvicted) directory.forget(id);
+    const upTo = directory.upTo(id);
+    // With a clock that was set back, the run is lower until the process hears of its former rows.
+    const needed = run > 0 && run < formerRun && upTo > 0 ? upTo + 1 : run;
+    this.#restarted.delete(id);
+    if (upTo < needed) this.#restarted.set(id, needed);
+    else if (!this.#kept.has(id)) this.#awaitComparison(id);
+  }
+
+  #awaitComparison(id: ContactId): void {
+    const { directory, host } = this.#parts;
+    if (!directory.origin(id)?.size) return;
+    this.#returning.add(id);
+    this.#catchUp ??= host().runtime.setTimer(CATCH_UP_MS, () => this.onCompared());
+  }
+
+  #living(id: ContactId): Member | undefined {
+    const member = this.#parts.known().get(id);
+    return !isLiving(member) ? undefined : member;
+  }
+}

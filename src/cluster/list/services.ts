@@ -1,0 +1,213 @@
+// Registers, finds and follows instances of services.
+
+import {
+  type CallOptions,
+  checkCall,
+  checkDuration,
+  checkSignal,
+  type RegisterOptions,
+} from '../../base/call-options.js';
+import type { Contact, ContactInput } from '../../base/contracts/contact.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError, shown } from '../../base/errors.js';
+import { contactIdOf, type IdInput, idOf } from '../../base/id/contact-id.js';
+import { checkOptionNames } from '../../base/option-names.js';
+import { type Abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
+import { firstEvent } from '../../base/runtime/first-event.js';
+import { Reader } from './feed.js';
+import { ANY_SERVICE, type ServiceList } from './service-list.js';
+
+declare const dataOfService: unique symbol;
+/** The name of a service whose instances have data of this type. */
+export type ServiceName<Data> = string & { readonly [dataOfService]: Data };
+
+/**
+ * `const printing = service<{ url: string }>('printing')`: calls with this name know the type of `data`. It
+ * is not checked at run time.
+ */
+export function service<Data>(name: string): ServiceName<Data> {
+  return name as ServiceName<Data>;
+}
+
+/** An instance is an entity, hosted by one member. */
+export interface ServiceInstance<Data = unknown> extends Contact<Data> {
+  readonly service: string;
+}
+
+export interface ServiceOptions<Data = unknown> extends RegisterOptions {
+  /** A JSON value for callers, such as a URL. */
+  readonly data?: Data;
+  /** A name for this instance, by which `node.find({ name })` finds it. */
+  readonly name?: string;
+  /** Default: the id of `name`, or else 20 random bytes, so that one process can have many instances. */
+  readonly id?: IdInput;
+}
+
+export interface ServiceChange<Data = unknown> {
+  readonly name: string;
+  /** Number of the change, as in `cluster.watch`. */
+  readonly number: number;
+  /** All living instances, sorted by id. */
+  readonly instances: readonly ServiceInstance<Data>[];
+}
+
+export interface WaitOptions {
+  /** Instances of each service. Default 1. */
+  readonly min?: number;
+  readonly signal?: AbortSignal;
+  /** Default: no limit. */
+  readonly timeoutMs?: number;
+}
+
+export interface ServicesParts {
+  readonly register: (contact: ContactInput, options: RegisterOptions) => Promise<Contact>;
+  readonly list: ServiceList;
+  readonly runtime: Pick<Runtime, 'setTimer'>;
+  /** Whether the application has reported the instance with `node.unreachable` a moment ago. */
+  readonly isUnreachable: (instance: Contact) => boolean;
+}
+
+export interface ChangedOptions {
+  /** The name of a service. Default: all services. */
+  readonly name?: string;
+  readonly signal?: AbortSignal;
+}
+
+const REGISTER = ['data', 'name', 'id', 'ttlMs', 'signal'] satisfies (keyof ServiceOptions)[];
+const CHANGED = ['name', 'signal'] satisfies (keyof ChangedOptions)[];
+const WAIT = ['min', 'signal', 'timeoutMs'] satisfies (keyof WaitOptions)[];
+
+export class Services {
+  readonly #parts: ServicesParts;
+
+  /** Not for applications: `cluster.services` is one. */
+  constructor(parts: ServicesParts) {
+    this.#parts = parts;
+  }
+
+  /** Names of all services with instances, sorted. */
+  get names(): readonly string[] {
+    return [...this.#parts.list.names].sort();
+  }
+
+  /**
+   * Registers an instance that this process hosts, like `node.register`. It stays until
+   * `node.unregister(instance)`, or until this member closes, leaves or dies. @throws as `node.register`;
+   * DisgoverError `ERR_BAD_OPTION`, `ERR_CLOSED`.
+   */
+  async register<Data>(
+    name: ServiceName<Data> | string,
+    options: ServiceOptions<Data> = {},
+  ): Promise<ServiceInstance<Data>> {
+    checkName(name);
+    checkOptionNames('services.register', options, REGISTER);
+    if (this.#parts.list.isEnded) throw hasLeft();
+    const { data, name: ownName, id, ...others } = options;
+    const contact = {
+      ...(ownName !== undefined && { id: idOf(ownName), name: ownName }),
+      ...(id !== undefined && { id: contactIdOf(id) }),
+      ...(data !== undefined && { data }),
+      service: name as string,
+    };
+    return (await this.#parts.register(contact, others)) as ServiceInstance<Data>;
+  }
+
+  /**
+   * The living instances that this member knows, sorted by id. Instances that were reported with
+   * `node.unreachable` a moment ago are left out, unless no other one is left. Sends no request.
+   */
+  find<Data>(name: ServiceName<Data> | string): readonly ServiceInstance<Data>[] {
+    checkName(name);
+    const { list, isUnreachable } = this.#parts;
+    const instances = list.get(name).instances as readonly ServiceInstance<Data>[];
+    const reachable = instances.filter((instance) => !isUnreachable(instance));
+    return reachable.length > 0 ? reachable : [...instances];
+  }
+
+  /** The number of the last change of a service, or of all. It only grows, even across restarts. */
+  number(name?: string): number {
+    if (name === undefined) return this.#parts.list.number;
+    checkName(name);
+    return this.#parts.list.get(name).number;
+  }
+
+  /**
+   * Resolves when `number(name)` differs from `after`, which may be at once. Also resolves, without an error,
+   * when the signal aborts or this member leaves.
+   */
+  async changed(after: number, options: ChangedOptions = {}): Promise<void> {
+    const { name, signal } = checkSignal('services.changed', options, CHANGED);
+    const { list } = this.#parts;
+    if (this.number(name) !== after || list.isEnded) return;
+    await this.#nextChange(name ?? ANY_SERVICE, signal);
+  }
+
+  /**
+   * Yields the current instances, then all instances again at each change. A reader that is many changes
+   * behind continues with the latest state. The loop ends without an error when the signal aborts or this
+   * member leaves.
+   */
+  subscribe<Data>(
+    name: ServiceName<Data> | string,
+    options: CallOptions = {},
+  ): AsyncIterableIterator<ServiceChange<Data>, undefined> {
+    checkName(name);
+    const { signal } = checkCall('services.subscribe', options);
+    const { list } = this.#parts;
+    const { feed, release } = list.feed(name);
+    const reader = new Reader(feed, () => list.get(name), { signal }, release);
+    return reader as AsyncIterableIterator<object, undefined> as AsyncIterableIterator<
+      ServiceChange<Data>,
+      undefined
+    >;
+  }
+
+  /**
+   * Resolves when each service has enough instances. @throws DisgoverError `ERR_SERVICE_MISSING` after the
+   * time limit, with the missing services; `ERR_CLOSED` when this member leaves; the signal's reason.
+   */
+  async waitFor(names: readonly string[], options: WaitOptions = {}): Promise<void> {
+    const { min = 1, signal, timeoutMs } = checkSignal('services.waitFor', options, WAIT);
+    if (!Array.isArray(names))
+      throw new DisgoverError('BAD_OPTION', `services.waitFor wants an array of names, got ${shown(names)}`);
+    for (const name of names) checkName(name);
+    if (!Number.isInteger(min) || min < 1)
+      throw new DisgoverError('BAD_OPTION', `min must be an integer from 1, got ${shown(min)}`);
+    checkDuration('timeoutMs', timeoutMs);
+    const { list, runtime } = this.#parts;
+    const reason = () => new DisgoverError('SERVICE_MISSING', this.#missing(names, min));
+    await withTimeout({ timers: runtime, ms: timeoutMs, signal, reason }, async (scope) => {
+      for (;;) {
+        scope.throwIfAborted();
+        const name = names.find((one) => list.get(one).instances.length < min);
+        if (name === undefined) return;
+        if (list.isEnded) throw hasLeft();
+        await this.#nextChange(name, scope);
+      }
+    });
+  }
+
+  #nextChange(name: string, signal: Abortable | undefined): Promise<void> {
+    const { feed, release } = this.#parts.list.feed(name);
+    return firstEvent(
+      (wake) => feed.onNext(wake),
+      (wake) => onAbort(signal, wake),
+    ).finally(release);
+  }
+
+  /** `printing has 0 of 1, billing has 1 of 2`. */
+  #missing(names: readonly string[], min: number): string {
+    return names
+      .map((name) => ({ name, count: this.#parts.list.get(name).instances.length }))
+      .filter(({ count }) => count < min)
+      .map(({ name, count }) => `${name} has ${count} of ${min}`)
+      .join(', ');
+  }
+}
+
+const hasLeft = () => new DisgoverError('CLOSED', 'this member has left the cluster');
+
+function checkName(name: unknown): asserts name is string {
+  if (typeof name === 'string' && name !== '') return;
+  throw new DisgoverError('BAD_OPTION', `the name of a service must be a text, got ${shown(name)}`);
+}

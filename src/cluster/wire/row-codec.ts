@@ -1,0 +1,119 @@
+// Encodes and decodes batches, the states of their rows, and tombstones.
+//
+// States are an item of their own behind the batch. A member that skips it still has a valid batch, in which
+// failing rows and standbys have ended.
+
+import { Refusal } from '../../base/errors.js';
+import { utf8 } from '../../base/id/bytes.js';
+import { bytesOfContactId } from '../../base/id/contact-id.js';
+import type { ByteReader } from '../../base/wire/byte-reader.js';
+import type { Batch, Row } from '../directory/batch.js';
+import { type Health, isWithheld, type RowState, unhealthy } from '../directory/row-state.js';
+import type { Tombstone } from '../directory/tombstones.js';
+import {
+  readContact,
+  readDistance,
+  readId,
+  readNumber,
+  writeDistance,
+  writeId,
+  writeNumber,
+  writer,
+} from './field-codec.js';
+
+// The wire format has the indexes in these lists.
+const parts: readonly Batch['part'][] = [undefined, 'more', 'last'];
+const statuses: readonly (Health['status'] | undefined)[] = [undefined, 'warning', 'critical', 'maintenance'];
+
+// The flags of a state. Their lowest two bits are the status.
+const HAS_STATE = 4;
+const STANDBY = 8;
+
+export function writeBatch({ origin, after, upTo, rows, part }: Batch): void {
+  writeId(origin);
+  writer.u8(parts.indexOf(part));
+  writeNumber(after, 7);
+  writeNumber(upTo, 7);
+  let last = after;
+  for (const { number, id, contact, state } of rows) {
+    writeDistance(number - last);
+    last = number;
+    if (contact === undefined || isWithheld(state)) writer.u16(0).short(bytesOfContactId(id));
+    else writer.long(contact.bytes);
+  }
+}
+
+export function readBatch(reader: ByteReader): Batch {
+  const origin = readId(reader);
+  const partNumber = reader.u8('part');
+  if (partNumber >= parts.length) throw new Refusal('BAD_FRAME', `part ${partNumber}`);
+  const part = parts[partNumber];
+  const after = readNumber(reader, 7);
+  const upTo = readNumber(reader, 7);
+  const rows: Row[] = [];
+  let number = after;
+  while (reader.at < reader.bytes.length) {
+    const distance = readDistance(reader);
+    number += distance;
+    if (distance === 0 || number > upTo) throw new Refusal('BAD_FRAME', `row ${number} of ${after}..${upTo}`);
+    const length = reader.u16('row');
+    if (length === 0) rows.push({ number, id: readId(reader) });
+    else {
+      const contact = readContact(reader, length);
+      rows.push({ number, id: contact.id, contact });
+    }
+  }
+  if (upTo < after) throw new Refusal('BAD_FRAME', `a batch of ${after}..${upTo}`);
+  return { origin, after, upTo, rows, ...(part && { part }) };
+}
+
+export function writeStates({ rows }: Batch): void {
+  for (const { contact, state } of rows) {
+    if (contact === undefined || state === undefined) {
+      writer.u8(0);
+      continue;
+    }
+    const { stamp, health, isStandby } = state;
+    writer.u8(HAS_STATE | (isStandby ? STANDBY : 0) | statuses.indexOf(health?.status));
+    writeNumber(stamp, 7);
+    if (health !== undefined) writer.short(utf8(health.reason));
+    if (isWithheld(state)) writer.long(contact.bytes);
+  }
+}
+
+/** The batch with the states of its rows. */
+export function readStates(reader: ByteReader, batch: Batch): Batch {
+  const rows = batch.rows.map((row): Row => {
+    const flags = reader.u8('flags');
+    if ((flags & HAS_STATE) === 0) return row;
+    const stamp = readNumber(reader, 7);
+    const status = statuses[flags % statuses.length];
+    const health = status && unhealthy(status, reasons.decode(reader.short('reason')));
+    const state: RowState = { stamp, ...(health && { health }), ...(flags & STANDBY && { isStandby: true }) };
+    const contact = isWithheld(state) ? readContact(reader, reader.u16('contact')) : row.contact;
+    if (contact?.id !== row.id) throw new Refusal('BAD_FRAME', 'a state without its contact');
+    return { number: row.number, id: row.id, contact, state };
+  });
+  return { ...batch, rows, hasStates: true };
+}
+
+/** Replaces invalid bytes. */
+const reasons = new TextDecoder();
+
+export function writeTombstone({ id, origin, stamp, at, proof }: Tombstone): void {
+  writeId(id);
+  writeId(origin);
+  writeNumber(stamp, 7);
+  writer.u32(at).long(proof?.bytes ?? new Uint8Array());
+}
+
+export function readTombstone(reader: ByteReader): Tombstone {
+  const fields = {
+    id: readId(reader),
+    origin: readId(reader),
+    stamp: readNumber(reader, 7),
+    at: reader.u32('at'),
+  };
+  const length = reader.u16('proof');
+  return length === 0 ? fields : { ...fields, proof: readContact(reader, length) };
+}
