@@ -4,9 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-/** The build contains these packages, so users do not install them. */
-const bundled = ['k-bucket', 'lru-cache', 'multiformats'];
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const dependencies = { ...manifest.dependencies, ...manifest.optionalDependencies };
 
 interface Import {
   readonly specifier: string;
@@ -346,13 +345,9 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       !/^(?:src\/plugin|transports\/ws\/(?:.+\.browser|url|closing))\.ts$/.test(to),
   ],
   // Files for browsers are bundled with the packages that they need; nobody installs those.
-  'packages are dependencies, or bundled': [
+  'packages are dependencies': [
     'src/node/disgover.ts → mocha',
-    ({ from, to }) =>
-      isPackage(to) &&
-      !Object.hasOwn(dependencies, to) &&
-      !bundled.includes(to) &&
-      !from.endsWith('.browser.ts'),
+    ({ from, to }) => isPackage(to) && !Object.hasOwn(dependencies, to) && !from.endsWith('.browser.ts'),
   ],
   'lru-cache is for maps that say their bound': [
     'src/base/wire/contact-codec.ts → lru-cache',

@@ -11,7 +11,9 @@ import { writeNotices } from './notices.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const [directory] = process.argv.slice(2);
-const { exports, imports, dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const { exports, imports } = manifest;
+const packages = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
 
 /** Output path → source, both without extension. `dist` mirrors the sources, as the declarations do. */
 const entries = { 'cli/main': 'src/cli/main', 'tools/internals': 'tools/internals' };
@@ -37,19 +39,17 @@ const chunks = {
 };
 const sourceOf = (id) => relative(root, id).replaceAll('\\', '/');
 
-const { output } = await build({
+await build({
   cwd: root,
   input: Object.fromEntries(Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)])),
   // For `node`, each entry would load `node:module`.
   platform: 'neutral',
-  // Other packages are bundled. They are the engine's, whose import would take half as long again.
-  external: [/^node:/, ...Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`))],
-  // `k-bucket` requires these modules of Node.
-  plugins: [esmExternalRequirePlugin({ external: ['crypto', 'events'] })],
+  external: [/^node:/, ...packages.map((name) => new RegExp(`^${name}(/|$)`))],
   resolve: { conditionNames: ['disgover-source', 'node', 'import'], mainFields: ['main'] },
   output: {
     dir: directory,
     chunkFileNames: 'chunks/[name].js',
+    paths: { 'k-bucket': '#k-bucket' },
     codeSplitting: {
       groups: Object.entries(chunks).map(([name, sources]) => ({
         name,
@@ -62,6 +62,17 @@ const { output } = await build({
     comments: { jsdoc: false },
     sourcemap: true,
   },
+});
+
+// `k-bucket` calls `require`, which fails inside an application's ES module bundle. So `#k-bucket` gives
+// bundlers this copy, and Node the installed package.
+const { output } = await build({
+  cwd: root,
+  input: 'k-bucket',
+  platform: 'neutral',
+  plugins: [esmExternalRequirePlugin({ external: ['crypto', 'events'] })],
+  resolve: { mainFields: ['main'] },
+  output: { file: join(directory, 'chunks', 'k-bucket.js') },
 });
 const inputs = output.flatMap(({ moduleIds = [] }) => moduleIds.map(sourceOf));
 writeNotices(join(directory, 'chunks'), inputs);

@@ -93,7 +93,9 @@ const sources = ['src', 'transports', 'arbiters'];
 const isMadeFrom = (path, digest) => existsSync(path) && readFileSync(path, 'utf8') === digest;
 const stampOf = (directory, part = 'disgover') => join(directory, `.${part}-stamp`);
 const bundlers = { node: join('tools', 'bundle-node.mjs'), browser: join('tools', 'browser') };
-const inputs = [...sources, 'page', join('tools', 'internals.ts'), ...Object.values(bundlers), ...settings];
+const pruner = join('tools', 'prune-declarations.mjs');
+const tools = [join('tools', 'internals.ts'), pruner, ...Object.values(bundlers)];
+const inputs = [...sources, 'page', ...tools, ...settings];
 const digest = digestOf(...inputs.map((name) => inRoot(name)));
 
 if (!isMadeFrom(stampOf(dist), digest)) {
@@ -103,6 +105,7 @@ if (!isMadeFrom(stampOf(dist), digest)) {
   process.on('exit', () => rmSync(fresh, { recursive: true, force: true }));
   const compiler = inRoot('node_modules', 'typescript', 'bin', 'tsc');
   run('building', process.execPath, [compiler, '-p', 'tsconfig.build.json', '--outDir', fresh]);
+  run('pruning the declarations', process.execPath, [pruner, fresh]);
   run('bundling for Node', process.execPath, [bundlers.node, fresh]);
   // `npx disgover` in a clone needs it.
   chmodSync(join(fresh, 'cli', 'main.js'), 0o755);

@@ -19,11 +19,11 @@ async function run(program: string, env: NodeJS.ProcessEnv = {}): Promise<string
 describe('the bundle for Node', () => {
   before(built);
 
-  it('loads few files and no package for a node over TCP', async () => {
+  it('loads few files and packages for a node over TCP', async () => {
     const program = `import 'disgover'; import 'disgover/transports/tcp';`;
     const { files, packages } = await loadedBy((env) => run(program, env));
     expect(files).to.include('chunks/engine.js').and.to.have.length.at.most(7);
-    expect(packages).to.deep.equal([]);
+    expect(packages).to.have.members(['k-bucket', 'lru-cache', 'multiformats', 'randombytes']);
   });
 
   it('loads no engine for the client of an agent', async () => {
@@ -31,12 +31,13 @@ describe('the bundle for Node', () => {
     expect(files).to.include('src/client/index.js').and.not.to.include('chunks/engine.js');
   });
 
-  it('contains each source file once', () => {
+  it('contains each source file once, and none of a package', () => {
     const dist = join(root, 'dist');
     const sources = readdirSync(dist, { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.js.map') && !/^(browser|page)\b/.test(file))
       .flatMap((file) => JSON.parse(readFileSync(join(dist, file), 'utf8')).sources as string[])
       .map((source) => source.replace(/^(\.\.\/)+/, ''));
+    expect(sources.filter((source) => source.includes('node_modules'))).to.deep.equal([]);
     expect(sources).to.include.members(['src/base/errors.ts', 'src/cli/main.ts']);
     expect(sources.filter((source, i) => sources.indexOf(source) !== i)).to.deep.equal([]);
   });
@@ -44,7 +45,7 @@ describe('the bundle for Node', () => {
   it('comes with the licence of each package that it contains', () => {
     const notices = readFileSync(join(root, 'dist/chunks/NOTICES.txt'), 'utf8');
     const packages = notices.match(/^[a-z-]+(?= \d+\.\d+\.\d+$)/gm);
-    expect(packages).to.deep.equal(['k-bucket', 'lru-cache', 'multiformats', 'randombytes']);
+    expect(packages).to.deep.equal(['k-bucket', 'randombytes']);
   });
 
   it('works within the bundle of an application', async () => {

@@ -104,6 +104,21 @@ describe('the package', function () {
     expect(contents).to.include.members(['dist/page/index.html', 'dist/chunks/NOTICES.txt']);
   });
 
+  it('has no declarations of internal modules', () => {
+    expect(contents).to.include('dist/src/node/disgover.d.ts');
+    expect(contents.filter((path) => path.startsWith('dist/src/cli/'))).to.deep.equal([]);
+    expect(contents).not.to.include('dist/src/dht/lookup/run-lookup.d.ts');
+  });
+
+  it('requires no package that excludes a platform', async () => {
+    const { packages } = JSON.parse(await readFile(join(root, 'package-lock.json'), 'utf8'));
+    const isRequired = (path: string) =>
+      !['dev', 'optional', 'devOptional'].some((key) => packages[path][key]);
+    const limited = Object.keys(packages).filter((path) => packages[path].os || packages[path].cpu);
+    expect(limited).to.include('node_modules/libsql');
+    expect(limited.filter(isRequired)).to.deep.equal([]);
+  });
+
   it('has one sub-path for each part, and none for internal modules', () => {
     expect(subPaths).to.have.members([
       '.',

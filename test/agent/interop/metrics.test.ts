@@ -17,7 +17,7 @@ async function figure(agent: Agent, name: string): Promise<number | undefined> {
 
 describe('/metrics', () => {
   it('passes promtool', function () {
-    needs(this, 'prometheus');
+    needs(this, 'promtool');
     return withAgents(1, {}, async ([agent]) => {
       await ask(agent, 'GET /v1/health');
       const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], {
