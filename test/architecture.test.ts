@@ -43,20 +43,21 @@ function targetOf(from: string, specifier: string): string {
 }
 
 const files = ['src', 'transports', 'arbiters'].filter((folder) => existsSync(join(root, folder)));
-const arrows: Arrow[] = files
+const sources = files
   .flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
       posix.join(folder, name.replaceAll('\\', '/')),
     ),
   )
   .filter((file) => file.endsWith('.ts'))
-  .flatMap((from) =>
-    importsOf(readFileSync(join(root, from), 'utf8')).map(({ specifier, isType }) => ({
-      from,
-      to: targetOf(from, specifier),
-      isType,
-    })),
-  );
+  .map((from) => ({ from, text: readFileSync(join(root, from), 'utf8') }));
+const arrows: Arrow[] = sources.flatMap(({ from, text }) =>
+  importsOf(text).map(({ specifier, isType }) => ({
+    from,
+    to: targetOf(from, specifier),
+    isType,
+  })),
+);
 
 /** A place is a file, or a folder with its slash. */
 const isIn = (path: string, ...places: string[]) =>
@@ -420,6 +421,49 @@ describe('the import graph', () => {
       './a.js, ./b.js, ./c.js, ./d.js type, ./e.js type, ./f.js, ./g.js, ./h.js type, ./type.js, ./k.js, ./i.js',
     );
   });
+});
+
+describe('the known contacts', () => {
+  const write =
+    /(?<![#\w])(?:registrations|held|cache|tombstones|deadHosts)\.(?:add|clear|delete|drop|forget|missed|onAnnounced|restore|set)\w*\(/;
+
+  it('are changed only by `Contacts` and its parts', () => {
+    const writers = sources
+      .filter(({ from, text }) => isIn(from, 'src/dht/', 'src/net/', 'src/node/') && write.test(text))
+      .map(({ from }) => from);
+    expect(writers).to.include('src/dht/contacts/contacts.ts');
+    expect(writers.filter((from) => !isIn(from, 'src/dht/contacts/'))).to.deep.equal([]);
+  });
+});
+
+/** Growth is a decision: raise a budget in the commit that needs it, and lower it when the folder shrinks. */
+const lineBudgets = {
+  agent: 15_650,
+  base: 6_550,
+  cli: 7_200,
+  client: 1_350,
+  cluster: 9_650,
+  control: 4_550,
+  dht: 15_700,
+  io: 550,
+  net: 3_600,
+  node: 1_350,
+  resolve: 1_550,
+  sources: 3_400,
+  testing: 7_150,
+};
+
+describe('the folders of src', () => {
+  it('each have a budget of lines', () => {
+    const folders = readdirSync(join(root, 'src')).filter((name) => !name.includes('.'));
+    expect(Object.keys(lineBudgets)).to.have.members(folders);
+  });
+
+  for (const [folder, budget] of Object.entries(lineBudgets))
+    it(`${folder} has at most ${budget} lines`, () => {
+      const texts = sources.filter(({ from }) => isIn(from, `src/${folder}/`)).map(({ text }) => text);
+      expect(texts.join('').split('\n').length - 1).to.be.at.most(budget);
+    });
 });
 
 describe('ARCHITECTURE.md', () => {

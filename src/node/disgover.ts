@@ -341,7 +341,7 @@ export class Disgover {
     const { id } = given;
     const isIdOnly = given.bytes.length === 1 + given.idBytes.length;
     const failed = (isIdOnly && contacts.known(id)) || given;
-    contacts.cache.delete(id);
+    contacts.doubt(id);
     unreachable.strike(id, options.runtime.now(), failed);
     if (routing.get(id)?.equals(failed)) routing.unreachable(id);
   }

@@ -41,7 +41,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   onAnswered(target: DialTarget, session: Session): void {
     const { peers, registrar, contacts } = this.#parts;
     if (target instanceof EncodedContact) {
-      contacts.deadHosts.delete(target);
+      contacts.hostAnswered(target);
       this.#parts.silentNodes.forget(target);
     }
     peers.onAnswered(target, session);
@@ -59,7 +59,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
 
   onTick(): void {
     const { contacts, registrar, reservations } = this.#parts;
-    contacts.held.dropExpired();
+    contacts.dropExpired();
     reservations.dropExpired();
     registrar.triggers.onTick();
   }
@@ -75,7 +75,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   onRemoved(node: EncodedContact): void {
     const { reports, contacts, registrar, handOver, bootstrap } = this.#parts;
     reports.table('nodeRemoved', node);
-    contacts.cache.forgetHost(node);
+    contacts.hostLeft(node);
     registrar.triggers.onTableChanged('removed');
     handOver.sender.left(node);
     bootstrap.onNodeGone(node.id);
@@ -85,7 +85,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     const { bridges, contacts } = this.#parts;
     bridges.failed(former.id);
     this.#parts.silentNodes.forget(former);
-    contacts.cache.delete(former.id);
+    contacts.doubt(former.id);
     if (by !== undefined) contacts.replicas.replaced(former);
   }
 }

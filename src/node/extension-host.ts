@@ -95,17 +95,13 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     const { routing, contacts } = this.#engine;
     const node = EncodedContact.from(contact);
     routing.left(node);
-    contacts.cache.forgetHost(node);
-    contacts.deadHosts.add(node);
-    contacts.registrations.restore(
-      ({ contact, isMerge }) => !isMerge && contacts.deadHosts.hasHostOf(contact),
-    );
+    contacts.hostDied(node);
   }
 
   answered(contact: Contact): void {
     const { routing, contacts } = this.#engine;
     const node = EncodedContact.from(contact);
-    contacts.deadHosts.delete(node);
+    contacts.hostAnswered(node);
     routing.answered(node);
   }
 

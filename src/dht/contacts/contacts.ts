@@ -174,7 +174,59 @@ export class Contacts {
     if (withdrawal !== undefined && rival === undefined && !isForeign) held.tombstones.add(withdrawal);
   }
 
+  /** Ends all registrations, and returns them. */
+  releaseAll(): Map<ContactId, EncodedContact> {
+    return this.registrations.clear();
+  }
+
+  /** Puts another version in the place of a registration. The arbiter is not asked. */
+  revise(own: EncodedContact): void {
+    if (this.registrations.has(own.id)) this.registrations.set(own);
+  }
+
+  /** Our registration counts as the value of its id again. */
+  reinstate(id: ContactId): void {
+    this.registrations.setRival(id);
+  }
+
+  /** The cached value may be wrong, so the next find asks the network. */
+  doubt(id: ContactId): void {
+    this.cache.delete(id);
+  }
+
+  // What happens to hosts, and with time
+
+  hostAnswered(node: EncodedContact): void {
+    this.deadHosts.delete(node);
+  }
+
+  /** The node has left the routing table. It may still live. */
+  hostLeft(node: EncodedContact): void {
+    this.cache.forgetHost(node);
+  }
+
+  /** A cluster has declared the node dead, so its contacts outrank ours no longer. */
+  hostDied(node: EncodedContact): void {
+    this.hostLeft(node);
+    this.deadHosts.add(node);
+    this.registrations.restore(({ contact, isMerge }) => !isMerge && this.deadHosts.hasHostOf(contact));
+  }
+
+  dropExpired(): void {
+    this.held.dropExpired();
+  }
+
   // What other nodes say
+
+  /** Holders have heard the announce that was sent at this time. */
+  announced(id: ContactId, sentAt: number): void {
+    this.registrations.onAnnounced(id, sentAt);
+  }
+
+  /** A find has ended with a certain miss. */
+  missed(id: ContactId): void {
+    this.cache.missed(id);
+  }
 
   /** A find has ended with this value. */
   found(value: Copy): void {

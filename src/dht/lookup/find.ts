@@ -197,7 +197,7 @@ export class Finder {
     // With `alive`, a set may lack parts that other finds get.
     if (value !== undefined && wanted.alive && this.#parts.arbitration.isPart(value.contact)) return value;
     if (value !== undefined) contacts.found(value);
-    else if (!search.hasGaps && !wanted.alive) contacts.cache.missed(id);
+    else if (!search.hasGaps && !wanted.alive) contacts.missed(id);
     return value;
   }
 

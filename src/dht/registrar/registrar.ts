@@ -92,7 +92,7 @@ export class Registrar {
     const { contacts, alarms } = this.#node;
     const { calls, announcer, builder } = this.#parts;
     calls.closedBy = new DisgoverError('CLOSED', 'the node is closed');
-    const registered = contacts.registrations.clear();
+    const registered = contacts.releaseAll();
     if (!notifiesHolders) registered.clear();
     const sent = announcer.withdrawAll(registered, (own) => builder.withdrawalOf(own));
     return sent && Promise.race([sent, alarms.sleep(WITHDRAW_MS)]);

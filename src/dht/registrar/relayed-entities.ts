@@ -90,7 +90,7 @@ export class RelayedEntities {
     // The arbiter has no versions, or a newer one would outrank the rival. So only the addresses change.
     const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
     moved.stamp = own.stamp;
-    if (this.#parts.admission === undefined) registrations.set(moved);
+    if (this.#parts.admission === undefined) contacts.revise(moved);
   }
 
   /**

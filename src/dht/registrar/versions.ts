@@ -48,8 +48,8 @@ export class ExactVersions implements Versions {
     const { contacts, builder } = this.#parts;
     const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
     // The arbiter must not choose between this version and the one that it replaces.
-    if (contacts.registrations.has(contact.id)) contacts.registrations.set(contact);
-    contacts.registrations.setRival(contact.id);
+    contacts.revise(contact);
+    contacts.reinstate(contact.id);
     registerVersion(this.#parts, contact, {
       get given() {
         return builder.read(contact.contact);
@@ -61,7 +61,7 @@ export class ExactVersions implements Versions {
   }
 
   reinstate(id: ContactId): void {
-    this.#parts.contacts.registrations.setRival(id);
+    this.#parts.contacts.reinstate(id);
   }
 
   withdraw(id: ContactId): void {

@@ -22,7 +22,7 @@ export interface WatchesParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly alarms: Alarms;
   readonly client: Pick<RpcClient, 'poll'>;
-  readonly contacts: Pick<Contacts, 'registrations' | 'cache'>;
+  readonly contacts: Pick<Contacts, 'registrations' | 'doubt'>;
   readonly finder: Pick<Finder, 'valueOf'>;
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
   readonly reports: { fault(error: unknown): void };
@@ -183,7 +183,7 @@ export class Watches {
       const asked = { fresh: true, alive: true, agree: HOLDERS, signal, ...(isEnough && { onAnswer }) };
       const contact = (await finder.valueOf(id, asked))?.contact;
       signal.throwIfAborted();
-      if (contact === undefined) contacts.cache.delete(id);
+      if (contact === undefined) contacts.doubt(id);
       this.#show(watch, {
         contact,
         isAbsent: answers.every(({ nodes }) => nodes.exact === undefined) && !contact,

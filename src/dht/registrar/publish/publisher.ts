@@ -96,7 +96,7 @@ export class Publisher {
     const isHeard =
       !(await this.#askBeyond([id])) && ackLevel === 'enough' && !this.#standing.needsReview(id);
     if (isHeard && contacts.registrations.own(id) === own && !arbitration.isPart(own))
-      contacts.registrations.onAnnounced(id, sentAt);
+      contacts.announced(id, sentAt);
     return ackLevel;
   }
 
