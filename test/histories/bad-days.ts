@@ -46,8 +46,11 @@ async function loseDisk(scene: Scene, machine: Machine, choose: Choose, value: n
   await start(scene, machine, preferring(choose, 'a new disk'));
   const status = await put(scene, sent, sent.entry);
   await world.runtime.sleep(2_000);
-  const isListed = () => (machine.cluster.get(idOf(sent.name))?.data as Data | undefined)?.port === value;
-  const wasListed = status < 300 && isListed();
+  const id = idOf(sent.name);
+  // The backup may also bring back a maintenance of the agent.
+  const contact = () => machine.cluster.get(id) ?? machine.cluster.healthOf(id)?.contact;
+  const isListed = () => (contact()?.data as Data | undefined)?.port === value;
+  const wasListed = status < 300 && machine.cluster.get(id) !== undefined && isListed();
   await stop(scene, machine, choose);
   machine.key = key;
   await start(scene, machine, preferring(choose, 'its backup'));
