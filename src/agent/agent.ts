@@ -176,6 +176,8 @@ export async function startAgentOn(
     const formerMembers = store.peers().map(({ id }) => id as ContactId);
     const formerId = store.nodeIds().at(-1);
     const control = controllerOf(options, openControl, runtime, log);
+    let member!: Cluster;
+    let declared!: Declared;
     const cluster = await joinAs(
       node,
       {
@@ -186,10 +188,14 @@ export async function startAgentOn(
         automatic,
         requireControl,
         ...defined({ store: directory, control, probeMs, compareMs }),
-        restore: async () => {
+        restore: async (joining) => {
+          member = joining;
           if (graceMs > 0) await catchUp(host, rows as AgentRows, formerMembers);
           signal?.throwIfAborted();
           await registry?.restore();
+          // Other members get the rows only afterwards, so they never see a service of an earlier file.
+          declared = new Declared({ node: host, registry: registry as Registry, store, log });
+          await declared.apply(options.services ?? []);
         },
         ...call,
       },
@@ -204,7 +210,7 @@ export async function startAgentOn(
           probe,
           graceMs,
           checkNetworks,
-          whyNotAdmitted: (): string | undefined => whyNotAdmitted(cluster),
+          whyNotAdmitted: () => whyNotAdmitted(member),
         });
         return registry;
       },
@@ -220,8 +226,6 @@ export async function startAgentOn(
     if (beaconMs !== undefined) endBeacon = startBeacon(node, runtime, beaconMs);
     endPeers = keepPeers({ node, cluster, store, runtime, registry: restored }, rows as AgentRows);
     tellOfStore(store, cluster, rows as AgentRows);
-    const declared = new Declared({ node, registry: restored, store, log });
-    await declared.apply(options.services ?? []);
     const parts: AgentParts = {
       node,
       cluster,

@@ -77,4 +77,70 @@ describe('the services of an agent’s configuration', () => {
       expect(listed(a)).to.deep.equal(['db-1:5432']);
     }),
   );
+
+  it(
+    'do not undo what a client writes just after a full disk',
+    story(async ({ a, sleep }) => {
+      await reload(a, [db]);
+      a.disk.fault = 'full';
+      await reload(a, [{ ...db, data: { port: 1 } }, web]);
+      a.disk.fault = undefined;
+      await a.ask('PUT', '/v1/agent/service/deregister/db-1');
+      await sleep(6_000);
+      expect(listed(a)).to.deep.equal(['web:80']);
+    }),
+  );
+
+  it(
+    'never show the file of the last run to other members',
+    story(async ({ a, b, sleep }) => {
+      await reload(a, [web, db]);
+      await a.stop('close');
+      await sleep(1_000);
+      const seen = new Set<string>();
+      const read = async () => {
+        for await (const _ of b.cluster.watch()) for (const entry of listed(b)) seen.add(entry);
+      };
+      read().catch(() => {});
+      await a.start({ services: [{ ...web, data: { port: 81 } }] });
+      await sleep(2_000);
+      expect([...seen]).to.deep.equal(['web:81']);
+    }),
+  );
+
+  it(
+    'are not listed at a new address whose check fails',
+    story(async ({ world, a }) => {
+      await reload(a, [web]);
+      await world.runtime.sleep(2_000);
+      world.failing.add('127.0.0.1:81');
+      world.probeMs = 1_000;
+      await reload(a, [{ ...web, data: { port: 81 }, checks: [{ tcp: '127.0.0.1:81' }] }]);
+      expect(listed(a)).to.deep.equal([]);
+    }),
+  );
+
+  for (const data of [
+    { url: 'http://10.0.0.9:444/x', port: 80 },
+    { address: '10.0.0.9:444' },
+    { host: '10.0.0.9', port: 444 },
+  ])
+    it(
+      `have the same address in Consul’s routes: ${JSON.stringify(data)}`,
+      story(async ({ a }) => {
+        await reload(a, [{ name: 'web', data }]);
+        const { json } = await a.ask('GET', '/v1/health/service/web');
+        expect(json[0].Service).to.include({ Address: '10.0.0.9', Port: 444 });
+      }),
+    );
+
+  it(
+    'are refused as a whole if a put of one would be',
+    story(async ({ a }) => {
+      const checks = [{ id: 'service:web:2', ttl: 9 }, { ttl: 9 }];
+      expectThrowsCode(() => reload(a, [db, { ...web, checks }]), 'ERR_BAD_CHECK');
+      expectThrowsCode(() => reload(a, [db, { ...web, data: { constructor: 1 } }]), 'ERR_FORBIDDEN_KEY');
+      expect(listed(a)).to.deep.equal([]);
+    }),
+  );
 });

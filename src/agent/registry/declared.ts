@@ -1,13 +1,18 @@
 // Keeps the services of the agent's configuration registered.
 
 import { isDeepStrictEqual } from 'node:util';
+import type { Contact } from '../../base/contracts/contact.js';
 import { asDisgoverError, DisgoverError, quote } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { endpointOf } from '../../resolve/endpoint.js';
 import type { AgentParts } from '../parts.js';
 import { type Check, readChecks } from './check.js';
 import { consulId, defaultCheckId } from './consul-id.js';
 import { digestOf } from './contact-versions.js';
+import type { WriteOptions } from './preconditions.js';
 
 /** An instance that the agent registers itself. Many agents may have the same one. */
 export interface DeclaredService {
@@ -23,16 +28,18 @@ export interface DeclaredService {
 /** The rest of a contact is left to its id, addresses and version. */
 const MAX_BYTES = limits.contactBytes - 1_024;
 
-/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_UNKNOWN_OPTION`, `ERR_BAD_CHECK`, `ERR_CONTACT_TOO_LARGE`. */
+/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_UNKNOWN_OPTION`, `ERR_BAD_CHECK`, or a refusal of the contact. */
 export function checkService(service: DeclaredService, takenIds: Set<string>): void {
   checkOptionNames('service', service, ['name', 'id', 'data', 'checks']);
-  const { name, id = name, data, checks } = service;
+  const { name, id = name } = service;
   if (![name, id].every((text) => typeof text === 'string' && text !== ''))
     throw new DisgoverError('BAD_OPTION', 'a service needs a name, and its id must be a text');
   if (takenIds.has(id))
     throw new DisgoverError('BAD_OPTION', `another service has the id ${quote(id)}: give each an id`);
   takenIds.add(id);
-  const bytes = Buffer.byteLength(JSON.stringify([name, id, data]));
+  const { contact, checks } = registrationOf(service, '');
+  EncodedContact.from(contact);
+  const bytes = Buffer.byteLength(JSON.stringify([name, contact.data]));
   if (bytes > MAX_BYTES) throw new DisgoverError('CONTACT_TOO_LARGE', `${bytes} > ${MAX_BYTES} bytes`);
   readChecks(undefined, checks);
 }
@@ -43,54 +50,92 @@ export function checkServices(services: readonly DeclaredService[]): void {
   for (const service of services) checkService(service, ids);
 }
 
+type Write = () => Promise<unknown>;
+
+const OVERTAKEN = Symbol('a client has written the id');
+
 export class Declared {
   readonly #parts: Pick<AgentParts, 'node' | 'registry' | 'log'>;
-  #services: readonly DeclaredService[] = [];
   #last: Promise<unknown> = Promise.resolve();
-  #hasFailed = false;
+  /** They are repeated when the store works again. Bounded by the services of two lists. */
+  #failed: readonly Write[] = [];
 
   constructor(parts: Pick<AgentParts, 'node' | 'registry' | 'log' | 'store'>) {
     this.#parts = parts;
-    parts.store.onRecovered(() => this.#hasFailed && this.apply(this.#services));
+    parts.store.onRecovered(() => this.#run(() => this.#failed));
   }
 
   /** Registers the new and changed services, and ends those of earlier lists. Never rejects. */
-  async apply(services: readonly DeclaredService[]): Promise<void> {
-    this.#services = services;
-    this.#last = this.#last.then(() => this.#write(services));
+  apply(services: readonly DeclaredService[]): Promise<void> {
+    return this.#run(() => this.#writesFor(services));
+  }
+
+  async #run(writes: () => readonly Write[]): Promise<void> {
+    this.#last = this.#last.then(async () => {
+      const all = writes();
+      const results = await Promise.allSettled(all.map((write) => write()));
+      const errors = results.map((result) =>
+        result.status === 'rejected' && result.reason !== OVERTAKEN ? result.reason : undefined,
+      );
+      this.#failed = all.filter((_, i) => errors[i] !== undefined);
+      if (this.#failed.length === 0) return;
+      const { code, message } = asDisgoverError(errors.find(Boolean));
+      const count = this.#failed.length;
+      this.#parts.log.warn({ code }, `${count} services of the configuration are not up to date: ${message}`);
+    });
     await this.#last;
   }
 
-  async #write(services: readonly DeclaredService[]): Promise<void> {
-    const { node, registry, log } = this.#parts;
-    const wanted = new Map(services.map((one) => [consulId(node.id, one.id ?? one.name), one]));
-    const ended = [...registry.records()].filter((one) => one.isDeclared && !wanted.has(one.contact.id));
-    const results = await Promise.allSettled([
-      ...ended.map(({ contact }) => registry.release(contact.id)),
-      ...Array.from(wanted.values(), (service) => this.#put(service)),
-    ]);
-    const failed = results.filter((result) => result.status === 'rejected');
-    this.#hasFailed = failed.length > 0;
-    if (failed[0] === undefined) return;
-    const { code, message } = asDisgoverError(failed[0].reason);
-    log.warn({ code }, `${failed.length} services of the configuration are not up to date: ${message}`);
+  #writesFor(services: readonly DeclaredService[]): readonly Write[] {
+    const { node, registry } = this.#parts;
+    const wanted = services.map((service) => registrationOf(service, node.id));
+    const ids = new Set(wanted.map(({ contact }) => contact.id));
+    const ended = [...registry.records()].filter((one) => one.isDeclared && !ids.has(one.contact.id));
+    const changed = wanted.filter(({ contact, checks }) => {
+      const record = registry.record(contact.id);
+      const isSame =
+        record?.isDeclared &&
+        record.digest === digestOf(contact) &&
+        isDeepStrictEqual(record.checks?.map(({ check }) => check) ?? [], checks);
+      return !isSame;
+    });
+    return [
+      ...ended.map(({ contact: { id } }) => this.#yielding(id, (options) => registry.release(id, options))),
+      ...changed.map(({ contact, checks }) =>
+        this.#yielding(contact.id, (options) =>
+          registry.put(contact, { ...options, checks, isHeartbeat: false, isDeclared: true }),
+        ),
+      ),
+    ];
   }
 
-  async #put({ name, id = name, data, checks: given = [] }: DeclaredService): Promise<void> {
-    const { node, registry } = this.#parts;
-    const contact = { id: consulId(node.id, id), service: name, data: { ...data, id } };
-    const checks = given.map((check, index) => ({
-      id: defaultCheckId(id, index, given.length),
-      name: `Service '${name}' check`,
-      // The agent's start does not show that the service runs.
-      ...(check.ttl !== undefined && { status: 'critical' as const }),
-      ...check,
-    }));
-    const record = registry.record(contact.id);
-    const isSame =
-      record?.isDeclared &&
-      record.digest === digestOf(contact) &&
-      isDeepStrictEqual(record.checks?.map(({ check }) => check) ?? [], checks);
-    if (!isSame) await registry.put(contact, { checks, isHeartbeat: false, isDeclared: true });
+  /** A repeated write gives way to what a client has written since the first attempt. */
+  #yielding(id: ContactId, write: (options: WriteOptions) => Promise<unknown>): Write {
+    const stampNow = () => this.#parts.registry.record(id)?.stamp;
+    let first: { readonly stamp: number | undefined } | undefined;
+    const expect = () => {
+      first ??= { stamp: stampNow() };
+      if (first.stamp !== stampNow()) throw OVERTAKEN;
+    };
+    return () => write({ expect });
   }
+}
+
+function registrationOf({ name, id = name, data, checks: given = [] }: DeclaredService, node: string) {
+  const contact = { id: consulId(node, id), service: name, data: { ...data, ...addressIn(data), id } };
+  const checks = readChecks(undefined, given).map((check, index) => ({
+    id: defaultCheckId(id, index, given.length),
+    name: `Service '${name}' check`,
+    // The agent's start does not show that the service runs.
+    ...(check.ttl !== undefined && { status: 'critical' as const }),
+    ...check,
+  }));
+  return { contact, checks };
+}
+
+/** Consul's routes read only a plain `address` and `port`. */
+function addressIn(data: DeclaredService['data']): object | undefined {
+  const { scheme, host: address, port, path } = endpointOf({ data } as Contact) ?? {};
+  const url = (scheme || path) && (data?.url || data?.address || data?.host);
+  return address === undefined ? undefined : { address, ...(port && { port }), ...(url ? { url } : {}) };
 }

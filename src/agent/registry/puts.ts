@@ -39,7 +39,7 @@ export interface PutOptions extends WriteOptions {
   readonly standby?: boolean | undefined;
   /** Whether the put passes a TTL check that fails. Default true. */
   readonly isHeartbeat?: boolean;
-  /** As in `Terms`. The put does not wait for first probes. */
+  /** As in `Terms`. A new record does not wait for its first probes. */
   readonly isDeclared?: boolean;
   /** The registration begins in this maintenance. */
   readonly maintenance?: Health | undefined;
@@ -103,7 +103,8 @@ export class Puts {
     let known: readonly number[] | undefined;
     const probe = () => {
       known = this.#otherWrites(id);
-      return options.isDeclared ? Promise.resolve() : this.#probe(id, checked, options);
+      const isListedLater = options.isDeclared && this.#records.get(id) === undefined;
+      return isListedLater ? Promise.resolve() : this.#probe(id, checked, options);
     };
     const { ended, ...registered } = await this.#parts.order.runProbed(id, checked.checks, probe, () => {
       // A client that has given up may have sent its next write to another agent.
