@@ -438,7 +438,7 @@ describe('the known contacts', () => {
 
 /** Growth is a decision: raise a budget in the commit that needs it, and lower it when the folder shrinks. */
 const lineBudgets = {
-  agent: 15_650,
+  agent: 15_700,
   base: 6_550,
   cli: 7_200,
   client: 1_350,

@@ -51,7 +51,14 @@ async function loseDisk(scene: Scene, machine: Machine, choose: Choose, value: n
   const contact = () => machine.cluster.get(id) ?? machine.cluster.healthOf(id)?.contact;
   const isListed = () => (contact()?.data as Data | undefined)?.port === value;
   const wasListed = status < 300 && machine.cluster.get(id) !== undefined && isListed();
+  const later = machine.node.id;
   await stop(scene, machine, choose);
+  if (choose([false, true])) {
+    await world.runtime.sleep(CALM_MS);
+    scene.note(machine, 'is forgotten');
+    scene.agents[0]?.cluster.forget(later);
+    await world.runtime.sleep(5_000);
+  }
   machine.key = key;
   await start(scene, machine, preferring(choose, 'its backup'));
   await world.runtime.sleep(CALM_MS);

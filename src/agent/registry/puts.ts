@@ -185,7 +185,7 @@ export class Puts {
     const record = (await this.#records.apply(
       id,
       { type: 'put', terms, ...checked, others, isHeartbeat, maintenance },
-      tombstones,
+      [...tombstones, ...this.#rivals.marksFor(contact, ended)],
     )) as RegistrationRecord;
     const listed = this.#parts.rows.directory.find(id);
     const isMerged =

@@ -12,6 +12,8 @@ import type { Contact, ContactId, Disgover } from '../../index.js';
 import { versionAfter } from './contact-versions.js';
 import type { RecordEvent, RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
+import { isMarked } from './repetitions.js';
+import { takeBack } from './restore.js';
 import { HOST_MS, type Rivals } from './rivals.js';
 
 /** The time in which a new row normally reaches all members. */
@@ -74,7 +76,12 @@ export class Reconciler {
     records.later(id, async () => {
       const record = records.get(id);
       if (record === undefined) return;
-      if (rivals.isDeleted(record)) return records.drop(record, 'was deleted or moved at another agent');
+      if (rivals.isDeleted(record)) {
+        // A backup may start before it can reach the members that know of its later key.
+        if (isMarked(rows, record) && rivals.isRepeated(record))
+          return takeBack({ ...this.#parts, host: rows.host }, record);
+        return records.drop(record, 'was deleted or moved at another agent');
+      }
       const winner = rivals.winnerOver(record);
       if (winner === undefined) return this.onPublished(id, 'superseded');
       // A put also takes over a name that was registered just before it, whose row was still in flight.

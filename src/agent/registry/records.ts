@@ -24,6 +24,7 @@ import {
   type Transition,
   transition,
 } from './record.js';
+import { unmarked } from './repetitions.js';
 import { Timers } from './timers.js';
 
 export interface RecordsParts {
@@ -143,18 +144,20 @@ export class Records {
   }
 
   /**
-   * Resolves to the record after the event. `tombstones` are stored with it in one transaction.
+   * Resolves to the record after the event. The `given` tombstones are stored with it in one transaction.
    * @throws DisgoverError `ERR_STORAGE_UNAVAILABLE`, `ERR_OUTCOME_UNKNOWN`; then readers see no change.
    */
   async apply(
     id: ContactId,
     event: RecordEvent,
-    tombstones: readonly Tombstone[] = [],
+    given: readonly Tombstone[] = [],
   ): Promise<RegistrationRecord | undefined> {
     const { runtime, rows } = this.#parts;
     this.checkOpen();
     const before = this.get(id);
     const next = transition(before, event, wallClock(runtime));
+    const tombstones =
+      before && before.digest !== next.record?.digest ? [...given, ...unmarked(rows, before)] : given;
     if (before && !next.record && (event.type === 'probed' || event.type === 'overdue'))
       this.#log('warn', before, 'has ended: a check has stayed critical for too long');
     if (next.store === 'first') await this.#save(id, next.record, tombstones);

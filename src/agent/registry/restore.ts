@@ -5,7 +5,6 @@ import type { NodeExtensionHost } from '../../base/contracts/extension.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import type { Contact, ContactId, DisgoverError, Logger } from '../../index.js';
 import { defined } from '../defined.js';
@@ -83,8 +82,7 @@ async function restoreRecord(
   const record = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
   const winner = rivals.winnerOver(record);
   const isDeleted = rivals.isDeleted(record);
-  const repetition = isDeleted ? rivals.repetitionOf(record) : undefined;
-  if (repetition !== undefined) await takeBack(parts, record, repetition);
+  if (isDeleted && rivals.isRepeated(record)) await takeBack(parts, record);
   else if (isDeleted) records.dropStored(record, DELETED);
   else if (winner !== undefined && !rivals.isOnlyRenewed(winner, record)) records.dropStored(record, LOST);
   else if (!isSigned) await records.restore(record, hasNewFields || mark !== false);
@@ -100,12 +98,19 @@ async function restoreRecord(
 }
 
 /** Restores a record of a backup that the agent has put again under a later key, in place of that put. */
-async function takeBack(parts: RestoreParts, record: RegistrationRecord, later: Listing): Promise<void> {
-  const { host, records, rivals } = parts;
+export async function takeBack(
+  { host, records, rivals }: Pick<RestoreParts, 'host' | 'records' | 'rivals'>,
+  record: RegistrationRecord,
+): Promise<void> {
   const { id } = record.contact;
-  const tombstones = rivals.tombstonesFor(rivals.of(record.contact), false);
-  const contact = versionAfter(host, record, host.versions.latest(id) ?? later.contact.contact);
-  const maintenance = rivals.maintenanceOf(contact.contact, [later]) ?? record.maintenance;
+  const later = rivals.of(record.contact);
+  const tombstones = rivals.tombstonesFor(later, false);
+  const contact = versionAfter(
+    host,
+    record,
+    host.versions.latest(id) ?? (later[0] ?? record).contact.contact,
+  );
+  const maintenance = rivals.maintenanceOf(contact.contact, later) ?? record.maintenance;
   await records.restore({ ...record, contact, maintenance, stamp: records.nextStamp(id) }, true, tombstones);
 }
 

@@ -20,6 +20,7 @@ import { type Contact, type ContactId, type ContactInput, DisgoverError } from '
 import { REPORTED_FAILURE } from './consul-id.js';
 import type { Handle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
+import { isMarked, markOf } from './repetitions.js';
 
 /** Longest time that a write waits for other hosts. */
 export const HOST_MS = 2_000;
@@ -76,18 +77,25 @@ export class Rivals {
     return this.#ownIds.some((origin) => this.#rows.rules.isDeleted(origin, contact, stamp));
   }
 
-  /** The row in which this agent has repeated the contact under another key, in a run that has ended. */
-  repetitionOf({ contact }: RegistrationRecord): Listing | undefined {
+  /** Whether the record has ended only because this agent has put it again, in a run that has ended. */
+  isRepeated(record: RegistrationRecord): boolean {
+    const rows = this.of(record.contact);
+    if (rows.length === 0) return isMarked(this.#rows, record);
+    return rows.every((row) => this.#isRepetition(record.contact.contact, row));
+  }
+
+  /** The marks for a put that repeats rows of this agent's other keys. */
+  marksFor(contact: EncodedContact, ended: readonly Listing[]): readonly Tombstone[] {
+    const repeated = ended.filter((row) => this.#isRepetition(contact.contact, row));
+    return repeated.length === 1 ? markOf(this.#rows, contact, repeated[0]?.state?.stamp as number) : [];
+  }
+
+  #isRepetition(contact: ContactInput, row: Listing): boolean {
     const { members } = this.#rows;
-    const me = members.get(this.#self) as Member;
-    const isOwn = (origin: ContactId) => {
-      const other = members.get(origin);
-      if (other === undefined || memberOf(other).tags.name !== memberOf(me).tags.name) return false;
-      return hasEnded(other) || haveSameAddresses(other.contact, me.contact);
-    };
-    const rows = this.of(contact);
-    const isRepetition = (row: Listing) => row.state && isOwn(row.origin) && repeats(contact.contact, row);
-    return rows.every(isRepetition) ? rows[0] : undefined;
+    const [me, other] = [members.get(this.#self) as Member, members.get(row.origin)];
+    if (!row.state || other === undefined || memberOf(other).tags.name !== memberOf(me).tags.name)
+      return false;
+    return (hasEnded(other) || haveSameAddresses(other.contact, me.contact)) && repeats(contact, row);
   }
 
   /** A put that repeats a contact at another agent keeps its maintenance, but not that of a whole agent. */
