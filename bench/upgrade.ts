@@ -10,7 +10,7 @@ import { chooser } from './lib/random.js';
 import { record } from './lib/results.js';
 import { runClients } from './upgrade/clients.js';
 import { runMixed } from './upgrade/mixed.js';
-import { COMMIT, mainOf, type Packages, packagesOf } from './upgrade/released.js';
+import { mainOf, type Packages, packagesOf } from './upgrade/released.js';
 import { populate, type Replacement, replace } from './upgrade/rolling.js';
 import { type Member, Trio } from './upgrade/trio.js';
 
@@ -18,7 +18,7 @@ const names = ['folders', 'rolling'] as const;
 
 export const flags = {
   what: choices(names, 'what is tried', names),
-  released: text(`a built clone of ${COMMIT}, or a project that has it installed; otherwise it is built`),
+  released: text(`a built clone of a release, or a project that has it installed; default: 0.2.0`),
   folders: integer(1, 1_000, 'of folders: old agents that are killed while clients write', 20),
   seed: seed(1),
   json: file('where the figures are written'),
@@ -44,7 +44,7 @@ async function openFolders({ old }: Packages, { folders, seed }: Given<typeof fl
   while (runs.length < folders)
     runs.push(await killWhileWriting(1, () => choose(2 ** 30) / 2 ** 30, { main: mainOf(old) }));
   const sum = (count: (run: KillFigures) => number) => runs.reduce((all, run) => all + count(run), 0);
-  return gate(`folders / ${folders} of ${COMMIT}, killed while writing`, [
+  return gate(`folders / ${folders} of the earlier release, killed while writing`, [
     { name: 'acknowledged writes', value: sum((run) => run.acknowledged), unit: '', least: 1 },
     { name: 'of them lost', value: sum((run) => run.lost.length), unit: '', most: 0 },
     { name: 'damaged files', value: sum((run) => run.damaged), unit: '', most: 0 },
@@ -79,7 +79,7 @@ async function roll(packages: Packages, scratch: string) {
     trio.targets.close();
   }
   const awayMs = Math.max(...replacements.map(({ awayMs }) => awayMs));
-  return gate(`rolling / three agents of ${COMMIT}`, [
+  return gate('rolling / three agents of the earlier release', [
     {
       name: 'lists read',
       value: replacements.reduce((all, { reads }) => all + reads, 0),

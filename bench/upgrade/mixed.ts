@@ -1,6 +1,7 @@
 // Moves, deletes and failing checks between an old and a new agent of one cluster.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hasTombstones } from './released.js';
 import type { Entry, Member, Trio } from './trio.js';
 
 /** Longer than the interval of a check: a name that returns has done so by then. */
@@ -59,8 +60,8 @@ const cases: Readonly<Record<string, (start: Start) => Promise<void>>> = {
     await trio.put(other, name);
     await trio.agree();
     await recover();
-    // An old agent does not hear of the move. At the recovery it registers anew, as it does for a client.
-    if (host.version === 'old') trio.expected.set(name, entry);
+    // An agent of 0.2.0 does not hear of the move. At the recovery it registers anew, as it does for a client.
+    if (!hasTombstones(trio.packages[host.version])) trio.expected.set(name, entry);
   },
 };
 

@@ -34,12 +34,12 @@ export class Trio {
   /** All that must be listed, by name. Nothing else may be. */
   readonly expected = new Map<string, Entry>();
   readonly targets = new CheckTargets();
-  readonly #packages: Packages;
+  readonly packages: Packages;
   readonly #folder: string;
   #value = 1_000;
 
   constructor(packages: Packages, folder: string) {
-    this.#packages = packages;
+    this.packages = packages;
     this.#folder = folder;
   }
 
@@ -61,7 +61,7 @@ export class Trio {
       other !== member && other.agent ? ['--seed', other.listen] : [],
     );
     const args = ['--data', join(this.#folder, `agent-${slot}`), ...seeds];
-    const agent = await AgentProcess.launch({ main: mainOf(this.#packages[version]), listen }, args);
+    const agent = await AgentProcess.launch({ main: mainOf(this.packages[version]), listen }, args);
     try {
       const isReady = await holdsSoon(async () => (await agent.ask('GET', '/v1/health')).status === 200);
       if (!isReady) throw new Error(`agent ${slot} is not ready`);
