@@ -94,7 +94,7 @@ describe('disgover hops', () => {
   for (const [what, code, stderr] of modules) {
     it(`ends if the arbiter's module ${what}`, async () => {
       writeFileSync(path('mine.mjs'), ARBITER + code);
-      const ended = await run('hops', '--nodes', '3', '--lookups', '5', '--arbiter', path('mine.mjs'));
+      const ended = await run('hops', '--nodes', '3', '--lookups', '1', '--arbiter', path('mine.mjs'));
       expect(ended.stderr).to.match(stderr);
     });
   }
@@ -116,7 +116,7 @@ describe('disgover hops', () => {
 
   context('when a sweep is interrupted', () => {
     const argsOf = (jobs: number) => [
-      ...['hops', '--nodes', '4,5', '--k', '2', '--lookups', '5', '--jobs', String(jobs)],
+      ...['hops', '--nodes', '4,5', '--k', '2', '--lookups', '5', '--networks', '1', '--jobs', String(jobs)],
       ...['--latency', path('sites.csv'), '--arbiter', path('mine.mjs')],
       ...['--csv', path('a.csv'), '--report', path('a.html')],
     ];

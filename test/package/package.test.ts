@@ -278,7 +278,8 @@ describe('the package', function () {
     });
 
     it('measures hops, and writes the same files on one core and on two', async () => {
-      const sweep = '--no disgover hops --nodes 20,40 --k 4 --lookups 50 --csv hops.csv --report hops.html';
+      const sweep =
+        '--no disgover hops --nodes 20,40 --k 4 --lookups 50 --networks 1 --csv hops.csv --report hops.html';
       const measure = async (jobs: number) => [
         await run('npx', [...sweep.split(' '), '--jobs', String(jobs)], consumer),
         await readFile(join(consumer, 'hops.csv'), 'utf8'),

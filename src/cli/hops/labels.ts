@@ -130,9 +130,16 @@ export function overviewTable(results: readonly HopsResult[]): Table {
   return [[...dimensions.map((field) => spelled(field, ' ')), ...heads], ...rows];
 }
 
+export function intervalText(results: readonly HopsResult[]): string {
+  const text = 'half the width of the 95 % confidence interval of the mean';
+  return results.some(({ cell }) => cell.networks === 1)
+    ? `${text}; with 1 network, it holds for that network only`
+    : `${text}, from the means of the networks`;
+}
+
 /** What the words in the tables mean. */
 export function glossaryOf(results: readonly HopsResult[]): Table {
-  const has = (field: CellField, value: string) => results.some(({ cell }) => cell[field] === value);
+  const has = (field: CellField, value: unknown) => results.some(({ cell }) => cell[field] === value);
   const { roundTripMs } = results[0] as HopsResult;
   const unit = roundTripMs === undefined ? '' : ` of ${Number(roundTripMs.toPrecision(4))} ms`;
   const holders = results.some(({ cell }) => cell.replicas > 0) ? 'replicas closest' : 'k closest';
@@ -148,7 +155,7 @@ export function glossaryOf(results: readonly HopsResult[]): Table {
       'dead, loss',
       'begin with the first lookup; the nodes react to them, so the means depend on the number of lookups',
     ],
-    ['±', 'half the width of the 95 % confidence interval of the mean'],
+    ['±', intervalText(results)],
     ['ideal', 'the textbook lookup over ideal routing tables, without dials or failures'],
     has('mode', 'engine') && ['real engine', 'whole nodes on a simulated network'],
     has('mode', 'model') && [

@@ -85,9 +85,9 @@ function withDefaults(mode: HopsCell['mode'], values: Partial<HopsParameters>): 
   const entries = parameterNames.map((name) => [name, values[name] ?? parameters[name].usual]);
   const cell = { mode, ...Object.fromEntries(entries) } as HopsCell;
   const { alpha = Math.min(3, cell.k), lookups = mode === 'model' ? 4_000 : 1_000 } = values;
-  // Small networks differ from each other, and cost little in the model.
-  const affordable = Math.max(1, Math.min(20, lookups, Math.floor(300_000 / cell.nodes)));
-  const { networks = mode === 'model' ? affordable : 1 } = values;
+  // The intervals come from the differences between networks. Two would give a t of 12.7.
+  const [most, nodesInAll] = mode === 'model' ? [20, 300_000] : [5, 3_000];
+  const { networks = Math.min(most, lookups, Math.max(3, Math.floor(nodesInAll / cell.nodes))) } = values;
   return { ...cell, alpha, lookups, networks };
 }
 

@@ -36,7 +36,10 @@ export interface HopsLookup {
 export type Outcome = Omit<HopsLookup, 'network'>;
 
 export interface HopsFigure extends Summary {
-  /** Half the width of the 95 % confidence interval of the mean. Absent for a single sample. */
+  /**
+   * Half the width of the 95 % confidence interval of the mean, from the means of the networks. In a cell of
+   * one network it comes from the lookups, and holds for that network only. Absent for a single sample.
+   */
   readonly interval?: number;
 }
 
@@ -50,8 +53,6 @@ export type FigureName = (typeof figureNames)[number];
 /** A figure is absent if no lookup has a sample of it. */
 export type HopsFigures = { readonly [Name in FigureName]?: HopsFigure };
 
-/** With fewer networks, their means say too little about how networks differ. */
-const MIN_NETWORKS = 5;
 /** With fewer entities, an interval of the share found can be 0 or exceed 100 %. */
 const MIN_ENTITIES = 10;
 
@@ -60,46 +61,42 @@ export const ASKERS = 5;
 
 export function figuresOf(lookups: readonly HopsLookup[]): HopsFigures {
   const found = lookups.filter((lookup) => lookup.found);
-  const entries = [
-    ...untilFound.map((name) => [name, figureOf(found, name)]),
-    ...others.map((name) => [name, figureOf(lookups, name)]),
-    // The table explains the hops, and absent ids have none.
-    [
-      'table',
-      figureOf(
-        lookups.filter(({ target }) => target !== 'absent'),
-        'table',
-      ),
-    ],
-  ];
-  return Object.fromEntries(entries.filter(([, figure]) => figure !== undefined));
+  // The table explains the hops, and absent ids have none.
+  const present = lookups.filter(({ target }) => target !== 'absent');
+  const isOneNetwork = lookups.every(({ network }) => network === 0);
+  const entryOf = (name: FigureName, counted: readonly HopsLookup[]) => {
+    const networks = samplesOf(counted, name);
+    const samples = networks.flat();
+    // The lookups of one network are not independent of each other. The means of networks are.
+    const independent = isOneNetwork ? samples : networks.map(meanOf);
+    const interval = independent.length > 1 && { interval: intervalOf(independent) };
+    return samples.length === 0 ? [] : [[name, { ...summarize(samples), ...interval }]];
+  };
+  return Object.fromEntries([
+    ...untilFound.flatMap((name) => entryOf(name, found)),
+    ...others.flatMap((name) => entryOf(name, lookups)),
+    ...entryOf('table', present),
+  ]);
 }
 
-function figureOf(lookups: readonly HopsLookup[], name: FigureName): HopsFigure | undefined {
+/** The samples of each network that has some. */
+function samplesOf(lookups: readonly HopsLookup[], name: FigureName | 'found'): number[][] {
   const networks: number[][] = [];
   for (const { network, [name]: sample } of lookups) {
     if (sample === undefined) continue;
     networks[network] ??= [];
-    networks[network].push(sample);
+    networks[network].push(Number(sample));
   }
-  const samples = networks.flat();
-  if (samples.length < 2) return samples.length === 0 ? undefined : summarize(samples);
-  // The lookups of one network are not independent of each other. The means of networks are.
-  const means = networks.flatMap((ofNetwork) => meanOf(ofNetwork));
-  return { ...summarize(samples), interval: intervalOf(means.length >= MIN_NETWORKS ? means : samples) };
+  return Object.values(networks);
 }
 
 /** The lookups of one entity fail together if its holders are dead, so they count as one sample. */
 export function foundIntervalOf(lookups: readonly HopsLookup[]): number | undefined {
-  const networks: number[][] = [];
-  for (const { network, target, found } of lookups) {
-    networks[network] ??= [];
-    if (target !== 'absent') networks[network].push(Number(found));
-  }
-  const entities = (all: number[]) => all.flatMap((_, i) => (i % ASKERS ? [] : [all.slice(i, i + ASKERS)]));
-  if (networks.length >= MIN_NETWORKS) return intervalOf(networks.map(meanOf));
-  const groups = networks.flatMap(entities);
-  return groups.length < MIN_ENTITIES ? undefined : intervalOf(groups.map(meanOf));
+  const present = lookups.filter(({ target }) => target !== 'absent');
+  const networks = samplesOf(present, 'found');
+  if (networks.length > 1) return intervalOf(networks.map(meanOf));
+  const entities = networks.flat().flatMap((_, i, all) => (i % ASKERS ? [] : [all.slice(i, i + ASKERS)]));
+  return entities.length < MIN_ENTITIES ? undefined : intervalOf(entities.map(meanOf));
 }
 
 /** The number of lookups for each number of hops, from 0 to the highest. */

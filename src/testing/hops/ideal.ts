@@ -32,6 +32,8 @@ export function idealOf({ nodes, k, paths, target, lookups: measured, ...rest }:
     alpha,
     target,
     lookups,
+    // Large networks hardly differ, and take long to build.
+    ...(nodes > 100_000 && { networks: 1 }),
     ...(target === 'entity' && { replicas: rest.replicas }),
   }) as [HopsCell];
   const finds = Array.from({ length: cell.networks }, (_, seed) => {

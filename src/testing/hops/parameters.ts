@@ -46,7 +46,7 @@ export interface HopsParameters {
   readonly denials: number;
   /** Default 1,000 in the engine, and 4,000 in the model. */
   readonly lookups: number;
-  /** The networks over which the lookups are spread. Default 1 in the engine, and up to 20 in the model. */
+  /** The networks over which the lookups are spread. Default 3 to 5 in the engine, and 3 to 20 in the model. */
   readonly networks: number;
   /** Default 1. */
   readonly seed: number;
@@ -166,7 +166,7 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
   },
   lookups: { about: 'lookups in a cell (default: 1000; model 4000)', values: integer(1, MAX_LOOKUPS) },
   networks: {
-    about: 'networks over which they are spread (default: 1; model up to 20)',
+    about: 'networks over which they are spread (default: 3 to 5; model 3 to 20)',
     values: integer(1, 1_000),
   },
   seed: { about: 'decides everything random', values: integer(0, 2 ** 32 - 1), usual: 1 },

@@ -14,6 +14,11 @@ describe('hopsOf', () => {
     ]);
   });
 
+  it('has one network in the engine, unless more are asked for', () => {
+    expect(parsed('--nodes 100')[0]?.networks).to.equal(1);
+    expect(parsed('--networks 4')[0]?.networks).to.deep.equal([4]);
+  });
+
   it('has as many contacts known as fit in the budget', () => {
     expect(parsed('--model --budget 1000 --contact-bytes 100')[0]?.known).to.equal(10);
   });

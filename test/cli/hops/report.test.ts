@@ -46,6 +46,15 @@ describe('the results of a sweep', () => {
       .and.include('(50.0 % ± 25.0)');
   });
 
+  it('say that the interval of one network holds for that network only', () => {
+    const single = results.map((result) => ({ ...result, cell: { ...result.cell, networks: 1 } }));
+    for (const some of [single, single.slice(0, 1)]) {
+      for (const text of [reportPage(some, origin), terminalLines(some, origin).join()])
+        expect(text).to.include('holds for that network only');
+    }
+    expect(page).to.include('from the means of the networks').and.not.include('that network only');
+  });
+
   it('show no broken number if nothing was found', () => {
     const lost = results.map((result) => ({ ...result, found: 0, figures: {}, histogram: [], lookups: [] }));
     for (const some of [lost.slice(0, 1), lost, [...lost.slice(0, 1), ...results.slice(1)]]) {

@@ -14,7 +14,14 @@ describe('cellsOf', () => {
   });
 
   it('chooses the real engine by default', () => {
-    expect(cellsOf({})[0]).to.include({ mode: 'engine', nodes: 1_000, k: 20, alpha: 3, networks: 1 });
+    expect(cellsOf({})[0]).to.include({ mode: 'engine', nodes: 1_000, k: 20, alpha: 3 });
+  });
+
+  it('spreads the lookups over at least three networks, and over more if they are small', () => {
+    const networksOf = (model: boolean) =>
+      cellsOf({ model, nodes: [100, 1_000, 1_000_000] }).map(({ networks }) => networks);
+    expect(networksOf(false)).to.deep.equal([5, 3, 3]);
+    expect(networksOf(true)).to.deep.equal([20, 20, 3]);
   });
 
   it('has no more networks than lookups, and no alpha above k', () => {

@@ -15,13 +15,22 @@ describe('figuresOf', () => {
   // 1, 2, 3, 4, 5 have a standard deviation of 1.5811. Student's t for 4 degrees of freedom is 2.776.
   const interval = (2.776 * 1.5811) / Math.sqrt(5);
 
-  it('takes the interval from the lookups if there are few networks', () => {
-    expect(figuresOf(lookupsOf([1, 2], [3, 4, 5])).hops?.interval).to.be.closeTo(interval, 0.001);
+  it('takes the interval from the lookups if there is one network', () => {
+    expect(figuresOf(lookupsOf([1, 2, 3, 4, 5])).hops?.interval).to.be.closeTo(interval, 0.001);
   });
 
   it('takes the interval from the means of five networks', () => {
     const networks = [11, 12, 13, 14, 15].map((mean) => [mean - 10, mean + 10]);
     expect(figuresOf(lookupsOf(...networks)).hops?.interval).to.be.closeTo(interval, 0.001);
+  });
+
+  it('takes the interval from the means of two networks', () => {
+    expect(figuresOf(lookupsOf([1, 1], [3, 3])).hops?.interval).to.be.closeTo(12.706, 0.001);
+  });
+
+  it('has no interval if only one of several networks has samples', () => {
+    const missed: HopsLookup = { network: 1, target: 'entity', found: false, table: 1 };
+    expect(figuresOf([...lookupsOf([1, 2, 3]), missed]).hops).to.not.have.property('interval');
   });
 
   it("uses Student's t of 2.262 for ten samples", () => {

@@ -4,7 +4,7 @@ import { type HopsOptions, type HopsResult, measureHops } from '../../../src/tes
 import { expectCode } from '../../support/expect-code.js';
 import { sized } from '../../support/size.js';
 
-const small = { nodes: sized(12, 30), k: 3, lookups: sized(30, 100) };
+const small = { nodes: sized(12, 30), k: 3, lookups: sized(30, 100), networks: 1 };
 const measure = async (options: HopsOptions = {}) =>
   (await measureHops({ ...small, ...options }))[0] as HopsResult;
 const twoSites = (ms: number) => [

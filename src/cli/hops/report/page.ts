@@ -1,7 +1,15 @@
 // The report of a sweep. It has no date and nothing of the machine, so the same sweep gives the same bytes.
 
 import type { HopsResult } from '../../../testing/hops/measure-hops.js';
-import { figuresTable, foundText, glossaryOf, type Origin, overviewTable, titleOf } from '../labels.js';
+import {
+  figuresTable,
+  foundText,
+  glossaryOf,
+  intervalText,
+  type Origin,
+  overviewTable,
+  titleOf,
+} from '../labels.js';
 import { element, figure, framed, row, table } from './frame.js';
 import { histogramPlots, type Trend, timePlots, trendPlots } from './plots.js';
 import { escapeText } from './svg.js';
@@ -69,7 +77,7 @@ function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
   return [
     table(overviewTable(results)),
     element('h2', 'Plots'),
-    element('p', 'Error bars show the 95 % confidence interval of the mean.'),
+    element('p', `Error bars reach to each side by ${intervalText(results)}.`),
     row([...means, ...timePlots(results)].map(figure)),
     element('h2', 'Each cell'),
     ...cells,
