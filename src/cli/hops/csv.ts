@@ -1,4 +1,4 @@
-// The results of a sweep as CSV (RFC 4180, UTF-8, LF), with one row for each lookup.
+// The results of a sweep as CSV (RFC 4180, UTF-8, LF), with one row for each lookup or for each cell.
 
 import { figureNames, type HopsLookup } from '../../testing/hops/figures.js';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
@@ -9,23 +9,48 @@ type Value = string | number | boolean | undefined;
 
 const ROWS_IN_PART = 1_000;
 
-/** A lookup has its own `target`, which may be `absent`. `replicas` is last, so that no column has moved. */
-const settings = parameterNames.filter((name) => name !== 'target' && name !== 'replicas');
+/** A lookup has its own `target`, which may be `absent`. Newer parameters are last, so that no column moves. */
+const newer = ['replicas', 'rounds'] as const;
+const settings = parameterNames.filter((name) => !['target', ...newer].includes(name));
+const settingNames = ['version', 'mode', ...settings, 'latency', 'arbiter'];
 const measured = ['target', 'found', ...figureNames] as const;
+const statistics = ['mean', 'interval', 'p50', 'p95', 'p99', 'max'] as const;
+const ideals = ['hops', 'requests', 'roundTrips'] as const;
+
+const headerOf = (names: readonly string[]) => rowOf(names.map((name) => spelled(name, '_')));
+const newerOf = (cell: HopsCell) => [holdersOf(cell), cell.mode === 'model' ? cell.rounds : undefined];
 
 /** Yields the text in parts: the whole may not fit in memory. */
 export function* csvOf(results: readonly HopsResult[], origin: Origin): Generator<string> {
-  const names = ['version', 'mode', ...settings, 'latency', 'arbiter', 'network', 'lookup', ...measured];
-  yield `${names.map((name) => spelled(name, '_')).join(',')},replicas\n`;
+  yield headerOf([...settingNames, 'network', 'lookup', ...measured, ...newer]);
   for (const { cell, lookups } of results) {
-    const start = fieldsOf(settingOf(cell, origin));
-    const rowOf = (lookup: HopsLookup, i: number) =>
-      `${start},${fieldsOf([lookup.network, i, ...measured.map((name) => rounded(lookup[name])), holdersOf(cell)])}\n`;
+    const [start, end] = [settingOf(cell, origin), newerOf(cell)];
+    const rowAt = (lookup: HopsLookup, i: number) =>
+      rowOf([...start, lookup.network, i, ...measured.map((name) => rounded(lookup[name])), ...end]);
     for (let first = 0; first < lookups.length; first += ROWS_IN_PART)
       yield lookups
         .slice(first, first + ROWS_IN_PART)
-        .map((lookup, i) => rowOf(lookup, first + i))
+        .map((lookup, i) => rowAt(lookup, first + i))
         .join('');
+  }
+}
+
+export function* summaryOf(results: readonly HopsResult[], origin: Origin): Generator<string> {
+  const names = figureNames.flatMap((name) => statistics.map((statistic) => `${name}_${statistic}`));
+  const idealNames = ideals.map((name) => `${name}_ideal`);
+  yield headerOf([
+    ...settingNames,
+    'target',
+    ...newer,
+    'found_mean',
+    'found_interval',
+    ...names,
+    ...idealNames,
+  ]);
+  for (const { cell, found, foundInterval, figures, ideal } of results) {
+    const values = figureNames.flatMap((name) => statistics.map((statistic) => figures[name]?.[statistic]));
+    const all = [found / cell.lookups, foundInterval, ...values, ...ideals.map((name) => ideal[name])];
+    yield rowOf([...settingOf(cell, origin), cell.target, ...newerOf(cell), ...all.map(rounded)]);
   }
 }
 
@@ -47,10 +72,12 @@ function rounded(value: Value): Value {
 }
 
 /** Booleans are 1 and 0, of which every tool can take a mean. */
-function fieldsOf(values: readonly Value[]): string {
+function rowOf(values: readonly Value[]): string {
   const fields = values.map((value = '') => {
     if (typeof value !== 'string') return Number(value);
-    return /[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value;
+    // A spreadsheet would run the text as a formula.
+    const text = value.replace(/^(?=\s*[=+\-@])/, "'");
+    return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
   });
-  return fields.join(',');
+  return `${fields.join(',')}\n`;
 }

@@ -5,7 +5,7 @@ import { type HopsLookup, histogramOf } from './figures.js';
 import { Network } from './model/network.js';
 import type { HopsCell } from './parameters.js';
 
-/** Means of the textbook lookup, for the `nodes`, `k`, `replicas`, `alpha` and `target` of a cell. */
+/** Means of the textbook lookup, for the `nodes`, `k`, `replicas`, `alpha`, `target` and `rounds` of a cell. */
 export interface HopsIdeal {
   readonly hops: number;
   readonly requests: number;
@@ -27,6 +27,7 @@ export function idealOf({ nodes, k, paths, target, lookups: measured, ...rest }:
   const [cell] = cellsOf({
     model: true,
     plain: true,
+    rounds: rest.rounds,
     nodes,
     k,
     alpha,

@@ -38,6 +38,8 @@ export interface HopsParameters {
   readonly tellKnown: boolean;
   /** Model: the textbook lookup, with `alpha` requests in flight throughout. */
   readonly plain: boolean;
+  /** Model: the textbook lookup in lock step. Each round takes one round trip, also if a node is dead. */
+  readonly rounds: boolean;
   /** Model: the entries of a bucket are spread over its sub-ranges. */
   readonly diverse: boolean;
   /** Model: the median round trips after which a lookup asks another node. 0: it waits for the timeout. */
@@ -147,12 +149,14 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
     needs: ['known nodes', ({ known }) => known > 0],
   },
   plain: { about: 'the textbook lookup, with alpha requests throughout', ...modelSwitch },
+  rounds: { about: 'the textbook lookup in lock step, as in papers', ...modelSwitch },
   diverse: { about: 'spread the entries of a bucket over its sub-ranges', ...modelSwitch },
   late: {
     about: 'median round trips until another node is asked',
     values: number(0, 1_000),
     usual: 0,
     mode: 'model',
+    needs: ['a lookup without rounds', ({ rounds }) => !rounds],
   },
   denials: {
     about: 'a lookup ends when this many of the k closest deny',
@@ -160,8 +164,8 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
     usual: 0,
     mode: 'model',
     needs: [
-      'a lookup of an entity on a single path, and not the plain one',
-      ({ target, paths, plain }) => target === 'entity' && paths === 1 && !plain,
+      'a lookup of an entity on a single path, neither plain nor in rounds',
+      ({ target, paths, plain, rounds }) => target === 'entity' && paths === 1 && !plain && !rounds,
     ],
   },
   lookups: { about: 'lookups in a cell (default: 1000; model 4000)', values: integer(1, MAX_LOOKUPS) },

@@ -44,6 +44,7 @@ describe('cellsOf', () => {
     [{ alpha: 3, paths: 2 }, 'alpha needs a single path'],
     [{ model: true, tellKnown: true }, 'tellKnown needs known nodes'],
     [{ model: true, denials: 8, target: 'node' }, 'denials needs a lookup of an entity'],
+    [{ model: true, rounds: true, late: 2 }, 'late needs a lookup without rounds'],
     [{ k: [2, 20], alpha: 3 }, 'alpha 3 is more than k 2'],
     [{ networks: 3, lookups: 2 }, 'networks 3 is more than lookups 2'],
     [{ nodes: 5, busy: 5 }, 'busy 5 leaves none'],

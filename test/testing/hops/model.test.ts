@@ -61,6 +61,34 @@ describe('the model', () => {
     expect(timeOf(outcomes)).to.be.closeTo(1.25, 0.06);
   });
 
+  context('in rounds', () => {
+    it("needs the 1.93 hops of ProbeLab's RFM 19.1 among 25,000 nodes with alpha 10", () => {
+      const outcomes = run({
+        rounds: true,
+        target: 'entity',
+        nodes: 25_000,
+        alpha: 10,
+        seed: 1,
+        lookups: 500,
+      });
+      expect(hopsOf(outcomes)).to.be.closeTo(1.93, 0.038);
+      for (const { hops = 0, requests, roundTrips } of outcomes)
+        expect([requests, roundTrips]).to.deep.equal([10 * hops, hops]);
+    });
+
+    it('takes one round trip for a round with dead nodes, on one path and on several', () => {
+      for (const { roundTripsToEnd, requestsToEnd } of run({
+        rounds: true,
+        dead: 0.5,
+        paths: [1, 2],
+        lookups: 5,
+      }))
+        expect(roundTripsToEnd)
+          .to.satisfy(Number.isInteger)
+          .and.be.below(requestsToEnd as number);
+    });
+  });
+
   it('needs more hops with smaller buckets', () => {
     expect(hopsOf(run({ k: 8, target: 'entity' }))).to.be.closeTo(1.83, 0.07);
   });

@@ -11,6 +11,8 @@ export interface DriveParts {
   readonly roundTrip: (answers: boolean) => number;
   /** The time after which another node is asked in place of a silent one. */
   readonly late: number;
+  /** Whether all requests in flight end together, after one round trip. */
+  readonly rounds: boolean;
   /** Called with each answer, before the lookup hears of it. */
   readonly onAnswer: (peer: LookupPeer, named: readonly EncodedContact[], now: number) => void;
   /** Whether to stop before the lookup has ended. */
@@ -26,7 +28,7 @@ interface Arrival {
 /** Returns the time at the end. */
 export function drive(
   lookup: LookupMachine,
-  { ask, roundTrip, late, onAnswer, isEnough }: DriveParts,
+  { ask, roundTrip, late, rounds, onAnswer, isEnough }: DriveParts,
 ): number {
   let now = 0;
   // Bounded by the requests in flight.
@@ -37,7 +39,7 @@ export function drive(
     if (move.type === 'ask') {
       const named = ask(move.peer.contact);
       lookup.asked(move.peer, now + late);
-      arrivals.push({ at: now + roundTrip(named !== undefined), peer: move.peer, named });
+      arrivals.push({ at: now + (rounds ? 1 : roundTrip(named !== undefined)), peer: move.peer, named });
       continue;
     }
     const first = earliest(arrivals);
@@ -46,12 +48,13 @@ export function drive(
       now = move.until;
       continue;
     }
-    const [{ at, peer, named }] = arrivals.splice(first, 1) as [Arrival];
-    now = at;
-    if (named === undefined) lookup.failed(peer);
-    else {
-      onAnswer(peer, named, now);
-      lookup.answered(peer, named);
+    for (const { at, peer, named } of rounds ? arrivals.splice(0) : arrivals.splice(first, 1)) {
+      now = at;
+      if (named === undefined) lookup.failed(peer);
+      else {
+        onAnswer(peer, named, now);
+        lookup.answered(peer, named);
+      }
     }
   }
   return now;

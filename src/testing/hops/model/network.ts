@@ -74,7 +74,7 @@ export class Network {
   }
 
   #run(endsWhenFound: boolean) {
-    const { target, late, tellKnown } = this.#cell;
+    const { target, late, rounds, tellKnown } = this.#cell;
     const [nodes, { exact }] = [this.#nodes, this.#bytes];
     const asker = this.#anyHonest();
     const node = target === 'node' ? this.#anyHonest(asker) : undefined;
@@ -100,6 +100,7 @@ export class Network {
       },
       roundTrip: (answers) => (answers ? drawRoundTrip(() => this.#random.fraction()) : TIMEOUT),
       late: late || Number.POSITIVE_INFINITY,
+      rounds,
       onAnswer: ({ contact, depth, exactWillDo }, named, roundTrips) => {
         if (find !== undefined || this.#lies(indexOf(contact)) || !hasTarget(indexOf(contact), named)) return;
         const { requests, answers } = lookup;
@@ -122,12 +123,12 @@ export class Network {
   }
 
   #newLookup(key: Key): LookupMachine & Pick<Lookup, 'hear'> {
-    const { alpha, paths, target, nodes, plain, denials } = this.#cell;
+    const { alpha, paths, target, nodes, plain, rounds, denials } = this.#cell;
     const k = holdersOf(this.#cell);
     const options = { k, alpha, maxCandidates: limits.lookupCandidates, maxRequests: limits.lookupRequests };
     if (paths > 1)
       return new DisjointLookup(key, paths, { ...options, maxRequests: limits.lookupPathsRequests });
-    if (plain || target === 'node') return new Lookup(key, options);
+    if (plain || rounds || target === 'node') return new Lookup(key, { ...options, burst: rounds });
     const isLikely = likelyHolders(key, k, nodes);
     const holders = { isLikely, isConnected: () => false, denials: denials || undefined };
     return new Lookup(key, { ...options, holders, burst: true });
