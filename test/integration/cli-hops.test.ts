@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import {
   mkdtempSync,
   readdirSync,
@@ -9,6 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { built, Command, run } from '../support/command.js';
 import { endAll, runQuickly } from '../support/quick-command.js';
@@ -175,11 +177,44 @@ describe('disgover hops', () => {
     expect(stderr).to.match(/^NOT_ENOUGH_MEMORY: the results .* 64 MiB are available/);
   });
 
+  const large: [what: string, lines: number, line: (i: number) => string][] = [
+    ['lines', 500_000, () => 'a,b,1'],
+    ['pairs', 2_900, (i) => `a,b${i},1`],
+  ];
+  for (const [what, length, line] of large) {
+    it(`refuses more ${what} of latencies than the heap can hold`, async () => {
+      writeFileSync(path('pings.csv'), Array.from({ length }, (_, i) => line(i)).join('\n'));
+      const args = ['hops', '--latency', path('pings.csv')];
+      const { stderr } = await new Command(args, { NODE_OPTIONS: '--max-old-space-size=64' }).ended;
+      expect(stderr).to.match(new RegExp(`^NOT_ENOUGH_MEMORY: the ${what} `));
+    });
+  }
+
+  it('runs or refuses a sweep under ulimit -v, and does not abort', function () {
+    if (process.platform !== 'linux') this.skip();
+    const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+    const hops = [main, 'hops', '--model', '--nodes', '5,6,7,8', '--lookups', '1', '--jobs', '4'];
+    const args = ['-c', 'ulimit -c 0; ulimit -v 2000000; exec "$@"', 'sh', process.execPath, ...hops];
+    expect(spawnSync('sh', args, { encoding: 'utf8' }).stderr).to.match(
+      /^(?:4 of 4 cells|NOT_ENOUGH_MEMORY)/m,
+    );
+  });
+
+  it('writes a summary, and warns of latencies that look like seconds', async () => {
+    writeFileSync(path('pings.csv'), 'eu,us,0.09');
+    const args = ['hops', '--nodes', '3', '--lookups', '1', '--latency', path('pings.csv')];
+    expect((await run(...args, '--summary', path('a.csv'))).stderr).to.match(/^warning: .* like seconds/);
+    expect(read('a.csv').trimEnd().split('\n')).to.have.length(2);
+    const { warnings, results } = JSON.parse((await run(...args, '--latency-unit', 's', '--json')).stdout);
+    expect([warnings, results[0].roundTripMs]).to.deep.equal([[], 90]);
+  });
+
   const refused: [args: () => string[], code: number, message: string][] = [
     [() => ['--nodes', '10,000'], 64, 'BAD_OPTION: --nodes must be an integer 2..10000000, got string "000"'],
     [() => ['--model', '--churn', '1'], 64, 'BAD_OPTION: --churn works only in the engine: remove --model'],
     [() => ['--tell-known'], 64, 'BAD_OPTION: --tell-known works only in the model: add --model'],
     [() => ['--report', path('kept')], 64, 'BAD_OPTION: two flags name the file'],
+    [() => ['--latency-unit', 's'], 64, 'BAD_OPTION: --latency-unit needs --latency'],
     [() => ['--latency', path('kept')], 65, 'BAD_MATRIX: --latency'],
     [() => ['--latency', path('none')], 66, 'FILE_UNREADABLE: '],
     [() => ['--report', path('none/a.html')], 71, 'FILE_UNWRITABLE: '],

@@ -8,22 +8,24 @@ import { version } from '../../agent/version.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { cellsOf, type HopsOptions } from '../../testing/hops/cells.js';
 import type { Context } from '../context.js';
-import { csvOf } from '../hops/csv.js';
+import { csvOf, summaryOf } from '../hops/csv.js';
 import { flagOf, parameterFlags, parseList } from '../hops/flags.js';
-import { digestOfArbiter, digestOfProgram, type InputFlags, readSetting } from '../hops/inputs.js';
+import { digestOfArbiter, digestOfProgram, type InputFlags, readLatency } from '../hops/inputs.js';
+import { units } from '../hops/matrix.js';
 import { memoryOfProcess, planOf } from '../hops/memory.js';
 import { checkWritable, replaceFiles } from '../hops/output-files.js';
 import { reportPage } from '../hops/report/page.js';
 import { digestOf, SavedCells } from '../hops/saved-cells.js';
 import { runSweep } from '../hops/sweep.js';
 import { terminalLines } from '../hops/terminal.js';
-import { flag, parseInteger } from '../input/flags.js';
+import { choiceFlag, flag, parseInteger } from '../input/flags.js';
 
 /** The flags that decide the results. */
 type SweepFlags = Omit<HopsOptions, keyof InputFlags> & InputFlags;
 
 interface Flags extends SweepFlags {
   readonly csv?: string;
+  readonly summary?: string;
   readonly report?: string;
   readonly jobs?: number;
 }
@@ -32,7 +34,7 @@ const NOTES = `
 A <list> is one value, or several with commas between them. The command measures
 each combination, called a cell. The same flags give the same results.
 
-With --csv or --report, each finished cell is saved in the folder FILE.partial.
+With an output file, each finished cell is saved in the folder FILE.partial.
 After an interruption, the same command resumes from there.
 
   disgover hops --nodes 100,300 --k 8,20 --csv hops.csv --report hops.html
@@ -49,12 +51,14 @@ export function define(hops: Command, context: Context): void {
   hops
     .option('--model', 'use ideal routing tables instead of whole nodes, for large networks')
     .addOption(flag('--csv <file>', 'write one row for each lookup', String))
+    .addOption(flag('--summary <file>', 'write one row for each cell', String))
     .addOption(flag('--report <file>', 'write an HTML page with plots', String))
     .addOption(
       flag('--jobs <count>', 'cells at once (default: one for each core)', parseInteger('--jobs', 1)),
     )
     .optionsGroup('Options of the real engine:')
-    .addOption(flag('--latency <file>', 'a CSV matrix of round trips between sites, in ms', String))
+    .addOption(flag('--latency <file>', 'round trips between sites: a CSV matrix or a list of pairs', String))
+    .addOption(choiceFlag('--latency-unit <unit>', 'of these round trips (default: ms)', Object.keys(units)))
     .addOption(
       flag('--arbiter <arbiter>', 'vector-clock (default), last-write-wins, g-set:PATH or ./FILE', (text) =>
         checkArbiter('--arbiter', text),
@@ -67,26 +71,34 @@ export function define(hops: Command, context: Context): void {
 }
 
 async function run(
-  { csv, report, jobs = availableParallelism(), ...flags }: Flags,
+  { csv, summary, report, jobs = availableParallelism(), ...flags }: Flags,
   context: Context,
 ): Promise<void> {
-  const { latency, arbiter, ...options } = flags;
-  const setting = await readSetting(flags);
-  const cells = cellsOf({ ...options, ...setting }, flagOf);
-  const plan = planOf(cells, jobs, memoryOfProcess());
-  const [csvPath, reportPath] = await checkOutputs([csv, report], [latency, arbiter]);
+  const { latency, latencyUnit: _, arbiter, ...options } = flags;
+  const { latency: matrix, warnings } = await readLatency(flags);
+  // Only the threads load the arbiter. A thread can be ended, whatever timers the module has set.
+  const cells = cellsOf(
+    { ...options, ...(matrix && { latency: matrix }), ...(arbiter && { arbiter: {} }) },
+    flagOf,
+  );
+  const plan = planOf(cells, jobs, memoryOfProcess(), matrix?.length);
+  const outputs = [csv, summary, report];
+  const [csvPath, summaryPath, reportPath] = await checkOutputs(outputs, [latency, arbiter]);
+  for (const warning of warnings) context.output.notice(`warning: ${warning}`);
 
   const arbiterDigest = await digestOfArbiter(arbiter);
-  const inputs = digestOf(await digestOfProgram(), arbiterDigest, JSON.stringify(setting.latency ?? []));
-  const folders = [csv, report].flatMap((path) => (path === undefined ? [] : `${path}.partial`));
+  const rowDigests = (matrix ?? []).map((row) => digestOf(row.join()));
+  const inputs = digestOf(await digestOfProgram(), arbiterDigest, ...rowDigests);
+  const folders = outputs.flatMap((path) => (path === undefined ? [] : `${path}.partial`));
   const saved = folders.length === 0 ? undefined : new SavedCells(folders, inputs);
   await saved?.open();
   try {
-    const sweep = { ...plan, cells, latency: setting.latency, arbiter, arbiterDigest, saved };
+    const sweep = { ...plan, cells, latency: matrix, arbiter, arbiterDigest, saved };
     const results = await runSweep(sweep, context);
-    const origin = { version, command: commandOf(flags), latency, arbiter };
+    const origin = { version, command: commandOf(flags), latency, arbiter, warnings };
     const contents = new Map<string, string | Iterable<string>>();
     if (csvPath) contents.set(csvPath, csvOf(results, origin));
+    if (summaryPath) contents.set(summaryPath, summaryOf(results, origin));
     if (reportPath) contents.set(reportPath, reportPage(results, origin));
     await replaceFiles(contents);
     await saved?.clear(cells);

@@ -6,7 +6,7 @@ import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
 import type { CellMessage, CellRequest } from './hops-worker.js';
 import { digits } from './labels.js';
-import { MIB, YOUNG_BYTES } from './memory.js';
+import { CODE_BYTES, MIB, YOUNG_BYTES } from './memory.js';
 
 export const workerUrl = new URL('./hops-worker.js', import.meta.url);
 
@@ -24,6 +24,7 @@ export async function measureInThread(
   const resourceLimits = {
     maxOldGenerationSizeMb: Math.floor(heapBytes / MIB),
     maxYoungGenerationSizeMb: YOUNG_BYTES / MIB,
+    codeRangeSizeMb: CODE_BYTES / MIB,
   };
   const worker = new Worker(workerUrl, { workerData: request, resourceLimits, stdout: true });
   // An arbiter may print, and stdout has the command's result.

@@ -2,29 +2,28 @@
 
 import { readdir, readFile } from 'node:fs/promises';
 import { version } from '../../agent/version.js';
-import { quote } from '../../base/errors.js';
+import { DisgoverError, quote } from '../../base/errors.js';
 import { readFileBytes } from '../../io/files/read-file.js';
-import type { HopsSetting } from '../../testing/hops/cells.js';
 import { workerUrl } from './in-thread.js';
-import { parseMatrix } from './matrix.js';
+import { parseMatrix, type Unit } from './matrix.js';
 import { digestOf } from './saved-cells.js';
 
 const MAX_MATRIX_BYTES = 2 ** 26;
 
 export interface InputFlags {
   readonly latency?: string | undefined;
+  readonly latencyUnit?: Unit | undefined;
   readonly arbiter?: string | undefined;
 }
 
-/** @throws DisgoverError `ERR_FILE_UNREADABLE`, `ERR_BAD_MATRIX`. */
-export async function readSetting({ latency, arbiter }: InputFlags): Promise<HopsSetting> {
-  const read = async (path: string) =>
-    parseMatrix(await readFileBytes(path, 'FILE_UNREADABLE', MAX_MATRIX_BYTES), `--latency ${quote(path)}`);
-  return {
-    ...(latency !== undefined && { latency: await read(latency) }),
-    // Only the threads load the arbiter. A thread can be ended, whatever timers the module has set.
-    ...(arbiter !== undefined && { arbiter: {} }),
-  };
+/** @throws DisgoverError `ERR_FILE_UNREADABLE`, `ERR_BAD_OPTION`; those of `parseMatrix`. */
+export async function readLatency({ latency, latencyUnit }: InputFlags) {
+  if (latency === undefined) {
+    if (latencyUnit) throw new DisgoverError('BAD_OPTION', '--latency-unit needs --latency');
+    return { latency, warnings: [] };
+  }
+  const saved = await readFileBytes(latency, 'FILE_UNREADABLE', MAX_MATRIX_BYTES);
+  return parseMatrix(saved, `--latency ${quote(latency)}`, latencyUnit);
 }
 
 /** Changes with the arbiter's name or file. An arbiter of this package has no file. */

@@ -12,6 +12,8 @@ export interface Origin {
   /** As the flags name them. */
   readonly latency?: string | undefined;
   readonly arbiter?: string | undefined;
+  /** Doubts about the file of `latency`. */
+  readonly warnings?: readonly string[];
 }
 
 export type CellField = keyof HopsCell;
@@ -139,7 +141,7 @@ export function intervalText(results: readonly HopsResult[]): string {
 
 /** What the words in the tables mean. */
 export function glossaryOf(results: readonly HopsResult[]): Table {
-  const has = (field: CellField, value: unknown) => results.some(({ cell }) => cell[field] === value);
+  const has = (field: CellField, value: string) => results.some(({ cell }) => cell[field] === value);
   const { roundTripMs } = results[0] as HopsResult;
   const unit = roundTripMs === undefined ? '' : ` of ${Number(roundTripMs.toPrecision(4))} ms`;
   const holders = results.some(({ cell }) => cell.replicas > 0) ? 'replicas closest' : 'k closest';

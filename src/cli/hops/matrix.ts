@@ -1,29 +1,120 @@
-// Reads the file of `--latency`: a square table of round trips, with or without the names of its sites.
+// Reads the file of `--latency`: a square table of round trips, or a list of pairs of sites.
 
 import { DisgoverError, quote } from '../../base/errors.js';
 import { MAX_ROUND_TRIP_MS, MAX_SITES } from '../../testing/hops/cells.js';
+import { medianOf } from '../../testing/hops/engine/latency.js';
+import { checkRoom, PAIR_BYTES } from './memory.js';
 import { isNumeric, type Row, readSheet } from './spreadsheet.js';
 
-const MISSING = /^(?:|[-–—]|#?n\/?a|nan|null)$/i;
-const EXPECTED = 'expected a square table of round trips in ms, with a row and a column for each site';
+/** The milliseconds of each unit. */
+export const units = { s: 1_000, ms: 1, us: 0.001 };
+export type Unit = keyof typeof units;
+
+const MISSING = /^(?:|[-–—]|#?n\/?a|nan|null|-1(?:[.,]0+)?)$/i;
+const EXPECTED = 'expected a square table of round trips, or a list with the header source,destination,avg';
+const ENDS = [/^(?:source|src|origin|from(?![a-z]))/i, /^(?:dest|dst|target|to(?![a-z]))/i];
+/** The names of a list's column of round trips, the best first. */
+const VALUES = [/avg|average|mean/i, /median/i, /rtt|latency/i, /./];
 
 type Fail = (detail: string) => never;
+/** A cell in milliseconds, or `NaN` for a gap. */
+type Read = (row: Row, column: number) => number;
+type Sites = { names: string[]; given: number[][] };
 
-/** `where` prefixes the message. @throws DisgoverError `ERR_BAD_MATRIX`. */
-export function parseMatrix(saved: Uint8Array, where: string): number[][] {
+const isName = (cell = '') => !isNumeric(cell) && !MISSING.test(cell);
+const hasNumbers = ({ cells }: Row) => cells.some(isNumeric);
+
+/** `where` prefixes each message. @throws DisgoverError `ERR_BAD_MATRIX`, `ERR_NOT_ENOUGH_MEMORY`. */
+export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
   const fail: Fail = (detail) => {
     throw new DisgoverError('BAD_MATRIX', `${where}: ${detail}`);
   };
   // The first bytes of a ZIP file (.xlsx, .ods), and of an .xls file.
   if (['80,75,3,4', '208,207,17,224'].includes(saved.subarray(0, 4).join())) fail('save the workbook as CSV');
-  const { rows: all, numberOf } = readSheet(saved);
+  const { rows, numberOf } = readSheet(saved);
+  const read: Read = ({ line, cells }, column) => {
+    const cell = cells[column] ?? '';
+    const ms = (numberOf(cell) ?? Number.NaN) * (/ms$/i.test(cell) ? 1 : units[unit ?? 'ms']);
+    if (ms <= MAX_ROUND_TRIP_MS || MISSING.test(cell)) return ms;
+    const advice = `write 0 to ${MAX_ROUND_TRIP_MS} ms with one decimal mark and no thousands separator, or set --latency-unit`;
+    return fail(`line ${line}: ${quote(cell)} is not a round trip; ${advice}`);
+  };
+  const { names, given } = listIn(rows, read, fail) ?? squareIn(rows, read, fail);
+  if (!given.some((row) => row.some((ms) => ms > 0))) fail('all round trips are 0 or missing');
+
+  // Scripts fill the other triangle with zeros.
+  const opposite = (i: number, j: number) => (i === j ? 0 : (given[j]?.[i] as number));
+  const known = given.map((row, i) =>
+    row.map((ms, j) => ms || opposite(i, j) || (ms === 0 ? 0 : opposite(i, j))),
+  );
+  let gaps = 0;
+  const latency = known.map((row, i) => {
+    const stops = [...row.keys()].filter((stop) => !Number.isNaN(row[stop]));
+    gaps += row.length - stops.length;
+    return row.map((ms, j) => {
+      if (!Number.isNaN(ms)) return ms;
+      let best = Number.POSITIVE_INFINITY;
+      for (const stop of stops) {
+        const detour = (row[stop] as number) + (known[stop]?.[j] as number);
+        if (detour < best) best = detour;
+      }
+      if (best <= MAX_ROUND_TRIP_MS) return best;
+      return fail(
+        `no round trip joins ${quote(`${names[i]}`)} and ${quote(`${names[j]}`)}, nor does a third site`,
+      );
+    });
+  });
+  const pairs = (names.length * (names.length - 1)) / 2;
+  const warnings = [
+    gaps > 0 &&
+      `${gaps / 2} of ${pairs} pairs have no round trip, and take the fastest way through a third site`,
+    !unit &&
+      medianOf(latency.flat()) < 1 &&
+      'most values are below 1 and look like seconds: set --latency-unit s or ms',
+  ];
+  return { latency, warnings: warnings.filter(Boolean).map((text) => `${where}: ${text}`) };
+}
+
+/** A list has a header, or else two names and a number in each row. A repeated pair takes its median. */
+function listIn(all: readonly Row[], read: Read, fail: Fail): Sites | undefined {
+  const endsOf = ({ cells }: Row) => ENDS.map((name) => cells.findIndex((cell) => name.test(cell)));
+  const first = all.findIndex(hasNumbers);
+  const header = all.slice(0, first).findLast((row) => !endsOf(row).includes(-1));
+  const isPair = (row: Row) =>
+    !hasNumbers(row) || (row.cells.length === 3 && row.cells.slice(0, 2).every(isName));
+  if (first === -1 || !(header || all.every(isPair))) return undefined;
+  const ends = header ? endsOf(header) : [0, 1];
+  const columns = VALUES.map((name) =>
+    (header?.cells ?? ['', '', 'avg']).flatMap((cell, i) => (name.test(cell) && !ends.includes(i) ? i : [])),
+  );
+  const [column] = columns.find(({ length }) => length === 1) ?? fail('name one column of round trips "avg"');
+
+  // Bounded by MAX_SITES, and by the rows.
+  const [sites, samples] = [new Map<string, number>(), new Map<number, number[]>()];
+  for (const row of all.slice(first).filter(hasNumbers)) {
+    const [from, to] = ends.map((end) => {
+      const name = row.cells[end] || fail(`line ${row.line}: a site is missing`);
+      return sites.get(name) ?? sites.set(name, sites.size).size - 1;
+    }) as [number, number];
+    if (sites.size > MAX_SITES) fail(`line ${row.line}: there are more than ${MAX_SITES} sites`);
+    const pair = from * MAX_SITES + to;
+    if (!samples.has(pair)) samples.set(pair, []);
+    samples.get(pair)?.push(read(row, column as number));
+  }
+  checkRoom(`the pairs of ${sites.size} sites`, sites.size ** 2 * PAIR_BYTES);
+  const names = [...sites.keys()];
+  const medianAt = (pair: number) =>
+    samples.has(pair) ? medianOf(samples.get(pair) as number[]) : Number.NaN;
+  return { names, given: names.map((_, i) => names.map((_, j) => medianAt(i * MAX_SITES + j))) };
+}
+
+function squareIn(all: readonly Row[], read: Read, fail: Fail): Sites {
   const { header, rows } = tableIn(all) ?? fail(`it has no numbers; ${EXPECTED}`);
   const sites = rows.length;
   if (sites > MAX_SITES) fail(`${sites} rows are more than ${MAX_SITES}; ${EXPECTED}`);
 
   const isWider = header !== undefined && rows.some(({ cells }) => cells.length > sites);
-  const hasNames =
-    isWider || rows.every(({ cells: [first = ''] }) => !isNumeric(first) && !MISSING.test(first));
+  const hasNames = isWider || rows.every(({ cells }) => isName(cells[0]));
   const offset = Number(hasNames);
   const width = Math.max(...rows.map(({ cells }) => cells.length - offset));
   // The last column of a triangle may be empty.
@@ -31,33 +122,23 @@ export function parseMatrix(saved: Uint8Array, where: string): number[][] {
     fail(`it has ${sites} rows and ${width} columns of values; ${EXPECTED}`);
   const columns = hasNames && header ? columnsOf(header, rows, fail) : [...rows.keys()];
 
-  const given = rows.map(({ line, cells }) =>
-    columns.map((column) => {
-      const cell = cells[column + offset] ?? '';
-      const ms = numberOf(cell);
-      if (MISSING.test(cell) || (ms !== undefined && ms <= MAX_ROUND_TRIP_MS)) return ms;
-      const advice = `write 0 to ${MAX_ROUND_TRIP_MS} ms, with one decimal mark in the file and no thousands separator`;
-      return fail(`line ${line}: ${quote(cell)} is not a round trip; ${advice}`);
-    }),
-  );
+  checkRoom(`the pairs of ${sites} sites`, sites ** 2 * PAIR_BYTES);
+  const given = rows.map((row) => columns.map((column) => read(row, column + offset)));
   if (!hasNames && sites > 2 && [given[0], given.map(([first]) => first)].every(countsSites))
     fail('the first row and column may be the numbers of the sites: empty the corner, or add names');
   // Without names, a triangle with an empty diagonal would pass for a smaller matrix.
-  const opposite = (i: number, j: number) => (i === j ? 0 : hasNames ? given[j]?.[i] : undefined);
-  const matrix = rows.map(({ line }, i) =>
-    rows.map(
-      (_, j) =>
-        given[i]?.[j] ?? opposite(i, j) ?? fail(`line ${line}: the round trip to site ${j + 1} is missing`),
-    ),
-  );
-  // Scripts fill the other triangle with zeros.
-  const whole = matrix.map((row, i) => row.map((ms, j) => ms || (matrix[j]?.[i] as number)));
+  for (const [i, { line, cells }] of rows.entries()) {
+    const empty = hasNames ? -1 : columns.findIndex((j) => j !== i && !cells[j]);
+    if (empty !== -1) fail(`line ${line}: the round trip to site ${empty + 1} is missing`);
+  }
   // A list of pairs can be square by chance.
   const odd = rows.find(
-    (_, i) => sites > 1 && whole[i]?.every((ms, j, row) => j === i || ms < (row[i] as number)),
+    (_, i) =>
+      sites > 1 &&
+      given[i]?.every((ms, j, row) => j === i || (ms || given[j]?.[i] || ms) < (row[i] as number)),
   );
   if (odd) fail(`line ${odd.line}: the site is farther from itself than from all others; ${EXPECTED}`);
-  return whole.some((row) => row.some((ms) => ms > 0)) ? whole : fail('all round trips are 0');
+  return { names: rows.map(({ cells }, i) => (hasNames ? `${cells[0]}` : `${i + 1}`)), given };
 }
 
 /** Whether the values after the corner count up from 0 or 1. */
@@ -67,7 +148,6 @@ function countsSites([, ...values]: readonly (number | undefined)[] = []): boole
 
 /** Finds the table between titles and notes, and removes empty columns to its left. */
 function tableIn(all: readonly Row[]): { header: Row | undefined; rows: Row[] } | undefined {
-  const hasNumbers = ({ cells }: Row) => cells.some(isNumeric);
   const first = all.findIndex(hasNumbers);
   if (first === -1) return undefined;
   const headerAt = isIndex(all.slice(first))
@@ -78,7 +158,7 @@ function tableIn(all: readonly Row[]): { header: Row | undefined; rows: Row[] } 
   const rows = all
     .slice(headerAt + 1)
     .filter((row) => hasNumbers(row) || header?.cells.includes(row.cells.find(Boolean) as string));
-  const margin = Math.min(...rows.map(({ cells }) => cells.findIndex(Boolean)));
+  const margin = rows.reduce((least, { cells }) => Math.min(least, cells.findIndex(Boolean)), Infinity);
   return { header, rows: rows.map(({ line, cells }) => ({ line, cells: cells.slice(margin) })) };
 }
 

@@ -1,5 +1,6 @@
 // Estimates the memory of a sweep, and decides how many cells fit at once.
 
+import { readFileSync } from 'node:fs';
 import { freemem, totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { DisgoverError } from '../../base/errors.js';
@@ -9,6 +10,10 @@ import { digits } from './labels.js';
 export const MIB = 2 ** 20;
 /** A thread's heap for new objects. The default costs the engine more time in the collector. */
 export const YOUNG_BYTES = 96 * MIB;
+/** A thread's address space for compiled code. The default is up to 512 MiB. */
+export const CODE_BYTES = 64 * MIB;
+/** The address space that glibc reserves for each thread that allocates. */
+const ARENA_BYTES = 64 * MIB;
 
 // Measured as the peak of the resident set.
 const THREAD_BYTES = 64 * MIB;
@@ -19,6 +24,8 @@ const ENGINE_NODE_BYTES = 80_000;
 const ENTRY_BYTES = 3_000;
 /** A replica of an entity. */
 const REPLICA_BYTES = 1_000;
+/** A pair of sites, in all copies that a thread makes of the matrix. */
+export const PAIR_BYTES = 80;
 
 /** The rest of a thread's memory is outside its heap. */
 const HEAP_SHARE = 0.8;
@@ -30,6 +37,8 @@ export interface Memory {
   readonly heapBytes: number;
   /** Whether `--max-old-space-size` has set that limit. It then binds each worker, too. */
   readonly isHeapFixed: boolean;
+  /** What a thread takes beyond its cell. Under `ulimit -v`, unused address space counts, too. */
+  readonly threadBytes: number;
 }
 
 export interface Plan {
@@ -46,14 +55,38 @@ export function memoryOfProcess(): Memory {
   // V8's own figure includes the heap for new objects, which cannot hold results. The last flag counts.
   const flags = [process.env.NODE_OPTIONS, ...process.execArgv].join();
   const [, fixedMib] = /.*--max[-_]old[-_]space[-_]size=(\d+)/s.exec(flags) ?? [];
+  const addressBytes = addressSpaceLeft();
   return {
-    availableBytes: Math.min(free, ofControlGroup),
+    availableBytes: Math.max(0, Math.min(free, ofControlGroup, addressBytes ?? free)),
+    threadBytes: YOUNG_BYTES + (addressBytes === undefined ? 0 : CODE_BYTES + 2 * ARENA_BYTES),
     heapBytes: Number(fixedMib) * MIB || getHeapStatistics().heap_size_limit,
     isHeapFixed: fixedMib !== undefined,
   };
 }
 
-/** The memory of a cell's thread, without `YOUNG_BYTES`. */
+/** What `ulimit -v` leaves on Linux, after the arenas of Node's helper threads. `undefined` without a limit. */
+function addressSpaceLeft(): number | undefined {
+  try {
+    const text = ['limits', 'status'].map((name) => readFileSync(`/proc/self/${name}`, 'utf8')).join();
+    const [, limit, usedKib] = /address space +(\d+).*VmSize:\s+(\d+)/s.exec(text) ?? [];
+    return limit ? Number(limit) - 1_024 * Number(usedKib) - 6 * ARENA_BYTES : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY` if this thread's heap cannot take that much of an input. */
+export function checkRoom(what: string, bytes: number): void {
+  const { availableBytes, heapBytes } = memoryOfProcess();
+  checkFit(
+    what,
+    bytes,
+    Math.min(availableBytes, HEAP_SHARE * heapBytes),
+    'use a smaller file, or allow more memory',
+  );
+}
+
+/** The memory of a cell's thread, without `threadBytes` and the matrix. */
 export function bytesOf({ mode, nodes, k, lookups, absent }: HopsCell): number {
   const base = THREAD_BYTES + (lookups + absent) * LOOKUP_BYTES;
   if (mode === 'model') return base + nodes * MODEL_NODE_BYTES;
@@ -62,22 +95,22 @@ export function bytesOf({ mode, nodes, k, lookups, absent }: HopsCell): number {
 }
 
 /** @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY` if the results or the largest cell cannot fit. */
-export function planOf(cells: readonly HopsCell[], maxJobs: number, memory: Memory): Plan {
+export function planOf(cells: readonly HopsCell[], maxJobs: number, memory: Memory, sites = 0): Plan {
   const lookups = cells.reduce((sum, { lookups, absent }) => sum + lookups + absent, 0);
   const resultBytes = lookups * LOOKUP_BYTES;
   const ofResults = `the results of ${digits(lookups, 0)} lookups`;
   checkFit(ofResults, resultBytes, Math.min(memory.availableBytes, memory.heapBytes), 'use fewer --lookups');
 
   const largest = cells.reduce((one, other) => (bytesOf(other) > bytesOf(one) ? other : one));
-  const [bytes, room] = [bytesOf(largest), memory.availableBytes - resultBytes];
-  const ofCell = `${digits(largest.nodes, 0)} nodes with k ${largest.k}`;
+  const [bytes, room] = [bytesOf(largest) + sites ** 2 * PAIR_BYTES, memory.availableBytes - resultBytes];
+  const ofCell = `${digits(largest.nodes, 0)} nodes with k ${largest.k}${sites ? ` at ${sites} sites` : ''}`;
   const advice = largest.mode === 'engine' ? 'use --model, or fewer --nodes' : 'use fewer --nodes';
-  checkFit(ofCell, bytes + YOUNG_BYTES, room, advice);
+  checkFit(ofCell, bytes + memory.threadBytes, room, advice);
   if (memory.isHeapFixed)
     checkFit(ofCell, HEAP_SHARE * bytes, memory.heapBytes, `raise --max-old-space-size, or ${advice}`);
 
-  const jobs = Math.min(maxJobs, cells.length, Math.floor(room / (bytes + YOUNG_BYTES)));
-  return { jobs, heapBytes: HEAP_SHARE * (room / jobs - YOUNG_BYTES) };
+  const jobs = Math.min(maxJobs, cells.length, Math.floor(room / (bytes + memory.threadBytes)));
+  return { jobs, heapBytes: HEAP_SHARE * (room / jobs - memory.threadBytes) };
 }
 
 function checkFit(what: string, bytes: number, room: number, advice: string): void {

@@ -1,6 +1,7 @@
 // Splits a table as spreadsheets and scripts save it, and reads its numbers in either notation.
 
 import { decodeText } from '../../io/files/decode-text.js';
+import { checkRoom } from './memory.js';
 
 export interface Row {
   /** From 1. */
@@ -17,13 +18,22 @@ export interface Sheet {
 }
 
 const SEPARATORS = ['\t', ';', '|', ','];
+/** The heap that a line and a cell take while a file is read, as measured. */
+const [LINE_BYTES, CELL_BYTES] = [400, 60];
 const NUMERIC = /^[-+−]?[.,]?\d[\d.,'’\s]*(?:e[-+]?\d+)?\s*(?:ms)?$/i;
 
 /** Whether the cell is meant as a number. */
 export const isNumeric = (cell: string): boolean => NUMERIC.test(cell);
 
-/** Bytes of an old encoding can only be in names, so they are no error. */
+/** Bytes of an old encoding can only be in names, so they are no error. @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY`. */
 export function readSheet(saved: Uint8Array): Sheet {
+  const costs = new Uint16Array(256).fill(4);
+  for (const mark of [...SEPARATORS, ' ']) costs[mark.charCodeAt(0)] = CELL_BYTES;
+  costs[saved.includes(10) ? 10 : 13] = LINE_BYTES;
+  checkRoom(
+    'the lines of --latency',
+    saved.reduce((sum, byte) => sum + (costs[byte] as number), 0),
+  );
   const lines = decodeText(saved)
     .text.split('\n')
     .map((text, i) => ({ text, line: i + 1 }))

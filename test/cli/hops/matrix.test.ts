@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { parseMatrix } from '../../../src/cli/hops/matrix.js';
+import { parseMatrix, type Unit } from '../../../src/cli/hops/matrix.js';
 import { expectThrowsCode } from '../../support/expect-code.js';
 import { savedForms } from '../../support/saved-forms.js';
 
-const parse = (saved: string | Uint8Array) => parseMatrix(Buffer.from(saved), 'sites.csv');
+const parse = (saved: string | Uint8Array, unit?: Unit) => parseMatrix(Buffer.from(saved), 'sites.csv', unit);
 
 const MATRIX = [
   [0, 80.5, 1200],
@@ -11,6 +11,7 @@ const MATRIX = [
   [1200, 150, 0],
 ];
 const NAMED = ',eu,us,ap\neu,0,80.5,1200\nus,80.5,0,150\nap,1200,150,0\n';
+const PAIRS = 'eu,us,80.5\neu,ap,1200\nus,ap,150\n';
 
 describe('parseMatrix', () => {
   const forms: Record<string, string | Uint8Array> = {
@@ -35,9 +36,57 @@ describe('parseMatrix', () => {
     'a lower triangle': ',eu,us,ap\neu\nus,80.5,-\nap,1200,150,N/A',
     'a triangle of zeros': '0,0,0\n80.5,0,0\n1200,150,0',
     'columns in another order': ',AP,e.u,us\neu,1200,0,80.5\nus,150,80.5,0\nap,0,1200,150',
+    'a list of pairs': `source,destination,avg\n${PAIRS}`,
+    'a list without a header': PAIRS,
+    'a list of numbered sites': 'from,to,ms\n7,2,80.5\n7,3,1200\n2,3,150',
+    'a list with decimal commas': `Pings\nsrc;dst;RTT\n${PAIRS.replaceAll(',', ';').replace('.', ',')}`,
+    'a list with further columns': `"source","destination","timestamp","min","avg","max"\n${PAIRS.replace(/,([\d.]+)$/gm, ',"2020-07-19 10:00:00",1,$1,9000')}`,
+    'repeated pairs by their median, without failed pings': `from,to,ms\n${PAIRS}us,ap,9000\nus,ap,149\nus,ap,0\nus,ap,-1\nus,ap,`,
   };
   for (const [form, saved] of Object.entries(forms)) {
-    it(`reads ${form}`, () => expect(parse(saved)).to.deep.equal(MATRIX));
+    it(`reads ${form}`, () => expect(parse(saved)).to.deep.equal({ latency: MATRIX, warnings: [] }));
+  }
+
+  it('reads a list of 200,000 lines', () => {
+    const lines = Array.from({ length: 200_000 }, (_, i) => `${i % 50},${Math.floor(i / 50) % 50},20`);
+    expect(parse(`source,destination,avg\n${lines.join('\n')}`).latency).to.have.length(50);
+  });
+
+  it('keeps the two directions of a pair apart', () => {
+    expect(parse('eu,us,80\nus,eu,90').latency.flat()).to.deep.equal([0, 80, 90, 0]);
+  });
+
+  for (const saved of [
+    'a,b,10\na,c,50\na,d,5\nb,d,90\nc,d,20',
+    ',a,b,c,d\na,,10,50,5\nb,,,,90\nc,,,,20\nd',
+    '0 10 50 5\n10 0 -1 90\n50 NaN 0 20\n5 90 20 0',
+  ]) {
+    it(`fills the gap in ${JSON.stringify(saved)} through a third site, and warns`, () => {
+      const { latency, warnings } = parse(saved);
+      expect(latency[1]).to.deep.equal([10, 0, 60, 90]);
+      expect(warnings.join()).to.include('1 of 6 pairs');
+    });
+  }
+
+  it('converts the stated unit, except in a cell that has its own', () => {
+    expect(parse('a,b,0.25\nb,a,30 ms', 's').latency.flat()).to.deep.equal([0, 250, 30, 0]);
+    expect(parse('a,b,250000', 'us').latency.flat()).to.deep.equal([0, 250, 250, 0]);
+  });
+
+  it('warns of values that look like seconds, unless the unit is stated', () => {
+    expect(parse('a,b,0.25').warnings.join()).to.include('look like seconds');
+    expect(parse('a,b,0.25', 'ms').warnings).to.be.empty;
+  });
+
+  const tooLarge: [what: string, line: (i: number) => string, message: string][] = [
+    ['rows', () => '1,2', '200000 rows are more than 3000'],
+    ['sites', (i) => `a,b${i},5`, 'line 3000: there are more than 3000 sites'],
+  ];
+  for (const [what, line, message] of tooLarge) {
+    it(`refuses too many ${what}`, () => {
+      const saved = Array.from({ length: 200_000 }, (_, i) => line(i)).join('\n');
+      expect(expectThrowsCode(() => parse(saved), 'ERR_BAD_MATRIX').message).to.include(message);
+    });
   }
 
   const refused: [saved: string, message: string][] = [
@@ -45,16 +94,19 @@ describe('parseMatrix', () => {
     ['PK\u0003\u0004', 'save the workbook as CSV'],
     ['0,1,2\n1,0,3', '2 rows and 3 columns'],
     [',eu,us,ap\neu,0,1,2\nus,1,0,3', '2 rows and 3 columns'],
-    ['from,to,ms\neu,us,80\neu,ap,120\nus,ap,150\nap,eu,120', '4 rows and 2 columns'],
+    ['from,to,min,max\neu,us,80,90', 'name one column of round trips "avg"'],
+    ['from,to,ms\neu,,80', 'line 2: a site is missing'],
+    ['eu,us,80\nap,sa,90', 'no round trip joins "eu" and "ap"'],
+    ['eu,us,80000', 'or set --latency-unit'],
     ['0,fast\n1,0', 'line 1: "fast" is not a round trip'],
-    ['0,1\n-1,0', 'line 2: "-1" is not a round trip'],
+    ['0,1\n-2,0', 'line 2: "-2" is not a round trip'],
     ['0,"1,200"\n5,0', '"1,200" is not a round trip'],
     ['0;1,5\n1.5;0', 'line 2: "1.5" is not a round trip'],
-    [',eu,us\neu,0,\nus,,0', 'line 2: the round trip to site 2 is missing'],
+    [',eu,us\neu,2,\nus,,2', 'no round trip joins "eu" and "us"'],
     ['5\n6,7', 'line 1: the round trip to site 2 is missing'],
     [',eu,us\neu,0,1\nuk,1,0', 'line 3: the site "uk" has no column'],
     [',eu,us\nuk,0,1\nap,1,0', 'line 2: the site "uk" has no column'],
-    ['from,to,ms\n1,2,90\n1,3,200\n2,3,150', 'line 4: the site is farther from itself'],
+    ['a,b,ms\n1,2,90\n1,3,200\n2,3,150', 'line 4: the site is farther from itself'],
     ['0,1,2\n1,0,90\n2,90,0', 'may be the numbers of the sites'],
     ['0,0\n0,0', 'all round trips are 0'],
   ];

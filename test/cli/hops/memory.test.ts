@@ -5,7 +5,12 @@ import type { HopsCell } from '../../../src/testing/index.js';
 import { expectThrowsCode } from '../../support/expect-code.js';
 
 const GIB = 2 ** 30;
-const memory: Memory = { availableBytes: 16 * GIB, heapBytes: 4 * GIB, isHeapFixed: false };
+const memory: Memory = {
+  availableBytes: 16 * GIB,
+  heapBytes: 4 * GIB,
+  isHeapFixed: false,
+  threadBytes: YOUNG_BYTES,
+};
 const seed = [1, 2, 3, 4, 5, 6];
 
 describe('planOf', () => {
@@ -34,6 +39,12 @@ describe('planOf', () => {
   it('refuses a size beyond a heap limit that the user has set', () => {
     const fixed = { ...memory, heapBytes: GIB, isHeapFixed: true };
     expectThrowsCode(() => planOf(cellsOf({ nodes: 10_000 }), 1, fixed), 'ERR_NOT_ENOUGH_MEMORY');
+  });
+
+  it('counts the copy of the matrix in each thread', () => {
+    const [cells, little] = [cellsOf({ nodes: 10 }), { ...memory, availableBytes: GIB / 2 }];
+    expect(planOf(cells, 1, little, 100).jobs).to.equal(1);
+    expectThrowsCode(() => planOf(cells, 1, little, 3_000), 'ERR_NOT_ENOUGH_MEMORY');
   });
 
   it('refuses more results than the main thread can hold', () => {

@@ -1,6 +1,11 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
-import { type HopsOptions, type HopsResult, measureHops } from '../../../src/testing/index.js';
+import {
+  type HopsFigure,
+  type HopsOptions,
+  type HopsResult,
+  measureHops,
+} from '../../../src/testing/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { sized } from '../../support/size.js';
 
@@ -154,6 +159,16 @@ describe('measureHops', () => {
   it('compares several paths with as many requests in flight', async () => {
     const [, ofPaths, ofAlpha] = await measureHops({ ...small, model: true, alpha: [1, 2], paths: [1, 2] });
     expect(ofPaths?.ideal).to.deep.equal(ofAlpha?.ideal);
+  });
+
+  // The sites of so few nodes differ much between networks.
+  it('has intervals that hold the mean for nine seeds in ten', async () => {
+    const seed = Array.from({ length: sized(10, 100) }, (_, i) => i + 1);
+    const results = await measureHops({ nodes: 4, k: 1, lookups: 50, latency: twoSites(90), seed });
+    const times = results.map(({ figures }) => figures.ms as HopsFigure);
+    const all = times.reduce((sum, { mean }) => sum + mean, 0) / times.length;
+    const held = times.filter(({ mean, interval = 0 }) => Math.abs(mean - all) <= interval);
+    expect(held.length).to.be.at.least(0.9 * seed.length);
   });
 
   it('fails if the arbiter throws', async () => {

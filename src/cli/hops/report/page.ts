@@ -46,7 +46,7 @@ export function reportPage(results: readonly HopsResult[], origin: Origin): stri
     ([term = '', text = '']) => `<p>${element('b', term)}: ${escapeText(text)}</p>`,
   );
   const body = [
-    element('p', titleOf(results, origin)),
+    ...[titleOf(results, origin), ...(origin.warnings ?? [])].map((text) => element('p', text)),
     ...(results.length === 1 ? ofCell(results[0] as HopsResult) : ofSweep(results, origin)),
     element('h2', 'Terms'),
     ...terms,

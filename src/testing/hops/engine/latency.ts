@@ -17,11 +17,12 @@ export function delaysOf(matrix: HopsSetting['latency'], seed: number): Delays {
   const siteOf = regionOf(Object.keys(matrix), undefined, seed);
   return {
     latency: (_random, from, to) => (matrix[Number(siteOf(from))]?.[Number(siteOf(to))] as number) / 2,
-    roundTripMs: medianOf(matrix.flatMap((row) => row.filter((ms) => ms > 0))),
+    roundTripMs: medianOf(matrix.flat()),
   };
 }
 
-function medianOf(values: readonly number[]): number {
-  const sorted = Float64Array.from(values).sort();
+/** Of the values above 0. `NaN` if there are none. */
+export function medianOf(values: readonly number[]): number {
+  const sorted = Float64Array.from(values.filter((ms) => ms > 0)).sort();
   return ((sorted[(sorted.length - 1) >> 1] as number) + (sorted[sorted.length >> 1] as number)) / 2;
 }
