@@ -43,8 +43,9 @@ export function hopsOf(given: Given<typeof flags> & Readonly<Record<string, unkn
       ...(budget !== undefined && { known: Math.min(nodes, Math.floor(budget / contactBytes)) }),
       // Busy nodes are shown beside all nodes.
       ...(options.busy !== undefined && { busy: [0, options.busy].flat() }),
-      // The gates are those of one network, whose nodes collect hints from all lookups.
-      ...(!model && { absent: options.absent ?? Math.ceil(lookups / 5), networks: options.networks ?? 1 }),
+      ...(!model && { absent: options.absent ?? Math.ceil(lookups / 5) }),
+      // The gates are those of one network, whose nodes collect hints from all lookups. Huge ones hardly differ.
+      ...((!model || nodes >= 1_000_000) && { networks: options.networks ?? 1 }),
     });
   });
 }

@@ -75,6 +75,8 @@ async function run(
   context: Context,
 ): Promise<void> {
   const { latency, latencyUnit: _, arbiter, ...options } = flags;
+  // A sweep that cannot fit is refused before a long file is read.
+  planOf(cellsOf(options, flagOf), jobs, memoryOfProcess());
   const { latency: matrix, warnings } = await readLatency(flags);
   // Only the threads load the arbiter. A thread can be ended, whatever timers the module has set.
   const cells = cellsOf(

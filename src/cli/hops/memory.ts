@@ -96,6 +96,12 @@ export function bytesOf({ mode, nodes, k, lookups, absent }: HopsCell): number {
 
 /** @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY` if the results or the largest cell cannot fit. */
 export function planOf(cells: readonly HopsCell[], maxJobs: number, memory: Memory, sites = 0): Plan {
+  checkFit(
+    'the smallest cells',
+    THREAD_BYTES + memory.threadBytes,
+    memory.availableBytes,
+    'free memory, or raise ulimit -v',
+  );
   const lookups = cells.reduce((sum, { lookups, absent }) => sum + lookups + absent, 0);
   const resultBytes = lookups * LOOKUP_BYTES;
   const ofResults = `the results of ${digits(lookups, 0)} lookups`;

@@ -22,8 +22,8 @@ const SEPARATORS = ['\t', ';', '|', ','];
 const [LINE_BYTES, CELL_BYTES] = [400, 60];
 const NUMERIC = /^[-+−]?[.,]?\d[\d.,'’\s]*(?:e[-+]?\d+)?\s*(?:ms)?$/i;
 
-/** Whether the cell is meant as a number. */
-export const isNumeric = (cell: string): boolean => NUMERIC.test(cell);
+/** Whether the cell is meant as a number. The pattern takes quadratic time in a long cell. */
+export const isNumeric = (cell: string): boolean => cell.length < 100 && NUMERIC.test(cell);
 
 /** Bytes of an old encoding can only be in names, so they are no error. @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY`. */
 export function readSheet(saved: Uint8Array): Sheet {
@@ -49,8 +49,8 @@ export function readSheet(saved: Uint8Array): Sheet {
 /** Without a separator, blanks separate the cells. */
 function cellsOf(line: string, separator: string | undefined): string[] {
   const cell = separator
-    ? new RegExp(`(?<=^|[${separator}])(?: *"[^"]*"|[^${separator}])*`, 'g')
-    : /(?:"[^"]*"|\S)+/g;
+    ? new RegExp(`(?<=^|[${separator}])(?:"[^"]*"|[^"${separator}]+|")*`, 'g')
+    : /(?:"[^"]*"|[^"\s]+|")+/g;
   const cells = (line.match(cell) ?? []).map((text) => text.replaceAll('"', '').trim());
   return cells.slice(0, cells.findLastIndex((text) => text !== '') + 1);
 }
@@ -67,9 +67,7 @@ function readerOf(numbers: readonly string[], separator: string | undefined): Sh
   const whole = telling === undefined ? '\\d*' : `(?:\\d*|[1-9]\\d{0,2}(?:[${group}]\\d{3})+)`;
   const valid = new RegExp(`^${whole}(?:[${decimal}]\\d*)?(?:e[-+]?\\d+)?$`, 'i');
   return (cell) => {
-    const text = bare(cell);
-    return isNumeric(cell) && valid.test(text)
-      ? Number(text.replaceAll(group, '').replace(decimal, '.'))
-      : undefined;
+    const text = isNumeric(cell) && bare(cell);
+    return text && valid.test(text) ? Number(text.replaceAll(group, '').replace(decimal, '.')) : undefined;
   };
 }

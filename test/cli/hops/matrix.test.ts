@@ -78,6 +78,11 @@ describe('parseMatrix', () => {
     expect(parse('a,b,0.25', 'ms').warnings).to.be.empty;
   });
 
+  it('refuses very long cells at once', () => {
+    for (const saved of [`a,${'x'.repeat(1e7)},-2`, `1${' '.repeat(1e5)}x,1\n1,1`])
+      expectThrowsCode(() => parse(saved), 'ERR_BAD_MATRIX');
+  });
+
   const tooLarge: [what: string, line: (i: number) => string, message: string][] = [
     ['rows', () => '1,2', '200000 rows are more than 3000'],
     ['sites', (i) => `a,b${i},5`, 'line 3000: there are more than 3000 sites'],
