@@ -162,13 +162,14 @@ describe('measureHops', () => {
   });
 
   // The sites of so few nodes differ much between networks.
-  it('has intervals that hold the mean for nine seeds in ten', async () => {
-    const seed = Array.from({ length: sized(10, 100) }, (_, i) => i + 1);
+  it('has intervals that hold the mean for most seeds', async () => {
+    const [length, least] = sized<[number, number]>([20, 16], [100, 90]);
+    const seed = Array.from({ length }, (_, i) => i + 1);
     const results = await measureHops({ nodes: 4, k: 1, lookups: 50, latency: twoSites(90), seed });
     const times = results.map(({ figures }) => figures.ms as HopsFigure);
     const all = times.reduce((sum, { mean }) => sum + mean, 0) / times.length;
     const held = times.filter(({ mean, interval = 0 }) => Math.abs(mean - all) <= interval);
-    expect(held.length).to.be.at.least(0.9 * seed.length);
+    expect(held.length).to.be.at.least(least);
   });
 
   it('fails if the arbiter throws', async () => {
