@@ -184,7 +184,7 @@ describe('disgover hops', () => {
   for (const [what, length, line] of large) {
     it(`refuses more ${what} of latencies than the heap can hold`, async () => {
       writeFileSync(path('pings.csv'), Array.from({ length }, (_, i) => line(i)).join('\n'));
-      const args = ['hops', '--latency', path('pings.csv')];
+      const args = ['hops', '--nodes', '3', '--latency', path('pings.csv')];
       const { stderr } = await new Command(args, { NODE_OPTIONS: '--max-old-space-size=64' }).ended;
       expect(stderr).to.match(new RegExp(`^NOT_ENOUGH_MEMORY: the ${what} `));
     });
