@@ -12,6 +12,8 @@ export interface Origin {
   /** As the flags name them. */
   readonly latency?: string | undefined;
   readonly arbiter?: string | undefined;
+  /** Doubts about the file of `latency`. */
+  readonly warnings?: readonly string[];
 }
 
 export type CellField = keyof HopsCell;
@@ -130,6 +132,13 @@ export function overviewTable(results: readonly HopsResult[]): Table {
   return [[...dimensions.map((field) => spelled(field, ' ')), ...heads], ...rows];
 }
 
+export function intervalText(results: readonly HopsResult[]): string {
+  const text = 'half the width of the 95 % confidence interval of the mean';
+  return results.some(({ cell }) => cell.networks === 1)
+    ? `${text}; with 1 network, it holds for that network only`
+    : `${text}, from the means of the networks`;
+}
+
 /** What the words in the tables mean. */
 export function glossaryOf(results: readonly HopsResult[]): Table {
   const has = (field: CellField, value: string) => results.some(({ cell }) => cell[field] === value);
@@ -148,7 +157,7 @@ export function glossaryOf(results: readonly HopsResult[]): Table {
       'dead, loss',
       'begin with the first lookup; the nodes react to them, so the means depend on the number of lookups',
     ],
-    ['±', 'half the width of the 95 % confidence interval of the mean'],
+    ['±', intervalText(results)],
     ['ideal', 'the textbook lookup over ideal routing tables, without dials or failures'],
     has('mode', 'engine') && ['real engine', 'whole nodes on a simulated network'],
     has('mode', 'model') && [

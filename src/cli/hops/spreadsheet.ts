@@ -1,6 +1,7 @@
 // Splits a table as spreadsheets and scripts save it, and reads its numbers in either notation.
 
 import { decodeText } from '../../io/files/decode-text.js';
+import { checkRoom } from './memory.js';
 
 export interface Row {
   /** From 1. */
@@ -17,13 +18,22 @@ export interface Sheet {
 }
 
 const SEPARATORS = ['\t', ';', '|', ','];
+/** The heap that a line and a cell take while a file is read, as measured. */
+const [LINE_BYTES, CELL_BYTES] = [400, 60];
 const NUMERIC = /^[-+−]?[.,]?\d[\d.,'’\s]*(?:e[-+]?\d+)?\s*(?:ms)?$/i;
 
-/** Whether the cell is meant as a number. */
-export const isNumeric = (cell: string): boolean => NUMERIC.test(cell);
+/** Whether the cell is meant as a number. The pattern takes quadratic time in a long cell. */
+export const isNumeric = (cell: string): boolean => cell.length < 100 && NUMERIC.test(cell);
 
-/** Bytes of an old encoding can only be in names, so they are no error. */
+/** Bytes of an old encoding can only be in names, so they are no error. @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY`. */
 export function readSheet(saved: Uint8Array): Sheet {
+  const costs = new Uint16Array(256).fill(4);
+  for (const mark of [...SEPARATORS, ' ']) costs[mark.charCodeAt(0)] = CELL_BYTES;
+  costs[saved.includes(10) ? 10 : 13] = LINE_BYTES;
+  checkRoom(
+    'the lines of --latency',
+    saved.reduce((sum, byte) => sum + (costs[byte] as number), 0),
+  );
   const lines = decodeText(saved)
     .text.split('\n')
     .map((text, i) => ({ text, line: i + 1 }))
@@ -39,8 +49,8 @@ export function readSheet(saved: Uint8Array): Sheet {
 /** Without a separator, blanks separate the cells. */
 function cellsOf(line: string, separator: string | undefined): string[] {
   const cell = separator
-    ? new RegExp(`(?<=^|[${separator}])(?: *"[^"]*"|[^${separator}])*`, 'g')
-    : /(?:"[^"]*"|\S)+/g;
+    ? new RegExp(`(?<=^|[${separator}])(?:"[^"]*"|[^"${separator}]+|")*`, 'g')
+    : /(?:"[^"]*"|[^"\s]+|")+/g;
   const cells = (line.match(cell) ?? []).map((text) => text.replaceAll('"', '').trim());
   return cells.slice(0, cells.findLastIndex((text) => text !== '') + 1);
 }
@@ -57,9 +67,7 @@ function readerOf(numbers: readonly string[], separator: string | undefined): Sh
   const whole = telling === undefined ? '\\d*' : `(?:\\d*|[1-9]\\d{0,2}(?:[${group}]\\d{3})+)`;
   const valid = new RegExp(`^${whole}(?:[${decimal}]\\d*)?(?:e[-+]?\\d+)?$`, 'i');
   return (cell) => {
-    const text = bare(cell);
-    return isNumeric(cell) && valid.test(text)
-      ? Number(text.replaceAll(group, '').replace(decimal, '.'))
-      : undefined;
+    const text = isNumeric(cell) && bare(cell);
+    return text && valid.test(text) ? Number(text.replaceAll(group, '').replace(decimal, '.')) : undefined;
   };
 }

@@ -38,6 +38,8 @@ export interface HopsParameters {
   readonly tellKnown: boolean;
   /** Model: the textbook lookup, with `alpha` requests in flight throughout. */
   readonly plain: boolean;
+  /** Model: the textbook lookup in lock step. Each round takes one round trip, also if a node is dead. */
+  readonly rounds: boolean;
   /** Model: the entries of a bucket are spread over its sub-ranges. */
   readonly diverse: boolean;
   /** Model: the median round trips after which a lookup asks another node. 0: it waits for the timeout. */
@@ -46,7 +48,7 @@ export interface HopsParameters {
   readonly denials: number;
   /** Default 1,000 in the engine, and 4,000 in the model. */
   readonly lookups: number;
-  /** The networks over which the lookups are spread. Default 1 in the engine, and up to 20 in the model. */
+  /** The networks over which the lookups are spread. Default 3 to 5 in the engine, and 3 to 20 in the model. */
   readonly networks: number;
   /** Default 1. */
   readonly seed: number;
@@ -147,12 +149,14 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
     needs: ['known nodes', ({ known }) => known > 0],
   },
   plain: { about: 'the textbook lookup, with alpha requests throughout', ...modelSwitch },
+  rounds: { about: 'the textbook lookup in lock step, as in papers', ...modelSwitch },
   diverse: { about: 'spread the entries of a bucket over its sub-ranges', ...modelSwitch },
   late: {
     about: 'median round trips until another node is asked',
     values: number(0, 1_000),
     usual: 0,
     mode: 'model',
+    needs: ['a lookup without rounds', ({ rounds }) => !rounds],
   },
   denials: {
     about: 'a lookup ends when this many of the k closest deny',
@@ -160,13 +164,13 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
     usual: 0,
     mode: 'model',
     needs: [
-      'a lookup of an entity on a single path, and not the plain one',
-      ({ target, paths, plain }) => target === 'entity' && paths === 1 && !plain,
+      'a lookup of an entity on a single path, neither plain nor in rounds',
+      ({ target, paths, plain, rounds }) => target === 'entity' && paths === 1 && !plain && !rounds,
     ],
   },
   lookups: { about: 'lookups in a cell (default: 1000; model 4000)', values: integer(1, MAX_LOOKUPS) },
   networks: {
-    about: 'networks over which they are spread (default: 1; model up to 20)',
+    about: 'networks over which they are spread (default: 3 to 5; model 3 to 20)',
     values: integer(1, 1_000),
   },
   seed: { about: 'decides everything random', values: integer(0, 2 ** 32 - 1), usual: 1 },

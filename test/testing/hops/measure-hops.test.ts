@@ -1,10 +1,15 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
-import { type HopsOptions, type HopsResult, measureHops } from '../../../src/testing/index.js';
+import {
+  type HopsFigure,
+  type HopsOptions,
+  type HopsResult,
+  measureHops,
+} from '../../../src/testing/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { sized } from '../../support/size.js';
 
-const small = { nodes: sized(12, 30), k: 3, lookups: sized(30, 100) };
+const small = { nodes: sized(12, 30), k: 3, lookups: sized(30, 100), networks: 1 };
 const measure = async (options: HopsOptions = {}) =>
   (await measureHops({ ...small, ...options }))[0] as HopsResult;
 const twoSites = (ms: number) => [
@@ -154,6 +159,17 @@ describe('measureHops', () => {
   it('compares several paths with as many requests in flight', async () => {
     const [, ofPaths, ofAlpha] = await measureHops({ ...small, model: true, alpha: [1, 2], paths: [1, 2] });
     expect(ofPaths?.ideal).to.deep.equal(ofAlpha?.ideal);
+  });
+
+  // The sites of so few nodes differ much between networks.
+  it('has intervals that hold the mean for most seeds', async () => {
+    const [length, least] = sized<[number, number]>([20, 16], [100, 90]);
+    const seed = Array.from({ length }, (_, i) => i + 1);
+    const results = await measureHops({ nodes: 4, k: 1, lookups: 50, latency: twoSites(90), seed });
+    const times = results.map(({ figures }) => figures.ms as HopsFigure);
+    const all = times.reduce((sum, { mean }) => sum + mean, 0) / times.length;
+    const held = times.filter(({ mean, interval = 0 }) => Math.abs(mean - all) <= interval);
+    expect(held.length).to.be.at.least(least);
   });
 
   it('fails if the arbiter throws', async () => {

@@ -1,7 +1,15 @@
 // The report of a sweep. It has no date and nothing of the machine, so the same sweep gives the same bytes.
 
 import type { HopsResult } from '../../../testing/hops/measure-hops.js';
-import { figuresTable, foundText, glossaryOf, type Origin, overviewTable, titleOf } from '../labels.js';
+import {
+  figuresTable,
+  foundText,
+  glossaryOf,
+  intervalText,
+  type Origin,
+  overviewTable,
+  titleOf,
+} from '../labels.js';
 import { element, figure, framed, row, table } from './frame.js';
 import { histogramPlots, type Trend, timePlots, trendPlots } from './plots.js';
 import { escapeText } from './svg.js';
@@ -38,7 +46,7 @@ export function reportPage(results: readonly HopsResult[], origin: Origin): stri
     ([term = '', text = '']) => `<p>${element('b', term)}: ${escapeText(text)}</p>`,
   );
   const body = [
-    element('p', titleOf(results, origin)),
+    ...[titleOf(results, origin), ...(origin.warnings ?? [])].map((text) => element('p', text)),
     ...(results.length === 1 ? ofCell(results[0] as HopsResult) : ofSweep(results, origin)),
     element('h2', 'Terms'),
     ...terms,
@@ -69,7 +77,7 @@ function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
   return [
     table(overviewTable(results)),
     element('h2', 'Plots'),
-    element('p', 'Error bars show the 95 % confidence interval of the mean.'),
+    element('p', `Error bars reach to each side by ${intervalText(results)}.`),
     row([...means, ...timePlots(results)].map(figure)),
     element('h2', 'Each cell'),
     ...cells,
