@@ -440,7 +440,7 @@ describe('the known contacts', () => {
 const lineBudgets = {
   agent: 15_700,
   base: 6_550,
-  cli: 7_200,
+  cli: 7_300,
   client: 1_350,
   cluster: 9_650,
   control: 4_550,
@@ -450,7 +450,7 @@ const lineBudgets = {
   node: 1_350,
   resolve: 1_550,
   sources: 3_400,
-  testing: 7_150,
+  testing: 7_050,
 };
 
 describe('the folders of src', () => {
