@@ -582,6 +582,23 @@ describe('a lost store', () => {
 });
 
 describe('a controller with manual joins whose machine is replaced', () => {
+  it(
+    'keeps a last member that knows the decisions only from its own store',
+    recovering(async (world) => {
+      const store = new StoreInMemory();
+      const control = await world.begin('a', MANUAL);
+      await control.approve(world.idOf('b'));
+      await world.join('b', ['a'], { store });
+      await world.expectOne('ab');
+      await world.stop('ab');
+      world.store.restore();
+      world.newKey('a');
+      await world.join('b', ['a'], { store });
+      await world.lead('a', ['b'], MANUAL);
+      await world.expectOne('ab');
+    }),
+  );
+
   for (const seeds of [[], ['s'], ['s', 'b']])
     for (const offMs of [0, 700, 2_000, 3_000, 5_000, 20_000, 61_000, 200_000])
       it(

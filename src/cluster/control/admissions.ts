@@ -290,13 +290,15 @@ export class Admissions {
 
   /** Trusts a peer that the known decisions do not list, if its answer shows that it has newer ones. */
   #onAnswer(peer: ContactId, answer: Contact): void {
-    const { decisions, members, forgetDecisions, judge } = this.#parts;
+    const { decisions, authority, members, forgetDecisions, judge } = this.#parts;
     const { gate } = this;
     // A restore may lose the denial.
     if (answer.standing === 'refused') this.#admitted = undefined;
     const theirs = positionIn(answer.position);
     const lineage = theirs ?? gate.passOf(peer);
-    if (lineage === undefined) return;
+    // A member that is alone with its stored decisions has no pass. A controller without any needs them.
+    const isLastMember = answer.standing === 'member' && authority !== undefined && !decisions.system;
+    if (lineage === undefined) return isLastMember && gate.isGuest(peer) ? this.#trust(peer) : undefined;
     // The stored decisions are those of a cluster that this node has left.
     if (!gate.isCurrent && decisions.system && !areRelated(decisions.system, lineage)) forgetDecisions();
     // The decisions may have removed the peer since it was asked.
