@@ -146,7 +146,8 @@ const table: Record<string, readonly Request[]> = {
     probed('ill', { HTTP: 'http://APP/500' }),
     probed('moved', { HTTP: 'http://APP/302' }),
     probed('post', { HTTP: 'http://APP/post', Method: 'POST', Header: { 'X-Key': ['k'] } }),
-    'health/state/any',
+    // Consul's catalog may miss the first result of a probe until its next full sync.
+    'agent/checks',
   ],
   'bad requests': [
     register({}),

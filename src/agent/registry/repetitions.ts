@@ -25,7 +25,9 @@ export function isMarked({ rules }: AgentRows, { contact, stamp }: RegistrationR
 }
 
 /** The tombstones that void the mark of an id, because its repetition changes or ends. */
-export function unmarked(rows: AgentRows, { contact }: RegistrationRecord): readonly Tombstone[] {
+export function unmarked(rows: AgentRows, { contact, isStandby }: RegistrationRecord): readonly Tombstone[] {
+  // A standby ends no row, so it is no repetition.
+  if (isStandby) return [];
   const all = rows.rules.tombstones.of(contact.id);
   const mark = all.find(({ origin }) => origin === MARK);
   const isValid = mark !== undefined && all.some((one) => one !== mark && one.stamp === mark.stamp);
