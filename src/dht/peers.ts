@@ -55,8 +55,6 @@ export interface PeersParts {
 
 export class Peers {
   readonly #parts: PeersParts;
-  /** Sessions whose peer refused a request because we were a guest. Its next answer adds it to the table. */
-  readonly #turnedAway = new WeakSet<Session>();
   readonly #concurrentJoins: ConcurrentJoins;
   // The sessions over which a peer has said that it is joining. Bounded by limits.sessions.
   readonly #joiners = new LazyMap<Session, ContactId>();
@@ -102,13 +100,15 @@ export class Peers {
   }
 
   onAnswered(target: DialTarget, session: Session): void {
-    const isFirst = this.#turnedAway.delete(session) || (session.isDialled && !session.hasAnswered);
-    if (session.isProved && !session.isGuest && isFirst) {
+    const { routing, bridges } = this.#parts;
+    const isFirst = session.isDialled && !session.hasAnswered;
+    // A session may outlast the peer's entry, as when one side was a guest for a while.
+    const isMissing = session.reachedAt.length > 0 && routing.couldAdd(session.peer as EncodedContact);
+    if (session.isProved && !session.isGuest && (isFirst || isMissing)) {
       session.hasAnswered = true;
       this.#met(session);
     }
     if (!(target instanceof EncodedContact)) return;
-    const { routing, bridges } = this.#parts;
     routing.answered(target);
     // A bridge that has failed once may keep its session, and is then not met again.
     const known = target.addresses.length > 1 ? routing.known(target) : undefined;
@@ -116,8 +116,6 @@ export class Peers {
   }
 
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
-    const session = error.code === 'ERR_GUEST' ? this.#parts.pool.get(target) : undefined;
-    if (session !== undefined) this.#turnedAway.add(session);
     if (!(target instanceof EncodedContact)) return;
     const { bridges, routing } = this.#parts;
     bridges.failed(target.id);

@@ -107,7 +107,7 @@ describe('the package', function () {
   it('has no declarations of internal modules', () => {
     expect(contents).to.include('dist/src/node/disgover.d.ts');
     expect(contents.filter((path) => path.startsWith('dist/src/cli/'))).to.deep.equal([]);
-    expect(contents).not.to.include('dist/src/dht/lookup/run-lookup.d.ts');
+    expect(contents).not.to.include('dist/src/node/extension-host.d.ts');
   });
 
   it('requires no package that excludes a platform', async () => {

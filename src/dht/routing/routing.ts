@@ -178,6 +178,11 @@ export class Routing implements CheckedTable {
     return this.#table.at(key)?.contact;
   }
 
+  /** Whether the table lacks the node, and has room for it. */
+  couldAdd(contact: EncodedContact): boolean {
+    return this.known(contact) === undefined && this.#hasRoomFor(contact.key);
+  }
+
   /** Whether the table has the node under another address. */
   isElsewhere(contact: EncodedContact): boolean {
     const known = this.known(contact);
