@@ -439,7 +439,7 @@ describe('the known contacts', () => {
 /** Growth is a decision: raise a budget in the commit that needs it, and lower it when the folder shrinks. */
 const lineBudgets = {
   agent: 15_700,
-  base: 6_550,
+  base: 6_600,
   cli: 7_300,
   client: 1_350,
   cluster: 9_650,

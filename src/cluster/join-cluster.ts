@@ -124,7 +124,7 @@ export class Cluster {
       forgetDecisions: () => directory.forget(CONTROL),
       retry: () => node.bootstrap.retry(),
       meet: () => this.#exchange.antiEntropy.withAny(node.snapshot().nodes, undefined),
-      spare: (leader) => this.#exchange.antiEntropy.spare(leader),
+      spare: (leader) => this.#exchange.antiEntropy.sources.spare(leader),
     });
     this.#exchange = new Exchange({
       gate: this.#admissions.gate,
@@ -186,6 +186,7 @@ export class Cluster {
       host,
       directory,
       ownRows: this.#ownRows,
+      isSigned: this.#list.rules.isSigned,
       vet,
     });
     this.#agent = agent?.({

@@ -138,7 +138,7 @@ export class ClusterObserver implements Extension {
         const outcome = this.#list.directory.apply(item.batch);
         if (outcome === 'missing') this.#antiEntropy.has(peer, { origin, number: upTo });
         if (outcome !== 'applied' && outcome !== 'collected') continue;
-        this.#antiEntropy.onRows(origin);
+        this.#antiEntropy.deliveries.onRows(origin);
         news += rows.length;
       }
     }

@@ -7,7 +7,6 @@ import { type Contact, type ContactId, type Disgover, DisgoverError, type FindOp
 import type { Preconditions, WriteOptions } from './preconditions.js';
 import type { Records } from './records.js';
 import { HOST_MS, isLiving, type Rivals } from './rivals.js';
-import { deleteByTakeOver } from './take-over.js';
 import type { WriteOrder } from './write-order.js';
 
 /** How long a delete of an unknown id waits for a row that may be on its way. */
@@ -26,40 +25,33 @@ export interface DeletesParts {
 
 export class Deletes {
   readonly #parts: DeletesParts;
-  readonly #records: Records;
-  readonly #rivals: Rivals;
-  readonly #preconditions: Preconditions;
 
   constructor(parts: DeletesParts) {
     this.#parts = parts;
-    this.#records = parts.records;
-    this.#rivals = parts.rivals;
-    this.#preconditions = parts.preconditions;
   }
 
   /** As `Registry.delete`, without a handle. */
   async delete(id: ContactId, options: WriteOptions): Promise<boolean> {
-    let ended = await this.#parts.order.run(id, () => this.#delete(id, options));
+    const { order, records, rivals, whyNotAdmitted } = this.#parts;
+    let ended = await order.run(id, () => this.#delete(id, options));
     if (ended === undefined && (await this.#appears(id, options)))
       // A record that is here by now comes from a later put.
-      ended = await this.#records.run(id, async () =>
-        this.#records.get(id) ? undefined : this.#delete(id, options),
-      );
+      ended = await records.run(id, async () => (records.get(id) ? undefined : this.#delete(id, options)));
     if (ended === undefined || ended.length === 0) return ended !== undefined;
-    await this.#rivals.dropped(ended);
+    await rivals.dropped(ended);
     // The host's answer may reveal changes and moves that were in flight when the delete began.
-    await this.#records.run(id, async () => {
-      const late = this.#rivals.all(id).some((one) => one.state && !one.state.isStandby && isLiving(one));
-      if (late && !this.#records.get(id) && !this.#parts.whyNotAdmitted()) await this.#delete(id, options);
+    await records.run(id, async () => {
+      const late = rivals.all(id).some((one) => one.state && !one.state.isStandby && isLiving(one));
+      if (late && !records.get(id) && !whyNotAdmitted()) await this.#delete(id, options);
     });
     return true;
   }
 
   /** Resolves to the deleted rows of other hosts; `undefined` if the list has no such entity. */
   async #delete(id: ContactId, options: WriteOptions): Promise<readonly Listing[] | undefined> {
-    const rivals = this.#rivals;
-    const record = this.#preconditions.check(id, options);
-    const listed = this.#parts.rows.directory.find(id);
+    const { node, rows, records, rivals, preconditions } = this.#parts;
+    const record = preconditions.check(id, options);
+    const listed = rows.directory.find(id);
     const others = record?.isStandby ? [] : rivals.all(id);
     const isListed = ({ contact }: Listing) => listed?.equals(contact) === true;
     const parts = others.filter(({ contact }) => rivals.isPart(contact));
@@ -83,23 +75,39 @@ export class Deletes {
       if (ended.length + earlier.length === 0) return undefined;
     }
     const tombstones = rivals.tombstonesFor(ended, record !== undefined);
-    if (tombstones.length + earlier.length > 0) this.#preconditions.checkAdmitted();
+    if (tombstones.length + earlier.length > 0) preconditions.checkAdmitted();
     else if (record === undefined) return undefined;
-    await this.#records.apply(id, { type: 'delete' }, tombstones);
-    for (const listing of earlier) await deleteByTakeOver(this.#parts.node, rivals, listing);
+    await records.apply(id, { type: 'delete' }, tombstones);
+    for (const listing of earlier) await deleteByTakeOver(node, rivals, listing);
     return ended;
   }
 
   /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`. */
   async #appears(id: ContactId, { authorize }: WriteOptions): Promise<boolean> {
-    const { rows } = this.#parts;
-    const hasRow = () => this.#rivals.all(id).some(isLiving);
-    if (rows.members.living > 1 && (await this.#rivals.until(hasRow, IN_FLIGHT_MS))) return true;
+    const { rows, records, rivals } = this.#parts;
+    const hasRow = () => rivals.all(id).some(isLiving);
+    if (rows.members.living > 1 && (await rivals.until(hasRow, IN_FLIGHT_MS))) return true;
     const found = await this.#parts.find(id, { fresh: true, timeoutMs: HOST_MS });
-    if (!found || hasRow() || this.#records.get(id)) return hasRow();
+    if (!found || hasRow() || records.get(id)) return hasRow();
     authorize?.(found);
     throw hostedByProgram(`the node at ${addressOf(found)}`);
   }
+}
+
+/**
+ * A host of an earlier release knows no tombstones. This node registers a later version, so that the host
+ * drops its own, and then withdraws it. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`; as `node.register`.
+ */
+async function deleteByTakeOver(node: Disgover, rivals: Rivals, listing: Listing): Promise<void> {
+  const { contact, id } = listing.contact;
+  await node.register(contact);
+  const isDropped = await rivals.dropped([listing]);
+  await node.unregister(id);
+  if (!isDropped)
+    throw new DisgoverError(
+      'HOSTED_ELSEWHERE',
+      `${rivals.hostOf(listing)} runs an earlier release and keeps it: delete it there`,
+    );
 }
 
 function hostedByProgram(host: string): DisgoverError {

@@ -48,7 +48,7 @@ export class Reconciler {
   /** The record has changed. */
   onPublished(id: ContactId, cause: RecordEvent['type']): void {
     const { records, rows } = this.#parts;
-    const { versions, refusalOf } = rows.host;
+    const { versions } = rows.host;
     const record = records.get(id);
     if (this.#stopped.signal.aborted) return;
     if (record === undefined || !this.#isListable(record))
@@ -56,7 +56,7 @@ export class Reconciler {
     const { contact } = record;
     if (versions.own(id) === contact) return;
     // After its withdrawal, a signed contact would be refused as a replay, so it needs a new version.
-    if (refusalOf !== undefined && !['put', 'revised', 'restored'].includes(cause))
+    if (rows.rules.isSigned && !['put', 'revised', 'restored'].includes(cause))
       return this.#revise(contact, versions.latest(id));
     if (cause === 'put') this.#announcing.add(contact);
     this.#asOwnChange(() =>

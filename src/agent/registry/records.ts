@@ -2,6 +2,7 @@
 
 import { nameOf } from '../../base/id/name.js';
 import { limits } from '../../base/limits.js';
+import { Queues } from '../../base/runtime/queues.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { Health } from '../../cluster/directory/row-state.js';
@@ -13,7 +14,6 @@ import { CheckIndex } from './check-index.js';
 import { isSameHealth, NOT_PROBED } from './check-state.js';
 import { Outages } from './outages.js';
 import type { Prober } from './probes/prober.js';
-import { Queues } from './queues.js';
 import {
   describeHealth,
   healthOf,
@@ -46,7 +46,7 @@ export class Records {
   readonly #checkIndex = new CheckIndex();
   readonly #listeners: ((id: ContactId) => void)[] = [];
   readonly #parts: RecordsParts;
-  readonly #queues = new Queues();
+  readonly #queues = new Queues<ContactId>();
   // Bounded by the registrations through this agent.
   readonly #records = new Map<ContactId, RegistrationRecord>();
   // Ids whose record or tombstones may differ on the disk. Bounded by these, and by the writes that failed.

@@ -213,9 +213,12 @@ export class Registry implements RowListener {
   }
 
   /** Renews the lease, and passes the TTL checks. Resolves to `undefined` if this agent has neither. */
-  async renew(id: ContactId, options: WriteOptions = {}): Promise<Lease | undefined> {
-    const record = await this.#change(id, { type: 'renew' }, options);
-    return record && leaseOf(record);
+  renew(id: ContactId, options: WriteOptions = {}): Promise<Lease | undefined> {
+    return this.#order.run(id, async () => {
+      const record =
+        this.#preconditions.check(id, options) && (await this.#records.apply(id, { type: 'renew' }));
+      return record && leaseOf(record);
+    });
   }
 
   /**
@@ -237,8 +240,8 @@ export class Registry implements RowListener {
   }
 
   /** For a service without checks. Resolves to false if it is not registered here. */
-  async setFailure(id: ContactId, hasFailed: boolean, options: WriteOptions = {}): Promise<boolean> {
-    return (await this.#change(id, { type: 'failure', hasFailed }, options)) !== undefined;
+  setFailure(id: ContactId, hasFailed: boolean, options: WriteOptions = {}): Promise<boolean> {
+    return this.#change(id, { type: 'failure', hasFailed }, options);
   }
 
   /** Begins maintenance, or ends it without a reason. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`. */
@@ -248,12 +251,7 @@ export class Registry implements RowListener {
     options: WriteOptions = {},
   ): Promise<boolean> {
     const maintenance = reason === undefined ? undefined : unhealthy('maintenance', reason);
-    const isHere = await this.#order.run(id, async () => {
-      if (this.#preconditions.check(id, options) === undefined) return false;
-      await this.#records.apply(id, { type: 'maintenance', maintenance });
-      return true;
-    });
-    if (isHere) return true;
+    if (await this.#change(id, { type: 'maintenance', maintenance }, options)) return true;
     const others = this.#rivals.all(id);
     const other = others.find(isLiving) ?? others[0];
     if (other === undefined) return false;
@@ -262,11 +260,7 @@ export class Registry implements RowListener {
 
   /** Deletes the record of this agent, and no other. Resolves to false if there is none. */
   release(id: ContactId, options: WriteOptions = {}): Promise<boolean> {
-    return this.#order.run(id, async () => {
-      if (this.#preconditions.check(id, options) === undefined) return false;
-      await this.#records.apply(id, { type: 'delete' });
-      return true;
-    });
+    return this.#change(id, { type: 'delete' }, options);
   }
 
   /**
@@ -310,10 +304,12 @@ export class Registry implements RowListener {
     return this.#records.close();
   }
 
-  #change(id: ContactId, event: RecordEvent, options: WriteOptions): Promise<RegistrationRecord | undefined> {
-    return this.#order.run(
-      id,
-      async () => this.#preconditions.check(id, options) && this.#records.apply(id, event),
-    );
+  /** Resolves to false if this agent has no record of the id. */
+  #change(id: ContactId, event: RecordEvent, options: WriteOptions): Promise<boolean> {
+    return this.#order.run(id, async () => {
+      if (this.#preconditions.check(id, options) === undefined) return false;
+      await this.#records.apply(id, event);
+      return true;
+    });
   }
 }

@@ -21,7 +21,7 @@ const LOST = 'has lost to the registration of another host';
 
 export interface RestoreParts {
   readonly host: NodeExtensionHost;
-  readonly rows: Pick<AgentRows, 'own'>;
+  readonly rows: Pick<AgentRows, 'own' | 'rules'>;
   readonly records: Records;
   readonly rivals: Rivals;
   readonly store: Store;
@@ -50,7 +50,7 @@ export async function restore(parts: RestoreParts): Promise<void> {
     }
   };
   // A signature covers the address, so signed contacts are read as they were stored.
-  for (const page of store.records(host.refusalOf === undefined ? host.contact.transport : undefined)) {
+  for (const page of store.records(parts.rows.rules.isSigned ? undefined : host.contact.transport)) {
     await Promise.all(
       page.map((stored) => {
         const { id: storedId, data } = stored.contact;
@@ -71,7 +71,7 @@ async function restoreRecord(
   hasNewFields: boolean,
 ): Promise<void> {
   const { host, records, rivals } = parts;
-  const isSigned = host.refusalOf !== undefined;
+  const { isSigned } = parts.rows.rules;
   const contact = EncodedContact.from(
     isSigned ? stored.contact : relocated(host, stored.contact, hasNewFields),
   );

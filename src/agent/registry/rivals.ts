@@ -125,7 +125,7 @@ export class Rivals {
 
   /** Whether the winner is an earlier put that has only been signed again, as each start of its agent does. */
   isOnlyRenewed({ state }: Listing, { stamp }: RegistrationRecord): boolean {
-    return this.#rows.host.refusalOf !== undefined && state !== undefined && state.stamp < stamp;
+    return this.#rows.rules.isSigned && state !== undefined && state.stamp < stamp;
   }
 
   /** The row that has taken the place of a registration whose record has gone. */
@@ -153,8 +153,8 @@ export class Rivals {
 
   /** @throws DisgoverError `ERR_HOSTED_ELSEWHERE` if the id belongs to another key than the contact's. */
   checkOwner(contact: EncodedContact): void {
-    const { rules, host } = this.#rows;
-    for (const other of host.refusalOf ? this.all(contact.id) : [])
+    const { rules } = this.#rows;
+    for (const other of rules.isSigned ? this.all(contact.id) : [])
       if (rules.ownerOf(other.contact) !== rules.ownerOf(contact)) this.#refuseOtherKey(other);
   }
 

@@ -1,9 +1,9 @@
 // Applies the clients' writes of each id in the order of their arrival. A write keeps its place while it
 // waits for first probes. Timers and rivals do not wait for it: they use only the queue of `Records`.
 
+import { Queues } from '../../base/runtime/queues.js';
 import type { ContactId, Runtime } from '../../index.js';
 import type { Check } from './check.js';
-import { Queues } from './queues.js';
 import type { Records } from './records.js';
 
 /** How long a write waits for the first probes of earlier writes. */
@@ -23,7 +23,7 @@ export interface WriteOrderParts {
 
 export class WriteOrder {
   readonly #parts: WriteOrderParts;
-  readonly #queues = new Queues();
+  readonly #queues = new Queues<ContactId>();
   // The writes that bring checks. Bounded by the calls under way.
   readonly #pending = new Set<Pending>();
 

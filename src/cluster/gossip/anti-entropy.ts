@@ -9,6 +9,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { abortable } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { Queues } from '../../base/runtime/queues.js';
 import { jittered, picked } from '../../base/runtime/random.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { CONTROL } from '../directory/control-origin.js';
@@ -40,6 +41,8 @@ export interface Compared {
   readonly received: number;
 }
 
+type Count = { -readonly [Way in keyof Compared]: number };
+
 export interface AntiEntropyParts {
   readonly alarms: Alarms;
   readonly host: ExtensionHost;
@@ -60,20 +63,18 @@ export interface AntiEntropyParts {
 }
 
 export class AntiEntropy {
+  readonly deliveries: Deliveries;
+  readonly sources: RowSources;
   readonly tombstones: TombstoneSync;
   /** Whether a comparison has succeeded. */
   hasCompared = false;
   readonly #parts: AntiEntropyParts;
-  readonly #deliveries: Deliveries;
-  readonly #sources: RowSources;
   // At most one comparison per member.
   readonly #underWay = new Map<ContactId, Promise<Compared | undefined>>();
   // The row counts of running `compareFully` calls. Bounded by the members.
-  readonly #rowCounts = new Map<ContactId, { sent: number; received: number }>();
-  /** Rows are compared with one member at a time. Otherwise each of them would send all rows. */
-  #rowsCompared: Promise<void> = Promise.resolve();
-  /** Long lists of members are compared with one member at a time, for the same reason. */
-  #reconciled: Promise<unknown> = Promise.resolve();
+  readonly #rowCounts = new Map<ContactId, Count>();
+  /** Long lists are compared with one member at a time. Otherwise each of them would send all entries. */
+  readonly #turns = new Queues<'members' | 'rows'>();
   readonly #partners: ProbeOrder;
   /** Whether this node has once had the members and rows of another one. */
   #hasLists = false;
@@ -85,9 +86,9 @@ export class AntiEntropy {
     this.#partners = new ProbeOrder(parts.host.runtime, () => ids().filter((id) => this.#isPartner(id)));
     const { alarms, host, members, directory, hear } = parts;
     this.tombstones = new TombstoneSync(host, parts.rules);
-    this.#sources = new RowSources(host.runtime, members);
+    this.sources = new RowSources(host.runtime, members);
     const onSent = (peer: ContactId, rows: number) => this.#count(peer, 'sent', rows);
-    this.#deliveries = new Deliveries({ alarms, host, members, directory, hear, onSent });
+    this.deliveries = new Deliveries({ alarms, host, members, directory, hear, onSent });
   }
 
   /** Compares with a random member every `periodMs`. */
@@ -140,7 +141,7 @@ export class AntiEntropy {
     try {
       const compared = await this.with(contact);
       if (compared === undefined) return undefined;
-      await this.#deliveries.delivered(id);
+      await this.deliveries.delivered(id);
       return { sent: compared.sent + rows.sent, received: compared.received + rows.received };
     } finally {
       this.#rowCounts.delete(id);
@@ -175,22 +176,12 @@ export class AntiEntropy {
     await Promise.all(this.#underWay.values());
   }
 
-  /** Makes this newly admitted node fetch the rows from members other than the leader first. */
-  spare(leader: ContactId | undefined): void {
-    this.#sources.spare(leader);
-  }
-
   /** The peer knows an origin up to a number. Asks it for rows that are missing here. */
   has(peer: ContactId, position: Position): void {
-    if (position.origin !== CONTROL && !this.#sources.isAsked(peer)) return;
+    if (position.origin !== CONTROL && !this.sources.isAsked(peer)) return;
     const [other] = this.#withoutOwn([position]);
     if (other !== undefined && other.number > this.#parts.directory.upTo(other.origin))
-      this.#deliveries.want(peer, other);
-  }
-
-  /** Asks the peer for the rows of an origin that are missing here. */
-  request(peer: ContactId, origin: ContactId): void {
-    this.#deliveries.request(peer, origin);
+      this.deliveries.want(peer, other);
   }
 
   /** Asks a member that keeps the states of rows for those of an agent, if possible the agent itself. */
@@ -200,12 +191,7 @@ export class AntiEntropy {
       (one) => this.#isPartner(one.contact.id) && runOf(one) !== undefined,
     );
     const source = this.#isPartner(origin) ? origin : picked(host.runtime, others, 1)[0]?.contact.id;
-    if (source !== undefined) this.#deliveries.request(source, origin);
-  }
-
-  /** Rows of an origin have arrived. */
-  onRows(origin: ContactId): void {
-    this.#deliveries.onRows(origin);
+    if (source !== undefined) this.deliveries.request(source, origin);
   }
 
   /** Answers a question of another member. */
@@ -225,7 +211,7 @@ export class AntiEntropy {
       case 'positions':
         return this.#answerPositions(peer, item);
       case 'want':
-        this.#deliveries.deliver(peer, item.position);
+        this.deliveries.deliver(peer, item.position);
         return [];
       default:
         return [];
@@ -246,7 +232,7 @@ export class AntiEntropy {
       const isEqual = equalBytes(theirs.digest, this.#digest());
       const isLong = this.#parts.members.list.size > SHORT_LIST || !this.hasCompared;
       const reconcile = () => this.#reconcile(contact, theirs.digest, count, isOptional);
-      const isPlaced = await (isEqual || !isLong ? reconcile() : this.#inTurn(reconcile));
+      const isPlaced = await (isEqual || !isLong ? reconcile() : this.#turns.run('members', reconcile));
       if (!isPlaced) return count;
       const tombstones = answer?.find((item) => item.type === 'tombstoneDigest');
       if (tombstones !== undefined) await this.tombstones.fetch(contact, tombstones.digest);
@@ -259,17 +245,11 @@ export class AntiEntropy {
     }
   }
 
-  #inTurn(reconcile: () => Promise<boolean>): Promise<boolean> {
-    const reconciled = this.#reconciled.then(reconcile);
-    this.#reconciled = reconciled.catch(() => {});
-    return reconciled;
-  }
-
   /** Exchanges the differences. Resolves to false if a twin holds this node's id. */
   async #reconcile(
     contact: EncodedContact,
     digest: Uint8Array,
-    count: { sent: number; received: number },
+    count: Count,
     isOptional: boolean,
   ): Promise<boolean> {
     const { members, directory, place } = this.#parts;
@@ -279,29 +259,16 @@ export class AntiEntropy {
     if (!equalBytes(digest, this.#digest())) await this.#compareMembers(contact, count);
     if ((await place?.()) === false) return false;
     if (wasWithheld) await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
-    this.#settle();
-    if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.#sources.hasAll();
-    else {
-      const compared = this.#rowsCompared.then(() => this.#takeRows(contact, count));
-      this.#rowsCompared = compared.catch(() => {});
-      await compared;
-    }
+    // Both sides now know the same members, including those that ended within the last day.
+    directory.settle((origin) => members.list.get(origin) !== undefined);
+    if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.sources.hasAll();
+    else await this.#turns.run('rows', () => this.#takeRows(contact, count));
     this.#hasLists = true;
     return true;
   }
 
-  /** Call it when both sides know the same members, including those that ended within the last day. */
-  #settle(): void {
-    const { directory, members } = this.#parts;
-    directory.settle((origin) => members.list.get(origin) !== undefined);
-  }
-
   /** `first`: a claim that the other member is known to lack. */
-  async #compareMembers(
-    contact: EncodedContact,
-    count: { sent: number; received: number },
-    first?: Member,
-  ): Promise<void> {
+  async #compareMembers(contact: EncodedContact, count: Count, first?: Member): Promise<void> {
     const { list } = this.#parts.members;
     const exchanged = new Map<ContactId, number>();
     let claims: Item[] = first === undefined ? [] : [{ type: 'claim', claim: first }];
@@ -341,15 +308,14 @@ export class AntiEntropy {
     return grace?.incarnation === claim.incarnation ? [{ type: 'grace', grace }, item] : [item];
   }
 
-  async #takeRows(contact: EncodedContact, count: { received: number }): Promise<void> {
+  async #takeRows(contact: EncodedContact, count: Count): Promise<void> {
     // A source may fail because it is new itself or has ended.
-    for (const source of this.#sources.before(contact))
-      await this.#compareRows(source, count).catch(() => {});
-    this.#sources.hasAll();
+    for (const source of this.sources.before(contact)) await this.#compareRows(source, count).catch(() => {});
+    this.sources.hasAll();
     await this.#compareRows(contact, count);
   }
 
-  async #compareRows(contact: EncodedContact, count: { received: number }): Promise<void> {
+  async #compareRows(contact: EncodedContact, count: Count): Promise<void> {
     const { directory } = this.#parts;
     for (let after: string | undefined = ''; after !== undefined; ) {
       const positions = directory.positions(after, POSITIONS);
@@ -357,7 +323,7 @@ export class AntiEntropy {
       const answer = await this.#ask(contact, { type: 'positions', after, isLast, positions }, count);
       const theirs = answer?.find((item) => item.type === 'positions');
       if (theirs === undefined) return;
-      await this.#deliveries.arrived(this.#withoutOwn(theirs.positions));
+      await this.deliveries.arrived(this.#withoutOwn(theirs.positions));
       if (!theirs.isLast) after = theirs.positions.at(-1)?.origin;
       else after = isLast ? undefined : positions.at(-1)?.origin;
     }
@@ -377,7 +343,7 @@ export class AntiEntropy {
       .filter((position) => isWithin(position) && position.number > (theirs.get(position.origin) ?? 0));
     const answered = ahead.slice(0, POSITIONS);
     for (const { origin } of answered)
-      if (origin !== peer) this.#deliveries.deliver(peer, { origin, number: theirs.get(origin) ?? 0 });
+      if (origin !== peer) this.deliveries.deliver(peer, { origin, number: theirs.get(origin) ?? 0 });
     for (const position of positions) this.has(peer, position);
     return [{ type: 'positions', after, isLast: answered.length === ahead.length, positions: answered }];
   }
@@ -396,7 +362,7 @@ export class AntiEntropy {
   async #ask(
     contact: EncodedContact,
     question: Item,
-    count: { received: number },
+    count: Count,
     news: readonly Item[] = [],
   ): Promise<readonly Item[] | undefined> {
     const message = new MessageBuilder(limits.partsBytes, question);
@@ -419,15 +385,9 @@ export class AntiEntropy {
 }
 
 /** Resolves to true when the first comparison succeeds, and to false when all have failed. */
-async function firstOf(compared: readonly Promise<Compared | undefined>[]): Promise<boolean> {
-  try {
-    await Promise.any(
-      compared.map(async (each) => {
-        if ((await each) === undefined) throw new Error('no member');
-      }),
-    );
-    return true;
-  } catch {
-    return false;
-  }
+function firstOf(compared: readonly Promise<Compared | undefined>[]): Promise<boolean> {
+  return new Promise((resolve) => {
+    const all = compared.map(async (each) => (await each) && resolve(true));
+    void Promise.allSettled(all).then(() => resolve(false));
+  });
 }

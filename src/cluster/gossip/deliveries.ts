@@ -69,6 +69,7 @@ export class Deliveries {
     if (!wanted.isAsked && !this.#isAwaited(origin)) this.#ask(peer, origin, wanted);
   }
 
+  /** Asks the member for the missing rows of an origin, once. */
   request(peer: ContactId, origin: ContactId): void {
     const { directory } = this.#parts;
     const position = { origin, number: directory.upTo(origin) };
@@ -107,6 +108,7 @@ export class Deliveries {
     });
   }
 
+  /** Rows of an origin have arrived. */
   onRows(origin: ContactId): void {
     const wanted = this.#wanted.get(origin);
     if (wanted === undefined || this.#parts.directory.upTo(origin) >= wanted.number) {

@@ -84,7 +84,6 @@ export class Exchange implements Extension {
   readonly #list: ClusterList;
   readonly #directory: Directory;
   readonly #gate: Gate;
-
   readonly #rows: RowQueue;
   readonly #admissionFilter: AdmissionFilter;
   readonly #alarms: Alarms;
@@ -97,10 +96,8 @@ export class Exchange implements Extension {
     this.#parts = parts;
     this.#list = list;
     this.#isQuiet = isQuiet;
-
     this.#directory = directory;
     this.#gate = parts.gate;
-
     this.#rows = new RowQueue({ directory, own: contact.id, members: () => this.members.list.living });
     this.host = extend(this);
     const { host } = this;
@@ -110,7 +107,7 @@ export class Exchange implements Extension {
       alarms: this.#alarms,
       gate: parts.gate,
       members: () => this.members,
-      requestRows: (peer, node) => this.antiEntropy.request(peer, node),
+      requestRows: (peer, node) => this.antiEntropy.deliveries.request(peer, node),
     });
     const hear = (peer: ContactId, bytes: Uint8Array) => void this.#learn(peer, readItems(bytes));
     const isMember = (id: ContactId) => this.#isLiving(id);
@@ -124,7 +121,7 @@ export class Exchange implements Extension {
       isOutside: () => this.twins.isSecond,
       wake,
       onTurnedAway: parts.onTurnedAway,
-      compareWith: (member) => void this.#meetings.returned(member),
+      compareWith: (member) => this.#meetings.returned(member),
     });
     this.network = network;
     this.#gossipTimer = new GossipTimer({
@@ -443,7 +440,7 @@ export class Exchange implements Extension {
     if (outcome === 'missing') this.antiEntropy.has(peer, { origin, number: upTo });
     if (outcome === 'known') this.#rows.knows(peer, origin, upTo);
     if (outcome !== 'applied' && outcome !== 'collected') return 0;
-    this.antiEntropy.onRows(origin);
+    this.antiEntropy.deliveries.onRows(origin);
     // A whole table also removes rows, so it is forwarded as a whole table.
     if (outcome === 'applied') this.onRows(origin, part === undefined ? before : 0, peer);
     return rows.length;

@@ -3,6 +3,7 @@
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
+import { Queues } from '../../base/runtime/queues.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type AntiEntropy, SHORT_LIST } from './anti-entropy.js';
 
@@ -23,7 +24,7 @@ export class Meetings {
   // Bounded by the sessions that open within GOSSIP_MS.
   readonly #waiting = new Set<ContactId>();
   #returned: EncodedContact | undefined;
-  #isCatchingUp = false;
+  readonly #turns = new Queues<'returned'>();
 
   constructor(parts: MeetingsParts) {
     this.#parts = parts;
@@ -44,19 +45,10 @@ export class Meetings {
   }
 
   /** A dead member is back. Of those that return during a comparison, the last one is asked next. */
-  async returned(member: EncodedContact): Promise<void> {
+  returned(member: EncodedContact): void {
     const { antiEntropy, living } = this.#parts;
     if (living() <= SHORT_LIST) return void antiEntropy.with(member);
     this.#returned = member;
-    if (this.#isCatchingUp) return;
-    this.#isCatchingUp = true;
-    for (let next = this.#next(); next !== undefined; next = this.#next()) await antiEntropy.with(next);
-    this.#isCatchingUp = false;
-  }
-
-  #next(): EncodedContact | undefined {
-    const next = this.#returned;
-    this.#returned = undefined;
-    return next;
+    void this.#turns.run('returned', async () => this.#returned === member && antiEntropy.with(member));
   }
 }

@@ -32,21 +32,17 @@ export class RowSources {
 
   /** Returns the members to ask before this one. */
   before(member: EncodedContact): readonly EncodedContact[] {
-    return this.#isSpared(member.id) ? picked(this.#runtime, this.#others(), OTHERS) : [];
+    return member.id === this.#leader ? picked(this.#runtime, this.#others(), OTHERS) : [];
   }
 
   /** Whether to take rows that this member offers. The comparison brings them otherwise. */
   isAsked(member: ContactId): boolean {
-    return !this.#isSpared(member) || this.#others().length === 0;
-  }
-
-  #isSpared(member: ContactId): boolean {
-    return member === this.#leader;
+    return member !== this.#leader || this.#others().length === 0;
   }
 
   #others(): readonly EncodedContact[] {
     const { list, me } = this.#members;
     const living = [...list].filter(isLiving).map(({ contact }) => contact);
-    return living.filter(({ id }) => id !== me.contact.id && !this.#isSpared(id));
+    return living.filter(({ id }) => id !== me.contact.id && id !== this.#leader);
   }
 }

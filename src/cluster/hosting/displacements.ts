@@ -17,6 +17,7 @@ export interface DisplacementsParts {
   readonly host: NodeExtensionHost;
   readonly directory: Directory;
   readonly ownRows: OwnRows;
+  readonly isSigned: boolean;
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
   /** Asks the holders. A rival that they name displaces the registration. */
   readonly lookUp: (id: ContactId) => void;
@@ -62,13 +63,13 @@ export class Displacements {
   }
 
   #review(id: ContactId, entry: Displacement, hasWaited: boolean): void {
-    const { host, directory, ownRows, vet } = this.#parts;
+    const { host, directory, ownRows, isSigned, vet } = this.#parts;
     const own = host.versions.own(id) as EncodedContact | undefined;
     const row = ownRows.get(id);
     if (own === undefined || row?.state !== undefined) return void this.#displaced.delete(id);
     const listed = directory.find(id);
     // Only in a signed group does a version still bind after its withdrawal.
-    const met = host.versions.rival(id, host.refusalOf !== undefined);
+    const met = host.versions.rival(id, isSigned);
     const isOutranked = row !== undefined && listed !== undefined && !listed.equals(own);
     const rival = isOutranked ? listed : met && EncodedContact.from(met);
     if (rival !== undefined && (directory.isMerge(rival) || host.isShared(own.contact, rival.contact)))
@@ -88,18 +89,17 @@ export class Displacements {
     const mayReturn = directory
       .listings(id)
       .some(({ status }) => status === 'failing' || status === 'hidden');
-    if (host.refusalOf !== undefined && entry.rival !== undefined && mayReturn) return entry.alarm?.cancel();
+    if (isSigned && entry.rival !== undefined && mayReturn) return entry.alarm?.cancel();
     this.#displaced.get(id)?.alarm?.cancel();
     this.#displaced.delete(id);
     if (entry.rival !== undefined && ownRows.get(id) !== undefined) this.#announce(own, entry.rival);
   }
 
   #announce(own: EncodedContact, rival: EncodedContact): void {
-    const { versions, refusalOf } = this.#parts.host;
+    const { versions } = this.#parts.host;
     try {
       // Holders and members reject a signed contact as a replay once they have seen a later one.
-      const next =
-        refusalOf === undefined ? own : (versions.next(own.contact, rival.contact) as EncodedContact);
+      const next = this.#parts.isSigned ? (versions.next(own.contact, rival.contact) as EncodedContact) : own;
       next.lifetimeSeconds = own.lifetimeSeconds;
       versions.publish(next);
     } catch {

@@ -38,6 +38,11 @@ export class RowRules {
     );
   }
 
+  /** Whether the group admits only signed contacts. */
+  get isSigned(): boolean {
+    return this.#parts.host().refusalOf !== undefined;
+  }
+
   /** An agent keeps its stamps when it gets a new key, so the exact stamp is deleted at every origin. */
   isDeleted(origin: ContactId, contact: EncodedContact, stamp: number): boolean {
     return this.tombstones.of(contact.id).some((tombstone) => {
@@ -99,7 +104,7 @@ export class RowRules {
 
   /** The key that has signed the contact; empty in groups without signatures. */
   ownerOf(contact: EncodedContact): string {
-    if (this.#parts.host().refusalOf === undefined) return '';
+    if (!this.isSigned) return '';
     const { key, signature } = contact.contact;
     return typeof key === 'string' && signature !== undefined ? key : '';
   }
