@@ -2,7 +2,7 @@
 // used to flood other hosts.
 
 import { type Cidr, holds, masked } from '../../base/address/cidr.js';
-import { canonicalIp, parseIp } from '../../base/address/ip.js';
+import { readIp } from '../../base/address/ip.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { Runtime } from '../../index.js';
@@ -53,7 +53,7 @@ export class Clients {
     let slot = this.#slots.get(address);
     if (slot === undefined) {
       // A link-local address ends with its interface.
-      const ip = parseIp(canonicalIp(address.replace(/%.*/, '')) ?? '') ?? new Uint8Array(4);
+      const ip = readIp(address.replace(/%.*/, '')) ?? new Uint8Array(4);
       const isSpared = LOOPBACK.test(address) || this.#resolvers.some((network) => holds(network, ip));
       slot = isSpared ? 'spared' : this.#buckets.slotOf(masked(ip, NETWORK_BITS[ip.length] ?? 0).join());
       this.#slots.set(address, slot);

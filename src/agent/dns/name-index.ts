@@ -2,7 +2,7 @@
 //
 //   NAME.entity · NAME.service · NAME.failing · TAG.NAME.tag · NAME.node · the reverse name of each IP address
 
-import { canonicalIp, parseIp } from '../../base/address/ip.js';
+import { readIp } from '../../base/address/ip.js';
 import { nameOf } from '../../base/id/name.js';
 import type { Cluster, Member } from '../../cluster/index.js';
 import { isServing } from '../../cluster/members/state.js';
@@ -160,7 +160,7 @@ export const lowerCase = (name: string) => name.replace(/[A-Z]+/g, (capitals) =>
 
 /** `7.0.0.10.in-addr.arpa` for 10.0.0.7; none for a host name. */
 function reverseNames(host: string): string[] {
-  const bytes = parseIp(canonicalIp(host) ?? '');
+  const bytes = readIp(host);
   if (bytes === undefined) return [];
   if (bytes.length === 4) return [`${bytes.reverse().join('.')}.in-addr.arpa`];
   return [`${[...Buffer.from(bytes).toString('hex')].reverse().join('.')}.ip6.arpa`];

@@ -20,20 +20,17 @@ export function parseCidr(text: string): Cidr | undefined {
 /** Whether the block contains the address. Always false across address families. */
 export function holds({ bytes, bits }: Cidr, address: Uint8Array): boolean {
   if (address.length !== bytes.length) return false;
-  const whole = bits >> 3;
-  for (let index = 0; index < whole; index++) if (address[index] !== bytes[index]) return false;
-  return bits % 8 === 0 || ((at(address, whole) ^ at(bytes, whole)) & maskOf(bits % 8)) === 0;
+  for (let index = 0; index * 8 < bits; index++)
+    if (((address[index] as number) ^ (bytes[index] as number)) & maskAt(bits, index)) return false;
+  return true;
 }
 
 /** The network of an address: its first `bits` bits, followed by zeros. */
 export function masked(address: Uint8Array, bits: number): Uint8Array {
-  return address.map((byte, index) => byte & maskOf(Math.max(0, Math.min(8, bits - index * 8))));
+  return address.map((byte, index) => byte & maskAt(bits, index));
 }
 
-function maskOf(bits: number): number {
-  return (0xff << (8 - bits)) & 0xff;
-}
-
-function at(bytes: Uint8Array, index: number): number {
-  return bytes[index] as number;
+/** One byte of the mask that has `bits` ones. */
+function maskAt(bits: number, index: number): number {
+  return (0xff00 >> Math.max(0, Math.min(8, bits - index * 8))) & 0xff;
 }

@@ -1,11 +1,11 @@
 // Reads server-sent events as they come.
 
-import { EventStream, type ServerEvent } from '../../../src/client/event-stream.js';
+import { createParser, type EventSourceMessage } from 'eventsource-parser';
 
 export class Events {
   readonly response: Response;
   readonly #stop: AbortController;
-  readonly #events: AsyncGenerator<ServerEvent, undefined>;
+  readonly #events: AsyncGenerator<EventSourceMessage, undefined>;
 
   private constructor(response: Response, stop: AbortController) {
     this.response = response;
@@ -30,8 +30,13 @@ export class Events {
   }
 }
 
-async function* read({ body }: Response): AsyncGenerator<ServerEvent, undefined> {
-  const stream = new EventStream();
-  for await (const bytes of body as unknown as AsyncIterable<Uint8Array>) yield* stream.read(bytes);
+async function* read({ body }: Response): AsyncGenerator<EventSourceMessage, undefined> {
+  const decoder = new TextDecoder();
+  const events: EventSourceMessage[] = [];
+  const parser = createParser({ onEvent: (event) => events.push(event) });
+  for await (const bytes of body as unknown as AsyncIterable<Uint8Array>) {
+    parser.feed(decoder.decode(bytes, { stream: true }));
+    yield* events.splice(0);
+  }
   return undefined;
 }
