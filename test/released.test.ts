@@ -98,7 +98,7 @@ describe('compatibility with commit 0232e7f', () => {
       // Each parameter gets a value: `:id` becomes `id`, and `:state{pass|warn}` becomes `pass`.
       const lost = routes.filter((route: string) => {
         const [method = '', path = ''] = route.replace(/:\w+\{(\w+).*?\}|:(\w+)/g, '$1$2').split(' ');
-        return app.router.match(method, path)[0].length === 0;
+        return app.patternOf(method, path) === undefined;
       });
       expect(lost).to.deep.equal([]);
     } finally {

@@ -11,6 +11,7 @@ import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluste
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
 import { memory } from '../../transports/memory/index.js';
+import { responseOf } from '../agent/http/response-of.js';
 import { SimulatedProcess } from '../support/simulated-process.js';
 import { ControlStore } from './control/store.js';
 import { Disk } from './disk.js';
@@ -157,8 +158,7 @@ export class Machine {
   async ask(method: string, url: string, body?: object, headers: Record<string, string> = {}) {
     const rawBody = body && Buffer.from(JSON.stringify(body));
     const incoming = { method, url, headers, rawBody, socket: { remoteAddress: '127.0.0.1' } };
-    const request = new Request(`http://127.0.0.1${url}`, { method });
-    const response = await this.#app.fetch(request, { incoming, outgoing: { once() {} } });
+    const response = responseOf(await this.#app.answer(incoming as never, { once() {} } as never));
     const text = await response.text();
     const json = /^[[{]/.test(text) ? JSON.parse(text) : undefined;
     return { status: response.status, headers: response.headers, json };

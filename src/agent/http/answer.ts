@@ -2,19 +2,15 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Logger } from '../../base/contracts/logger.js';
-import { asDisgoverError, detailOf, type FaultCode } from '../../base/errors.js';
-import { reply } from './reply.js';
-
-export { reply };
+import { asDisgoverError, detailOf, type FaultCode, type Refusal } from '../../base/errors.js';
+import { type Fields, type Reply, reply } from './reply.js';
 
 /** JSON has no charset (RFC 8259 §11), and gateways in Lua compare the whole text. */
 const JSON_TYPE = 'application/json';
 /** `no-cache`: clients ask each time, because the list changes at any moment. */
 export const JSON_HEADERS = { 'Content-Type': JSON_TYPE, 'Cache-Control': 'no-cache' };
 
-type Headers = Readonly<Record<string, string>>;
-
-export function json(value: unknown, headers: Headers = {}, status = 200): Response {
+export function json(value: unknown, headers: Fields = {}, status = 200): Reply {
   return jsonText(textOfJson(value), headers, status);
 }
 
@@ -24,39 +20,34 @@ export function textOfJson(value: unknown): string {
 }
 
 /** As `json`, for a value that is already serialized. */
-export function jsonText(text: string | Uint8Array, headers: Headers = {}, status = 200): Response {
+export function jsonText(text: string | Uint8Array, headers: Fields = {}, status = 200): Reply {
   return reply(text, { ...JSON_HEADERS, ...headers }, status);
 }
 
-/** The body of every error answer. */
-export interface FailureBody {
-  readonly code: string;
-  readonly message: string;
-  /** Identifies the request in the log. */
-  readonly requestId: string;
-}
-
-export function failureText(code: FaultCode, detail: string, requestId: string = randomUUID()): string {
-  const body: FailureBody = { code: `ERR_${code}`, message: `${code}: ${detail}`, requestId };
-  return textOfJson(body);
-}
-
 /** The answer to a request whose route has thrown `error`. */
-export function failure(
-  error: unknown,
-  { headers = {}, log }: { readonly headers?: Readonly<Record<string, string>>; readonly log?: Logger } = {},
-): Response {
+export function failure(error: unknown, log: Logger, headers: Fields = {}): Reply {
   const known = asDisgoverError(error);
   const { fault: code } = known;
   const requestId = randomUUID();
   const isOurs = statusOf(code) === 500;
   // The cause may contain details of this machine, such as paths. It goes only into the log.
-  if (isOurs) log?.error({ requestId, err: known.cause ?? known }, 'a request has failed');
+  if (isOurs) log.error({ requestId, err: known.cause ?? known }, 'a request has failed');
   const detail = isOurs ? 'an internal error of the agent: see its log' : detailOf(known);
-  return reply(failureText(code, detail, requestId), { ...headersOf(code), ...headers }, statusOf(code));
+  return refused({ code, detail }, headers, requestId);
 }
 
-export function headersOf(code: FaultCode): Record<string, string> {
+/** The form of every error answer. `requestId` identifies the request in the log. */
+export function refused(
+  { code, detail }: Pick<Refusal, 'code' | 'detail'>,
+  more: Fields = {},
+  requestId = randomUUID(),
+): Reply & { readonly content: string } {
+  const content = textOfJson({ code: `ERR_${code}`, message: `${code}: ${detail}`, requestId });
+  const headers = { ...headersOf(code), 'Content-Length': String(Buffer.byteLength(content)), ...more };
+  return { content, headers, status: statusOf(code) };
+}
+
+export function headersOf(code: FaultCode): Fields {
   const status = statusOf(code);
   return {
     'Content-Type': JSON_TYPE,

@@ -8,9 +8,10 @@ import type { Cluster, Health } from '../../cluster/index.js';
 import type { Contact } from '../../index.js';
 import { etagOf } from '../registry/etag.js';
 import { describeHealth } from '../registry/record.js';
-import { JSON_HEADERS, json, reply, textOfJson } from './answer.js';
+import { JSON_HEADERS, json, textOfJson } from './answer.js';
 import type { Call } from './call.js';
 import { isKnown } from './conditions.js';
+import { type Reply, reply } from './reply.js';
 import { type HealthQuery, shownContact } from './shown.js';
 
 interface Written {
@@ -26,7 +27,7 @@ export function contactAnswer(
   cluster: Cluster,
   contact: Contact | undefined,
   query?: HealthQuery,
-): Response {
+): Reply {
   const entry = query !== undefined || contact === undefined ? cluster.healthOf(call.id) : undefined;
   const isAsked = isFailing(entry?.health) ? query === 'failing' || contact === undefined : query === 'any';
   if (entry && query && isAsked)

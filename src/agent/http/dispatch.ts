@@ -1,47 +1,76 @@
-// Runs the route of a request. Hono's own adaptor for Node.js is fast only if it replaces the global `Request`
-// and `Response`, and these belong to the program that embeds the agent.
+// Finds the route of a request, and runs it. Of Hono, only the router is used: its `Request` and `Response`
+// would cost more than all the rest of a request.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Hono } from 'hono';
-import type { Logger } from '../../base/contracts/logger.js';
+import { RegExpRouter } from 'hono/router/reg-exp-router';
+import { getPath, tryDecodeURIComponent } from 'hono/utils/url';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { whyOutside } from '../../cluster/twins/twins.js';
+import type { AgentParts } from '../parts.js';
 import { failure } from './answer.js';
-import { send } from './reply.js';
+import { Call } from './call.js';
+import type { Parameters } from './query.js';
+import type { Reply } from './reply.js';
 
-/** The `env` of a route's context. */
-export interface HttpBindings {
-  readonly incoming: IncomingMessage;
-  readonly outgoing: ServerResponse;
-}
+export const METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const;
 
-/** Returns a promise while the route runs. */
-export function dispatch(
-  app: Hono,
-  incoming: IncomingMessage,
-  outgoing: ServerResponse,
-  log: Logger,
-): Promise<void> | undefined {
-  const answer = (response: Response) => send(response, outgoing);
-  const fail = (error: unknown) => {
-    const response = failure(error, { log });
-    if (outgoing.headersSent) outgoing.destroy();
-    else answer(response);
-  };
-  try {
-    const response = app.fetch(requestOf(incoming), { incoming, outgoing });
-    return (response instanceof Promise ? response.then(answer) : answer(response))?.catch(fail);
-  } catch (error) {
-    fail(error);
-    return undefined;
+type Run = (call: Call) => Reply | Promise<Reply>;
+/** `path`: a pattern of Hono. With `query`, other parameters are refused. The first matching route runs. */
+export type AddRoute = (method: (typeof METHODS)[number], path: string, run: Run, query?: Parameters) => void;
+
+export class Dispatcher {
+  readonly #parts: Pick<AgentParts, 'cluster' | 'log'>;
+  readonly #router = new RegExpRouter<{ path: string; run: Run; query: Parameters | undefined }>();
+
+  constructor(parts: Pick<AgentParts, 'cluster' | 'log'>) {
+    this.#parts = parts;
+  }
+
+  readonly add: AddRoute = (method, path, run, query) => this.#router.add(method, path, { path, run, query });
+
+  /** The pattern of the last route that matches. */
+  patternOf(method: string, url: string): string | undefined {
+    return this.#match(method, pathOf(url))[0].at(-1)?.[0].path;
+  }
+
+  /** Errors become answers. Returns a promise only if the route does. */
+  answer(incoming: IncomingMessage, outgoing: ServerResponse): Reply | Promise<Reply> {
+    try {
+      const { method = '', url = '' } = incoming;
+      const path = pathOf(url);
+      const [[first], values] = this.#match(method, path);
+      if (first === undefined) return this.#notFound(method, path);
+      const [{ run, query }, indexes] = first;
+      const parameter = (name: string) => tryDecodeURIComponent(values?.[indexes[name] as number] ?? '');
+      const answer = run(new Call(incoming, outgoing, parameter, query));
+      return answer instanceof Promise ? answer.catch((error) => this.#failure(error)) : answer;
+    } catch (error) {
+      return this.#failure(error);
+    }
+  }
+
+  #match(method: string, path: string) {
+    // Node.js leaves out the body of the answer to HEAD.
+    return this.#router.match(method === 'HEAD' ? 'GET' : method, path);
+  }
+
+  #notFound(method: string, path: string): Reply {
+    const Allow = METHODS.filter((other) => this.#match(other, path)[0].length > 0).join(', ');
+    if (Allow === '')
+      throw new DisgoverError('NOT_FOUND', `there is no ${quote(path)}; /v1/openapi.json has all paths`);
+    const error = new DisgoverError('METHOD_NOT_ALLOWED', `${method}: this path takes ${Allow}`);
+    return failure(error, this.#parts.log, { Allow });
+  }
+
+  #failure(error: unknown): Reply {
+    const { cluster, log } = this.#parts;
+    const cause = error instanceof DisgoverError && error.fault === 'NO_NODES' && whyOutside(cluster);
+    return failure(cause ? new DisgoverError('NOT_READY', cause) : error, log);
   }
 }
 
-/** The part of a `Request` that Hono reads. The path is not normalized, so routes see what the guard saw. */
-function requestOf({ method, url = '', headers }: IncomingMessage): Request {
+/** The path is not normalized, so routes see what the guard saw. */
+function pathOf(url: string): string {
   const target = url.startsWith('/') ? url : url.replace(/^(?:https?:\/\/[^/?]*)?\/?/i, '/');
-  return {
-    // Node.js leaves out the body of the answer to HEAD.
-    method: method === 'HEAD' ? 'GET' : method,
-    url: `http://agent${target}`,
-    headers: { get: (name: string) => headers[name.toLowerCase()] ?? null },
-  } as Request;
+  return getPath({ url: `http://agent${target}` } as Request);
 }

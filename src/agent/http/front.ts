@@ -1,15 +1,15 @@
 // Handles each request: the guard checks the headers, then the body is read, then the route runs.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Hono } from 'hono';
-import type { Logger } from '../../base/contracts/logger.js';
 import { Refusal } from '../../base/errors.js';
-import { failureText, headersOf, statusOf } from './answer.js';
-import { dispatch } from './dispatch.js';
+import type { AgentParts } from '../parts.js';
+import { failure, refused } from './answer.js';
+import type { Dispatcher } from './dispatch.js';
 import { hasBody, readBody, refusalOfBody } from './guards/body.js';
 import type { Connections } from './guards/connections.js';
 import type { Guard } from './guards/guard.js';
 import { type LogRefusal, OverLimit } from './guards/over-limit.js';
+import { type Reply, send } from './reply.js';
 import { isRead, RequestOrder } from './request-order.js';
 
 /**
@@ -20,13 +20,12 @@ const LINGER_MS = 500;
 const LINGER_BYTES = 1_048_576;
 
 export interface FrontOptions {
-  readonly app: Hono;
+  readonly parts: Pick<AgentParts, 'log' | 'metrics' | 'runtime'>;
+  readonly app: Dispatcher;
   readonly connections: Connections;
-  readonly log: Logger;
   readonly logRefusal: LogRefusal;
   readonly guard: () => Guard;
   readonly bodyBytes: () => number;
-  readonly setTimer: (ms: number, run: () => void) => { cancel(): void };
 }
 
 export interface Front {
@@ -35,12 +34,13 @@ export interface Front {
   recheck(): void;
 }
 
-export function makeFront(options: FrontOptions): Front {
-  const { app, connections, guard, bodyBytes, setTimer, log, logRefusal } = options;
+export function makeFront({ parts, app, connections, guard, bodyBytes, logRefusal }: FrontOptions): Front {
+  const { log, metrics, runtime } = parts;
   const order = new RequestOrder();
   return { handle, recheck };
 
   function handle(incoming: IncomingMessage, outgoing: ServerResponse): void {
+    measure(incoming, outgoing);
     // Set before any refusal, so that an allowed page can read the error answer.
     const cors = guard().corsHeaders(incoming);
     if (cors !== undefined) for (const [name, value] of Object.entries(cors)) outgoing.setHeader(name, value);
@@ -48,12 +48,41 @@ export function makeFront(options: FrontOptions): Front {
     if (refusal !== undefined) return refuse(incoming, outgoing, refusal);
     if (incoming.method === 'OPTIONS' && incoming.headers['access-control-request-method'] !== undefined)
       return answerPreflight(outgoing);
-    const route = () => dispatch(app, incoming, outgoing, log);
+    const route = () => run(incoming, outgoing);
     if (!hasBody(incoming.headers)) return order.run(outgoing, route);
     const error = refusalOfBody(incoming, bodyBytes());
     if (error !== undefined) return refuse(incoming, outgoing, error);
-    if (isAwaited(incoming)) outgoing.writeContinue();
+    // Such a client waits for status 100 before it sends the body.
+    if (incoming.headers.expect?.toLowerCase() === '100-continue') outgoing.writeContinue();
     order.run(outgoing, route, takeBody(incoming, outgoing));
+  }
+
+  /** Records the duration of the request by route, until the end of the answer. */
+  function measure(incoming: IncomingMessage, outgoing: ServerResponse): void {
+    const from = runtime.now();
+    outgoing.once('close', () => {
+      const { method = '', url = '' } = incoming;
+      // Unknown paths count as `none`, so that clients cannot add metrics.
+      const route = app.patternOf(method, url)?.replace(/\{.*\}$/, '') ?? 'none';
+      metrics.answered({ method, route, status: outgoing.statusCode }, runtime.now() - from);
+    });
+  }
+
+  /** Returns a promise while the route runs. */
+  function run(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> | undefined {
+    const write = (answer: Reply) => send(answer, outgoing);
+    const fail = (error: unknown) => {
+      const answer = failure(error, log);
+      if (outgoing.headersSent) outgoing.destroy();
+      else write(answer);
+    };
+    try {
+      const answer = app.answer(incoming, outgoing);
+      return (answer instanceof Promise ? answer.then(write) : write(answer))?.catch(fail);
+    } catch (error) {
+      fail(error);
+      return undefined;
+    }
   }
 
   /** Resolves to false if the body is refused. */
@@ -83,15 +112,11 @@ export function makeFront(options: FrontOptions): Front {
   function refuse(incoming: IncomingMessage, outgoing: ServerResponse, refusal: Refusal): void {
     if (outgoing.headersSent) return;
     if (refusal instanceof OverLimit) logRefusal(refusal, incoming.socket.remoteAddress);
-    const { code, detail } = refusal;
-    const text = failureText(code, detail);
-    outgoing.writeHead(statusOf(code), {
-      ...headersOf(code),
-      'Content-Length': Buffer.byteLength(text),
-      ...(!incoming.complete && hasBody(incoming.headers) && { Connection: 'close' }),
-    });
-    if (incoming.complete || !hasBody(incoming.headers)) return void outgoing.end(text);
-    outgoing.write(text);
+    const isUnread = !incoming.complete && hasBody(incoming.headers);
+    const { status, headers, content } = refused(refusal, isUnread ? { Connection: 'close' } : {});
+    outgoing.writeHead(status, headers);
+    if (!isUnread) return void outgoing.end(content);
+    outgoing.write(content);
     let length = 0;
     const end = () => {
       timer.cancel();
@@ -102,14 +127,9 @@ export function makeFront(options: FrontOptions): Front {
       length += chunk.length;
       if (length > LINGER_BYTES) end();
     };
-    const timer = setTimer(LINGER_MS, end);
+    const timer = runtime.setTimer(LINGER_MS, end);
     incoming.on('data', drop).once('end', end).once('close', end);
   }
-}
-
-/** `Expect: 100-continue`: the client waits for status 100 before it sends the body. */
-function isAwaited({ headers: { expect } }: IncomingMessage): boolean {
-  return expect !== undefined && expect.toLowerCase() === '100-continue';
 }
 
 function answerPreflight(outgoing: ServerResponse): void {

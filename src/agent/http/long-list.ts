@@ -2,7 +2,8 @@
 // that other requests are not held up.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { JSON_HEADERS, reply } from './answer.js';
+import { JSON_HEADERS } from './answer.js';
+import { type Reply, reply } from './reply.js';
 
 /** Longest time without a turn for other requests. */
 const TURN_MS = 10;
@@ -36,7 +37,7 @@ export async function longText<Item>(
   items: AsyncIterable<Item>,
   write: (item: Item) => string,
   text: LongText,
-): Promise<Response> {
+): Promise<Reply> {
   const { headers } = text;
   const parts = partsOf(items, write, text);
   const first = (await parts.next()).value as string;
@@ -62,7 +63,7 @@ export function longJson<Item>(
     readonly around?: readonly [before: string, after: string];
     readonly headers?: LongText['headers'];
   } = {},
-): Promise<Response> {
+): Promise<Reply> {
   const all = { ...JSON_HEADERS, ...headers };
   return longText(items, write, { before, between: ',', after: `${after}\n`, headers: all });
 }

@@ -1,11 +1,10 @@
 // The description of one HTTP route: parameters, answers and function. The OpenAPI document is generated from
 // the same description.
 
-import { Hono } from 'hono';
-import { Call } from './call.js';
-import type { HttpBindings } from './dispatch.js';
+import type { Call } from './call.js';
 import type { HttpParts } from './parts.js';
 import type { Parameters } from './query.js';
+import type { Reply } from './reply.js';
 import type { Schema } from './schemas.js';
 
 export interface Answer {
@@ -31,17 +30,10 @@ export interface Route<Query extends Parameters = Parameters> {
   readonly body?: Schema;
   /** By status. Error answers are the same for all routes and not listed. */
   readonly answers: Readonly<Record<number, Answer>>;
-  readonly run: (call: Call<Query>, parts: HttpParts) => Response | Promise<Response>;
+  readonly run: (call: Call<Query>, parts: HttpParts) => Reply | Promise<Reply>;
 }
 
 /** Infers the types of the query parameters for `run`. */
 export function route<Query extends Parameters = Record<never, never>>(definition: Route<Query>): Route {
   return definition as unknown as Route;
-}
-
-export function routesOf(table: readonly Route[], parts: HttpParts): Hono {
-  const app = new Hono<{ Bindings: HttpBindings }>();
-  for (const one of table)
-    app.on(one.method, one.path, (context) => one.run(new Call(context, one.query), parts));
-  return app as unknown as Hono;
 }

@@ -1,5 +1,6 @@
 // The HTTP server: listens, sets timeouts and connection limits, and answers invalid HTTP.
 
+import { once } from 'node:events';
 import { createServer, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { endpoint, isLoopback } from '../../base/address/host.js';
@@ -10,19 +11,16 @@ import { whyOutside } from '../../cluster/twins/twins.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import { maxOpenFiles } from '../metrics/process-metrics.js';
 import type { AgentParts } from '../parts.js';
-import { failureText, headersOf, statusOf } from './answer.js';
+import { refused } from './answer.js';
 import { makeApp } from './app.js';
 import { createSecureServer, renewalOf, serverTls } from './encryption.js';
 import { makeFront } from './front.js';
 import { Connections } from './guards/connections.js';
 import { Guard } from './guards/guard.js';
 import { OverLimit, refusalLogger } from './guards/over-limit.js';
-import { measured } from './measured.js';
 import type { HttpLimits, HttpOptions } from './options.js';
 import { Broadcast } from './watch/broadcast.js';
 import { Permits } from './watch/permits.js';
-
-export type { HttpLimits, HttpOptions } from './options.js';
 
 /** How often Node.js checks for requests that take too long. */
 const CHECK_MS = 1_000;
@@ -53,16 +51,14 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
   const broadcast = new Broadcast(parts.cluster, runtime);
   // Inherits from `parts` instead of copying it, because `state` is a getter.
   const app = makeApp(Object.assign(Object.create(parts) as AgentParts, { broadcast, permits }));
-  const front = makeFront({
+  const { handle, recheck } = makeFront({
+    parts,
     app,
     connections,
-    log,
     logRefusal,
     guard: () => guard,
     bodyBytes: () => current.bodyBytes,
-    setTimer: runtime.setTimer.bind(runtime),
   });
-  const handle = measured(front.handle, app, parts);
   const serverOptions = {
     maxHeaderSize: current.headerBytes,
     connectionsCheckingInterval: Math.min(CHECK_MS, current.headersMs),
@@ -93,7 +89,9 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
   server.on('connect', (_incoming, socket) =>
     refuse(socket as Socket, new Refusal('METHOD_NOT_ALLOWED', 'CONNECT: the agent is not a proxy')),
   );
-  await listen(server, host, port);
+  await once(server.listen(port, host, BACKLOG), 'listening').catch((cause) => {
+    throw listenError(cause, `http://${endpoint(host, port)}`);
+  });
   // Without a listener, a failed accept would end the process.
   server.on('error', (err) => log.warn({ err }, 'an HTTP connection could not be accepted'));
   const { address, port: bound } = server.address() as AddressInfo;
@@ -108,7 +106,7 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
       tls = renewed ?? tls;
       current = next;
       limit(server, current);
-      front.recheck();
+      recheck();
     },
     close: () => closeServer(server, connections, runtime),
   };
@@ -161,27 +159,14 @@ function limitsOf({ limits: given = {} }: Pick<HttpOptions, 'limits'>): HttpLimi
   return { ...limits.http, ...given };
 }
 
-function listen(server: Server, host: string, port: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', (cause) => reject(listenError(cause, `http://${endpoint(host, port)}`)));
-    server.listen(port, host, BACKLOG, resolve);
-  });
-}
-
 /** Writes an error answer directly to the socket and closes it. For events without a response object. */
-function refuse(socket: Socket, { code, detail }: Refusal): void {
+function refuse(socket: Socket, refusal: Refusal): void {
   // A second answer would corrupt one that has begun.
-  if (!socket.writable || answerOf(socket)?.headersSent) {
-    socket.destroy();
-    return;
-  }
-  const text = failureText(code, detail);
-  const status = statusOf(code);
-  const headers = { ...headersOf(code), 'Content-Length': Buffer.byteLength(text), Connection: 'close' };
+  if (!socket.writable || answerOf(socket)?.headersSent) return void socket.destroy();
+  const { status, headers, content } = refused(refusal, { Connection: 'close' });
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
-  socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines.join('')}\r\n${text}`, () =>
-    socket.destroy(),
-  );
+  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${lines.join('')}\r\n`;
+  socket.end(head + content, () => socket.destroy());
 }
 
 /** The answer that the socket is busy with. Node.js itself checks this internal field. */

@@ -9,15 +9,6 @@ import { ScrapedMetrics } from './scraped-metrics.js';
 /** Seconds. Answers from memory fall into the short buckets, lookups into the long ones. */
 const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];
 
-/** A request whose answer has ended. */
-export interface Answered {
-  readonly method: string;
-  /** The pattern of the route: `/v1/contacts/:id`. */
-  readonly route: string;
-  readonly status: number;
-  readonly ms: number;
-}
-
 export class AgentMetrics extends ScrapedMetrics implements Metrics {
   readonly #events: Counter;
   readonly #requests: Histogram;
@@ -62,8 +53,9 @@ export class AgentMetrics extends ScrapedMetrics implements Metrics {
     this.#other?.timing?.(name, ms);
   }
 
-  answered({ method, route, status, ms }: Answered): void {
-    this.#requests.observe({ method, route, status }, ms / 1_000);
+  /** `route` is the pattern: `/v1/contacts/:id`. */
+  answered(labels: { method: string; route: string; status: number }, ms: number): void {
+    this.#requests.observe(labels, ms / 1_000);
   }
 
   /** The content type of `text`. */

@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, extname, join } from 'node:path';
-import { Hono } from 'hono';
-import { reply } from '../http/answer.js';
+import type { AddRoute } from '../http/dispatch.js';
+import { reply } from '../http/reply.js';
 
 /** Resolved through the package name, because the relative path differs between `src` and `dist`. */
 const folder = join(dirname(createRequire(import.meta.url).resolve('disgover/package.json')), 'dist', 'page');
@@ -25,22 +25,20 @@ const headers = {
 };
 
 /** Each file has its own route. Paths from requests are never used to open files. */
-export function pageRoutes(): Hono {
-  const routes = new Hono();
+export function addPageRoutes(add: AddRoute): void {
   const serve = (path: string, file: string, caching: string) => {
     const body = readFileSync(join(folder, file));
     const type = types[extname(file)];
     if (type === undefined) return;
     const etag = `"${createHash('sha256').update(body).digest('base64url').slice(0, 16)}"`;
     const all = { ...headers, 'content-type': type, 'cache-control': caching, etag };
-    routes.get(path, ({ req }) =>
-      req.header('if-none-match') === etag ? reply(null, all, 304) : reply(body, all),
+    add('GET', path, (call) =>
+      call.header('if-none-match') === etag ? reply(null, all, 304) : reply(body, all),
     );
   };
-  if (!existsSync(folder)) return routes;
+  if (!existsSync(folder)) return;
   serve('/', 'index.html', 'no-cache');
   // The names contain a hash of the content, so the files can be cached forever.
   for (const name of readdirSync(join(folder, 'assets')))
     serve(`/assets/${name}`, join('assets', name), 'public, max-age=31536000, immutable');
-  return routes;
 }

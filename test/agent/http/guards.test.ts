@@ -6,6 +6,7 @@ import type { Agent } from '../../../src/agent/index.js';
 import { parseTokens } from '../../../src/agent/index.js';
 import { limits } from '../../../src/base/limits.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+import { responseOf } from './response-of.js';
 import { ask, start } from './running-agent.js';
 
 /** A request as Node hands it over. */
@@ -183,8 +184,8 @@ describe('an internal error in a route', () => {
   const answer = async (parts: object, request: string) => {
     const app = makeApp(Object.create(agent, Object.getOwnPropertyDescriptors(parts)) as never);
     const [method = '', path = ''] = request.split(' ');
-    const env = { incoming: { method, url: path, headers: {}, socket: {} } };
-    const response = await app.fetch(new Request(`http://localhost${path}`, { method }), env);
+    const incoming = { method, url: path, headers: {}, socket: {} };
+    const response = responseOf(await app.answer(incoming as never, {} as never));
     return { status: response.status, body: (await response.json()) as object };
   };
 

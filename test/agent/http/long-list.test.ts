@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { inTurns, longJson } from '../../../src/agent/http/long-list.js';
 import { withAgents } from '../../support/agents.js';
+import { responseOf } from './response-of.js';
 import { ask } from './running-agent.js';
 
 /** Each look at the clock takes a millisecond. */
@@ -22,7 +23,9 @@ describe('longJson', () => {
   for (const length of [0, 1, 2, 20_000]) {
     it(`writes a list of ${length} items as JSON.stringify does`, async () => {
       const list = Array.from({ length }, (_, i) => ({ id: `${i} ä` }));
-      const response = await longJson(inTurns(list, busyRuntime()), (item) => JSON.stringify(item));
+      const response = responseOf(
+        await longJson(inTurns(list, busyRuntime()), (item) => JSON.stringify(item)),
+      );
       expect(response.headers.get('content-type')).to.include('application/json');
       expect(await response.text()).to.equal(`${JSON.stringify(list)}\n`);
     });
@@ -30,7 +33,7 @@ describe('longJson', () => {
 
   it('yields to the event loop every ten milliseconds', async () => {
     const runtime = busyRuntime();
-    await (await longJson(inTurns(Array(1_000).fill(7), runtime), String)).text();
+    await responseOf(await longJson(inTurns(Array(1_000).fill(7), runtime), String)).text();
     expect(runtime.turns).to.be.within(90, 110);
   });
 
@@ -39,7 +42,7 @@ describe('longJson', () => {
     function* endless() {
       for (;;) yield read++;
     }
-    const { body } = await longJson(inTurns(endless(), busyRuntime()), String);
+    const { body } = responseOf(await longJson(inTurns(endless(), busyRuntime()), String));
     expect(read).to.be.below(100_000);
     await body?.cancel();
   });

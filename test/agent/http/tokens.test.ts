@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { table } from '../../../src/agent/http/app.js';
 import { CONSUL_PATH } from '../../../src/agent/http/guards/consul-token.js';
-import { consulRoutes } from '../../../src/agent/http/interop/consul/routes.js';
+import { addConsulRoutes } from '../../../src/agent/http/interop/consul/routes.js';
 import type { Agent, Token } from '../../../src/agent/index.js';
 import { Events } from './events.js';
 import { ask, start, untilWatchers } from './running-agent.js';
@@ -45,7 +45,8 @@ describe("a token in the URL of Consul's API", () => {
   }
 
   it("is taken on all of Consul's routes, and on none of the agent's own", () => {
-    const { routes } = consulRoutes(agent as never);
+    const routes: { path: string }[] = [];
+    addConsulRoutes((_method, path) => routes.push({ path }), agent as never);
     const taken = [...routes, ...table].filter(({ path }) => CONSUL_PATH.test(path));
     expect(taken.map(({ path }) => path)).to.deep.equal(routes.map(({ path }) => path));
   });

@@ -1,21 +1,17 @@
 // Lists the instances of services in the XML format of a Eureka server, for readers such as Prometheus.
 
-import { Hono } from 'hono';
 import type { AgentParts } from '../../parts.js';
 import { longText } from '../long-list.js';
+import type { Reply } from '../reply.js';
 import { exportedInstances, type ServiceInstance } from './service-instances.js';
 
-export function eurekaRoutes(parts: AgentParts): Hono {
-  const routes = new Hono();
-  routes.get('/eureka/apps', () =>
-    longText(elementsOf(exportedInstances(parts)), (element) => element, {
-      before: '<?xml version="1.0" encoding="UTF-8"?><applications>',
-      between: '',
-      after: '</applications>',
-      headers: { 'Content-Type': 'application/xml; charset=utf-8' },
-    }),
-  );
-  return routes;
+export function eurekaApps(parts: AgentParts): Promise<Reply> {
+  return longText(elementsOf(exportedInstances(parts)), (element) => element, {
+    before: '<?xml version="1.0" encoding="UTF-8"?><applications>',
+    between: '',
+    after: '</applications>',
+    headers: { 'Content-Type': 'application/xml; charset=utf-8' },
+  });
 }
 
 /** Opens an `application` element at the first instance of each service. */

@@ -6,6 +6,7 @@ import { json } from '../answer.js';
 import { bytesOf } from '../body.js';
 import type { Call } from '../call.js';
 import { inTurns, longJson } from '../long-list.js';
+import type { Reply } from '../reply.js';
 import { type Route, route } from '../route.js';
 import { count, id, object, type Schema, text } from '../schemas.js';
 import { readInstance } from './instance-body.js';
@@ -67,13 +68,13 @@ export const registryRoutes: readonly Route[] = [
   route({ method: 'POST', path: '/registry/perform_update', ...updating }),
 ];
 
-async function register(call: Call, { instances }: AgentParts): Promise<Response> {
+async function register(call: Call, { instances }: AgentParts): Promise<Reply> {
   const given = readInstance(bytesOf(call.incoming), call.header('content-type'));
   const current = await instances.register(given, (service) => call.checkMayRegister({ service }));
   return json({ stored: isEqual(current, given), ...current });
 }
 
-async function update(_call: Call, parts: AgentParts): Promise<Response> {
+async function update(_call: Call, parts: AgentParts): Promise<Reply> {
   const before = await serverList(parts);
   const compared = await parts.cluster.gossipOnce();
   const { with: other = null, sent = 0, received = 0 } = compared ?? {};

@@ -7,7 +7,7 @@ import { fields, PROBED_KINDS } from '../../registry/check.js';
 import { etagOf } from '../../registry/etag.js';
 import { instanceOf } from '../../registry/instances.js';
 import type { WriteOptions } from '../../registry/registry.js';
-import { json, reply } from '../answer.js';
+import { json } from '../answer.js';
 import type { Call } from '../call.js';
 import { checkConditions } from '../conditions.js';
 import { contactAnswer, notFound } from '../contact-answer.js';
@@ -15,6 +15,7 @@ import { type Entity, readEntity } from '../entity.js';
 import { pageOf } from '../page-of.js';
 import type { HttpParts } from '../parts.js';
 import { health, integer, text, where } from '../query.js';
+import { type Reply, reply } from '../reply.js';
 import { type Route, route } from '../route.js';
 import { contact, count, listOf, object, openObject, text as textSchema } from '../schemas.js';
 import { shownContact } from '../shown.js';
@@ -76,7 +77,7 @@ async function put(
   call: Call,
   { registry, instances, whyNotReady }: HttpParts,
   { contact: given, ...terms }: Entity,
-): Promise<Response> {
+): Promise<Reply> {
   call.checkMayRegister(given);
   // An entry of the list of servers ends the older one at its address.
   const server = instanceOf(given as Contact);
@@ -102,7 +103,7 @@ export async function noContent(
   call: Call,
   cluster: HttpParts['cluster'],
   isFound: Promise<boolean>,
-): Promise<Response> {
+): Promise<Reply> {
   if (await isFound) return reply(null, {}, 204);
   if (call.header('x-disgover-handle') === undefined) throw notFound(call, cluster);
   throw new DisgoverError('CONTACT_NOT_FOUND', 'this agent has no registration with this handle');

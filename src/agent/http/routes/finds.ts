@@ -6,6 +6,7 @@ import { json } from '../answer.js';
 import type { Call } from '../call.js';
 import { contactAnswer } from '../contact-answer.js';
 import { duration, health, yes } from '../query.js';
+import type { Reply } from '../reply.js';
 import { type Route, route } from '../route.js';
 import { contact, count, id, listOf, object, text } from '../schemas.js';
 
@@ -19,7 +20,7 @@ const query = {
 type Query = typeof query;
 const answers = { 200: { description: 'The contact.', schema: contact } };
 
-function found(call: Call<Query>, parts: AgentParts): Response | Promise<Response> {
+function found(call: Call<Query>, parts: AgentParts): Reply | Promise<Reply> {
   const known = call.query.fresh ? undefined : parts.cluster.get(call.id);
   const isUnlisted =
     known === undefined && (call.query.fresh || parts.cluster.healthOf(call.id) === undefined);
@@ -28,7 +29,7 @@ function found(call: Call<Query>, parts: AgentParts): Response | Promise<Respons
     : contactAnswer(call, parts.cluster, known, call.query.health);
 }
 
-async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts): Promise<Response> {
+async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts): Promise<Reply> {
   const { fresh = false, alive = false, maxAge, timeout } = call.query;
   const options = {
     signal: call.signal,

@@ -6,6 +6,7 @@ import { hasEnded, isServing } from '../../../cluster/members/state.js';
 import { json } from '../answer.js';
 import { nodeParameter, nodesCalled, notFound } from '../named-nodes.js';
 import { choices } from '../query.js';
+import type { Reply } from '../reply.js';
 import { type Route, route } from '../route.js';
 import { id, listOf, member, object } from '../schemas.js';
 
@@ -13,7 +14,7 @@ const answers = {
   200: { description: 'The members that were forgotten.', schema: object({ forgotten: listOf(id) }) },
 };
 
-function forget(cluster: Cluster, members: readonly Pick<Member, 'id'>[]): Response {
+function forget(cluster: Cluster, members: readonly Pick<Member, 'id'>[]): Reply {
   return json({ forgotten: members.map(({ id }) => id).filter((id) => cluster.forget(id)) });
 }
 

@@ -5,6 +5,7 @@ import type { Cluster, Order } from '../../../cluster/index.js';
 import type { AgentParts } from '../../parts.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
+import type { Reply } from '../reply.js';
 import { type Route, route } from '../route.js';
 import { contact, count, listOf, object, office, order, text } from '../schemas.js';
 
@@ -25,7 +26,7 @@ function stateOf(cluster: Pick<Cluster, 'control' | 'members'>, orders: readonly
 const place = object({ shard: count, order: text, 'herald?': contact, term: count });
 const answers = { 200: { description: 'The order that is responsible for the id.', schema: place } };
 
-function where({ id }: Pick<Call, 'id'>, { cluster }: Pick<AgentParts, 'cluster'>): Response {
+function where({ id }: Pick<Call, 'id'>, { cluster }: Pick<AgentParts, 'cluster'>): Reply {
   const found = cluster.orderOf(id);
   if (found === undefined)
     throw new DisgoverError('NO_ORDERS', 'they begin with a control plane: start an agent with --control');

@@ -2,8 +2,9 @@
 // changes have come (long polling).
 
 import { DisgoverError, quote } from '../../../base/errors.js';
-import { jsonText, reply } from '../answer.js';
+import { jsonText } from '../answer.js';
 import { duration, health, integer, text, types, where } from '../query.js';
+import { reply } from '../reply.js';
 import { type Route, route } from '../route.js';
 import {
   contact,
@@ -74,7 +75,7 @@ export const watchRoutes: readonly Route[] = [
       const filter = new ChangeFilter(query);
       const after = lastEventId(call.header('last-event-id')) ?? query.after;
       const release = permits.acquire(call.caller);
-      if (query.wait === undefined && call.method === 'GET') {
+      if (query.wait === undefined && call.incoming.method === 'GET') {
         await stream(outgoing, broadcast, filter, after, release);
         // The stream has written its headers, so this answer is dropped.
         return reply(null);

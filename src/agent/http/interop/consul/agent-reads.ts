@@ -4,22 +4,16 @@ import { createHash } from 'node:crypto';
 import { endpoint } from '../../../../base/address/host.js';
 import type { RegistrationRecord } from '../../../registry/record.js';
 import { version } from '../../../version.js';
-import { json, reply } from '../../answer.js';
+import { json } from '../../answer.js';
+import type { Call } from '../../call.js';
+import type { AddRoute } from '../../dispatch.js';
 import { inTurns, longJson } from '../../long-list.js';
 import type { HttpParts } from '../../parts.js';
+import { type Reply, reply } from '../../reply.js';
 import { type Catalog, topics } from './catalog.js';
 import { DATACENTER, type Host, hostOf, type Instance, ownInstance } from './instance.js';
 import { noSuchService, recordOf } from './own-records.js';
-import {
-  type Asked,
-  filterIn,
-  indexHeaders,
-  NAME,
-  nameIn,
-  nextChange,
-  queryOf,
-  type Routes,
-} from './request.js';
+import { filterIn, indexHeaders, NAME, nextChange, queryOf } from './request.js';
 import { checksOf, type HealthCheck, maintenanceChecksOf, memberOf, SAMPLE } from './shapes.js';
 import { indexOfTime } from './topics.js';
 
@@ -27,7 +21,7 @@ import { indexOfTime } from './topics.js';
 const HTTP_STATUS = { maintenance: 503, critical: 503, warning: 429, passing: 200 };
 type Status = keyof typeof HTTP_STATUS;
 
-export function addAgentReads(routes: Routes, parts: HttpParts, catalog: () => Catalog): void {
+export function addAgentReads(add: AddRoute, parts: HttpParts, catalog: () => Catalog): void {
   const { cluster, registry, runtime } = parts;
   const ownHost = (): Host => ({ ...hostOf(cluster.me), maintenance: registry.agentMaintenance?.reason });
   const leader = () => {
@@ -35,61 +29,61 @@ export function addAgentReads(routes: Routes, parts: HttpParts, catalog: () => C
     return endpoint(Addr, Port);
   };
 
-  routes.get('/v1/agent/self', (asked) => {
+  add('GET', '/v1/agent/self', (call) => {
     const { Node, ID, Meta } = ownHost().node;
     const Config = { Datacenter: DATACENTER, NodeName: Node, NodeID: ID, Server: true, Version: version };
-    return unblocked(asked, { Config, Member: memberOf(cluster.me), Meta });
+    return unblocked(call, { Config, Member: memberOf(cluster.me), Meta });
   });
-  routes.get('/v1/agent/members', (asked) => {
-    const filter = filterIn(queryOf(asked), memberOf(cluster.me));
+  add('GET', '/v1/agent/members', (call) => {
+    const filter = filterIn(queryOf(call), memberOf(cluster.me));
     return json(cluster.members().map(memberOf).filter(filter));
   });
-  routes.get('/v1/catalog/datacenters', (asked) => whenReady(asked, [DATACENTER]));
-  routes.get('/v1/status/leader', (asked) => whenReady(asked, leader()));
-  routes.get('/v1/status/peers', (asked) => whenReady(asked, [leader()]));
+  add('GET', '/v1/catalog/datacenters', (call) => whenReady(call, [DATACENTER]));
+  add('GET', '/v1/status/leader', (call) => whenReady(call, leader()));
+  add('GET', '/v1/status/peers', (call) => whenReady(call, [leader()]));
 
-  routes.get('/v1/agent/services', (asked) => {
-    const filter = filterIn(queryOf(asked), SAMPLE.service);
+  add('GET', '/v1/agent/services', (call) => {
+    const filter = filterIn(queryOf(call), SAMPLE.service);
     const write = ({ service }: Instance) => (filter(service) ? entryOf(service.ID, service) : '');
     return longJson(ownInstances(), write, { around: ['{', '}'] });
   });
-  routes.get('/v1/agent/checks', (asked) => {
-    const filter = filterIn(queryOf(asked), checksOf(SAMPLE)[0] as HealthCheck);
+  add('GET', '/v1/agent/checks', (call) => {
+    const filter = filterIn(queryOf(call), checksOf(SAMPLE)[0] as HealthCheck);
     return longJson(ownChecks(filter), (check) => entryOf(check.CheckID, check), { around: ['{', '}'] });
   });
-  routes.get(`/v1/agent/service/${NAME}`, async (asked) => {
-    const [query, id] = [queryOf(asked), nameIn(asked)];
+  add('GET', `/v1/agent/service/${NAME}`, async (call) => {
+    const [query, id] = [queryOf(call), call.name];
     if (query.has('hash')) await catalog().update();
     let service = hashedService(id);
     if (query.get('hash') === service.ContentHash) {
-      await nextChange(asked, query, parts, [catalog().topics, topics.service(service.Service)]);
+      await nextChange(call, query, parts, [catalog().topics, topics.service(service.Service)]);
       service = hashedService(id);
     }
     return json(service, { 'X-Consul-ContentHash': service.ContentHash });
   });
-  routes.get(`/v1/agent/health/service/id/${NAME}`, (asked) => {
-    const health = localHealthOf(instanceOf(nameIn(asked)));
-    return healthAnswer(asked, health.AggregatedStatus, health);
+  add('GET', `/v1/agent/health/service/id/${NAME}`, (call) => {
+    const health = localHealthOf(instanceOf(call.name));
+    return healthAnswer(call, health.AggregatedStatus, health);
   });
-  routes.get(`/v1/agent/health/service/name/${NAME}`, async (asked) => {
-    const name = nameIn(asked);
+  add('GET', `/v1/agent/health/service/name/${NAME}`, async (call) => {
+    const name = call.name;
     await catalog().update();
     const own = catalog()
       .instances(name)
       .filter(({ host }) => host.node.ID === parts.node.id);
     if (own.length === 0) throw noSuchService(name);
     const entries = own.map(localHealthOf);
-    return healthAnswer(asked, worstOf(entries.map(({ AggregatedStatus }) => AggregatedStatus)), entries);
+    return healthAnswer(call, worstOf(entries.map(({ AggregatedStatus }) => AggregatedStatus)), entries);
   });
 
-  function whenReady(asked: Asked, value: unknown): Response {
+  function whenReady(call: Call, value: unknown): Reply {
     const error = parts.whyNotReady();
     if (error !== undefined) throw error;
-    return unblocked(asked, value);
+    return unblocked(call, value);
   }
 
-  function unblocked(asked: Asked, value: unknown): Response {
-    queryOf(asked);
+  function unblocked(call: Call, value: unknown): Reply {
+    queryOf(call);
     return json(value, indexHeaders(indexOfTime(cluster.changes.last)));
   }
 
@@ -148,10 +142,10 @@ function worstOf(statuses: readonly string[]): Status {
   return (Object.keys(HTTP_STATUS) as Status[]).find((status) => statuses.includes(status)) ?? 'passing';
 }
 
-function healthAnswer(asked: Asked, worst: Status, value: object): Response {
+function healthAnswer(call: Call, worst: Status, value: object): Reply {
   const status = HTTP_STATUS[worst];
-  const format = queryOf(asked).get('format');
-  const isText = format ? format === 'text' : asked.env.incoming.headers.accept?.startsWith('text/plain');
+  const format = queryOf(call).get('format');
+  const isText = format ? format === 'text' : call.header('accept')?.startsWith('text/plain');
   if (!isText) return json(value, {}, status);
   return reply(worst, { 'Content-Type': 'text/plain; charset=utf-8' }, status);
 }

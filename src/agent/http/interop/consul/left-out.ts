@@ -2,19 +2,13 @@
 // Consul. All other requests are refused with the name of the part.
 
 import { DisgoverError } from '../../../../base/errors.js';
-import { json, reply } from '../../answer.js';
+import { json } from '../../answer.js';
+import type { Call } from '../../call.js';
+import { type AddRoute, METHODS } from '../../dispatch.js';
 import type { HttpParts } from '../../parts.js';
+import { reply } from '../../reply.js';
 import type { Catalog } from './catalog.js';
-import {
-  type Asked,
-  indexHeaders,
-  indexIn,
-  NAME,
-  nameIn,
-  nextChange,
-  queryOf,
-  type Routes,
-} from './request.js';
+import { indexHeaders, indexIn, NAME, nextChange, queryOf } from './request.js';
 
 /** The index of answers that never change. Clients ask again at once if there is none. */
 const INDEX = 1;
@@ -29,28 +23,29 @@ const PARTS: Readonly<Record<string, readonly string[]>> = {
   'writes to the catalog: use /v1/agent/service/register': ['catalog/register', 'catalog/deregister'],
 };
 
-export function addLeftOut(routes: Routes, parts: HttpParts, catalog: () => Catalog): void {
+export function addLeftOut(add: AddRoute, parts: HttpParts, catalog: () => Catalog): void {
   for (const path of ['kv', 'kv/', `kv/${NAME}`])
-    routes.get(`/v1/${path}`, async (asked) => {
-      const isRootList = (await waited(asked)).has('keys') && nameIn(asked) === '';
+    add('GET', `/v1/${path}`, async (call) => {
+      const isRootList = (await waited(call)).has('keys') && call.name === '';
       const headers = indexHeaders(INDEX);
       return isRootList ? json([], headers) : reply(null, headers, 404);
     });
   for (const path of EMPTY_LISTS)
-    routes.get(`/v1/${path}`, async (asked) => {
-      await waited(asked);
+    add('GET', `/v1/${path}`, async (call) => {
+      await waited(call);
       return json([], indexHeaders(INDEX));
     });
   for (const [part, paths] of Object.entries(PARTS))
     for (const path of paths)
-      routes.on(['GET', 'PUT', 'POST', 'DELETE'], `/v1/${path}`, () => {
-        // Not 404, which clients take for an empty result.
-        throw new DisgoverError('BAD_REQUEST', `the agent has Consul's discovery, but no ${part}`);
-      });
+      for (const method of METHODS)
+        add(method, `/v1/${path}`, () => {
+          // Not 404, which clients take for an empty result.
+          throw new DisgoverError('BAD_REQUEST', `the agent has Consul's discovery, but no ${part}`);
+        });
 
-  async function waited(asked: Asked): Promise<URLSearchParams> {
-    const query = queryOf(asked);
-    if (indexIn(query) === INDEX) await nextChange(asked, query, parts, [catalog().topics, 'nothing']);
+  async function waited(call: Call): Promise<URLSearchParams> {
+    const query = queryOf(call);
+    if (indexIn(query) === INDEX) await nextChange(call, query, parts, [catalog().topics, 'nothing']);
     return query;
   }
 }

@@ -1,23 +1,13 @@
 // The reads of Consul's catalog and health, with their blocking queries.
 
 import { jsonText, textOfJson } from '../../answer.js';
+import type { AddRoute } from '../../dispatch.js';
 import { inTurns } from '../../long-list.js';
 import type { HttpParts } from '../../parts.js';
 import { AnswerCache } from './answer-cache.js';
 import { type Catalog, topics } from './catalog.js';
 import type { Host, Instance } from './instance.js';
-import {
-  type Asked,
-  filterIn,
-  flagIn,
-  indexHeaders,
-  indexIn,
-  NAME,
-  nameIn,
-  nextChange,
-  queryOf,
-  type Routes,
-} from './request.js';
+import { filterIn, flagIn, indexHeaders, indexIn, NAME, nextChange, queryOf } from './request.js';
 import { catalogOf, checksOf, type HealthCheck, healthOf, nodeChecksOf, SAMPLE } from './shapes.js';
 
 /** Writes the answer. It must copy what it needs of the catalog before its first `await`. */
@@ -29,7 +19,7 @@ const SELECTING = ['tag', 'passing', 'node-meta', 'filter', 'near'];
 const SLICE = 200;
 const SAMPLE_CHECK = checksOf(SAMPLE)[0] as HealthCheck;
 
-export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () => Catalog): void {
+export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => Catalog): void {
   const cache = new AnswerCache();
 
   get(`/v1/health/service/${NAME}`, topics.service, (query, name) => {
@@ -80,13 +70,13 @@ export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () =>
   });
 
   function get(path: string, topicOf: string | ((name: string) => string), write: Write): void {
-    routes.get(path, async (asked: Asked) => {
-      const [query, name] = [queryOf(asked), nameIn(asked)];
+    add('GET', path, async (call) => {
+      const [query, name] = [queryOf(call), call.name];
       const topic = typeof topicOf === 'string' ? topicOf : topicOf(name);
       const indexes = catalog().topics;
       await update();
       if (indexIn(query) === indexes.indexOf(topic)) {
-        await nextChange(asked, query, parts, [indexes, topic]);
+        await nextChange(call, query, parts, [indexes, topic]);
         await update();
       }
       const index = indexes.indexOf(topic);

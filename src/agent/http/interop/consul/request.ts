@@ -1,20 +1,15 @@
 // A request to Consul's API: its parameters, and the wait of a blocking read.
 
-import type { Context, Hono } from 'hono';
 import { DisgoverError, quote } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
 import { firstEvent } from '../../../../base/runtime/first-event.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
-import type { HttpBindings } from '../../dispatch.js';
-import { callerOf } from '../../guards/guard.js';
+import type { Call } from '../../call.js';
 import type { HttpParts } from '../../parts.js';
 import { type Filter, parseFilter } from './filter.js';
 import { parseGoDuration } from './go-duration.js';
 import { DATACENTER } from './instance.js';
 import type { Topics } from './topics.js';
-
-export type Asked = Context<{ Bindings: HttpBindings }>;
-export type Routes = Hono<{ Bindings: HttpBindings }>;
 
 /** The rest of a path. Names and ids may have slashes and line ends. */
 export const NAME = ':name{[^]+}';
@@ -25,10 +20,8 @@ const WAIT_JITTER = 1 / 16;
 /** Parameters that choose a part of a larger installation, with the only value that each can have here. */
 const SCOPES = Object.entries({ dc: DATACENTER, ns: 'default', partition: 'default', peer: '' });
 
-export const nameIn = ({ req }: Asked): string => req.param('name') ?? '';
-
 /** As Consul, the routes ignore parameters that they do not know. @throws DisgoverError `ERR_BAD_QUERY`. */
-export function queryOf({ req: { url } }: Asked): URLSearchParams {
+export function queryOf({ incoming: { url = '' } }: Call): URLSearchParams {
   const at = url.indexOf('?');
   const query = new URLSearchParams(at === -1 ? '' : url.slice(at));
   for (const [name, only] of SCOPES) {
@@ -66,21 +59,21 @@ export function indexHeaders(index: number): Readonly<Record<string, string>> {
 
 /** Resolves when the topic changes, the time of `wait` is over, the client disconnects or the agent ends. */
 export async function nextChange(
-  { env }: Asked,
+  { outgoing, caller }: Call,
   query: URLSearchParams,
   { cluster, runtime, permits }: HttpParts,
   [topics, topic]: readonly [Topics, string],
 ): Promise<void> {
   const wait = query.get('wait') || '0';
   const ms = parseGoDuration(wait) ?? refuseQuery(`wait must be a duration such as 30s, got ${quote(wait)}`);
-  if (cluster.changes.isEnded || env.outgoing.closed) return;
-  const release = permits.acquire(callerOf(env.incoming));
+  if (cluster.changes.isEnded || outgoing.closed) return;
+  const release = permits.acquire(caller);
   await firstEvent(
     (wake) => topics.onChange(topic, wake),
     (wake) => {
       const jittered = (ms || WAIT_MS) * (1 + WAIT_JITTER * randomFraction(runtime));
       const timer = runtime.setTimer(Math.min(jittered, limits.waitMs), wake);
-      env.outgoing.once('close', wake);
+      outgoing.once('close', wake);
       return () => timer.cancel();
     },
   );

@@ -7,32 +7,32 @@ import type { CheckStatus } from '../../../registry/check.js';
 import type { Report } from '../../../registry/check-state.js';
 import { consulId, defaultCheckId } from '../../../registry/consul-id.js';
 import type { WriteOptions } from '../../../registry/preconditions.js';
-import { reply } from '../../answer.js';
-import { bytesOf, readObject } from '../../body.js';
-import { callerOf } from '../../guards/guard.js';
+import type { Call } from '../../call.js';
+import type { AddRoute } from '../../dispatch.js';
+import { reply } from '../../reply.js';
 import { readCheck, statusIn } from './check-definition.js';
 import { Fields } from './fields.js';
 import { contactIdOfService, holdersOf, noSuchService, recordOf } from './own-records.js';
-import { type Asked, flagIn, NAME, nameIn, queryOf, type Routes, refuseQuery } from './request.js';
+import { flagIn, NAME, queryOf, refuseQuery } from './request.js';
 import { readDefinition } from './service-definition.js';
 
 const REPORTS = { pass: 'passing', warn: 'warning', fail: 'critical' } as const;
 
-export function addWrites(routes: Routes, parts: AgentParts): void {
+export function addWrites(add: AddRoute, parts: AgentParts): void {
   const { node, registry } = parts;
-  const put = (path: string, write: (asked: Asked, query: URLSearchParams) => Promise<unknown>) =>
-    routes.put(`/v1/agent/${path}`, async (asked) => {
-      await write(asked, queryOf(asked));
+  const put = (path: string, write: (call: Call, query: URLSearchParams) => Promise<unknown>) =>
+    add('PUT', `/v1/agent/${path}`, async (call) => {
+      await write(call, queryOf(call));
       return reply(null);
     });
 
-  put('service/register', (asked, query) => {
-    const { name, data, checks } = readDefinition(bodyOf(asked));
+  put('service/register', (call, query) => {
+    const { name, data, checks } = readDefinition(call.body());
     const contact = { id: consulId(node.id, data.id), service: name, data };
     // Earlier versions stored a check without its name and its id, so no client would report to it again.
     const isOfEarlierVersion = registry.record(contact.id)?.checks?.some(({ check }) => !check.name);
     const keepsOtherChecks = !flagIn(query, 'replace-existing-checks') && !isOfEarlierVersion;
-    const rights = rightsOf(asked);
+    const rights = rightsOf(call);
     rights.authorize(contact);
     if (contactIdOfService(parts, data.id) !== contact.id)
       throw new DisgoverError(
@@ -41,45 +41,45 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
       );
     return registry.put(contact, { ...rights, checks, keepsOtherChecks, isHeartbeat: false });
   });
-  put(`service/deregister/${NAME}`, async (asked) => {
-    const id = nameIn(asked);
-    if (!(await registry.release(contactIdOfService(parts, id), rightsOf(asked)))) throw noSuchService(id);
+  put(`service/deregister/${NAME}`, async (call) => {
+    const id = call.name;
+    if (!(await registry.release(contactIdOfService(parts, id), rightsOf(call)))) throw noSuchService(id);
   });
-  put(`service/maintenance/${NAME}`, async (asked, query) => {
-    const [id, reason] = [nameIn(asked), reasonIn(query)];
-    const isKnown = await registry.setMaintenance(contactIdOfService(parts, id), reason, rightsOf(asked));
+  put(`service/maintenance/${NAME}`, async (call, query) => {
+    const [id, reason] = [call.name, reasonIn(query)];
+    const isKnown = await registry.setMaintenance(contactIdOfService(parts, id), reason, rightsOf(call));
     if (!isKnown) throw noSuchService(id);
   });
-  put('maintenance', (asked, query) => {
-    if (!callerOf(asked.env.incoming).mayWrite) throw new DisgoverError('FORBIDDEN', 'needs write');
+  put('maintenance', (call, query) => {
+    if (!call.caller.mayWrite) throw new DisgoverError('FORBIDDEN', 'needs write');
     return registry.setAgentMaintenance(reasonIn(query));
   });
 
-  put('check/register', async (asked) => {
-    const fields: Fields = new Fields(bodyOf(asked));
+  put('check/register', async (call) => {
+    const fields: Fields = new Fields(call.body());
     const serviceId =
       fields.text('ServiceID') ?? fields.refuse('ServiceID is missing: checks of a node are not supported');
     const check = readCheck(fields);
     const added = { id: check.name ?? fields.refuse('Name is missing'), ...check };
-    const isKnown = await registry.setCheck(contactIdOfService(parts, serviceId), added, rightsOf(asked));
+    const isKnown = await registry.setCheck(contactIdOfService(parts, serviceId), added, rightsOf(call));
     if (!isKnown) throw noSuchService(serviceId);
   });
-  put(`check/deregister/${NAME}`, async (asked) => {
-    const checkId = nameIn(asked);
+  put(`check/deregister/${NAME}`, async (call) => {
+    const checkId = call.name;
     const isKnown = await writeEach(holdersOf(parts, checkId), (id) =>
-      registry.removeCheck(id, checkId, rightsOf(asked)),
+      registry.removeCheck(id, checkId, rightsOf(call)),
     );
     if (!isKnown) throw new DisgoverError('CONTACT_NOT_FOUND', `no check has the id ${quote(checkId)}`);
   });
-  put(`check/update/${NAME}`, (asked) => {
-    const fields: Fields = new Fields(bodyOf(asked));
-    return report(asked, statusIn(fields) ?? fields.refuse('Status is missing'), fields.text('Output'));
+  put(`check/update/${NAME}`, (call) => {
+    const fields: Fields = new Fields(call.body());
+    return report(call, statusIn(fields) ?? fields.refuse('Status is missing'), fields.text('Output'));
   });
   for (const [word, status] of Object.entries(REPORTS))
-    put(`check/${word}/${NAME}`, (asked, query) => report(asked, status, query.get('note') || undefined));
+    put(`check/${word}/${NAME}`, (call, query) => report(call, status, query.get('note') || undefined));
 
-  async function report(asked: Asked, status: CheckStatus, output: string | undefined): Promise<void> {
-    const [check, rights] = [nameIn(asked), rightsOf(asked)];
+  async function report(call: Call, status: CheckStatus, output: string | undefined): Promise<void> {
+    const [check, rights] = [call.name, rightsOf(call)];
     const ids = holdersOf(parts, check);
     const isKnown =
       ids.size === 0
@@ -121,8 +121,6 @@ async function writeEach(
   return isWritten;
 }
 
-const bodyOf = ({ env }: Asked) => readObject(bytesOf(env.incoming));
-
 /** `undefined` ends the maintenance. */
 function reasonIn(query: URLSearchParams): string | undefined {
   if (!query.get('enable')) refuseQuery('enable is missing: send enable=true or enable=false');
@@ -130,12 +128,6 @@ function reasonIn(query: URLSearchParams): string | undefined {
 }
 
 /** The token decides which services a client may change, and its address which hosts it may check. */
-function rightsOf({ env }: Asked) {
-  return {
-    from: env.incoming.socket.remoteAddress,
-    authorize(contact: Contact): void {
-      const refusal = callerOf(env.incoming).refusalOf(contact);
-      if (refusal !== undefined) throw DisgoverError.from(refusal);
-    },
-  };
+function rightsOf(call: Call) {
+  return { from: call.client, authorize: (contact: Contact) => call.checkMayRegister(contact) };
 }
