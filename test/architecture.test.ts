@@ -355,6 +355,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
     reserved(
       ['lru-cache'],
       'arbiters/lib/recent.ts',
+      'src/agent/http/interop/consul/answer-cache.ts',
       'src/dht/contacts/',
       'src/dht/routing/',
       'src/net/session/',

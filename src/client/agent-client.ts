@@ -202,7 +202,7 @@ export class AgentClient {
    * @throws AgentError `ERR_HOSTED_ELSEWHERE` if a program hosts it with the library.
    */
   async deregister(id: IdInput, call: CallOptions = {}): Promise<boolean> {
-    return isFound(this.#connection.json(`contacts/${segment(id)}`, { ...call, method: 'DELETE' }));
+    return this.#isFound(`contacts/${segment(id)}`, { ...call, method: 'DELETE' });
   }
 
   /**
@@ -214,16 +214,12 @@ export class AgentClient {
     { reason, ...call }: CallOptions & { readonly reason?: string | undefined } = {},
   ): Promise<boolean> {
     const path = `contacts/${segment(id)}/maintenance`;
-    return isFound(
-      this.#connection.json(path, { ...call, method: 'PUT', query: { reason: reason || undefined } }),
-    );
+    return this.#isFound(path, { ...call, method: 'PUT', query: { reason: reason || undefined } });
   }
 
   /** Resolves and rejects as `startMaintenance`. */
   async endMaintenance(id: IdInput, call: CallOptions = {}): Promise<boolean> {
-    return isFound(
-      this.#connection.json(`contacts/${segment(id)}/maintenance`, { ...call, method: 'DELETE' }),
-    );
+    return this.#isFound(`contacts/${segment(id)}/maintenance`, { ...call, method: 'DELETE' });
   }
 
   /** Takes all present and later contacts of this agent out of lists and finds. Needs the scope `write`. */
@@ -250,9 +246,7 @@ export class AgentClient {
 
   /** Sets the status of a TTL check until the next report or renewal. False if this agent lacks it. */
   async report(id: IdInput, report: Report, call: CallOptions = {}): Promise<boolean> {
-    return isFound(
-      this.#connection.json(`contacts/${segment(id)}/report`, { ...call, method: 'POST', body: report }),
-    );
+    return this.#isFound(`contacts/${segment(id)}/report`, { ...call, method: 'POST', body: report });
   }
 
   async services({ health, ...call }: HealthFilter & CallOptions = {}): Promise<readonly ServiceSummary[]> {
@@ -397,6 +391,11 @@ export class AgentClient {
     return (await this.#connection.json<Record<string, Value>>(path, { ...request, field }))[field] as Value;
   }
 
+  /** Resolves to false if the agent lacks the contact. */
+  async #isFound(path: string, request: Request): Promise<boolean> {
+    return (await unlessUnknown(this.#connection.exchange(path, request))) !== undefined;
+  }
+
   /** Sends the time limit along, so that the agent can answer how far the lookup came. */
   #lookUp<Answer>(
     path: string,
@@ -418,10 +417,6 @@ const segment = (id: IdInput) => encodeURIComponent(contactIdOf(id));
 function nameSegment(name: string): string {
   if (!/^\.{0,2}$/.test(name)) return encodeURIComponent(name);
   throw new DisgoverError('BAD_ID', `expected the name or id of a node, got ${quote(name)}`);
-}
-
-async function isFound(answer: Promise<unknown>): Promise<boolean> {
-  return (await unlessUnknown(answer.then(() => true))) ?? false;
 }
 
 async function unlessUnknown<Answer>(

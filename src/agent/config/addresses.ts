@@ -1,5 +1,6 @@
 // Checks that the agent can listen at its addresses, and that other nodes can dial the advertised ones.
 
+import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { endpoint, isLoopback, isWildcard } from '../../base/address/host.js';
 import type { DisgoverError } from '../../base/errors.js';
@@ -37,18 +38,14 @@ export async function checkAddresses(
     findings.refuse(conflict.includes('dns') ? 'dns.listen' : 'listen', 'PORT_CONFLICT', conflict);
   if (listeners.some(needsRoot)) findings.notes.push(RUNNING_AS_ROOT);
   if (isRunning === true || findings.problems.length > 0) return;
-  for (const one of listeners)
-    await findings.try(
-      one.type === 'http' || one.type === 'dns' ? `${one.type}.listen` : 'listen',
-      async () => {
-        try {
-          await checkAvailable(one);
-        } catch (error) {
-          if (isRunning === false || (error as DisgoverError).fault !== 'ADDRESS_IN_USE') throw error;
-          findings.notes.push(`${urlOf(one)} is in use: by this agent, if it runs`);
-        }
-      },
-    );
+  for (const one of listeners) {
+    const key = one.type === 'http' || one.type === 'dns' ? (`${one.type}.listen` as const) : 'listen';
+    const unlessOwn = (error: DisgoverError) => {
+      if (isRunning === false || error.fault !== 'ADDRESS_IN_USE') throw error;
+      findings.notes.push(`${urlOf(one)} is in use: by this agent, if it runs`);
+    };
+    await findings.try(key, () => checkAvailable(one).catch(unlessOwn));
+  }
 }
 
 const urlOf = ({ type, host, port }: Listener) => `${type}://${endpoint(host, port)}`;
@@ -67,11 +64,8 @@ function conflictAmong(listeners: readonly Listener[]): string | undefined {
 async function checkAvailable(listener: Listener): Promise<void> {
   const { host, port } = listener;
   const server = createServer();
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', (cause: NodeJS.ErrnoException) => {
-      if (['EMFILE', 'ENFILE'].includes(cause.code ?? '')) return reject(cause);
-      reject(listenError(cause, urlOf(listener)));
-    });
-    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve()));
+  await once(server.listen({ host, port, exclusive: true }), 'listening').catch((cause) => {
+    throw ['EMFILE', 'ENFILE'].includes(cause.code) ? cause : listenError(cause, urlOf(listener));
   });
+  await once(server.close(), 'close');
 }

@@ -111,7 +111,7 @@ async function optionsOf(
     most: settings['orders.most'],
     shards: settings['orders.shards'],
   });
-  const options = {
+  return defined({
     control: control === 'sqlite' ? `sqlite:${join(dataDir ?? '', 'control.db')}` : control,
     joins,
     readers: settings.readers,
@@ -134,8 +134,7 @@ async function optionsOf(
     probeMs: settings['intervals.heartbeat'],
     compareMs: settings['intervals.gossip'],
     beaconMs: settings['intervals.beacon'],
-  };
-  return defined(options);
+  });
 }
 
 /** Refuses checks of addresses that the agent would not probe. */

@@ -11,7 +11,7 @@ import { serverTls } from '../http/encryption.js';
 import { parseTokens, type Token } from '../http/guards/tokens.js';
 import type { HttpLimits, HttpOptions } from '../http/options.js';
 import type { Findings } from './findings.js';
-import { type KeyName, nameOfLimit, type Settings } from './keys.js';
+import { type KeyName, type Settings, snakeCase } from './keys.js';
 
 export const DEFAULT_HTTP = { host: '127.0.0.1', port: 8_642 };
 /** Enough for 10,000 tokens. */
@@ -93,5 +93,5 @@ function limitsOf(settings: Settings, findings: Findings): HttpLimits {
 }
 
 function keyOf(name: keyof HttpLimits): Extract<KeyName, `limits.${string}`> {
-  return `limits.${nameOfLimit(name)}` as ReturnType<typeof keyOf>;
+  return `limits.${snakeCase(name)}` as ReturnType<typeof keyOf>;
 }

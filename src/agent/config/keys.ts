@@ -65,13 +65,13 @@ const toggle = (about: Omit<About, 'example'>) =>
   one(boolean, { default: '`false`', example: 'true', ...about });
 
 /** `bodyBytes` → `body_bytes`. */
-export function nameOfLimit<Name extends keyof HttpLimits>(name: Name): string {
+export function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
 const ofHttp = (name: keyof HttpLimits, min: number, about: string): Key<number> =>
   one(limit(min), {
-    flag: `--limit-${nameOfLimit(name).replaceAll('_', '-')} <number>`,
+    flag: `--limit-${snakeCase(name).replaceAll('_', '-')} <number>`,
     about,
     default: `\`${limits.http[name]}\``,
     example: String(limits.http[name] * 2),

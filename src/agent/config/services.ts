@@ -7,6 +7,7 @@ import { unknownName } from '../../base/option-names.js';
 import { endpointOf } from '../../resolve/endpoint.js';
 import { type Check, fields, PROBED_KINDS, readChecks } from '../registry/check.js';
 import { checkService, type DeclaredService } from '../registry/declared.js';
+import { snakeCase } from './keys.js';
 import { integer, type Kind, text, type Where } from './kinds.js';
 import type { Place, Problem } from './problem.js';
 
@@ -47,7 +48,6 @@ const tableOfTexts: Read = (value, where) => {
   for (const one of Object.values(table(value, where) as Table)) text.read(one, where);
   return value;
 };
-const snakeCase = (name: string) => name.replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
 
 const ofService: Readonly<Record<string, Read>> = {
   ...{ name: text.read, id: text.read, address, url: address, port, weight: port },

@@ -1,9 +1,9 @@
 // Generates the OpenAPI 3.1 document from the table of routes.
 
 import { version } from '../version.js';
-import { json } from './answer.js';
+import { jsonText } from './answer.js';
 import type { Parameters } from './query.js';
-import { type Answer, type Route, route } from './route.js';
+import { type Route, route } from './route.js';
 import { contact, id, member, object, openObject, type Schema, text } from './schemas.js';
 
 const failure = object({
@@ -22,15 +22,15 @@ const named = new Map<unknown, string>([
 
 /** `table`: all routes, including this one. */
 export function openApiRoute(table: () => readonly Route[]): Route {
-  let document: object | undefined;
+  let document: string | undefined;
   return route({
     method: 'GET',
     path: '/v1/openapi.json',
     summary: 'This document.',
     answers: { 200: { description: 'OpenAPI 3.1.', schema: openObject({ openapi: text }) } },
     run: () => {
-      document ??= documentOf(table());
-      return json(document);
+      document ??= `${JSON.stringify(documentOf(table()), refer)}\n`;
+      return jsonText(document);
     },
   });
 }
@@ -41,7 +41,8 @@ function documentOf(table: readonly Route[]): object {
     const path = one.path.replace(/:(\w+)/g, '{$1}');
     paths[path] = { ...paths[path], [one.method.toLowerCase()]: operationOf(one) };
   }
-  const schemas = Array.from(named, ([schema, name]) => [name, inner(schema as Schema)]);
+  // Copies, so that the definitions do not become references to themselves.
+  const schemas = Array.from(named, ([schema, name]) => [name, { ...(schema as Schema) }]);
   return {
     openapi: '3.1.0',
     info: {
@@ -57,7 +58,7 @@ function documentOf(table: readonly Route[]): object {
     components: {
       schemas: Object.fromEntries(schemas),
       responses: {
-        Failure: { description: 'What is wrong.', ...contentOf({ description: '', schema: failure }) },
+        Failure: { description: 'What is wrong.', ...contentOf(failure) },
       },
       securitySchemes: {
         token: {
@@ -71,19 +72,15 @@ function documentOf(table: readonly Route[]): object {
 }
 
 function operationOf({ method, path, summary, parameter, query = {}, body, answers }: Route): object {
-  const responses = Object.entries(answers).map(([status, answer]) => [
+  const responses = Object.entries(answers).map(([status, { description, headers, schema, otherTypes }]) => [
     status,
-    {
-      description: answer.description,
-      ...(answer.headers && { headers: headersOf(answer.headers) }),
-      ...contentOf(answer),
-    },
+    { description, headers: headers && headersOf(headers), ...(schema && contentOf(schema, otherTypes)) },
   ]);
   return {
     operationId: operationIdOf(method, path),
     summary,
     parameters: [...parametersInPath(path, parameter), ...parametersInQuery(query)],
-    ...(body && { requestBody: { required: true, ...contentOf({ description: '', schema: body }) } }),
+    ...(body && { requestBody: { required: true, ...contentOf(body) } }),
     responses: { ...Object.fromEntries(responses), default: { $ref: '#/components/responses/Failure' } },
   };
 }
@@ -102,7 +99,7 @@ function parametersInPath(path: string, schema: Schema | undefined): object[] {
     name,
     in: 'path',
     required: true,
-    schema: refer(schema ?? (name === 'id' ? id : text)),
+    schema: schema ?? (name === 'id' ? id : text),
   }));
 }
 
@@ -121,20 +118,13 @@ function headersOf(headers: Readonly<Record<string, string>>): object {
   );
 }
 
-function contentOf({ schema, otherTypes = [] }: Answer): object {
-  if (schema === undefined) return {};
+function contentOf(schema: Schema, otherTypes: readonly string[] = []): object {
   const others = otherTypes.map((type) => [type, { schema: text }]);
-  return { content: { 'application/json': { schema: refer(schema) }, ...Object.fromEntries(others) } };
+  return { content: { 'application/json': { schema }, ...Object.fromEntries(others) } };
 }
 
-/** Replaces named schemas by references, at any depth. */
-function refer(schema: unknown): unknown {
-  const name = named.get(schema);
-  return name === undefined ? inner(schema) : { $ref: `#/components/schemas/${name}` };
-}
-
-function inner(schema: unknown): unknown {
-  if (Array.isArray(schema)) return schema.map(refer);
-  if (typeof schema !== 'object' || schema === null) return schema;
-  return Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, refer(value)]));
+/** A replacer for `JSON.stringify`: it writes references in place of the named schemas. */
+function refer(_key: string, value: unknown): unknown {
+  const name = named.get(value);
+  return name === undefined ? value : { $ref: `#/components/schemas/${name}` };
 }

@@ -12,8 +12,8 @@ import { type ChangeType, changeTypes } from './watch/change-filter.js';
 export interface Parameter<Value> {
   readonly description: string;
   readonly schema: Schema;
-  /** `given`: all values of the parameter, at least one. Throws `Wrong` for an invalid value. */
-  readonly read: (given: readonly string[]) => Value;
+  /** `given`: all values of the parameter, at least one. `refuse` throws the error for an invalid one. */
+  readonly read: (given: readonly string[], refuse: (expected: string) => never) => Value;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: any type of value
@@ -21,14 +21,6 @@ export type Parameters = Readonly<Record<string, Parameter<any>>>;
 export type Values<Query extends Parameters> = {
   readonly [Name in keyof Query]?: Query[Name] extends Parameter<infer Value> ? Value : never;
 };
-
-/** Thrown for an invalid value. `right` describes valid ones. */
-class Wrong {
-  readonly right: string;
-  constructor(right: string) {
-    this.right = right;
-  }
-}
 
 /** @throws DisgoverError `ERR_UNKNOWN_QUERY`, `ERR_BAD_QUERY`. */
 export function readQuery<Query extends Parameters>(url: string, known: Query): Values<Query> {
@@ -41,25 +33,17 @@ export function readQuery<Query extends Parameters>(url: string, known: Query): 
     if (parameter === undefined)
       throw new DisgoverError('UNKNOWN_QUERY', unknownName('parameter', name, Object.keys(known)));
     const all = given.getAll(name);
-    try {
-      values[name] = parameter.read(all);
-    } catch (error) {
-      if (!(error instanceof Wrong)) throw error;
-      throw new DisgoverError(
-        'BAD_QUERY',
-        `${name} must be ${error.right}, got ${all.map((one) => quote(one)).join(' and ')}`,
-      );
-    }
+    values[name] = parameter.read(all, (expected) => {
+      const got = all.map((one) => quote(one)).join(' and ');
+      throw new DisgoverError('BAD_QUERY', `${name} must be ${expected}, got ${got}`);
+    });
   }
   return values as Values<Query>;
 }
 
-function once<Value>(read: (text: string) => Value | undefined, right: string): Parameter<Value>['read'] {
-  return ([text = '', ...others]) => {
-    const value = others.length > 0 ? undefined : read(text);
-    if (value === undefined) throw new Wrong(others.length > 0 ? `${right}, once` : right);
-    return value;
-  };
+function once<Value>(read: (text: string) => Value | undefined, expected: string): Parameter<Value>['read'] {
+  return ([text = '', ...others], refuse) =>
+    others.length > 0 ? refuse(`${expected}, once`) : (read(text) ?? refuse(expected));
 }
 
 export function integer(
@@ -107,10 +91,9 @@ export const where: Parameter<readonly Condition[]> = {
   description:
     'Only contacts with this value in a field: `service=printing`, `data.room=7`. Repeatable: all must hold.',
   schema: { type: 'array', items: { type: 'string', pattern: '^[^=]+=' } },
-  read: (given) =>
+  read: (given, refuse) =>
     given.map((text) => {
-      const condition = parseCondition(text);
-      if (condition === undefined) throw new Wrong('FIELD=VALUE, such as data.room=7');
+      const condition = parseCondition(text) ?? refuse('FIELD=VALUE, such as data.room=7');
       if (condition[0] === 'id') checkId(condition[1]);
       return condition;
     }),

@@ -1,10 +1,10 @@
 // Metrics of the agent's node and its cluster.
 
+import { memberStates } from '../../cluster/member-states.js';
 import { failingCounts } from '../failing-counts.js';
 import type { AgentParts } from '../parts.js';
 import { whyMinority } from '../readiness.js';
 
-const STATES = ['alive', 'suspect', 'dead', 'left'] as const;
 const HEALTH_STATES = ['warning', 'critical', 'maintenance'] as const;
 const CONTROL_STATES = ['none', 'guest', 'refused', 'normal', 'degraded'] as const;
 /** Clients choose the names of services. Only those with the most failing instances become labels. */
@@ -13,7 +13,7 @@ const MAX_SERVICES = 100;
 export function addNodeMetrics({ metrics, node, cluster, registry, store, whyNotReady }: AgentParts): void {
   metrics.gauges('members', 'state', 'Members of the cluster by state, this one included.', () => {
     const members = cluster.members();
-    return STATES.map((state) => [state, members.filter((member) => member.state === state).length]);
+    return memberStates.map((state) => [state, members.filter((member) => member.state === state).length]);
   });
   metrics.gauge('contacts', 'Entities that the living members have registered.', () => cluster.size);
   metrics.gauges(

@@ -46,7 +46,8 @@ export function unmappedIp(bytes: Uint8Array): Uint8Array {
 
 function parseIPv4(text: string): Uint8Array | undefined {
   const parts = IPV4.exec(text);
-  return parts === null ? undefined : new Uint8Array(parts.slice(1).map(Number));
+  if (parts === null) return undefined;
+  return Uint8Array.of(Number(parts[1]), Number(parts[2]), Number(parts[3]), Number(parts[4]));
 }
 
 function parseIPv6(text: string): Uint8Array | undefined {

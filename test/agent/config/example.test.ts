@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { exampleOfConfiguration, tableOfKeys } from '../../../src/agent/config/example.js';
-import { keyNames, nameOfLimit } from '../../../src/agent/config/keys.js';
+import { keyNames, snakeCase } from '../../../src/agent/config/keys.js';
 import { readSettings } from '../../../src/agent/config/settings.js';
 import { limits } from '../../../src/base/limits.js';
 
@@ -25,9 +25,7 @@ describe('the example configuration', () => {
   });
 
   it('has each limit of the HTTP interface', () => {
-    const names = Object.keys(limits.http).map(
-      (name) => `limits.${nameOfLimit(name as keyof typeof limits.http)}`,
-    );
+    const names = Object.keys(limits.http).map((name) => `limits.${snakeCase(name)}`);
     expect(keyNames.filter((name) => name.startsWith('limits.'))).to.deep.equal(names);
   });
 });

@@ -54,18 +54,9 @@ export const controlRoutes: readonly Route[] = [
       return json({ entries: await controller.entries(from, limit) });
     },
   }),
-  decision('approve', 'Admits a node, whether it is waiting or joins later.', async (controller, node) => ({
-    node,
-    member: await controller.approve(node),
-  })),
-  decision('deny', 'Keeps a node out until it is approved.', async (controller, node) => {
-    await controller.deny(node);
-    return { node };
-  }),
-  decision('remove', 'Excludes a member until it is approved again.', async (controller, node) => {
-    await controller.remove(node);
-    return { node };
-  }),
+  decision('approve', 'Admits a node, whether it is waiting or joins later.'),
+  decision('deny', 'Keeps a node out until it is approved.'),
+  decision('remove', 'Excludes a member until it is approved again.'),
   route({
     method: 'POST',
     path: '/v1/control/epoch',
@@ -78,11 +69,7 @@ export const controlRoutes: readonly Route[] = [
   }),
 ];
 
-function decision(
-  verb: Verb,
-  summary: string,
-  decide: (controller: Controller, node: string) => Promise<object>,
-): Route {
+function decision(verb: Verb, summary: string): Route {
   return route({
     method: 'POST',
     path: `/v1/control/${verb}/:id`,
@@ -99,7 +86,9 @@ function decision(
       call.checkIsAdmin();
       const controller = controllerOf(parts);
       const wanted = { verb, text: call.idText, mustBeKnown: call.query.known === true };
-      return json(await decide(controller, targetOf(wanted, parts.cluster, controller)));
+      const node = targetOf(wanted, parts.cluster, controller);
+      // Only `approve` resolves to a member number.
+      return json({ node, member: await controller[verb](node) });
     },
   });
 }

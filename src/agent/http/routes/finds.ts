@@ -1,6 +1,7 @@
 // Routes that look an id or a name up in the whole network.
 
 import { parseAge } from '../../../base/duration.js';
+import { defined } from '../../defined.js';
 import type { AgentParts } from '../../parts.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
@@ -31,13 +32,7 @@ function found(call: Call<Query>, parts: AgentParts): Reply | Promise<Reply> {
 
 async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts): Promise<Reply> {
   const { fresh = false, alive = false, maxAge, timeout } = call.query;
-  const options = {
-    signal: call.signal,
-    fresh,
-    alive,
-    ...(maxAge !== undefined && { maxAgeMs: maxAge }),
-    ...(timeout && { timeoutMs: timeout }),
-  };
+  const options = defined({ signal: call.signal, fresh, alive, maxAgeMs: maxAge, timeoutMs: timeout });
   const contact = await registry.find(call.id, options);
   return contactAnswer(call, cluster, contact, call.query.health);
 }
@@ -92,6 +87,6 @@ export const findRoutes: readonly Route[] = [
       },
     },
     run: async ({ id, query, signal }, { node }) =>
-      json(await node.trace(id, { signal, ...(query.timeout && { timeoutMs: query.timeout }) })),
+      json(await node.trace(id, defined({ signal, timeoutMs: query.timeout }))),
   }),
 ];

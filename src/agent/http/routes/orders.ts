@@ -1,6 +1,7 @@
 // Routes of the replica groups (orders).
 
 import { DisgoverError } from '../../../base/errors.js';
+import type { Orders } from '../../../client/control.js';
 import type { Cluster, Order } from '../../../cluster/index.js';
 import type { AgentParts } from '../../parts.js';
 import { json } from '../answer.js';
@@ -9,10 +10,8 @@ import type { Reply } from '../reply.js';
 import { type Route, route } from '../route.js';
 import { contact, count, listOf, object, office, order, text } from '../schemas.js';
 
-export type OrdersState = 'none' | 'forming' | 'established' | 'degraded';
-
 /** `established`: there are at least two living members, and each order has a living herald. */
-function stateOf(cluster: Pick<Cluster, 'control' | 'members'>, orders: readonly Order[]): OrdersState {
+function stateOf(cluster: Pick<Cluster, 'control' | 'members'>, orders: readonly Order[]): Orders['state'] {
   const { control } = cluster;
   if (orders.length === 0) return 'none';
   if (control.state === 'degraded') return 'degraded';

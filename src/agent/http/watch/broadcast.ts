@@ -61,10 +61,6 @@ export class Broadcast {
     this.#runtime = runtime;
   }
 
-  get size(): number {
-    return this.#watchers.size;
-  }
-
   /**
    * Sends the changes since `after`, or by default the whole list, and then each new change. Resolves when
    * the first events are written. @throws DisgoverError `ERR_REVISION_GONE`.

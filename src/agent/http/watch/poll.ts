@@ -2,7 +2,8 @@
 
 import { DisgoverError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
-import type { Cluster } from '../../../cluster/index.js';
+import { onAbort } from '../../../base/runtime/abort.js';
+import { firstEvent } from '../../../base/runtime/first-event.js';
 import type { AgentParts } from '../../parts.js';
 import { textOfJson } from '../answer.js';
 import { shownChange } from '../shown.js';
@@ -31,18 +32,9 @@ export async function poll(
     next = last ?? changes.last;
     if (wanted.length > 0 || signal.aborted || changes.isEnded)
       return textOfJson({ changes: wanted.map(shownChange), next });
-    await nextChange(changes, signal);
+    await firstEvent(
+      (wake) => changes.onNext(wake),
+      (wake) => onAbort(signal, wake),
+    );
   }
-}
-
-function nextChange(changes: Cluster['changes'], signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      removeNext();
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const removeNext = changes.onNext(end);
-    signal.addEventListener('abort', end);
-  });
 }

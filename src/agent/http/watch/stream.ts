@@ -41,17 +41,13 @@ export async function stream(
 
 class Stream implements Watcher {
   readonly filter: ChangeFilter;
+  taken = 0;
   readonly #outgoing: ServerResponse;
   #rest: Buffer | undefined;
-  #parts = 0;
 
   constructor(outgoing: ServerResponse, filter: ChangeFilter) {
     this.#outgoing = outgoing;
     this.filter = filter;
-  }
-
-  get taken(): number {
-    return this.#parts;
   }
 
   write(events: Buffer): boolean {
@@ -67,7 +63,7 @@ class Stream implements Watcher {
     while (this.#rest !== undefined) {
       const part = this.#rest.subarray(0, PART_BYTES);
       this.#rest = part.length < this.#rest.length ? this.#rest.subarray(PART_BYTES) : undefined;
-      this.#parts++;
+      this.taken++;
       if (!this.#outgoing.write(part)) return false;
     }
     return true;

@@ -14,7 +14,7 @@ import { type Catalog, topics } from './catalog.js';
 import { DATACENTER, type Host, hostOf, type Instance, ownInstance } from './instance.js';
 import { noSuchService, recordOf } from './own-records.js';
 import { filterIn, indexHeaders, NAME, nextChange, queryOf } from './request.js';
-import { checksOf, type HealthCheck, maintenanceChecksOf, memberOf, SAMPLE } from './shapes.js';
+import { checksOf, type HealthCheck, maintenanceChecksOf, memberOf, SAMPLE, SAMPLE_CHECK } from './shapes.js';
 import { indexOfTime } from './topics.js';
 
 /** The statuses of `agent/health/service`, the worst first, each with its HTTP status. */
@@ -48,7 +48,7 @@ export function addAgentReads(add: AddRoute, parts: HttpParts, catalog: () => Ca
     return longJson(ownInstances(), write, { around: ['{', '}'] });
   });
   add('GET', '/v1/agent/checks', (call) => {
-    const filter = filterIn(queryOf(call), checksOf(SAMPLE)[0] as HealthCheck);
+    const filter = filterIn(queryOf(call), SAMPLE_CHECK);
     return longJson(ownChecks(filter), (check) => entryOf(check.CheckID, check), { around: ['{', '}'] });
   });
   add('GET', `/v1/agent/service/${NAME}`, async (call) => {

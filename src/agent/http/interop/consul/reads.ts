@@ -2,13 +2,21 @@
 
 import { jsonText, textOfJson } from '../../answer.js';
 import type { AddRoute } from '../../dispatch.js';
-import { inTurns } from '../../long-list.js';
+import { inTurns, longBytes } from '../../long-list.js';
 import type { HttpParts } from '../../parts.js';
 import { AnswerCache } from './answer-cache.js';
 import { type Catalog, topics } from './catalog.js';
 import type { Host, Instance } from './instance.js';
 import { filterIn, flagIn, indexHeaders, indexIn, NAME, nextChange, queryOf } from './request.js';
-import { catalogOf, checksOf, type HealthCheck, healthOf, nodeChecksOf, SAMPLE } from './shapes.js';
+import {
+  catalogOf,
+  checksOf,
+  type HealthCheck,
+  healthOf,
+  nodeChecksOf,
+  SAMPLE,
+  SAMPLE_CHECK,
+} from './shapes.js';
 
 /** Writes the answer. It must copy what it needs of the catalog before its first `await`. */
 type Write = (query: URLSearchParams, name: string) => Promise<Buffer>;
@@ -17,7 +25,6 @@ type Write = (query: URLSearchParams, name: string) => Promise<Buffer>;
 const SELECTING = ['tag', 'passing', 'node-meta', 'filter', 'near'];
 /** Instances that are written at once, in about a millisecond. */
 const SLICE = 200;
-const SAMPLE_CHECK = checksOf(SAMPLE)[0] as HealthCheck;
 
 export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => Catalog): void {
   const cache = new AnswerCache();
@@ -172,18 +179,13 @@ export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => 
     return joined(items, (slice) => JSON.stringify(shape(slice)).slice(1, -1), '[', ']');
   }
 
-  async function joined<Item>(
+  function joined<Item>(
     items: readonly Item[],
     write: (slice: readonly Item[]) => string,
     before: string,
     after: string,
-  ): Promise<Buffer> {
-    const buffers = [Buffer.from(before)];
-    for await (const slice of slices(items)) {
-      const text = write(slice);
-      if (text !== '') buffers.push(Buffer.from(buffers.length === 1 ? text : `,${text}`));
-    }
-    return Buffer.concat([...buffers, Buffer.from(`${after}\n`)]);
+  ) {
+    return longBytes(slices(items), write, { before, between: ',', after: `${after}\n` });
   }
 
   function slices<Item>(items: readonly Item[]): AsyncIterable<readonly Item[]> {

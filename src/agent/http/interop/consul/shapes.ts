@@ -108,3 +108,4 @@ export const SAMPLE: Instance = {
   checks: [SERF_HEALTH],
   server: undefined,
 };
+export const SAMPLE_CHECK = checkOf(SERF_HEALTH, SAMPLE.host);
