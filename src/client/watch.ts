@@ -1,11 +1,11 @@
 // Follows the changes of the cluster, also through restarts of the agent.
 
-import { createParser } from 'eventsource-parser';
 import { DisgoverError } from '../base/errors.js';
 import { onAbort } from '../base/runtime/abort.js';
 import { AgentError, isTransient } from './agent-error.js';
 import type { CallOptions, Connection, Query } from './connection.js';
 import type { AgentChange } from './entry.js';
+import { EventStream } from './event-stream.js';
 import { Deadline, sleep } from './timing.js';
 
 export interface WatchOptions extends Pick<CallOptions, 'timeoutMs'> {
@@ -79,15 +79,12 @@ async function* changesOf(
       isKnown = true;
       onConnect?.();
       const reader = (response.body as NonNullable<typeof response.body>).getReader();
-      const decoder = new TextDecoder();
-      const events: string[] = [];
-      const parser = createParser({ onEvent: ({ data }) => events.push(data) });
+      const events = new EventStream();
       for (;;) {
         deadline.set(SILENCE_MS, 'the agent is silent');
         const { value } = await reader.read();
         if (value === undefined) break;
-        parser.feed(decoder.decode(value, { stream: true }));
-        for (const data of events.splice(0)) {
+        for (const data of events.read(value)) {
           const change: AgentChange = JSON.parse(data);
           last = change.number;
           pauseMs = FIRST_PAUSE_MS;
