@@ -84,7 +84,7 @@ async function* changesOf(
         deadline.set(SILENCE_MS, 'the agent is silent');
         const { value } = await reader.read();
         if (value === undefined) break;
-        for (const { data } of events.read(value)) {
+        for (const data of events.read(value)) {
           const change: AgentChange = JSON.parse(data);
           last = change.number;
           pauseMs = FIRST_PAUSE_MS;

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { EventStream, type ServerEvent } from '../../src/client/event-stream.js';
+import { EventStream } from '../../src/client/event-stream.js';
 
 const utf8 = new TextEncoder();
-const eventsOf = (...chunks: readonly Uint8Array[]): ServerEvent[] => {
+const eventsOf = (...chunks: readonly Uint8Array[]): string[] => {
   const stream = new EventStream();
   return chunks.flatMap((chunk) => [...stream.read(chunk)]);
 };
@@ -26,14 +26,10 @@ const text = [
   'data: not yet whole',
   '',
 ].join('\n');
-const events = [
-  { id: '7', type: 'registered', data: '{"a":\n"é"}' },
-  { id: '7', type: 'message', data: 'no blank' },
-  { id: '7', type: 'message', data: '' },
-];
+const events = ['{"a":\n"é"}', 'no blank', ''];
 
 describe('EventStream', () => {
-  it('reads events with their id, type and lines of data', () => {
+  it('reads the lines of data of each event', () => {
     expect(eventsOf(utf8.encode(text))).to.deep.equal(events);
   });
 

@@ -1,11 +1,13 @@
 // Routes that look an id or a name up in the whole network.
 
 import { parseAge } from '../../../base/duration.js';
+import { defined } from '../../defined.js';
 import type { AgentParts } from '../../parts.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
 import { contactAnswer } from '../contact-answer.js';
 import { duration, health, yes } from '../query.js';
+import type { Reply } from '../reply.js';
 import { type Route, route } from '../route.js';
 import { contact, count, id, listOf, object, text } from '../schemas.js';
 
@@ -19,7 +21,7 @@ const query = {
 type Query = typeof query;
 const answers = { 200: { description: 'The contact.', schema: contact } };
 
-function found(call: Call<Query>, parts: AgentParts): Response | Promise<Response> {
+function found(call: Call<Query>, parts: AgentParts): Reply | Promise<Reply> {
   const known = call.query.fresh ? undefined : parts.cluster.get(call.id);
   const isUnlisted =
     known === undefined && (call.query.fresh || parts.cluster.healthOf(call.id) === undefined);
@@ -28,15 +30,9 @@ function found(call: Call<Query>, parts: AgentParts): Response | Promise<Respons
     : contactAnswer(call, parts.cluster, known, call.query.health);
 }
 
-async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts): Promise<Response> {
+async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts): Promise<Reply> {
   const { fresh = false, alive = false, maxAge, timeout } = call.query;
-  const options = {
-    signal: call.signal,
-    fresh,
-    alive,
-    ...(maxAge !== undefined && { maxAgeMs: maxAge }),
-    ...(timeout && { timeoutMs: timeout }),
-  };
+  const options = defined({ signal: call.signal, fresh, alive, maxAgeMs: maxAge, timeoutMs: timeout });
   const contact = await registry.find(call.id, options);
   return contactAnswer(call, cluster, contact, call.query.health);
 }
@@ -91,6 +87,6 @@ export const findRoutes: readonly Route[] = [
       },
     },
     run: async ({ id, query, signal }, { node }) =>
-      json(await node.trace(id, { signal, ...(query.timeout && { timeoutMs: query.timeout }) })),
+      json(await node.trace(id, defined({ signal, timeoutMs: query.timeout }))),
   }),
 ];

@@ -1,17 +1,17 @@
 // Routes of the replica groups (orders).
 
 import { DisgoverError } from '../../../base/errors.js';
+import type { Orders } from '../../../client/control.js';
 import type { Cluster, Order } from '../../../cluster/index.js';
 import type { AgentParts } from '../../parts.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
+import type { Reply } from '../reply.js';
 import { type Route, route } from '../route.js';
 import { contact, count, listOf, object, office, order, text } from '../schemas.js';
 
-export type OrdersState = 'none' | 'forming' | 'established' | 'degraded';
-
 /** `established`: there are at least two living members, and each order has a living herald. */
-function stateOf(cluster: Pick<Cluster, 'control' | 'members'>, orders: readonly Order[]): OrdersState {
+function stateOf(cluster: Pick<Cluster, 'control' | 'members'>, orders: readonly Order[]): Orders['state'] {
   const { control } = cluster;
   if (orders.length === 0) return 'none';
   if (control.state === 'degraded') return 'degraded';
@@ -25,7 +25,7 @@ function stateOf(cluster: Pick<Cluster, 'control' | 'members'>, orders: readonly
 const place = object({ shard: count, order: text, 'herald?': contact, term: count });
 const answers = { 200: { description: 'The order that is responsible for the id.', schema: place } };
 
-function where({ id }: Pick<Call, 'id'>, { cluster }: Pick<AgentParts, 'cluster'>): Response {
+function where({ id }: Pick<Call, 'id'>, { cluster }: Pick<AgentParts, 'cluster'>): Reply {
   const found = cluster.orderOf(id);
   if (found === undefined)
     throw new DisgoverError('NO_ORDERS', 'they begin with a control plane: start an agent with --control');

@@ -1,24 +1,22 @@
 // The reads of Consul's catalog and health, with their blocking queries.
 
 import { jsonText, textOfJson } from '../../answer.js';
-import { inTurns } from '../../long-list.js';
+import type { AddRoute } from '../../dispatch.js';
+import { inTurns, longBytes } from '../../long-list.js';
 import type { HttpParts } from '../../parts.js';
 import { AnswerCache } from './answer-cache.js';
 import { type Catalog, topics } from './catalog.js';
 import type { Host, Instance } from './instance.js';
+import { filterIn, flagIn, indexHeaders, indexIn, NAME, nextChange, queryOf } from './request.js';
 import {
-  type Asked,
-  filterIn,
-  flagIn,
-  indexHeaders,
-  indexIn,
-  NAME,
-  nameIn,
-  nextChange,
-  queryOf,
-  type Routes,
-} from './request.js';
-import { catalogOf, checksOf, type HealthCheck, healthOf, nodeChecksOf, SAMPLE } from './shapes.js';
+  catalogOf,
+  checksOf,
+  type HealthCheck,
+  healthOf,
+  nodeChecksOf,
+  SAMPLE,
+  SAMPLE_CHECK,
+} from './shapes.js';
 
 /** Writes the answer. It must copy what it needs of the catalog before its first `await`. */
 type Write = (query: URLSearchParams, name: string) => Promise<Buffer>;
@@ -27,9 +25,8 @@ type Write = (query: URLSearchParams, name: string) => Promise<Buffer>;
 const SELECTING = ['tag', 'passing', 'node-meta', 'filter', 'near'];
 /** Instances that are written at once, in about a millisecond. */
 const SLICE = 200;
-const SAMPLE_CHECK = checksOf(SAMPLE)[0] as HealthCheck;
 
-export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () => Catalog): void {
+export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => Catalog): void {
   const cache = new AnswerCache();
 
   get(`/v1/health/service/${NAME}`, topics.service, (query, name) => {
@@ -80,13 +77,13 @@ export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () =>
   });
 
   function get(path: string, topicOf: string | ((name: string) => string), write: Write): void {
-    routes.get(path, async (asked: Asked) => {
-      const [query, name] = [queryOf(asked), nameIn(asked)];
+    add('GET', path, async (call) => {
+      const [query, name] = [queryOf(call), call.name];
       const topic = typeof topicOf === 'string' ? topicOf : topicOf(name);
       const indexes = catalog().topics;
       await update();
       if (indexIn(query) === indexes.indexOf(topic)) {
-        await nextChange(asked, query, parts, [indexes, topic]);
+        await nextChange(call, query, parts, [indexes, topic]);
         await update();
       }
       const index = indexes.indexOf(topic);
@@ -182,18 +179,13 @@ export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () =>
     return joined(items, (slice) => JSON.stringify(shape(slice)).slice(1, -1), '[', ']');
   }
 
-  async function joined<Item>(
+  function joined<Item>(
     items: readonly Item[],
     write: (slice: readonly Item[]) => string,
     before: string,
     after: string,
-  ): Promise<Buffer> {
-    const buffers = [Buffer.from(before)];
-    for await (const slice of slices(items)) {
-      const text = write(slice);
-      if (text !== '') buffers.push(Buffer.from(buffers.length === 1 ? text : `,${text}`));
-    }
-    return Buffer.concat([...buffers, Buffer.from(`${after}\n`)]);
+  ) {
+    return longBytes(slices(items), write, { before, between: ',', after: `${after}\n` });
   }
 
   function slices<Item>(items: readonly Item[]): AsyncIterable<readonly Item[]> {
