@@ -24,6 +24,7 @@ import { built } from '../support/command.js';
 import { expectCode } from '../support/expect-code.js';
 import { namesAt } from '../support/listed-names.js';
 import { codeIn } from '../support/manual.js';
+import { needs } from '../support/needs.js';
 import { runQuickly } from '../support/quick-command.js';
 import { until } from '../support/until.js';
 import { start } from './http/running-agent.js';
@@ -111,7 +112,8 @@ describe('backups', () => {
     before(built);
     afterEach(() => Promise.all(agents.splice(0).map((agent) => agent.close())));
 
-    it('saves a busy controller, which the manual restores in its running cluster', async () => {
+    it('saves a busy controller, which the manual restores in its running cluster', async function () {
+      needs(this, 'realpath', 'mv', 'cp');
       const options = { dataDir: at('data'), control: `sqlite:${at('data', 'control.db')}` };
       const agent = await start(options);
       const client = new AgentClient({ url: agent.http });

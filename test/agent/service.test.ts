@@ -78,7 +78,7 @@ describe('an agent as a service', () => {
     ['its key', '--key-file "$1/node.key"'],
   ]) {
     it(`exits with 71 if the disk has no room for ${what}`, async function () {
-      needs(this, 'namespaces');
+      needs(this, 'namespaces', 'mount', 'head');
       const fill = 'mount -t tmpfs -o size=4k tmpfs "$1" && head -c 4096 /dev/zero > "$1/full"';
       const script = `${fill} && exec "$2" "$3" agent --http 127.0.0.1:0 ${flags}`;
       const args = ['--mount', 'sh', '-c', script, 'sh', folder, process.execPath, main];

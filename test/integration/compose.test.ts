@@ -19,7 +19,7 @@ interface Service {
 }
 
 describe('packaging/compose.yaml', () => {
-  suiteNeeds('conda:docker-compose', 'namespaces', 'ip', 'curl');
+  suiteNeeds('conda:docker-compose', 'namespaces', 'mount', 'ip', 'curl');
   let containers: Containers | undefined;
   before(built);
   after(() => containers?.remove());

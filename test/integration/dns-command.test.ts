@@ -75,7 +75,7 @@ describe('disgover agent --dns', () => {
   });
 
   describe('as the name server of a machine', () => {
-    suiteNeeds('getent', 'curl', 'ip', 'namespaces');
+    suiteNeeds('getent', 'curl', 'ip', 'namespaces', 'mount', 'mktemp', 'mkfifo', 'rm');
 
     it('answers getent', async () => {
       const script = `ip link set lo up

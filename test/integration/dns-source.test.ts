@@ -13,7 +13,7 @@ describe('a DNS source with a real DNS server', () => {
   let reading: Reading;
 
   before(async function () {
-    needs(this, 'unbound');
+    needs(this, 'unbound', 'unbound-control');
     server = await Unbound.start(ZONE);
     for (const i of [1, 2, 3]) await server.set(`n${i}.${ZONE}.`, `n${i}.${ZONE}. 2 IN A 10.0.0.${i}`);
   });

@@ -9,6 +9,7 @@ import { expect } from 'chai';
 import { Command } from 'commander';
 import { eventNames } from '../../src/dht/events.js';
 import { built, Command as DisgoverCommand, endAll, main } from '../support/command.js';
+import { needs } from '../support/needs.js';
 import { linesOf, readInRoot, root } from '../support/programs.js';
 import { sized } from '../support/size.js';
 
@@ -72,7 +73,8 @@ describe('the documents', () => {
     expect((await linesOf(inline(finding))).join('')).to.include("data: { url: 'http://10.0.0.7:8080' }");
   });
 
-  it('have shell commands that ask an agent', async () => {
+  it('have shell commands that ask an agent', async function () {
+    needs(this, 'curl');
     await built();
     const agent = new DisgoverCommand(['agent', '--json', '--http', '127.0.0.1:0']);
     try {

@@ -111,7 +111,7 @@ describe('Kubernetes with a real kube-apiserver', () => {
   });
 
   it('accepts packaging/kubernetes.yaml, whose three agents form a ready cluster', async function () {
-    needs(this, 'kubectl', 'openssl', 'namespaces', 'ip', 'curl');
+    needs(this, 'kubectl', 'openssl', 'namespaces', 'mount', 'ip', 'curl');
     await built();
     const env = {
       PATH: process.env.PATH,

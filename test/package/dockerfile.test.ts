@@ -8,6 +8,7 @@ import { basename, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
+import { needs } from '../support/needs.js';
 import { readInRoot, root } from '../support/programs.js';
 
 const { NODE_V8_COVERAGE: _, ...outside } = process.env;
@@ -68,7 +69,8 @@ describe('packaging/Dockerfile', function () {
   });
   after(() => rmSync(parent, { recursive: true }));
 
-  it('makes an image whose agent serves its page, stores in the volume, and ends at SIGTERM', async () => {
+  it('makes an image whose agent serves its page, stores in the volume, and ends at SIGTERM', async function () {
+    needs(this, 'mkdir', 'install');
     const { folder, cwd, env, entrypoint } = await build(parent);
     rmSync(join(parent, 'build'), { recursive: true });
     const [program = '', ...args] = [...entrypoint, '--http', '127.0.0.1:0', '--json'];

@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { build } from 'esbuild';
+import { suiteNeeds } from '../support/needs.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const inModules = (path: string) => join(root, 'node_modules', path);
@@ -81,6 +82,7 @@ describe('the package', function () {
   let contents: string[];
   let subPaths: string[];
 
+  suiteNeeds('git', 'cp');
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'disgover-package-'));
     clone = join(folder, 'clone');
@@ -94,7 +96,7 @@ describe('the package', function () {
     subPaths = Object.keys(exports).filter((path) => !path.endsWith('.json'));
   });
 
-  after(() => rm(folder, { recursive: true, force: true }));
+  after(() => folder && rm(folder, { recursive: true, force: true }));
 
   it('contains only the files that users need', () => {
     const needed =

@@ -13,7 +13,7 @@ const settings = ({ http }: Agent) => ({ cwd: root, env: { ...variables, DISGOVE
 
 describe('the examples for an agent', () => {
   it('list servers by curl', async function () {
-    needs(this, 'curl');
+    needs(this, 'curl', 'date');
     await withAgents(1, {}, async ([agent]) => {
       const run = promisify(execFile);
       await run('sh', ['examples/agent/servers.sh', 'web', '10.0.0.7:80'], settings(agent));

@@ -44,7 +44,7 @@ describe('access to etcd', () => {
   });
 
   it('names a gateway that is switched off', async function () {
-    needs(this, 'etcd', 'etcdctl');
+    needs(this, 'etcd');
     const servers = await EtcdServers.one('--enable-grpc-gateway=false');
     const store = etcd({ endpoints: servers.endpoints });
     const { message } = await expectCode(store.read(''), 'ERR_CONTROL_UNAVAILABLE').finally(() =>
@@ -55,7 +55,7 @@ describe('access to etcd', () => {
   });
 
   it('names a gateway that its own server does not trust', async function () {
-    needs(this, 'etcd', 'etcdctl');
+    needs(this, 'etcd');
     const servers = await EtcdServers.one(
       ...['--cert-file', tls('server.crt'), '--key-file', tls('server.key')],
       ...['--client-cert-auth', '--trusted-ca-file', tls('other-ca.crt')],

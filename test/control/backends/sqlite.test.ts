@@ -74,7 +74,8 @@ describe('sqlite', () => {
     expect(await valuesIn(backend)).to.deep.equal(['1', '2']);
   });
 
-  it('has all commits in the file when it closes before another store', async () => {
+  it('has all commits in the file when it closes before another store', async function () {
+    needs(this, 'cp');
     const other = sqlite(file);
     await other.read('');
     await backend.commit(put('1'));
@@ -165,8 +166,8 @@ describe('sqlite', () => {
   });
 
   it('names a full disk, and writes again once there is room', async function () {
+    needs(this, 'namespaces', 'mount');
     const mounted = ['-rm', 'sh', '-c', 'mount -t tmpfs -o size=1m none "$0" && exec "$@"', folder];
-    needs(this, 'namespaces');
     const program = fileURLToPath(new URL('fill-disk.ts', import.meta.url));
     const node = [process.execPath, '--import=tsx/esm', '--conditions=disgover-source'];
     const { stdout } = await execute('unshare', [...mounted, ...node, program, folder]);
