@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import { ENGINE_NODES } from './hops/options.js';
-import { CountingTransport } from './lib/counting-transport.js';
+import { type CountingTransport, counted } from './lib/counting-transport.js';
 import { type Contact, Disgover, memory, SimulatedNetwork, VirtualRuntime } from './lib/disgover.js';
 import { IdealTables } from './lib/ideal-tables.js';
 import { flag, type Given, integer, refuseGiven, seed } from './lib/parameters.js';
@@ -98,7 +98,7 @@ async function inEngine(count: number, entities: number, seed: number, k: number
   const any = () => peers[runtime.integer(peers.length)] as (typeof peers)[number];
 
   const start = async (host: string) => {
-    const transport = new CountingTransport(memory({ network, host, port: 1 }));
+    const transport = counted(memory({ network, host, port: 1 }));
     const seeds: Contact[] = peers.length === 0 ? [] : [any().node.contact];
     const id = Buffer.from(runtime.randomBytes(20)).toString('base64');
     const node = await Disgover.start({ id, transport, runtime, seeds, k, metrics });

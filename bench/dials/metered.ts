@@ -1,6 +1,7 @@
 // A simulated transport that counts what passes over its links, in both directions. Like TCP, its links prove
 // the host of the other end but not its port, so peers dial back.
 
+import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
 import type { Link, Transport } from '../lib/disgover.js';
 import { Kind } from '../lib/internals.js';
 
@@ -18,37 +19,28 @@ export interface Counts {
 const SIGNED = 1;
 
 export function metered(inner: Transport, counts: Counts): Transport {
-  const count = ([kind, how]: Uint8Array) => {
+  const count = (frame: Uint8Array) => {
+    const [kind, how] = frame;
     if (kind === Kind.ping || kind === Kind.findNode) counts.requests++;
     if (kind === Kind.proof && how === SIGNED) counts.signatures++;
+    return frame;
   };
-  const meter = (link: Link): Link => {
-    const [send, open] = [link.send.bind(link), link.open.bind(link)];
-    link.attests = ({ host }) => link.remote.startsWith(`${host}:`);
-    link.send = (frame) => {
-      count(frame);
-      return send(frame);
-    };
-    link.open = (handlers) => {
-      const onFrame = (frame: Uint8Array) => {
-        count(frame);
-        handlers.onFrame(frame);
-      };
-      open({ ...handlers, onFrame });
-    };
-    return link;
-  };
+  const counting = tapped(inner, () => ({ onFrame: count, replace: count }));
   return {
-    name: inner.name,
+    ...counting,
     listen: (onLink) =>
-      inner.listen((link) => {
+      counting.listen((link) => {
         counts.accepts++;
-        onLink(meter(link));
+        onLink(provingHost(link));
       }),
     dial: async (info, options) => {
       counts.dials++;
-      return meter(await inner.dial(info, options));
+      return provingHost(await counting.dial(info, options));
     },
-    close: () => inner.close(),
   };
+}
+
+function provingHost(link: Link): Link {
+  link.attests = ({ host }) => link.remote.startsWith(`${host}:`);
+  return link;
 }

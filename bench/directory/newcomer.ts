@@ -1,7 +1,7 @@
 // A node that joins a member with many registrations, over TCP in one process.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CountingTransport } from '../lib/counting-transport.js';
+import { counted } from '../lib/counting-transport.js';
 import { type Cluster, Disgover, joinCluster, tcp } from '../lib/disgover.js';
 import { EncodedContact } from '../lib/internals.js';
 
@@ -22,7 +22,7 @@ export async function newcomer(rows: number): Promise<Told> {
   const registered = await Promise.all(
     Array.from({ length: rows }, (_, i) => member.register({ data: { url: `http://10.0.0.7:8080/${i}` } })),
   );
-  const transport = new CountingTransport(tcp({ host: '127.0.0.1' }));
+  const transport = counted(tcp({ host: '127.0.0.1' }));
   const start = performance.now();
   const node = await Disgover.start({ transport, seeds: [member.contact] });
   const cluster = await joinCluster(node);

@@ -1,6 +1,6 @@
 // What takes as long on every machine: members on the simulated network, 5 to 50 ms apart.
 
-import { CountingTransport } from '../lib/counting-transport.js';
+import { type CountingTransport, counted } from '../lib/counting-transport.js';
 import {
   type Cluster,
   Disgover,
@@ -66,7 +66,7 @@ function withMembers<Result>(
     async () => {
       const members: Member[] = [];
       for (let i = 0; i < count; i++) {
-        const transport = new CountingTransport(memory({ network, host: `member-${i}`, port: 1 }));
+        const transport = counted(memory({ network, host: `member-${i}`, port: 1 }));
         const seeds = members.slice(0, 1).map(({ node }) => node.contact);
         const node = await Disgover.start({ transport, runtime, seeds });
         members.push({ node, transport, cluster: await joinCluster(node) });

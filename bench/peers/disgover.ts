@@ -2,7 +2,7 @@
 // the cache would have known. `closest` follows absent ids to all of the k closest nodes, where a find ends sooner.
 
 import { createHash, randomBytes } from 'node:crypto';
-import { CountingTransport } from '../lib/counting-transport.js';
+import { counted } from '../lib/counting-transport.js';
 import { type Contact, Disgover, Hub, memory, type Transport, tcp, ws } from '../lib/disgover.js';
 import { FaultyTransport } from '../lib/faulty-transport.js';
 import { SparingTransport } from '../lib/sparing-transport.js';
@@ -54,7 +54,7 @@ async function start(
 ): Promise<PeerNode & Required<Pick<PeerNode, 'misses'>>> {
   const { seeds, proves = true, isCrowded = false, counts = false, breaks = false } = options;
   const spared = isCrowded && plain.name !== 'memory' ? new SparingTransport(plain) : plain;
-  const counting = counts ? new CountingTransport(spared) : undefined;
+  const counting = counts ? counted(spared) : undefined;
   const faulty = breaks ? new FaultyTransport(counting ?? spared) : undefined;
   const node = await engine.start({
     transport: faulty ?? counting ?? spared,

@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import { signed } from '../../arbiters/signed.js';
 import { limits } from '../../src/base/limits.js';
 import { decode } from '../../src/base/wire/decode.js';
-import type { Disgover, Link, LookupTrace, Transport } from '../../src/index.js';
+import type { Disgover, LookupTrace, Transport } from '../../src/index.js';
+import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
 import { renamed } from '../support/renamed.js';
@@ -72,26 +73,17 @@ class MixedNetworks {
   }
 
   #overheard(inner: Transport): Transport {
-    const overhear = (link: Link): Link => {
-      const send = link.send.bind(link);
-      link.send = (frame) => {
-        const message = decode(frame);
-        if (message.type === 'nodes' && message.beyond) this.spoken.beyond++;
-        if (message.type === 'findNode') {
-          if (message.onBehalf) this.spoken.onBehalf++;
-          for (const contact of message.announced)
-            this.announced.set(contact.id, (this.announced.get(contact.id) ?? 0) + 1);
-        }
-        return send(frame);
-      };
-      return link;
+    const overhear = (frame: Uint8Array) => {
+      const message = decode(frame);
+      if (message.type === 'nodes' && message.beyond) this.spoken.beyond++;
+      if (message.type === 'findNode') {
+        if (message.onBehalf) this.spoken.onBehalf++;
+        for (const contact of message.announced)
+          this.announced.set(contact.id, (this.announced.get(contact.id) ?? 0) + 1);
+      }
+      return frame;
     };
-    return {
-      name: inner.name,
-      listen: (onLink) => inner.listen((link) => onLink(overhear(link))),
-      dial: async (info, options) => overhear(await inner.dial(info, options)),
-      close: () => inner.close(),
-    };
+    return tapped(inner, () => ({ onFrame: () => {}, replace: overhear }));
   }
 }
 

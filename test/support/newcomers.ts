@@ -4,7 +4,8 @@ import { decode } from '../../src/base/wire/decode.js';
 import { CONTROL } from '../../src/cluster/directory/control-origin.js';
 import { joinCluster } from '../../src/cluster/index.js';
 import { readItems, TAG } from '../../src/cluster/wire/codec.js';
-import type { Link, Transport } from '../../src/index.js';
+import type { Transport } from '../../src/index.js';
+import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
 import { memory } from '../../transports/memory/index.js';
 import { controlled } from './controlled-clusters.js';
 
@@ -16,7 +17,7 @@ export async function rowsFromLeader(rows: number, seed: 'leader' | 'b'): Promis
   let sent = 0;
   await controlled(async (world) => {
     const inner = memory({ network: world.network, host: 'leader', port: 1 });
-    const transport = tapped(inner, (count) => {
+    const transport = countingRows(inner, (count) => {
       sent += count;
     });
     const leader = await world.start('leader', [], { transport });
@@ -34,23 +35,14 @@ export async function rowsFromLeader(rows: number, seed: 'leader' | 'b'): Promis
 }
 
 /** `onRows` hears of registrations that leave by the transport. Decisions of the control plane are none. */
-function tapped(inner: Transport, onRows: (count: number) => void): Transport {
+function countingRows(inner: Transport, onRows: (count: number) => void): Transport {
   const onPart = (tag: number, bytes: Uint8Array) => {
     for (const item of tag === TAG ? readItems(bytes) : [])
       if (item.type === 'batch' && item.batch.origin !== CONTROL) onRows(item.batch.rows.length);
   };
-  const tap = (link: Link): Link => {
-    const send = link.send.bind(link);
-    link.send = (frame) => {
-      decode(frame, onPart);
-      return send(frame);
-    };
-    return link;
+  const overhear = (frame: Uint8Array) => {
+    decode(frame, onPart);
+    return frame;
   };
-  return {
-    name: inner.name,
-    listen: (onLink) => inner.listen((link) => onLink(tap(link))),
-    dial: async (info, options) => tap(await inner.dial(info, options)),
-    close: () => inner.close(),
-  };
+  return tapped(inner, () => ({ onFrame: () => {}, replace: overhear }));
 }
