@@ -1,23 +1,12 @@
 // Numbers about samples.
 
-export interface Summary {
-  readonly mean: number;
-  readonly p50: number;
-  readonly p95: number;
-  readonly p99: number;
-  readonly max: number;
-}
+import { type Summary, summarize as summaryOf } from '../../src/testing/summary.js';
 
+export type { Summary };
+
+/** Without samples the figures are NaN, since 0 would pass a gate. */
 export function summarize(samples: readonly number[]): Summary {
-  const sorted = [...samples].sort((a, b) => a - b);
-  const quantile = (share: number) => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN;
-  return {
-    mean: meanOf(sorted),
-    p50: quantile(0.5),
-    p95: quantile(0.95),
-    p99: quantile(0.99),
-    max: sorted.at(-1) ?? Number.NaN,
-  };
+  return { ...summaryOf(samples.length === 0 ? [Number.NaN] : samples), count: samples.length };
 }
 
 /** Of those that are true. */
