@@ -2,7 +2,8 @@
 
 import { expect } from 'chai';
 import { controller, sqlite } from '../../src/control/index.js';
-import { controlled, identityOf } from '../support/controlled-clusters.js';
+import { identityOf } from '../support/clusters.js';
+import { controlled } from '../support/controlled-clusters.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 
 describe("an operator's decisions about members", () => {

@@ -1,5 +1,7 @@
 // Whole clusters on a simulated network, in virtual time.
 
+import type { ContactId } from '../../src/base/id/contact-id.js';
+import { Identity } from '../../src/base/identity/identity.js';
 import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluster/index.js';
 import type { MemberState } from '../../src/cluster/members/state.js';
 import { idOf } from './ids.js';
@@ -37,6 +39,34 @@ export class SimulatedClusters extends SimulatedNodes {
       await this.runtime.sleep(10);
     }
     return this.runtime.now() - from;
+  }
+}
+
+/** By name. Deriving a key is costly, and tests ask for the same few names. */
+const identities = new Map<string, Identity>();
+
+export function identityOf(name: string): Identity {
+  const identity = identities.get(name) ?? new Identity(Buffer.from(name.padEnd(32, '.')));
+  identities.set(name, identity);
+  return identity;
+}
+
+/** Its nodes have keys, as a control plane requires. */
+export class KeyedClusters extends SimulatedClusters {
+  /** By host: the name that its key is derived from. Default the host's own name. */
+  readonly keyNames = new Map<string, string>();
+
+  idOf(name: string): ContactId {
+    return this.#identityOf(name).id;
+  }
+
+  override start(name: string, seeds: readonly string[] = [], options: object = {}) {
+    const identity = this.#identityOf(name);
+    return super.start(name, seeds, { id: identity.id, identity, ...options });
+  }
+
+  #identityOf(name: string): Identity {
+    return identityOf(this.keyNames.get(name) ?? name);
   }
 }
 

@@ -1,25 +1,11 @@
 // Clusters with a control plane, on a simulated network, in virtual time.
 
-import { Identity } from '../../src/base/identity/identity.js';
 import type { ClusterOptions } from '../../src/cluster/index.js';
 import { type ControllerOptions, controller, sqlite } from '../../src/control/index.js';
-import { SimulatedClusters } from './clusters.js';
+import { KeyedClusters } from './clusters.js';
 
-/** By name. Deriving a key is costly, and tests ask for the same few names. */
-const identities = new Map<string, Identity>();
-
-export function identityOf(name: string): Identity {
-  const identity = identities.get(name) ?? new Identity(Buffer.from(name.padEnd(32, '.')));
-  identities.set(name, identity);
-  return identity;
-}
-
-export class Controlled extends SimulatedClusters {
+export class Controlled extends KeyedClusters {
   readonly store = sqlite(':memory:', { runtime: this.runtime });
-
-  override start(name: string, seeds: readonly string[] = [], options: object = {}) {
-    return super.start(name, seeds, { id: identityOf(name).id, identity: identityOf(name), ...options });
-  }
 
   override async close() {
     await super.close();

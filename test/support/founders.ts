@@ -1,9 +1,8 @@
 // Controllers with a store each that start together, in virtual time: they name each other, and no control plane is there yet.
 
-import { Identity } from '../../src/base/identity/identity.js';
 import { type Cluster, joinCluster } from '../../src/cluster/index.js';
 import { type ControlBackend, type Controller, controller, sqlite } from '../../src/control/index.js';
-import { SimulatedNodes } from './simulated-nodes.js';
+import { KeyedClusters } from './clusters.js';
 
 export interface Founder {
   readonly cluster: Cluster;
@@ -29,12 +28,9 @@ export async function foundersOf(
   seed: number,
   { names, firstFailsAfterMs, settledMs = 5_000 }: FoundersOptions,
 ): Promise<readonly Founder[]> {
-  const world = new SimulatedNodes(seed);
-  const identities = new Map(
-    names.map((name) => [name, new Identity(Buffer.from(`${name} ${seed}`.padEnd(32, '.')))]),
-  );
-  const idOf = (name: string) => (identities.get(name) as Identity).id;
-  const [first] = [...names].sort((one, other) => (idOf(one) < idOf(other) ? -1 : 1));
+  const world = new KeyedClusters(seed);
+  for (const name of names) world.keyNames.set(name, `${name} ${seed}`);
+  const [first] = [...names].sort((one, other) => (world.idOf(one) < world.idOf(other) ? -1 : 1));
   const stores = new Map(names.map((name) => [name, sqlite(':memory:', { runtime: world.runtime })]));
   // The first use of SQLite loads it, which takes real time.
   await Promise.all([...stores.values()].map((store) => store.read('')));
@@ -47,11 +43,7 @@ export async function foundersOf(
       onFault: ({ code }) => faults.push(code),
     });
     const seeds = names.filter((other) => other !== name);
-    const node = await world.start(name, seeds, {
-      id: idOf(name),
-      identity: identities.get(name) as Identity,
-    });
-    const joined = joinCluster(node, { control });
+    const joined = joinCluster(await world.start(name, seeds), { control });
     if (firstFailsAfterMs !== undefined && name === first) {
       await world.runtime.sleep(firstFailsAfterMs);
       world.network.crash(name);

@@ -4,25 +4,14 @@ import { expect } from 'chai';
 import type { Cluster, ClusterOptions } from '../../src/cluster/index.js';
 import { type Controller, type ControllerOptions, controller } from '../../src/control/index.js';
 import { ControlStore } from '../histories/control/store.js';
-import { SimulatedClusters } from './clusters.js';
-import { identityOf } from './controlled-clusters.js';
+import { KeyedClusters } from './clusters.js';
 
 export const MANUAL: ControllerOptions = { admit: () => 'guest' };
 
-export class Recovering extends SimulatedClusters {
+export class Recovering extends KeyedClusters {
   readonly store = new ControlStore(this.runtime);
   readonly controllers = new Map<string, Controller>();
   readonly faults: string[] = [];
-  readonly #keys = new Map<string, number>();
-
-  idOf(name: string) {
-    return this.#identityOf(name).id;
-  }
-
-  override start(name: string, seeds: readonly string[] = [], options: object = {}) {
-    const identity = this.#identityOf(name);
-    return super.start(name, seeds, { id: identity.id, identity, ...options });
-  }
 
   /** Starts a controller. */
   async lead(
@@ -56,7 +45,7 @@ export class Recovering extends SimulatedClusters {
   }
 
   newKey(name: string): void {
-    this.#keys.set(name, (this.#keys.get(name) ?? 0) + 1);
+    this.keyNames.set(name, `${this.keyNames.get(name) ?? name}1`);
   }
 
   member(name: string): Cluster {
@@ -90,10 +79,6 @@ export class Recovering extends SimulatedClusters {
     await this.until(hosts, isRight, withinMs).catch(check);
     await this.runtime.sleep(8_000);
     await this.until(hosts, isRight, 1_000).catch(check);
-  }
-
-  #identityOf(name: string) {
-    return identityOf(`${name}${this.#keys.get(name) ?? ''}`);
   }
 }
 
