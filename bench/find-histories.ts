@@ -5,7 +5,7 @@ import { commandOf, explain, run as runHistory } from '../test/find-histories/ru
 import type { flags } from './histories.js';
 import type { Given } from './lib/parameters.js';
 import { record } from './lib/results.js';
-import { printFigures } from './processes/figures.js';
+import { type Figure, printFigures } from './processes/figures.js';
 
 export async function runPlain(parameters: Given<typeof flags>): Promise<void> {
   const { seed: first, seeds, only, shrink, trace } = parameters;
@@ -41,15 +41,18 @@ export async function runPlain(parameters: Given<typeof flags>): Promise<void> {
   const figures = [
     { name: 'histories', value: seeds, unit: '' },
     { name: 'wrong ones', value: wrong.length, unit: '', most: 0 },
-    { name: 'checks', value: total.checks, unit: '' },
-    {
-      name: 'checks that allow one outcome',
-      value: (100 * total.exact) / Math.max(1, total.checks),
-      unit: '%',
-    },
+    ...checkFigures(total),
     { name: 'processor time of a history', value: (user + system) / 1_000 / seeds, unit: 'ms' },
   ];
   printFigures({ histories: { figures } });
   if (wrong.length > 0) process.exitCode = 1;
   record(parameters.json, { bench: 'histories', parameters, figures, wrong });
+}
+
+/** A model that allows several outcomes in most checks finds few faults. */
+export function checkFigures({ checks, exact }: { checks: number; exact: number }): Figure[] {
+  return [
+    { name: 'checks', value: checks, unit: '' },
+    { name: 'checks that allow one outcome', value: (100 * exact) / Math.max(1, checks), unit: '%' },
+  ];
 }

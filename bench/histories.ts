@@ -1,8 +1,9 @@
 // Random histories of real agents in virtual time, compared with the reference model in test/histories.
 
 import { historyOf, titleOf } from '../test/histories/history.js';
-import { explain, run as runHistory } from '../test/histories/run.js';
-import { runPlain } from './find-histories.js';
+import { explain, runScene } from '../test/histories/run.js';
+import { Scene } from '../test/histories/scene.js';
+import { checkFigures, runPlain } from './find-histories.js';
 import { file, flag, type Given, integer, integers, seed, text } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { UsageError } from './lib/usage-error.js';
@@ -32,10 +33,14 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   if (parameters.plain) return runPlain(parameters);
   const { seed: first, seeds, only, shrink, control, trace } = parameters;
   const wrong: number[] = [];
+  const total = { checks: 0, exact: 0 };
   for (let seed = first; seed < first + seeds; seed++) {
     const whole = historyOf(seed, parameters.steps, control);
     const steps = whole.steps.filter(({ index }) => only.length === 0 || only.includes(index));
-    const story = await runHistory({ ...whole, steps }, trace ? console.log : undefined);
+    const scene = new Scene({ ...whole, steps }, trace ? console.log : undefined);
+    const story = await runScene(scene);
+    total.checks += scene.compared.checks;
+    total.exact += scene.compared.exact;
     if (story === undefined) continue;
     wrong.push(seed);
     console.log(`seed ${seed}, ${titleOf(whole)}: ${/^WRONG.*/m.exec(story)}`);
@@ -46,6 +51,7 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   const figures = [
     { name: 'histories', value: seeds, unit: '' },
     { name: 'wrong ones', value: wrong.length, unit: '', most: 0 },
+    ...checkFigures(total),
   ];
   printFigures({ histories: { figures } });
   if (wrong.length > 0) process.exitCode = 1;

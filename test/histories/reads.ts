@@ -7,7 +7,7 @@ import { dnsOf } from '../support/responders.js';
 import { linkOf } from './faults.js';
 import { names } from './history.js';
 import type { Machine } from './machine.js';
-import { type Data, hostsOf, type Scene } from './scene.js';
+import { type Data, hostsOf, membersOf, type Scene } from './scene.js';
 import { SERVER } from './writes.js';
 
 /** Longer than a suspicion lasts. */
@@ -77,8 +77,14 @@ export async function checkSettled(scene: Scene): Promise<void> {
     assert.deepEqual(textOf(cluster.list()), textOf(list), `the list of ${slot} differs`);
   for (const key of new Set(model.entries.map(({ key }) => key))) {
     const allowed = model.allowed(key);
-    const value = listedValue(scene, key, list);
-    assert(allowed.has(value), `${key} is ${value}, and should be ${[...allowed].map(String).join(' or ')}`);
+    const values = listedValues(scene, key, list);
+    const [value] = values;
+    // A set without leases also keeps the members of a host's earlier writes.
+    const isRight =
+      values.length > 1 ? scene.isGrowing && values.some((one) => allowed.has(one)) : allowed.has(value);
+    assert(isRight, `${key} is [${values}], and should be ${[...allowed].map(String).join(' or ')}`);
+    scene.compared.checks++;
+    if (allowed.size === 1) scene.compared.exact++;
     if (running.length === world.machines.length && !scene.isSet) model.decide(key, value);
   }
   for (const name of scene.isSet ? names : []) {
@@ -102,16 +108,17 @@ export async function checkSettled(scene: Scene): Promise<void> {
   await Promise.all(running.flatMap((machine) => names.map((name) => checkFinds(scene, machine, name))));
 }
 
-function listedValue({ model }: Scene, key: string, list: readonly Contact[]): number | undefined {
+/** In a set, the values of the host's members. */
+function listedValues({ model }: Scene, key: string, list: readonly Contact[]): (number | undefined)[] {
   const [name = '', slot] = key.split('@');
-  if (key === 'server') return serverIn(list);
+  if (key === 'server') return [serverIn(list)];
   if (slot === undefined)
-    return valuesOf(list).find((value) =>
+    return valuesOf(list).filter((value) =>
       model.entries.some((one) => one.key === key && one.value === value),
     );
-  const isListed = hostsOf(list.find(({ id }) => id === idOf(name))).includes(Number(slot));
-  // A set tells only whether the host has a part in it.
-  return isListed ? ([...model.allowed(key)][0] ?? 0) : undefined;
+  return membersOf(list.find(({ id }) => id === idOf(name)))
+    .filter((member) => member.startsWith(`${slot}:`))
+    .map((member) => Number(member.split(':')[1]));
 }
 
 /** The newest entry. An agent with a new key leaves its older ones in the list. */
@@ -150,7 +157,7 @@ async function checkRoutes(agent: Machine, list: readonly Contact[]): Promise<vo
 }
 
 async function checkFinds(
-  { history, running, isSet, model }: Scene,
+  { running, isSet, isGrowing, model }: Scene,
   machine: Machine,
   name: string,
 ): Promise<void> {
@@ -183,10 +190,12 @@ async function checkFinds(
     if (JSON.stringify(cluster.get(id)) !== JSON.stringify(listed)) continue;
     const message = `${way} of ${name} at ${slot} gives ${JSON.stringify(found)}, the list ${JSON.stringify(listed)}`;
     // Holders keep the members of a set without leases after their hosts have gone.
-    const wasPut = (host: number) => model.entries.some(({ key }) => key === `${name}@${host}`);
-    if (isSet && history.arbiter !== 'g-set with leases')
+    const wasPut = (member: string) =>
+      model.entries.some((one) => one.key === `${name}@${one.slot}` && member === `${one.slot}:${one.value}`);
+    if (isGrowing)
       assert(
-        hostsOf(listed).every((host) => hostsOf(found).includes(host)) && hostsOf(found).every(wasPut),
+        membersOf(listed).every((member) => membersOf(found).includes(member)) &&
+          membersOf(found).every(wasPut),
         message,
       );
     else assert.deepEqual(found?.data, listed?.data, message);

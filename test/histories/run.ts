@@ -42,9 +42,12 @@ async function settle(scene: Scene): Promise<void> {
 const actions: Record<Kind, Action> = { ...writes, ...faults, ...controlSteps, badDay, grace, settle };
 
 /** Resolves to the story of the history if something is wrong in it. */
-export async function run(history: History, print?: Print): Promise<string | undefined> {
-  const scene = new Scene(history, print);
-  const { world, control } = scene;
+export function run(history: History, print?: Print): Promise<string | undefined> {
+  return runScene(new Scene(history, print));
+}
+
+export async function runScene(scene: Scene): Promise<string | undefined> {
+  const { history, world, control } = scene;
   const { members, programs, steps } = history;
   try {
     await world.runtime.run(

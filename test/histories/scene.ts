@@ -7,7 +7,7 @@ import type { Contact, DisgoverOptions } from '../../src/index.js';
 import { vectorClock } from '../../src/plugin.js';
 import { ControlPlane } from './control/plane.js';
 import type { Image } from './disk.js';
-import type { History } from './history.js';
+import { arbiters as arbiterNames, type History } from './history.js';
 import { identityOf, type Machine, World } from './machine.js';
 import { type Entry, Model } from './model.js';
 
@@ -15,10 +15,10 @@ export interface Data {
   /** The value of the model. */
   readonly port: number;
   readonly priority?: number;
-  /** In a set: the slots of the hosts. */
-  readonly hosts?: readonly number[];
+  /** In a set: its members. Each write adds one, `SLOT:VALUE`. */
+  readonly members?: readonly string[];
   /** The same in a nested set. */
-  readonly pool?: { readonly hosts: readonly number[] };
+  readonly pool?: { readonly members: readonly string[] };
 }
 
 /** A request that has registered something. */
@@ -37,32 +37,37 @@ const rank = ({ data }: Contact) => `${(data as Data)?.priority ?? 0} ${(data as
 const { arbiter: latest, arbiterDefaults } = vectorClock();
 const owner = identityOf('owner');
 
-export function hostsOf(contact: Contact | undefined): readonly number[] {
+export function membersOf(contact: Contact | undefined): readonly string[] {
   const data = contact?.data as Data | undefined;
-  return (data?.pool ?? data)?.hosts ?? [];
+  return (data?.pool ?? data)?.members ?? [];
+}
+
+/** The slots of the hosts that have members in a set. */
+export function hostsOf(contact: Contact | undefined): readonly number[] {
+  return [...new Set(membersOf(contact).map((member) => Number.parseInt(member, 10)))];
 }
 
 /** A user's arbiter that says nothing about sets. Only its results show that it merges. */
 function mergeNested(a: Contact | undefined, b: Contact): Contact {
   if (a === undefined) return b;
-  const withHosts = (one: Contact, hosts: number[]) => ({
+  const having = (one: Contact, members: string[]) => ({
     ...one,
-    data: { ...(one.data as Data), pool: { hosts } },
+    data: { ...(one.data as Data), pool: { members } },
   });
-  const hosts = [...new Set([...hostsOf(a), ...hostsOf(b)])].sort();
-  return hosts.length === 0 ? latest(a, b) : withHosts(latest(withHosts(a, []), withHosts(b, [])), hosts);
+  const members = [...new Set([...membersOf(a), ...membersOf(b)])].sort();
+  return members.length === 0 ? latest(a, b) : having(latest(having(a, []), having(b, [])), members);
 }
 
-const arbiters: Record<History['arbiter'], () => Partial<DisgoverOptions>> = {
+const arbiters: Record<History['arbiter'], (path: string) => Partial<DisgoverOptions>> = {
   'vector-clock': () => ({}),
-  'last-write-wins': lastWriteWins,
+  'last-write-wins': () => lastWriteWins(),
   priority: () => ({
     arbiter: (a, b) => (a && rank(a) + JSON.stringify(a) >= rank(b) + JSON.stringify(b) ? a : b),
     arbiterDefaults: (contact) => contact,
   }),
   signed: () => signed({ identity: owner }),
-  'g-set': () => gSet({ path: 'hosts' }),
-  'g-set with leases': () => gSet({ path: 'hosts', leases: true }),
+  'g-set': (path) => gSet({ path }),
+  'g-set with leases': (path) => gSet({ path, leases: true }),
   'nested set': () => ({ arbiter: mergeNested, arbiterDefaults }),
 };
 
@@ -74,6 +79,10 @@ export class Scene {
   readonly world: World;
   readonly model: Model;
   readonly isSet: boolean;
+  /** Whether sets have no leases. */
+  readonly isGrowing: boolean;
+  /** Whether sets are at `pool.members`. Those of `gSet` are there in every second history of each arbiter. */
+  readonly isNested: boolean;
   readonly control: ControlPlane | undefined;
   readonly sent: Sent[] = [];
   readonly backups = new Map<Machine, { readonly image: Image; readonly entries: readonly Entry[] }>();
@@ -92,6 +101,8 @@ export class Scene {
   readonly story: string[] = [];
   /** Running machines that are no members, while the others are compared with the model. */
   readonly outsiders = new Set<Machine>();
+  /** The comparisons with the model, and those of them that allow only one outcome. */
+  readonly compared = { checks: 0, exact: 0 };
   readonly #startedAt: number;
   readonly #print: Print | undefined;
 
@@ -99,7 +110,11 @@ export class Scene {
     this.#print = print;
     this.history = history;
     this.isSet = history.arbiter.includes('set');
-    this.world = new World(history.seed, () => ({ k: history.k, ...arbiters[history.arbiter]() }));
+    this.isGrowing = this.isSet && history.arbiter !== 'g-set with leases';
+    this.isNested =
+      history.arbiter === 'nested set' || Math.floor(history.seed / arbiterNames.length) % 2 === 1;
+    const path = this.isNested ? 'pool.members' : 'members';
+    this.world = new World(history.seed, () => ({ k: history.k, ...arbiters[history.arbiter](path) }));
     this.#startedAt = this.now;
     this.model = new Model({
       now: () => this.now,

@@ -30,7 +30,8 @@ async function send(scene: Scene, machine: Machine, ...request: Parameters<Machi
 }
 
 function contactOf(scene: Scene, { slot }: Machine, choose: Choose, port: number) {
-  const set = scene.history.arbiter === 'nested set' ? { pool: { hosts: [slot] } } : { hosts: [slot] };
+  const members = [`${slot}:${port}`];
+  const set = scene.isNested ? { pool: { members } } : { members };
   const data: Data = { port, priority: choose([1, 1, 1, 2]), ...(scene.isSet && set) };
   return { service: 'web', data };
 }
