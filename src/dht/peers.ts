@@ -13,6 +13,7 @@ import { LazyMap } from '../base/runtime/lazy-map.js';
 import { haveSameAddresses } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { FindNode, Nodes, Pong } from '../base/wire/messages.js';
+import { isBridging } from '../base/wire/reach.js';
 import type { RpcClient } from '../net/rpc/client.js';
 import type { DialTarget } from '../net/session/dial-policy.js';
 import { type DialPolicy, wasNotDialled } from '../net/session/dial-policy.js';
@@ -26,7 +27,6 @@ import type { QueryStep } from './lookup/run-lookup.js';
 import type { ResolvedOptions } from './options.js';
 import type { OwnNode } from './own-node.js';
 import type { Bridges } from './relay/bridges.js';
-import { isBridging } from './routing/reach.js';
 import type { Routing } from './routing/routing.js';
 
 /** Table maintenance asks a node about once in 15 minutes, so its session closes after the reply. */

@@ -9,7 +9,7 @@ import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
 import { encode } from '../../src/base/wire/encode.js';
 import type { Message, Nodes, Pong } from '../../src/base/wire/messages.js';
-import { type ReceiveParts, Receiver } from '../../src/net/rpc/receive.js';
+import { Receiver } from '../../src/net/rpc/receive.js';
 import { GroupSecrets, type SecretRing } from '../../src/net/session/group-secrets.js';
 import { PeerKeyCache } from '../../src/net/session/peer-key-cache.js';
 import { RoundTrip } from '../../src/net/session/round-trip.js';
@@ -20,8 +20,9 @@ import { SimulatedNetwork, type SimulatedNetworkOptions } from '../../src/testin
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { memory } from '../../transports/memory/index.js';
 import { idBytesOf, idOf } from './ids.js';
+import { type Answering, receiveParts } from './receive-parts.js';
 
-export interface PeerOptions extends Partial<ReceiveParts> {
+export interface PeerOptions extends Answering {
   readonly group?: string;
   readonly identity?: Identity;
   readonly requiresIdentity?: boolean;
@@ -94,40 +95,8 @@ export class SessionPeer {
     const { runtime } = world;
     this.secrets = new GroupSecrets(secret);
     this.peerKeys = new PeerKeyCache(() => runtime.randomBytes(32));
-    const deps: ReceiveParts = {
-      k: 20,
-      own: () => this.contact,
-      hosted: () => undefined,
-      exact: () => undefined,
-      passOn: () => undefined,
-      vote: () => ({ verdict: 'abstains', knowsCloser: false, stamp: 0 }),
-      watch: () => 0,
-      poll: async () => ({ isLeased: false, changed: [] }),
-      closest: () => [],
-      isHolder: () => true,
-      isBeyond: () => false,
-      isDeferred: () => false,
-      isDeclined: () => false,
-      wordOn: () => ({}),
-      isNew: () => false,
-      isUnreached: () => false,
-      findFor: async () => undefined,
-      ready: () => undefined,
-      announced: () => [],
-      withdrawn: () => undefined,
-      joined: () => {},
-      handedOver: () => {},
-      isAnnounced: () => false,
-      turn: () => undefined,
-      throttle: () => undefined,
-      onUnknownPart: () => {},
-      onError: (fault) => {
-        throw fault;
-      },
-      onRefused: (_session, refusal) => this.refusals.push(refusal),
-      ...receive,
-    };
-    const receiver = new Receiver(deps);
+    const refused = (_remote: string, refusal: Refusal) => this.refusals.push(refusal);
+    const receiver = new Receiver({ ...receiveParts(this.contact, { refused, ...receive }), self: this });
     this.pool = new SessionPool([this.#transport], {
       now: () => runtime.now(),
       alarms: new Alarms(runtime),

@@ -7,7 +7,7 @@ import { limits } from '../../base/limits.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { haveSameAddresses, isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isWithin, type Reach } from '../routing/reach.js';
+import { isWithin, type Reach } from '../../base/wire/reach.js';
 import { reportConflict } from './conflict.js';
 import { type Copy, isSameHost, lifetimeMsOf, NEVER } from './copy.js';
 import type { ContactStores, ContactsParts } from './parts.js';

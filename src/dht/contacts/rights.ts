@@ -5,7 +5,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { isRelayedOnly, relaysOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isSameJson } from '../../base/wire/json.js';
-import type { Reach } from '../routing/reach.js';
+import type { Reach } from '../../base/wire/reach.js';
 import type { Copy } from './copy.js';
 
 /** The node that announces or withdraws a contact. */

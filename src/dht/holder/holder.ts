@@ -7,6 +7,7 @@ import { limits } from '../../base/limits.js';
 import type { TickBudget } from '../../base/runtime/tick-budget.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Exact, FindNode, Wanted } from '../../base/wire/messages.js';
+import { reachOf } from '../../base/wire/reach.js';
 import type { Taken } from '../../net/rpc/handlers/take-announced.js';
 import type { Session } from '../../net/session/session.js';
 import type { Confirmer } from '../confirm/confirmer.js';
@@ -16,7 +17,6 @@ import { type Copy, exactOf } from '../contacts/copy.js';
 import type { Sender } from '../contacts/rights.js';
 import type { RelayService } from '../relay/relay-service.js';
 import type { Reports } from '../reports.js';
-import { reachOf } from '../routing/reach.js';
 import type { Routing } from '../routing/routing.js';
 import { AddressVerifier, type AddressVerifierParts } from './address-verifier.js';
 

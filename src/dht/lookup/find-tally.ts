@@ -5,9 +5,9 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import type { Key } from '../../base/id/key.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { isWithin } from '../../base/wire/reach.js';
 import { type Copy, isSameHost } from '../contacts/copy.js';
 import type { Values } from '../contacts/values.js';
-import { isWithin } from '../routing/reach.js';
 
 /** A find asks this many holders if one may not know all hosts of a set, or cannot reach the best host. */
 const HOLDERS_IN_DOUBT = 3;

@@ -7,7 +7,7 @@ import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isBridging, type Reach } from '../routing/reach.js';
+import { isBridging, type Reach } from '../../base/wire/reach.js';
 
 export class Bridges {
   readonly #own: Reach;

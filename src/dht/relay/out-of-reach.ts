@@ -5,9 +5,9 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
+import { isBridging, type Reach } from '../../base/wire/reach.js';
 import type { NodesQuery, RequestOptions } from '../../net/rpc/client.js';
 import { isSilence } from '../lookup/silent-nodes.js';
-import { isBridging, type Reach } from '../routing/reach.js';
 
 export interface OutOfReachParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };

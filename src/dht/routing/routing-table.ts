@@ -10,7 +10,7 @@ import { type Key, keyOf } from '../../base/id/key.js';
 import { prefixOf } from '../../base/id/prefix.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isWithin, KindCounts, type Reach } from './reach.js';
+import { isWithin, KindCounts, type Reach } from '../../base/wire/reach.js';
 
 export interface TableEntry {
   readonly key: Key;

@@ -11,20 +11,22 @@ import {
   type Request,
 } from '../../base/wire/messages.js';
 import type { Extensions } from '../extensions.js';
+import type { RateLimiter } from '../session/rate-limiter.js';
 import type { Session } from '../session/session.js';
 import { answerFindNode, type FindNodeParts } from './handlers/find-node.js';
 import { answerPing, type PingParts } from './handlers/ping.js';
 
-export interface ReceiveParts extends PingParts, FindNodeParts {
-  readonly extensions?: Extensions;
-  /** Applies the rate limit. Returns the promise of a refusal if the peer is over its limit. */
-  throttle(request: Request, session: Session): Promise<Refusal> | undefined;
-  /** Reports a refused request or reply to metrics and events. */
-  onRefused(session: Session, refusal: Refusal): void;
-  onUnknownPart(): void;
-  /** Reports a bug of this node. The peer sees only the code INTERNAL. */
-  onError(error: unknown): void;
-}
+export type ReceiveParts = PingParts &
+  FindNodeParts & {
+    readonly extensions?: Extensions;
+    readonly rateLimiter: Pick<RateLimiter, 'throttle'>;
+    readonly reports: {
+      refused(remote: string, refusal: Refusal): void;
+      count(name: 'unknownPart'): void;
+      /** Reports a bug of this node. The peer sees only the code INTERNAL. */
+      fault(error: unknown): void;
+    };
+  };
 
 type Extra = readonly Part[] | undefined;
 
@@ -67,7 +69,8 @@ export class Receiver {
   }
 
   readonly #onUnknownPart = (tag: number, bytes: Uint8Array): void => {
-    if (!this.#isVisitor && !this.#parts.extensions?.has(tag)) return this.#parts.onUnknownPart();
+    if (!this.#isVisitor && !this.#parts.extensions?.has(tag))
+      return this.#parts.reports.count('unknownPart');
     this.#extra ??= [];
     this.#extra.push([tag, bytes.slice()]);
   };
@@ -82,7 +85,7 @@ export class Receiver {
     if (isWrite && !session.isProved)
       return this.#refuse(session, id, new Refusal('PROOF_REQUIRED', 'an announce before PROOF'));
     // An unproved peer needs no rate limit: its session ends after a few frames.
-    const throttle = session.isProved ? parts.throttle(request, session) : undefined;
+    const throttle = session.isProved ? parts.rateLimiter.throttle(request, session) : undefined;
     if (throttle !== undefined) return void this.#answerLater(session, id, throttle, undefined);
     if (session.isGuest && (isWrite || !session.isReader)) {
       if (type === 'ping' && extra !== undefined)
@@ -116,14 +119,14 @@ export class Receiver {
   }
 
   #refuse(session: Session, requestId: number, refusal: Refusal): void {
-    this.#parts.onRefused(session, refusal);
+    this.#parts.reports.refused(session.remote, refusal);
     // Errors of our own arbiter are not disclosed to the peer.
     const code = refusal.code.startsWith('ARBITER') ? 'INTERNAL' : refusal.code;
     session.send({ type: 'error', requestId, code });
   }
 
   #fail(session: Session, requestId: number, error: unknown): void {
-    this.#parts.onError(error);
+    this.#parts.reports.fault(error);
     session.send({ type: 'error', requestId, code: 'INTERNAL' });
   }
 
@@ -138,7 +141,7 @@ export class Receiver {
     if (of === 'other' || requestId === undefined) return session.refuse(code, detail);
     const refusal = new Refusal(code, detail);
     if (of === 'request') return this.#refuse(session, requestId, refusal);
-    this.#parts.onRefused(session, refusal);
+    this.#parts.reports.refused(session.remote, refusal);
     if (!session.pending.fail(requestId, DisgoverError.from(refusal)))
       this.#onUnsolicited(session, requestId);
   }
@@ -146,6 +149,6 @@ export class Receiver {
   #onUnsolicited(session: Session, requestId: number): void {
     const detail = `no request has the id ${requestId}`;
     if (++session.unsolicitedReplies > limits.unsolicitedReplies) session.refuse('UNSOLICITED_REPLY', detail);
-    else this.#parts.onRefused(session, new Refusal('UNSOLICITED_REPLY', detail));
+    else this.#parts.reports.refused(session.remote, new Refusal('UNSOLICITED_REPLY', detail));
   }
 }

@@ -174,7 +174,7 @@ describe('RelayedHosts', () => {
   it('leave no timer or link if the asking node disconnects', async () => {
     const faults: unknown[] = [];
     const { world, asker, relay, host, announce } = await relayWorld({
-      onError: (fault) => faults.push(fault),
+      fault: (fault) => faults.push(fault),
     });
     const end = await host('host', () => null);
     await announce(end, { announced: [relayed('thing')] });

@@ -226,7 +226,7 @@ describe('RpcClient', () => {
         closest: () => {
           throw new Error('a bug there');
         },
-        onError: () => {},
+        fault: () => {},
       });
       const query = { target: { id: idBytesOf(idOf('t')) } };
       await expectCode(world.run(client.findNode(far.contact, query)), 'ERR_INTERNAL');

@@ -4,20 +4,18 @@ import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { encode } from '../../../src/base/wire/encode.js';
 import type { FindNode, Nodes } from '../../../src/base/wire/messages.js';
-import { answerFindNode, type FindNodeParts } from '../../../src/net/rpc/handlers/find-node.js';
+import { answerFindNode } from '../../../src/net/rpc/handlers/find-node.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { confirmedExact, contactOfLength, encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idBytesOf, idOf, keyOfName } from '../../support/ids.js';
+import { type Answering, receiveParts } from '../../support/receive-parts.js';
 
 const from = encodedNodeOf('asker');
-const session = { peer: from } as Session;
+const session = { peer: from, linkType: 'memory' } as Session;
 const thing = encodedOf('thing');
 
-function answer(
-  request: Partial<FindNode>,
-  deps: Partial<FindNodeParts> = {},
-): ReturnType<typeof answerFindNode> {
+function answer(request: Partial<FindNode>, deps: Answering = {}): ReturnType<typeof answerFindNode> {
   return answerFindNode(
     {
       type: 'findNode',
@@ -28,27 +26,7 @@ function answer(
       ...request,
     },
     session,
-    {
-      isHolder: () => true,
-      vote: () => expect.fail(),
-      watch: () => 0,
-      k: limits.contactsInReply,
-      exact: () => undefined,
-      ready: () => undefined,
-      closest: () => [],
-      isDeferred: () => false,
-      isDeclined: () => false,
-      isNew: () => false,
-      isUnreached: () => false,
-      isBeyond: () => false,
-      findFor: () => expect.fail('nobody is to be looked for'),
-      announced: () => [],
-      withdrawn: () => undefined,
-      joined: () => expect.fail('the peer has joined before'),
-      handedOver: () => expect.fail('nothing is handed over'),
-      turn: () => undefined,
-      ...deps,
-    },
+    receiveParts(encodedNodeOf('holder'), deps),
   );
 }
 
@@ -117,7 +95,7 @@ describe('answerFindNode', () => {
     expect(reply.exact).to.deep.equal({ contact: thing, ttlSeconds: 1 });
   });
 
-  it('passes on the session of the asker, for its transports', () => {
+  it('passes on the transports of the asker', () => {
     const askers: unknown[] = [];
     nodesOf(
       {},
@@ -128,7 +106,7 @@ describe('answerFindNode', () => {
         },
       },
     );
-    expect(askers).to.deep.equal([session]);
+    expect(askers).to.deep.equal([new Set(['memory'])]);
   });
 
   it('leaves out the asker, and still names k nodes', () => {
@@ -198,7 +176,7 @@ describe('answerFindNode', () => {
       return true;
     };
     expect(nodesOf({}, { isBeyond }).beyond).to.equal(true);
-    expect(asked).to.deep.equal([[session]]);
+    expect(asked).to.deep.equal([[new Set(['memory'])]]);
     expect(nodesOf({})).not.to.have.property('beyond');
     const exact = () => confirmedExact(thing, 1);
     expect(nodesOf({}, { isBeyond, exact }).beyond).to.equal(true);
@@ -237,7 +215,7 @@ describe('answerFindNode', () => {
 
     it('still names nodes when k others are closer, because the entity may have moved', () => {
       const exact = () => confirmedExact(thing, 1_000);
-      expect(nodesOf(exactWillDo, { closest, exact, isHolder: () => false }).contacts).to.have.length(2);
+      expect(nodesOf(exactWillDo, { closest, exact, isTooFarToHold: () => true }).contacts).to.have.length(2);
     });
 
     it('still names nodes if the host is silent, because they may know a living one', () => {

@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import { Refusal } from '../../../src/base/errors.js';
 import type { Question } from '../../../src/base/wire/messages.js';
-import { answerPing, type PingParts } from '../../../src/net/rpc/handlers/ping.js';
+import { answerPing } from '../../../src/net/rpc/handlers/ping.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { encodedOf } from '../../support/contacts.js';
 import { idBytesOf, idOf } from '../../support/ids.js';
+import { type Answering, receiveParts } from '../../support/receive-parts.js';
 
 const ask = (name: string) => ({ type: 'ping', requestId: 7, id: idBytesOf(idOf(name)) }) as const;
 const own = encodedOf('node');
@@ -12,15 +13,21 @@ const hosted = encodedOf('actor');
 const registered = encodedOf('actor', { data: 'outranked' });
 const word = { stamp: 1, isStarting: false };
 const asker = {} as Session;
-const answer = (name: string, passOn: PingParts['passOn'] = () => undefined, question?: Question) =>
-  answerPing({ ...ask(name), question }, asker, {
-    own: () => own,
-    hosted: (id) => (id === hosted.id ? hosted : undefined),
-    passOn,
-    poll: () => expect.fail(),
-    wordOn: (id) => (id === hosted.id ? { contact: registered, word } : { word }),
-    isAnnounced: () => expect.fail('there are no claims'),
-  });
+const answer = (
+  name: string,
+  passOn: NonNullable<Answering['passOn']> = () => undefined,
+  question?: Question,
+) =>
+  answerPing(
+    { ...ask(name), question },
+    asker,
+    receiveParts(own, {
+      hosted: (id) => (id === hosted.id ? hosted : undefined),
+      passOn,
+
+      wordOn: (id) => (id === hosted.id ? { contact: registered, word } : { word }),
+    }),
+  );
 
 describe('answerPing', () => {
   it('returns the current contact of a hosted id without forwarding', () => {

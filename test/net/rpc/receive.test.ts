@@ -96,7 +96,7 @@ describe('Receiver', () => {
       const closest = () => {
         throw bug;
       };
-      const { tell } = await greeted({ closest, onError: (fault) => faults.push(fault) });
+      const { tell } = await greeted({ closest, fault: (fault) => faults.push(fault) });
       const replies = await tell(findNode(1), ping(2));
       expect(replies[0]).to.deep.equal({ type: 'error', requestId: 1, code: 'INTERNAL' });
       expect(replies[1]?.type).to.equal('pong');
@@ -149,10 +149,10 @@ describe('Receiver', () => {
   context('when a bug of this node throws', () => {
     it('ends the session that has found it, and nothing else', async () => {
       const fault = new Error('a bug');
-      const onRefused = () => {
+      const refused = () => {
         throw fault;
       };
-      const { tell, peer } = await greeted({ onRefused });
+      const { tell, peer } = await greeted({ refused });
       const [reply] = await tell(nodesReply(99));
       expect(reply).to.deep.equal({ type: 'close', code: 'INTERNAL' });
       expect([peer.faults, peer.pool.size]).to.deep.equal([[fault], 0]);
@@ -202,7 +202,7 @@ describe('Receiver', () => {
 
   it('skips unknown optional parts, and counts them', async () => {
     let unknown = 0;
-    const { raw, tell } = await greeted({ onUnknownPart: () => unknown++ });
+    const { raw, tell } = await greeted({ count: () => unknown++ });
     const frame = encode(ping(1)).slice();
     // One part of tag 200 with two bytes, in place of none.
     raw.sendBytes(Uint8Array.from([...frame.subarray(0, -1), 1, 200, 0, 2, 7, 7]));

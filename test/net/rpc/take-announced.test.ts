@@ -4,11 +4,12 @@ import { limits } from '../../../src/base/limits.js';
 import { TickBudget } from '../../../src/base/runtime/tick-budget.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { FindNode } from '../../../src/base/wire/messages.js';
-import { type Taken, type TakeParts, takeAnnounced } from '../../../src/net/rpc/handlers/take-announced.js';
+import { type Taken, takeAnnounced } from '../../../src/net/rpc/handlers/take-announced.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { keyOfName } from '../../support/ids.js';
+import { type Answering, receiveParts } from '../../support/receive-parts.js';
 
 const contacts = (name: string, count: number) =>
   Array.from({ length: count }, (_, i) => encodedOf(`${name}${i}`));
@@ -24,7 +25,7 @@ class Scene {
     resume: () => void this.pauses--,
   } as unknown as Session;
 
-  take(announced: EncodedContact[], withdrawn: EncodedContact[] = [], deps: Partial<TakeParts> = {}) {
+  take(announced: EncodedContact[], withdrawn: EncodedContact[] = [], deps: Answering = {}) {
     const request: FindNode = {
       type: 'findNode',
       requestId: 1,
@@ -32,16 +33,19 @@ class Scene {
       announced,
       withdrawn,
     };
-    return takeAnnounced(request, this.session, {
-      ready: () => undefined,
-      turn: () => this.tickBudget.next(),
-      announced: ({ id }) => {
-        this.taken.push(id);
-        return [];
-      },
-      withdrawn: ({ id }) => void this.taken.push(id),
-      ...deps,
-    });
+    return takeAnnounced(
+      request,
+      this.session,
+      receiveParts(encodedNodeOf('holder'), {
+        turn: () => this.tickBudget.next(),
+        announced: ({ id }) => {
+          this.taken.push(id);
+          return [];
+        },
+        withdrawn: ({ id }) => void this.taken.push(id),
+        ...deps,
+      }),
+    );
   }
 }
 

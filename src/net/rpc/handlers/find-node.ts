@@ -16,35 +16,38 @@ import {
   type Vote,
   type Wanted,
 } from '../../../base/wire/messages.js';
+import { type Reach, reachOf } from '../../../base/wire/reach.js';
 import type { Session } from '../../session/session.js';
 import { type Taken, type TakeParts, takeAnnounced } from './take-announced.js';
 
+type Value = Exact | undefined;
+
+/** The parts of the node that answer. Their classes in `src/dht` document the methods. */
 export interface FindNodeParts extends TakeParts {
-  /** The maximum number of nodes in a reply. */
-  readonly k: number;
-  /** The value of an id that is hosted or held here. With `wanted`, old copies are confirmed first. */
-  exact(id: ContactId, wanted?: Wanted): Exact | undefined | Promise<Exact | undefined>;
-  /** The closest verified nodes that the asker can dial, closest first. */
-  closest(target: Key, count: number, asker: Session): readonly EncodedContact[];
-  /** Whether this node is among the k closest of those nodes. */
-  isHolder(target: Key, asker: Session): boolean;
-  /** Whether this node knows nodes that the asker cannot dial. */
-  isBeyond(asker: Session): boolean;
-  /** See `Nodes.isNew`. */
-  isNew(): boolean;
-  /** Whether the last check of the asker's address failed. */
-  isUnreached(asker: Session): boolean;
-  /** Whether the asker's contacts wait for a check of its address. */
-  isDeferred(asker: Session): boolean;
-  /** Whether the store has no room for the contact. */
-  isDeclined(contact: EncodedContact): boolean;
-  /** Runs a lookup for the asker. Returns or resolves to a Refusal if too many such lookups run. */
-  findFor(id: ContactId, asker: Session, wanted: Wanted): Promise<Exact | undefined | Refusal> | Refusal;
-  vote(reserve: Reserve, claimant: Session): Vote;
-  /** Promises the asker a notice when `answer` is no longer true. Returns its lease. */
-  watch(id: ContactId, asker: Session, answer: ReturnType<FindNodeParts['exact']>): number;
-  joined(session: Session): void;
-  handedOver(contacts: readonly HandedOver[]): void;
+  readonly options: { readonly k: number; readonly replicas: number };
+  readonly holder: TakeParts['holder'] & {
+    readonly isNew: boolean;
+    exact(id: ContactId, wanted?: Wanted): Value | Promise<Value>;
+    isUnreached(asker: Session): boolean;
+    isDeferred(asker: Session): boolean;
+  };
+  readonly routing: {
+    closest(target: Key, count: number, reach: Reach): readonly EncodedContact[];
+    isTooFarToHold(target: Key, reach: Reach): boolean;
+    isBeyond(reach: Reach): boolean;
+  };
+  readonly contacts: { readonly held: { isDeclined(contact: EncodedContact): boolean } };
+  readonly relayService: {
+    readonly finds: {
+      run(id: ContactId, asker: Session, wanted: Wanted): Promise<Value | Refusal> | Refusal;
+    };
+  };
+  readonly reservations: { vote(reserve: Reserve, claimant: Session): Vote };
+  readonly watchers: { add(id: ContactId, watcher: ContactId, answer: Value | Promise<Value>): number };
+  readonly handOver: {
+    readonly sender: { joined(node: EncodedContact): void };
+    readonly receiver: { take(contacts: readonly HandedOver[]): void };
+  };
 }
 
 type Answer = Nodes | Refusal | Promise<Nodes | Refusal>;
@@ -61,22 +64,23 @@ export function answerFindNode(request: FindNode, session: Session, parts: FindN
 function answerWith(before: Taken, request: FindNode, session: Session, parts: FindNodeParts): Answer {
   if (before instanceof Refusal) return before;
   const { target } = request;
-  if (request.isJoining && !session.isGuest) parts.joined(session);
-  if (request.handedOver !== undefined) parts.handedOver(request.handedOver);
-  const nodes = (exact: Exact | undefined) => nodesOf(request, session, parts, exact, before);
+  const { handOver, relayService, holder, watchers } = parts;
+  const peer = session.peer as EncodedContact;
+  if (request.isJoining && !session.isGuest) handOver.sender.joined(peer);
+  if (request.handedOver !== undefined) handOver.receiver.take(request.handedOver);
+  const nodes = (exact: Value) => nodesOf(request, session, parts, exact, before);
   if ('key' in target) return nodes(undefined);
   const id = contactIdOfBytes(target.id);
   const { wanted = RELEASED } = request;
   if (request.onBehalf) {
-    const found = parts.findFor(id, session, wanted);
+    const found = relayService.finds.run(id, session, wanted);
     if (found instanceof Refusal) return found;
     return found.then((exact) => (exact instanceof Refusal ? exact : { ...nodes(exact), waited: true }));
   }
   const needs = request.watch ? { ...wanted, isWatched: true } : wanted;
-  const found = parts.exact(id, isAnnouncing(request) ? undefined : needs);
-  const lease = request.watch ? parts.watch(id, session, found) : undefined;
-  const answer = (exact: Exact | undefined) =>
-    lease === undefined ? nodes(exact) : { ...nodes(exact), lease };
+  const found = holder.exact(id, isAnnouncing(request) ? undefined : needs);
+  const lease = request.watch ? watchers.add(id, peer.id, found) : undefined;
+  const answer = (exact: Value) => (lease === undefined ? nodes(exact) : { ...nodes(exact), lease });
   return found instanceof Promise
     ? found.then((exact) => ({ ...answer(exact), waited: true }))
     : answer(found);
@@ -85,37 +89,38 @@ function answerWith(before: Taken, request: FindNode, session: Session, parts: F
 function nodesOf(
   { requestId, target, exactWillDo, announced, reserved }: FindNode,
   session: Session,
-  parts: FindNodeParts,
-  exact: Exact | undefined,
+  { options: { k, replicas }, holder, routing, contacts, reservations }: FindNodeParts,
+  exact: Value,
   before: readonly EncodedContact[],
 ): Nodes {
   const key = 'id' in target ? keyOf(target.id) : target.key;
+  const reach = reachOf(session);
   const ttlSeconds = Math.floor((exact?.ttlMs ?? 0) / 1_000);
   // Unless we are among the k closest, always name nodes so that the lookup continues.
   const willDo =
-    exactWillDo && ttlSeconds > 0 && exact?.facts.silence !== 'all' && parts.isHolder(key, session);
+    exactWillDo && ttlSeconds > 0 && exact?.facts.silence !== 'all' && !routing.isTooFarToHold(key, reach);
   const closest = willDo
     ? []
-    : parts.closest(key, parts.k + 1, session).filter(({ id }) => id !== session.peer?.id);
-  const declined = announced.flatMap((contact, i) => (parts.isDeclined(contact) ? [i] : []));
+    : routing.closest(key, k + 1, reach).filter(({ id }) => id !== session.peer?.id);
+  const declined = announced.flatMap((contact, i) => (contacts.held.isDeclined(contact) ? [i] : []));
   const exactBytes =
     exact === undefined ? 0 : exact.contact.bytes.length + limits.envelopeBytes + limits.idBytes;
-  const votes = reserved?.map((reserve) => parts.vote(reserve, session));
+  const votes = reserved?.map((reserve) => reservations.vote(reserve, session));
   const partsBytes = 2 * declined.length + (votes === undefined ? 0 : limits.partsBytes);
   const room = { bytes: limits.frameBytes - limits.envelopeBytes - exactBytes - partsBytes };
-  const beyond = 'id' in target && parts.isBeyond(session);
+  const beyond = 'id' in target && routing.isBeyond(reach);
   return {
     type: 'nodes',
     requestId,
-    contacts: fitting(closest.slice(0, parts.k), room),
+    contacts: fitting(closest.slice(0, k), room),
     conflicts: fitting(before.slice(0, limits.contactsInAnnounce), room),
     ...(exact && { exact: { contact: exact.contact, ttlSeconds }, copy: exact.facts }),
     ...(beyond && { beyond }),
-    ...(parts.isUnreached(session) && { unreached: true }),
-    ...(announced.length > 0 && parts.isDeferred(session) && { deferred: true }),
+    ...(holder.isUnreached(session) && { unreached: true }),
+    ...(announced.length > 0 && holder.isDeferred(session) && { deferred: true }),
     ...(declined.length > 0 && { declined }),
     ...(votes && { votes }),
-    ...(parts.isNew() && { isNew: true }),
+    ...(replicas < k && holder.isNew && { isNew: true }),
   };
 }
 

@@ -7,14 +7,17 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { FindNode } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
+/** `undefined` if the work may go on now, or else a promise to wait for. */
+type Turn = Promise<void> | undefined;
+
 export interface TakeParts {
-  /** Returns `undefined` if the request may be processed now, or else a promise to wait for. */
-  ready(request: FindNode, session: Session): Promise<void> | undefined;
-  /** Returns `undefined` if the next batch may be processed now, or else a promise to wait for. */
-  turn(): Promise<void> | undefined;
-  /** Stores an announced contact. Returns the other contacts of its id, or a Refusal. */
-  announced(contact: EncodedContact, session: Session, request: FindNode): Taken;
-  withdrawn(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined;
+  readonly holder: {
+    ready(request: FindNode, session: Session): Turn;
+    announced(contact: EncodedContact, session: Session, request: FindNode): Taken;
+    withdrawn(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined;
+  };
+  readonly peers: { ready(request: FindNode, session: Session): Turn };
+  readonly tickBudget: { next(): Turn };
 }
 
 /** The other contacts of the announced ids, or the refusal of the request. */
@@ -22,85 +25,58 @@ export type Taken = readonly EncodedContact[] | Refusal;
 
 /** Stores the request's contacts. While the work waits, the session is paused (backpressure). */
 export function takeAnnounced(request: FindNode, session: Session, parts: TakeParts): Taken | Promise<Taken> {
-  const intake = new BatchedIntake(request, session, parts);
-  const ready = parts.ready(request, session);
-  if (intake.isDone) return ready === undefined ? [] : ready.then(() => []);
-  return intake.run(ready) ?? intake.outcome;
-}
-
-class BatchedIntake {
-  readonly #request: FindNode;
-  readonly #session: Session;
-  readonly #parts: TakeParts;
-  readonly #before: EncodedContact[] = [];
-  #refusal: Refusal | undefined;
-  /** The index of the next contact. The withdrawn contacts come first, then the announced ones. */
-  #at = 0;
-
-  constructor(request: FindNode, session: Session, parts: TakeParts) {
-    this.#request = request;
-    this.#session = session;
-    this.#parts = parts;
-  }
-
-  get isDone(): boolean {
-    const { announced, withdrawn } = this.#request;
-    return this.#refusal !== undefined || this.#at >= withdrawn.length + announced.length;
-  }
-
-  get outcome(): Taken {
-    return this.#refusal ?? this.#before;
-  }
-
-  /** Runs synchronously as far as possible. Returns a promise if it has to wait. */
-  run(ready: Promise<void> | undefined): Promise<Taken> | undefined {
-    let turn = ready ?? this.#parts.turn();
-    while (turn === undefined) {
-      this.#takeBatch();
-      if (this.isDone) return undefined;
-      turn = this.#parts.turn();
-    }
-    return this.#runPaused(turn, ready !== undefined);
-  }
-
-  async #runPaused(first: Promise<void>, hasWaited: boolean): Promise<Taken> {
-    this.#session.pause();
+  const { holder, peers, tickBudget } = parts;
+  const ready = holder.ready(request, session) ?? peers.ready(request, session);
+  if (request.withdrawn.length + request.announced.length === 0) return ready?.then(() => []) ?? [];
+  const others: EncodedContact[] = [];
+  const batches = takeInBatches(request, session, holder, others);
+  const takePaused = async (first: Promise<void>): Promise<Taken> => {
+    session.pause();
     try {
       await first;
-      if (hasWaited) await this.#parts.turn();
+      if (ready !== undefined) await tickBudget.next();
       // Stop if the session has ended. The peer gets no reply, so it will announce again.
-      while (this.#session.endedBy === undefined) {
-        this.#takeBatch();
-        if (this.isDone) break;
-        await this.#parts.turn();
+      while (session.endedBy === undefined) {
+        const { done, value } = batches.next();
+        if (done) return value;
+        await tickBudget.next();
       }
+      return others;
     } finally {
-      this.#session.resume();
+      session.resume();
     }
-    return this.outcome;
+  };
+  for (;;) {
+    const turn = ready ?? tickBudget.next();
+    if (turn !== undefined) return takePaused(turn);
+    const { done, value } = batches.next();
+    if (done) return value;
   }
+}
 
-  #takeBatch(): void {
-    const { withdrawn } = this.#request;
-    const end = this.#at + limits.contactsInPart;
-    for (; this.#at < end && !this.isDone; this.#at++) {
-      const i = this.#at - withdrawn.length;
-      this.#refusal = i < 0 ? this.#takeWithdrawn(this.#at) : this.#takeAnnounced(i);
-    }
+/** Applies the withdrawals and then the announces, and yields between batches. Collects in `others`. */
+function* takeInBatches(
+  request: FindNode,
+  session: Session,
+  holder: TakeParts['holder'],
+  others: EncodedContact[],
+): Generator<void, Taken> {
+  let count = 0;
+  const isBatchFull = () => count > 0 && count % limits.contactsInPart === 0;
+  for (const [i, contact] of request.withdrawn.entries()) {
+    if (isBatchFull()) yield;
+    const refusal = holder.withdrawn(contact, session, request);
+    if (refusal !== undefined) return refusal.within(`withdrawn[${i}]`);
+    count++;
   }
-
-  #takeWithdrawn(i: number): Refusal | undefined {
-    const contact = this.#request.withdrawn[i] as EncodedContact;
-    return this.#parts.withdrawn(contact, this.#session, this.#request)?.within(`withdrawn[${i}]`);
-  }
-
-  #takeAnnounced(i: number): Refusal | undefined {
-    const contact = this.#request.announced[i] as EncodedContact;
-    const outcome = this.#parts.announced(contact, this.#session, this.#request);
+  for (const [i, contact] of request.announced.entries()) {
+    if (isBatchFull()) yield;
+    const outcome = holder.announced(contact, session, request);
     // Keep only the bytes: 3 KB of empty arrays take 40 KB when parsed.
     contact.forgetParsed();
     if (outcome instanceof Refusal) return outcome.within(`announced[${i}]`);
-    this.#before.push(...outcome);
-    return undefined;
+    others.push(...outcome);
+    count++;
   }
+  return others;
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isBridging, isWithin, KindCounts, reachOf } from '../../../src/dht/routing/reach.js';
+import { isBridging, isWithin, KindCounts, reachOf } from '../../../src/base/wire/reach.js';
 import { encodedOf } from '../../support/contacts.js';
 
 /** A node with an address of each type. */

@@ -1,0 +1,50 @@
+// The parts of a node that answer requests, each method of which a test can replace.
+
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { ReceiveParts as Parts } from '../../src/net/rpc/receive.js';
+
+export type Answering = Partial<
+  Pick<Parts['holder'], 'announced' | 'withdrawn' | 'exact' | 'ready'> &
+    Parts['routing'] &
+    Parts['reports'] &
+    Parts['rateLimiter'] &
+    Parts['contacts']['held'] &
+    Pick<Parts['registrar'], 'wordOn'> & {
+      readonly k: number;
+      readonly hosted: Parts['registrar']['standing']['current'];
+      readonly passOn: Parts['relayService']['hosts']['ping'];
+      readonly findFor: Parts['relayService']['finds']['run'];
+      readonly turn: Parts['tickBudget']['next'];
+    }
+>;
+
+const nothing = () => undefined;
+const no = () => false;
+
+/** By default the node knows nothing but its own contact. */
+export function receiveParts(own: EncodedContact, given: Answering = {}): Parts {
+  const { k = 20, announced = () => [], withdrawn = nothing, exact = nothing, ready = nothing } = given;
+  const { closest = () => [], isTooFarToHold = no, isBeyond = no, isDeclined = no, turn = nothing } = given;
+  const { hosted = nothing, wordOn = () => ({}), passOn = nothing, findFor = unexpected } = given;
+  const { throttle = nothing, refused = nothing, count = nothing, fault = unexpected } = given;
+  return {
+    options: { k, replicas: k },
+    self: { contact: own },
+    holder: { announced, withdrawn, exact, ready, isNew: false, isUnreached: no, isDeferred: no },
+    peers: { ready: nothing },
+    tickBudget: { next: turn },
+    routing: { closest, isTooFarToHold, isBeyond },
+    contacts: { held: { isDeclined } },
+    registrar: { standing: { current: hosted }, wordOn },
+    relayService: { hosts: { ping: passOn }, finds: { run: findFor } },
+    reservations: { vote: unexpected },
+    watchers: { add: unexpected, poll: unexpected },
+    handOver: { isAnnounced: no, sender: { joined: unexpected }, receiver: { take: unexpected } },
+    rateLimiter: { throttle },
+    reports: { refused, count, fault },
+  };
+}
+
+function unexpected(cause: unknown): never {
+  throw new Error('an unexpected call', { cause });
+}
