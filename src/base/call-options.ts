@@ -89,29 +89,25 @@ export function checkClaim(options: ClaimOptions): ClaimOptions {
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
-export function checkLookup(call: string, options: LookupOptions): LookupOptions {
-  return checkLookupOptions(call, options, LOOKUP);
+export function checkLookup(
+  call: string,
+  options: LookupOptions,
+  known: readonly string[] = LOOKUP,
+): LookupOptions {
+  checkSignal(call, options, known);
+  checkInteger('paths', options.paths, 1, limits.contactsInReply);
+  checkDuration('timeoutMs', options.timeoutMs);
+  return options;
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
 export function checkFind(call: string, options: FindOptions): FindOptions {
-  checkLookupOptions(call, options, FIND);
+  checkLookup(call, options, FIND);
   const { fresh, alive, agree, maxAgeMs } = options;
-  checkFlag('fresh', fresh);
-  checkFlag('alive', alive);
+  checkType('fresh', fresh, 'boolean');
+  checkType('alive', alive, 'boolean');
   if (maxAgeMs !== Infinity) checkDuration('maxAgeMs', maxAgeMs, 0);
-  checkCount('agree', agree);
-  return options;
-}
-
-function checkLookupOptions<Options extends LookupOptions>(
-  call: string,
-  options: Options,
-  known: readonly string[],
-): Options {
-  checkSignal(call, options, known);
-  checkCount('paths', options.paths);
-  checkDuration('timeoutMs', options.timeoutMs);
+  checkInteger('agree', agree, 1, limits.contactsInReply);
   return options;
 }
 
@@ -129,15 +125,16 @@ export function checkSignal<Options extends CallOptions>(
   throw new DisgoverError('BAD_OPTION', `${call}: signal must be an AbortSignal, got ${typeName(signal)}`);
 }
 
-function checkFlag(name: string, value: boolean | undefined): void {
-  if (value === undefined || typeof value === 'boolean') return;
-  throw new DisgoverError('BAD_OPTION', `${name} must be a boolean, got ${typeName(value)}`);
+/** Throws unless the value has the type or is `undefined`. */
+export function checkType(name: string, value: unknown, type: 'boolean' | 'function'): void {
+  if (value !== undefined && typeof value !== type)
+    throw new DisgoverError('BAD_OPTION', `${name} must be a ${type}, got ${typeName(value)}`);
 }
 
-function checkCount(name: string, value: number | undefined): void {
-  const max = limits.contactsInReply;
-  if (value === undefined || (Number.isInteger(value) && value >= 1 && value <= max)) return;
-  throw new DisgoverError('BAD_OPTION', `${name} must be an integer 1..${max}, got ${shown(value)}`);
+/** Throws unless the value is an integer in the range or is `undefined`. */
+export function checkInteger(name: string, value: number | undefined, min: number, max: number): void {
+  if (value === undefined || (Number.isInteger(value) && value >= min && value <= max)) return;
+  throw new DisgoverError('BAD_OPTION', `${name} must be an integer ${min}..${max}, got ${shown(value)}`);
 }
 
 /** @throws DisgoverError `ERR_BAD_DURATION`. */

@@ -5,6 +5,7 @@ import { type Cidr, parseCidr } from '../base/address/cidr.js';
 import { isPort } from '../base/address/host.js';
 import { arbiterText } from '../base/arbiter/described.js';
 import { vectorClock } from '../base/arbiter/vector-clock.js';
+import { checkInteger, checkType } from '../base/call-options.js';
 import type {
   ArbiterAdmission,
   ArbiterDefaults,
@@ -17,7 +18,7 @@ import type { Logger } from '../base/contracts/logger.js';
 import type { Metrics } from '../base/contracts/metrics.js';
 import type { Runtime } from '../base/contracts/runtime.js';
 import type { Transport } from '../base/contracts/transport.js';
-import { DisgoverError, quote, shown, typeName } from '../base/errors.js';
+import { DisgoverError, quote, typeName } from '../base/errors.js';
 import { utf8 } from '../base/id/bytes.js';
 import { type ContactId, parseContactId } from '../base/id/contact-id.js';
 import { Identity } from '../base/identity/identity.js';
@@ -282,7 +283,7 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
   checkType('admit', options.admit, 'function');
   if (typeof group !== 'string' || group === '' || utf8(group).length > limits.groupBytes)
     throw badOption(`group must be a name of 1..${limits.groupBytes} bytes`);
-  if (options.expect !== undefined) checkInteger('expect', options.expect, 1, limits.expectedNodes);
+  checkInteger('expect', options.expect, 1, limits.expectedNodes);
   return {
     transports,
     runtime,
@@ -450,17 +451,6 @@ function checkMethods<Value extends object>(
   for (const method of methods)
     if (typeof value[method] !== 'function') throw badOption(`${name} lacks ${method}()`);
   return value;
-}
-
-/** Throws unless the value has the type or is `undefined`. */
-function checkType(name: string, value: unknown, type: 'boolean' | 'function'): void {
-  if (value !== undefined && typeof value !== type)
-    throw badOption(`${name} must be a ${type}, got ${typeName(value)}`);
-}
-
-function checkInteger(name: string, value: unknown, min: number, max: number): void {
-  if (!Number.isInteger(value) || (value as number) < min || (value as number) > max)
-    throw badOption(`${name} must be an integer ${min}..${max}, got ${shown(value)}`);
 }
 
 function badOption(detail: string): DisgoverError {

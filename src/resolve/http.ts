@@ -1,7 +1,8 @@
 // `fetch` by name, and the interceptor for undici. Both decide which hosts are names.
 
 import { isIP } from 'node:net';
-import { DisgoverError, quote, typeName } from '../base/errors.js';
+import { checkType } from '../base/call-options.js';
+import { DisgoverError, quote } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import { Attempts, noEndpoint } from './attempts.js';
@@ -40,12 +41,7 @@ const hasNoDot = (host: string) => !host.includes('.');
 
 export function interceptor(pools: Pools, options: InterceptorOptions): Interceptor {
   checkOptionNames('interceptor', options, ['isName', 'key']);
-  for (const [name, value] of Object.entries(options))
-    if (value !== undefined && typeof value !== 'function')
-      throw new DisgoverError(
-        'BAD_OPTION',
-        `interceptor: ${name} must be a function, got ${typeName(value)}`,
-      );
+  for (const [name, value] of Object.entries(options)) checkType(`interceptor: ${name}`, value, 'function');
   return ((dispatch: Dispatch) => intercept(pools, dispatch, options)) as unknown as Interceptor;
 }
 

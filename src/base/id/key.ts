@@ -1,6 +1,7 @@
 // A key is the position of an id in the XOR key space. Users never see keys.
 
 import { sha256 } from '#platform';
+import { bytesOfContactId, type ContactId } from './contact-id.js';
 
 declare const key: unique symbol;
 /** The SHA-256 of an id's bytes. Hashing spreads ids evenly, even if they are names. */
@@ -16,4 +17,8 @@ export function keyOf(idBytes: Uint8Array): Key {
 export function keyOfBytes(bytes: Uint8Array): Key {
   if (bytes.length !== keyBytes) throw new RangeError(`a key has ${keyBytes} bytes, not ${bytes.length}`);
   return bytes as Key;
+}
+
+export function keyOfId(id: ContactId): Key {
+  return keyOf(bytesOfContactId(id));
 }

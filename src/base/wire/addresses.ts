@@ -22,6 +22,11 @@ export function addressesOf(
   return addresses;
 }
 
+/** The id of a target that is a contact. */
+export function idOfTarget(target: Parameters<typeof addressesOf>[0]): ContactId | undefined {
+  return target instanceof EncodedContact ? target.id : undefined;
+}
+
 /** The relays of a contact. Entries with an invalid id are skipped. */
 export function relaysOf(contact: EncodedContact): readonly RelayAddress[] {
   return contact.addresses.flatMap(({ via, ...address }) => {

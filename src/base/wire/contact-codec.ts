@@ -80,9 +80,15 @@ export class EncodedContact {
   #idBytes: Uint8Array | undefined;
   // The flags share one field, because a node may hold a million contacts.
   #marks = 0;
-  #change = 0;
-  #lifetimeSeconds: number | undefined;
-  #stamp: number | undefined;
+  /** On the host: the number of the change that registered this contact, counted from the node's start. */
+  change = 0;
+  /**
+   * How long holders keep the contact after each announce; `undefined` means the default. It travels beside
+   * the contact and is not part of its bytes. Never set it on a shared object.
+   */
+  lifetimeSeconds: number | undefined;
+  /** When the contact was registered; see `Origin`. It travels as `lifetimeSeconds` does. */
+  stamp: number | undefined;
 
   private constructor(bytes: Uint8Array, isShared = false) {
     this.bytes = bytes;
@@ -163,36 +169,6 @@ export class EncodedContact {
     const encoded = EncodedContact.encode(contact);
     if (encoded instanceof Refusal) throw DisgoverError.from(encoded);
     return encoded;
-  }
-
-  /**
-   * How long holders keep the contact after each announce; `undefined` means the default. It travels beside
-   * the contact and is not part of its bytes. Never set it on a shared object.
-   */
-  get lifetimeSeconds(): number | undefined {
-    return this.#lifetimeSeconds;
-  }
-
-  set lifetimeSeconds(seconds: number | undefined) {
-    this.#lifetimeSeconds = seconds;
-  }
-
-  /** When the contact was registered; see `Origin`. It travels as `lifetimeSeconds` does. */
-  get stamp(): number | undefined {
-    return this.#stamp;
-  }
-
-  set stamp(stamp: number | undefined) {
-    this.#stamp = stamp;
-  }
-
-  /** On the host: the number of the change that registered this contact, counted from the node's start. */
-  get change(): number {
-    return this.#change;
-  }
-
-  set change(count: number) {
-    this.#change = count;
   }
 
   get idBytes(): Uint8Array {

@@ -30,10 +30,10 @@ export function partOf<Value>(
 }
 
 /** Reads items up to the end of a part. */
-export function readAll<Item>(bytes: Uint8Array, read: (reader: ByteReader) => Item): Item[] {
+export function readAll<Item>(bytes: Uint8Array, read: (reader: ByteReader, index: number) => Item): Item[] {
   const reader = new ByteReader(bytes);
   const items: Item[] = [];
-  while (reader.at < bytes.length) items.push(read(reader));
+  while (reader.at < bytes.length) items.push(read(reader, items.length));
   return items;
 }
 

@@ -225,7 +225,7 @@ function readFindNode(reader: ByteReader, requestId: number, onUnknownPart?: OnU
     else if (tag === FindNodePart.exactWillDo) flags.exactWillDo = true;
     else if (tag === FindNodePart.lifetimes) readLifetimes(bytes, announced);
     else if (tag === FindNodePart.isJoining) flags.isJoining = true;
-    else if (tag === FindNodePart.handedOver) flags.handedOver = readHandedOver(bytes);
+    else if (tag === FindNodePart.handedOver) flags.handedOver = readAll(bytes, readHandedOver);
     else if (tag === FindNodePart.afterMark) flags.afterMark = readMark(bytes);
     else if (tag === FindNodePart.stamps) readStamps(bytes, announced);
     else if (tag === FindNodePart.host) flags.host = readHost(new ByteReader(bytes));
@@ -247,14 +247,9 @@ function readMark(bytes: Uint8Array): number {
   return mark;
 }
 
-function readHandedOver(bytes: Uint8Array): readonly HandedOver[] {
-  const reader = new ByteReader(bytes);
-  const handedOver: HandedOver[] = [];
-  while (reader.at < bytes.length) {
-    const ttlSeconds = reader.u32('ttl');
-    handedOver.push({ contact: readContact(reader, 'handed over', handedOver.length), ttlSeconds });
-  }
-  return handedOver;
+function readHandedOver(reader: ByteReader, index: number): HandedOver {
+  const ttlSeconds = reader.u32('ttl');
+  return { contact: readContact(reader, 'handed over', index), ttlSeconds };
 }
 
 /** Sets the lifetime of each announced contact. 0 means the default. */

@@ -1,6 +1,6 @@
 // Encodes messages. The result is a view of a shared buffer and is valid until the next call.
 
-import { bytesOfU32, joinBytes, utf8 } from '../id/bytes.js';
+import { utf8 } from '../id/bytes.js';
 import { ByteWriter } from './byte-writer.js';
 import type { EncodedContact } from './contact-codec.js';
 import {
@@ -92,7 +92,7 @@ function encodePing({ requestId, id, claims, question, poll, extra }: Ping): Uin
   writer.start(Kind.ping).u32(requestId).short(id);
   if ((claims ?? question ?? poll ?? extra) === undefined) return writer.u8(NO_PARTS).frame();
   const parts: OptionalPart[] = [
-    [PingPart.claims, claims && bytesOfClaims(claims)],
+    [PingPart.claims, partOf(claims, writeClaims)],
     [PingPart.question, partOf(question, writeQuestion)],
     [PingPart.poll, partOf(poll, writePoll)],
   ];
@@ -119,25 +119,19 @@ function encodeFindNode(message: FindNode): Uint8Array {
   else writer.u8(1).raw(target.key);
   writeList(announced);
   writeList(withdrawn);
-  const lifetimes = listPart(
-    announced,
-    ({ lifetimeSeconds }) => lifetimeSeconds,
-    0,
-    (to, s) => to.u32(s),
-  );
+  const lifetimes = announced.map(({ lifetimeSeconds }) => lifetimeSeconds);
+  const stamps = announced.map(({ stamp }) => stamp);
+  const origins = handedOver?.map(({ origin }) => origin);
   const parts: OptionalPart[] = [
     [FindNodePart.onBehalf, onBehalf ? EMPTY : undefined],
     [FindNodePart.exactWillDo, exactWillDo ? EMPTY : undefined],
-    [FindNodePart.lifetimes, lifetimes],
+    [FindNodePart.lifetimes, listPart(lifetimes, 0, writeU32)],
     [FindNodePart.isJoining, isJoining ? EMPTY : undefined],
-    [FindNodePart.handedOver, handedOver && bytesOfHandedOver(handedOver)],
-    [FindNodePart.afterMark, bytesOfMark(afterMark)],
-    [FindNodePart.stamps, listPart(announced, ({ stamp }) => stamp, 0, writeStamp)],
+    [FindNodePart.handedOver, partOf(handedOver, writeHandedOver)],
+    [FindNodePart.afterMark, partOf(afterMark, writeU32)],
+    [FindNodePart.stamps, listPart(stamps, 0, writeStamp)],
     [FindNodePart.host, partOf(host, writeHost)],
-    [
-      FindNodePart.origins,
-      handedOver && listPart(handedOver, ({ origin }) => origin, { stamp: 0 }, writeOrigin),
-    ],
+    [FindNodePart.origins, listPart(origins, { stamp: 0 }, writeOrigin)],
     [FindNodePart.wanted, partOf(wanted, writeWanted)],
     [FindNodePart.reserved, partOf(reserved, writeReserved)],
     [FindNodePart.watch, watch ? EMPTY : undefined],
@@ -145,34 +139,27 @@ function encodeFindNode(message: FindNode): Uint8Array {
   return writeParts(parts, extra).frame();
 }
 
-function bytesOfMark(mark: number | undefined): Uint8Array | undefined {
-  return mark === undefined ? undefined : bytesOfU32(mark);
+function writeU32(to: ByteWriter, value: number): void {
+  to.u32(value);
 }
 
-function bytesOfClaims(claims: readonly Claim[]): Uint8Array {
-  return joinBytes(claims.flatMap(({ id, hash }) => [Uint8Array.of(id.length), id, hash]));
+function writeClaims(to: ByteWriter, claims: readonly Claim[]): void {
+  for (const { id, hash } of claims) to.short(id).raw(hash);
 }
 
-function bytesOfHandedOver(handedOver: readonly HandedOver[]): Uint8Array {
-  const fields = handedOver.flatMap(({ contact: { bytes }, ttlSeconds }) => {
-    const head = new DataView(new ArrayBuffer(6));
-    head.setUint32(0, ttlSeconds);
-    head.setUint16(4, bytes.length);
-    return [new Uint8Array(head.buffer), bytes];
-  });
-  return joinBytes(fields);
+function writeHandedOver(to: ByteWriter, handedOver: readonly HandedOver[]): void {
+  for (const { contact, ttlSeconds } of handedOver) to.u32(ttlSeconds).long(contact.bytes);
 }
 
-/** A part with one value for each item, and `absent` for those without. `undefined` if no item has one. */
-function listPart<Item, Value>(
-  items: readonly Item[],
-  read: (item: Item) => Value | undefined,
+/** A part with all values, and `absent` in place of the missing ones. `undefined` if all are missing. */
+function listPart<Value>(
+  values: readonly (Value | undefined)[] | undefined,
   absent: Value,
   write: (to: ByteWriter, value: Value) => unknown,
 ): Uint8Array | undefined {
-  if (items.every((item) => read(item) === undefined)) return undefined;
-  return partOf(items, (to) => {
-    for (const item of items) write(to, read(item) ?? absent);
+  if (!values?.some((value) => value !== undefined)) return undefined;
+  return partOf(values, (to) => {
+    for (const value of values) write(to, value ?? absent);
   });
 }
 
@@ -188,22 +175,13 @@ function encodeNodes(nodes: Nodes): Uint8Array {
   const parts: readonly OptionalPart[] = [
     [NodesPart.beyond, beyond ? EMPTY : undefined],
     [NodesPart.unreached, unreached ? EMPTY : undefined],
-    [NodesPart.mark, bytesOfMark(mark)],
+    [NodesPart.mark, partOf(mark, writeU32)],
     [NodesPart.copy, partOf(copy, writeFacts)],
     [NodesPart.waited, waited ? EMPTY : undefined],
     [NodesPart.deferred, deferred ? EMPTY : undefined],
-    [
-      NodesPart.declined,
-      declined &&
-        listPart(
-          declined,
-          (index) => index,
-          0,
-          (to, index) => to.u16(index),
-        ),
-    ],
+    [NodesPart.declined, listPart(declined, 0, (to, index) => to.u16(index))],
     [NodesPart.votes, partOf(votes, writeVotes)],
-    [NodesPart.lease, bytesOfMark(lease)],
+    [NodesPart.lease, partOf(lease, writeU32)],
     [NodesPart.isNew, isNew ? EMPTY : undefined],
   ];
   return writeParts(parts, extra).frame();

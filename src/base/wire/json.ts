@@ -6,7 +6,7 @@ import { equalBytes, textOf, utf8 } from '../id/bytes.js';
 import { limits } from '../limits.js';
 import { duplicateKey } from './duplicate-key.js';
 import { copyOf } from './slab.js';
-import { describeJsonError, describeUtf8Error } from './syntax-errors.js';
+import { describeUtf8Error, jsonErrorPosition } from './syntax-errors.js';
 
 const LONE_SURROGATE = /[\ud800-\udfff]/u;
 const NOTHING: readonly string[] = Object.freeze([]);
@@ -89,7 +89,7 @@ function readJson(bytes: Uint8Array): unknown | Refusal {
   try {
     value = JSON.parse(text);
   } catch {
-    return new Refusal('BAD_JSON', describeJsonError(text));
+    return new Refusal('BAD_JSON', `position ${jsonErrorPosition(text)}`);
   }
   // A test that spares most contacts the search for duplicates. Longer text may be too deep for it.
   const isCanonical = text.length <= limits.contactBytes && JSON.stringify(value) === text;

@@ -279,9 +279,9 @@ export interface FindNode {
   /** Asks the receiver to run the lookup itself, including nodes that the sender cannot dial. */
   readonly onBehalf?: boolean;
   /** A node that has the exact contact need not name nodes. */
-  readonly exactWillDo?: boolean;
+  readonly exactWillDo?: boolean | undefined;
   /** The sender is joining, and asks its neighbours to hand over the replicas that it should hold. */
-  readonly isJoining?: boolean;
+  readonly isJoining?: boolean | undefined;
   /** Contacts that the receiver should hold from now on. */
   readonly handedOver?: readonly HandedOver[] | undefined;
   /** The `mark` of the receiver's reply. The receiver drops the sender's tombstones up to that number. */

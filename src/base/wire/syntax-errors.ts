@@ -31,16 +31,12 @@ const TOKEN = new RegExp(`(${STRING.source})|(${SCALAR.source})|[[\\]{}:,]`, 'y'
 /** The expected token: a value; an item or `]`; a key; a key or `}`; `:`; `,` or a closing bracket. */
 type Wanted = 'value' | 'item' | 'key' | 'property' | 'colon' | 'next';
 
-export function describeJsonError(text: string): string {
-  return `position ${jsonErrorPosition(text)}`;
-}
-
 /** The offset of the first token that violates RFC 8259, or the end of the text. */
 export function jsonErrorPosition(text: string): number {
   return jsonError(text).position;
 }
 
-/** As `describeJsonError`, with the cause. It quotes nothing, because the text may hold secrets. */
+/** The position and the cause of the error. It quotes nothing, because the text may hold secrets. */
 export function explainJsonError(text: string): string {
   const error = jsonError(text);
   return `position ${error.position}: ${causeOf(text.slice(error.position), error)}`;

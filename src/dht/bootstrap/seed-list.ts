@@ -5,7 +5,7 @@ import type { Fallback } from '../../base/contracts/bootstrap-source.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import type { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { addressesOf, addressKey } from '../../base/wire/addresses.js';
+import { addressesOf, addressKey, idOfTarget } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 import { overSockets } from './dialable.js';
@@ -122,7 +122,7 @@ export class SeedList {
     }
     // Take over a new id for the address, unless a fallback source would overwrite a regular source's seed.
     const isOutranked = by.fallback !== undefined && seed.namedBy.size > 0 && fallbackOf(seed) === undefined;
-    if (target instanceof EncodedContact && idOf(seed.target) !== target.id && !isOutranked)
+    if (target instanceof EncodedContact && idOfTarget(seed.target) !== target.id && !isOutranked)
       seed.target = target;
     if (by.fallback === undefined && fallbackOf(seed) !== undefined) seed.target = target;
     return seed;
@@ -150,10 +150,6 @@ function familyOf(target: DialTarget): 4 | 6 | 'names' {
   const [{ host } = {}, ...others] = addressesOf(target);
   if (others.length > 0 || typeof host !== 'string' || !isLiteral(host)) return 'names';
   return host.includes(':') ? 6 : 4;
-}
-
-function idOf(target: DialTarget): ContactId | undefined {
-  return target instanceof EncodedContact ? target.id : undefined;
 }
 
 function isBefore(a: KnownSeed, b: KnownSeed, now: number): boolean {

@@ -17,8 +17,12 @@ export class Sources {
   /** @throws DisgoverError `ERR_BAD_OPTION`. */
   constructor(sources: readonly BootstrapSource[], parts: Omit<SourceWatchParts, 'source'>) {
     if (sources.length > limits.sources)
-      throw badOption(`at most ${limits.sources} sources, got ${sources.length}`);
-    for (const { name } of sources) if (typeof name !== 'string') throw badOption('a source needs a name');
+      throw new DisgoverError(
+        'BAD_OPTION',
+        `seeds: at most ${limits.sources} sources, got ${sources.length}`,
+      );
+    for (const { name } of sources)
+      if (typeof name !== 'string') throw new DisgoverError('BAD_OPTION', 'seeds: a source needs a name');
     this.#runtime = parts.context.runtime;
     this.all = sources.map((source) => new SourceWatch({ ...parts, source }));
   }
@@ -45,8 +49,4 @@ export class Sources {
       () => {},
     );
   }
-}
-
-function badOption(detail: string): DisgoverError {
-  return new DisgoverError('BAD_OPTION', `seeds: ${detail}`);
 }

@@ -3,7 +3,7 @@
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
-import { keyOf } from '../../base/id/key.js';
+import { keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -57,7 +57,7 @@ export class Reservations {
     // Our own registration lives, whatever its stamp.
     const isTaken = (stamp >= 0 && Math.max(stamp, 1) > deadStamp) || contacts.registrations.has(id);
     if (deadStamp > 0) this.#dropOld(id);
-    const key = keyOf(bytesOfContactId(id));
+    const key = keyOfId(id);
     const mayLack = session !== undefined && contacts.held.mayHaveEvicted(key);
     return {
       verdict: isTaken ? 'taken' : mayLack ? 'abstains' : this.#reserve(id, session),

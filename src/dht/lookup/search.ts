@@ -4,7 +4,7 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
-import { type Key, keyOf } from '../../base/id/key.js';
+import { type Key, keyOfId } from '../../base/id/key.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -84,7 +84,7 @@ export class Search {
     this.#id = id;
     this.#options = options;
     this.#startedAt = this.#answeredAt = parts.options.runtime.now();
-    this.#key = keyOf(bytesOfContactId(id));
+    this.#key = keyOfId(id);
     this.copies = new AnsweredCopies(parts, id, options.wanted, this.#startedAt);
     const start = { key: this.#key, k: parts.options.replicas, agree: options.agree };
     this.#tally = new FindTally(parts.contacts.values, start);

@@ -4,9 +4,9 @@
 
 import KBucket from 'k-bucket';
 import { ClosestList } from '../../base/id/closest-list.js';
-import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import { bucketIndex, compareDistance } from '../../base/id/distance.js';
-import { type Key, keyOf } from '../../base/id/key.js';
+import { type Key, keyOfId } from '../../base/id/key.js';
 import { prefixOf } from '../../base/id/prefix.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -126,7 +126,7 @@ export class RoutingTable {
   }
 
   get(id: ContactId): TableEntry | undefined {
-    return this.at(keyOf(bytesOfContactId(id)));
+    return this.at(keyOfId(id));
   }
 
   /** Like `get`, but saves hashing the id. */

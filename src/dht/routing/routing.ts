@@ -4,9 +4,9 @@
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import { closestOf } from '../../base/id/closest-list.js';
-import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import { bucketIndex, compareDistance } from '../../base/id/distance.js';
-import { type Key, keyOf } from '../../base/id/key.js';
+import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { jittered } from '../../base/runtime/random.js';
@@ -288,7 +288,7 @@ export class Routing implements CheckedTable {
 
   /** Removes and quarantines a node that the application has reported as unreachable. */
   unreachable(id: ContactId): void {
-    this.#hints.forget(keyOf(bytesOfContactId(id)));
+    this.#hints.forget(keyOfId(id));
     this.#quarantine.strike(id, this.#parts.runtime.now(), this.get(id));
     this.remove(id);
   }

@@ -3,8 +3,8 @@
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { binaryText } from '../../base/id/bytes.js';
-import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
-import { type Key, keyOf } from '../../base/id/key.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
@@ -95,7 +95,7 @@ export class Watchers {
     watcher.heardAt = runtime.now();
     this.#watchers.set(node, watcher);
     const watched = this.#watched.get(id) ?? {
-      key: keyOf(bytesOfContactId(id)),
+      key: keyOfId(id),
       watchers: new Set(),
       copies: this.#copiesOf(id),
       told: undefined,

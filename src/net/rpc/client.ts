@@ -1,13 +1,12 @@
 // The RPC client: sends PING and FIND-NODE over an existing or a new session. One promise per request.
 
 import type { TransportInfo } from '../../base/contracts/transport.js';
-import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type {
   Claim,
-  HandedOver,
+  FindNode,
   News,
   Nodes,
   Part,
@@ -15,9 +14,6 @@ import type {
   Poll,
   Pong,
   Question,
-  Reserve,
-  Target,
-  Wanted,
 } from '../../base/wire/messages.js';
 import type { DialTarget } from '../session/dial-policy.js';
 import type { Session } from '../session/session.js';
@@ -27,25 +23,8 @@ import { type AskOptions, type ClientEvents, RpcCall, type UnsentRequest } from 
 export type RequestOptions = Pick<AskOptions, 'signal' | 'once' | 'visit'>;
 
 /** The target of a FIND-NODE, and the contacts that are piggybacked on it. */
-export interface NodesQuery {
-  readonly target: Target;
-  readonly announced?: readonly EncodedContact[];
-  readonly withdrawn?: readonly EncodedContact[];
-  /** If true, a node that has the exact contact may omit the closest nodes. Default false. */
-  readonly exactWillDo?: boolean | undefined;
-  /** Whether the sender is joining and holds no contacts yet. Default false. */
-  readonly isJoining?: boolean | undefined;
-  /** Contacts that the receiver should hold from now on. */
-  readonly handedOver?: readonly HandedOver[] | undefined;
-  /** The tombstone number (`mark`) from the receiver's reply. The receiver drops our tombstones up to it. */
-  readonly afterMark?: number | undefined;
-  /** The node for which a relay sends the contacts. */
-  readonly host?: ContactId | undefined;
-  /** Default: as for a node of an earlier release. */
-  readonly wanted?: Wanted | undefined;
-  readonly reserved?: readonly Reserve[] | undefined;
-  readonly watch?: boolean | undefined;
-}
+export type NodesQuery = Pick<FindNode, 'target'> &
+  Partial<Omit<FindNode, 'type' | 'requestId' | 'onBehalf' | 'extra'>>;
 
 const NONE: readonly EncodedContact[] = Object.freeze([]);
 const NO_OPTIONS: RequestOptions = Object.freeze({});

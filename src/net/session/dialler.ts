@@ -3,14 +3,12 @@
 
 import type { DialGuard, Link, Transport, TransportInfo } from '../../base/contracts/transport.js';
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
-import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
-import { addressesOf, addressKey } from '../../base/wire/addresses.js';
-import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { addressesOf, addressKey, idOfTarget } from '../../base/wire/addresses.js';
 import { type DialTarget, wasNotDialled } from './dial-policy.js';
 import { GuardedLink } from './guarded-link.js';
 import { race } from './race.js';
@@ -66,7 +64,7 @@ export class Dialler {
     signal?.throwIfAborted();
     // The key includes the addresses, so that a dial to a node's new address never joins one to its old.
     const where = `${isVisit ? 'visit ' : ''}${addressesOf(target).map(addressKey).join()}`;
-    const named = `${idOf(target) ?? ''} ${where}`;
+    const named = `${idOfTarget(target) ?? ''} ${where}`;
     // The policy may deny an address that a peer named, so the application's targets get their own dial.
     const key = this.#parts.policy?.isGiven(target) ? `given: ${named}` : named;
     const dial = this.#dials.get(key) ?? this.#begin(key, target, isVisit);
@@ -126,7 +124,7 @@ export class Dialler {
         link.close();
         throw stop.reason;
       }
-      return this.#parts.start(link, { address, id: idOf(target), isVisit });
+      return this.#parts.start(link, { address, id: idOfTarget(target), isVisit });
     } finally {
       alarm.cancel();
       release();
@@ -187,10 +185,6 @@ export class Dialler {
     if (others.length === 0) throw new DisgoverError('SELF_CONNECT', 'the address is our own');
     return others;
   }
-}
-
-function idOf(target: DialTarget): ContactId | undefined {
-  return target instanceof EncodedContact ? target.id : undefined;
 }
 
 function asDialError(cause: unknown): DisgoverError {

@@ -10,8 +10,8 @@ import { limits } from '../../base/limits.js';
 import { type Abortable, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import { addressesOf, addressKey } from '../../base/wire/addresses.js';
-import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { addressesOf, addressKey, idOfTarget } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from './dial-policy.js';
 import { type DialChecks, Dialler } from './dialler.js';
 import { GuardedLink } from './guarded-link.js';
@@ -81,7 +81,7 @@ export class SessionPool {
   }
 
   get(target: DialTarget): Session | undefined {
-    const id = target instanceof EncodedContact ? target.id : undefined;
+    const id = idOfTarget(target);
     const known = id && this.#byId.get(id);
     if (known !== undefined || (id !== undefined && this.#unanswered.size === 0)) return known;
     return this.#dialledAt(addressesOf(target), id, id === undefined);
@@ -89,7 +89,7 @@ export class SessionPool {
 
   visitTo(target: DialTarget): Session | undefined {
     if (this.#visits.size === 0) return undefined;
-    const id = target instanceof EncodedContact ? target.id : undefined;
+    const id = idOfTarget(target);
     for (const address of addressesOf(target)) {
       const session = this.#visits.get(dialKey({ address, id }));
       if (session !== undefined) return session;

@@ -7,8 +7,8 @@
 
 import type { Runtime } from '../../../base/contracts/runtime.js';
 import { type DisgoverError, isContactRefused } from '../../../base/errors.js';
-import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
-import { type Key, keyOf } from '../../../base/id/key.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { type Key, keyOfId } from '../../../base/id/key.js';
 import { prefixOf } from '../../../base/id/prefix.js';
 import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
@@ -293,8 +293,4 @@ export class Sweep {
       if (!(await this.#send(node, target, part, state))) return false;
     return true;
   }
-}
-
-function keyOfId(id: ContactId): Key {
-  return keyOf(bytesOfContactId(id));
 }
