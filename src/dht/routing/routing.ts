@@ -4,14 +4,15 @@
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import { closestOf } from '../../base/id/closest-list.js';
-import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import { bucketIndex, compareDistance } from '../../base/id/distance.js';
-import { type Key, keyOf } from '../../base/id/key.js';
+import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { jittered } from '../../base/runtime/random.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { isWithin, type Reach } from '../../base/wire/reach.js';
 import { AddressOwners } from './address-owners.js';
 import { Filler } from './filler.js';
 import { healthReport, type RoutingHealth } from './health-report.js';
@@ -21,7 +22,6 @@ import { networkSizeOf } from './network-size.js';
 import { type CheckedTable, NodeChecks } from './node-checks.js';
 import type { RoutingParts } from './parts.js';
 import { Quarantine } from './quarantine.js';
-import { isWithin, type Reach } from './reach.js';
 import { RefreshState } from './refresh-state.js';
 import { ReplacementCache } from './replacement-cache.js';
 import { RoutingTable, type TableEntry } from './routing-table.js';
@@ -288,7 +288,7 @@ export class Routing implements CheckedTable {
 
   /** Removes and quarantines a node that the application has reported as unreachable. */
   unreachable(id: ContactId): void {
-    this.#hints.forget(keyOf(bytesOfContactId(id)));
+    this.#hints.forget(keyOfId(id));
     this.#quarantine.strike(id, this.#parts.runtime.now(), this.get(id));
     this.remove(id);
   }
