@@ -439,19 +439,19 @@ describe('the known contacts', () => {
 
 /** Growth is a decision: raise a budget in the commit that needs it, and lower it when the folder shrinks. */
 const lineBudgets = {
-  agent: 15_700,
-  base: 6_600,
+  agent: 15_400,
+  base: 6_550,
   cli: 7_300,
   client: 1_350,
-  cluster: 9_650,
+  cluster: 9_600,
   control: 4_550,
-  dht: 15_700,
+  dht: 15_600,
   io: 550,
   net: 3_600,
-  node: 1_350,
+  node: 1_200,
   resolve: 1_550,
   sources: 3_400,
-  testing: 7_050,
+  testing: 7_100,
 };
 
 describe('the folders of src', () => {
