@@ -2,7 +2,7 @@
 // `openssl genpkey -algorithm ed25519`: PKCS #8 (RFC 8410 §7) in PEM (RFC 7468 §10).
 
 import { randomUUID } from 'node:crypto';
-import { link, open, stat, unlink } from 'node:fs/promises';
+import { link, stat, unlink, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { DisgoverError, quote } from '../base/errors.js';
 import { Identity } from '../base/identity/identity.js';
@@ -59,7 +59,7 @@ export async function saveIdentity(identity: Identity, path: string): Promise<vo
   const temporary = `${path}.${randomUUID()}.tmp`;
   try {
     try {
-      await write(temporary, text);
+      await writeFile(temporary, text, { flag: 'wx', mode: OWNER_ALONE, flush: true });
       await link(temporary, path); // unlike `rename`, this fails if the file exists
     } finally {
       await unlink(temporary).catch(() => {});
@@ -152,16 +152,6 @@ async function read(path: string, { onWarning }: KeyFileOptions): Promise<Uint8A
   // The callback may be async. Awaiting it passes its rejection to the caller.
   await onWarning?.(new DisgoverError('KEY_FILE_PERMISSIONS', detail));
   return bytes;
-}
-
-async function write(path: string, text: string): Promise<void> {
-  const file = await open(path, 'wx', OWNER_ALONE);
-  try {
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
 }
 
 function hasCause(error: unknown, code: string): boolean {

@@ -1,25 +1,33 @@
-// Suppresses the updates of a source that repeat its previous one.
+// The part that most sources share: they report their seeds only when these have changed.
 
-import type { Seed, SeedUpdate } from '../base/contracts/bootstrap-source.js';
-import type { DisgoverError } from '../base/errors.js';
+import type { BootstrapSource } from '../base/contracts/bootstrap-source.js';
 import { limits } from '../base/limits.js';
 
-export class SeedChanges {
-  #last: string | undefined;
-
-  /** Returns `undefined` if at most the order changed. `ifEmpty` is the hint for an empty list. */
-  of(
-    seeds: readonly Seed[],
-    faults: readonly DisgoverError[] = [],
-    ifEmpty?: string,
-  ): SeedUpdate | undefined {
-    const first = seeds.slice(0, limits.seedsPerSource);
-    const hint = first.length === 0 && faults.length === 0 ? ifEmpty : undefined;
-    const text = [...first.map((seed) => JSON.stringify(seed)), ...faults.map(({ message }) => message), hint]
-      .sort()
-      .join();
-    if (text === this.#last) return undefined;
-    this.#last = text;
-    return { seeds: first, ...(faults.length > 0 && { faults }), ...(hint !== undefined && { hint }) };
-  }
+/**
+ * A source that passes on the updates of `read`, unless at most the order of the seeds has changed. A hint is
+ * passed on only for an empty list without faults. An error after the abort ends the source normally.
+ */
+export function sourceOfChanges(name: string, read: BootstrapSource['seeds']): BootstrapSource {
+  return {
+    name,
+    async *seeds(signal, node) {
+      let last: string | undefined;
+      try {
+        for await (const { seeds: all, faults = [], hint: ifEmpty } of read(signal, node)) {
+          const seeds = all.slice(0, limits.seedsPerSource);
+          const hint = seeds.length === 0 && faults.length === 0 ? ifEmpty : undefined;
+          const texts = [
+            ...seeds.map((seed) => JSON.stringify(seed)),
+            ...faults.map(({ message }) => message),
+          ];
+          const text = [...texts, hint].sort().join();
+          if (text === last) continue;
+          last = text;
+          yield { seeds, ...(faults.length > 0 && { faults }), ...(hint !== undefined && { hint }) };
+        }
+      } catch (error) {
+        if (!signal.aborted) throw error;
+      }
+    },
+  };
 }

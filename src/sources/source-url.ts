@@ -44,9 +44,9 @@ export function checkInteger(where: string, value: unknown, min: number, max: nu
   throw new DisgoverError('BAD_SOURCE', `${where} must be an integer ${min}..${max}, got ${shown}`);
 }
 
-/** Checks the option `scheme`. `where` names the source in the message: `dnsSrv`. */
-export function checkScheme(where: string, scheme: unknown): string {
-  if (typeof scheme === 'string' && /^[a-z][a-z0-9+.-]*$/.test(scheme)) return scheme;
+/** Checks the option `scheme`, if it is given. `where` names the source in the message: `dnsSrv`. */
+export function checkScheme(where: string, scheme: unknown): void {
+  if (scheme === undefined || (typeof scheme === 'string' && /^[a-z][a-z0-9+.-]*$/.test(scheme))) return;
   throw new DisgoverError('BAD_SOURCE', `${where}: scheme must be that of a transport, such as tcp`);
 }
 

@@ -22,6 +22,15 @@ export function parseJson(saved: string | Uint8Array, where: string): unknown {
   }
 }
 
+/** `undefined` if the text is not JSON. */
+export function tryJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
 /** Describes the first invalid token. Shells often strip quotes, and word processors replace them. */
 function describeErrorAt(text: string, position: number): string {
   const rest = text.slice(position);

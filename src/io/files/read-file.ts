@@ -1,6 +1,7 @@
 // Reads files with a size limit. Node only.
 
-import { type FileHandle, open } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
 import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
 
 const MAX_BYTES = 1_048_576;
@@ -24,29 +25,13 @@ export async function readFileBytes(
     throw new DisgoverError(code, 'expected the path of a file, got its content');
   let bytes: Uint8Array;
   try {
-    const file = await open(path, 'r');
-    try {
-      bytes = await readBytes(file, maxBytes + 1);
-    } finally {
-      await file.close();
-    }
+    // `end` is inclusive, so one byte too many is read. A pipe has no size that could be checked first.
+    bytes = new Uint8Array(await buffer(createReadStream(path, { end: maxBytes })));
   } catch (cause) {
     throw new DisgoverError(code, `${quote(path)} cannot be read: ${reasonOf(cause)}`, { cause });
   }
   if (bytes.length <= maxBytes) return bytes;
   throw new DisgoverError(tooLongCode, `${quote(path)} is longer than ${maxBytes} B`);
-}
-
-/** Reads up to `maxBytes`. It does not ask for the file's size, because a pipe has none. */
-async function readBytes(file: FileHandle, maxBytes: number): Promise<Uint8Array> {
-  const buffer = new Uint8Array(maxBytes);
-  let length = 0;
-  while (length < maxBytes) {
-    const { bytesRead } = await file.read(buffer, length, maxBytes - length);
-    if (bytesRead === 0) break;
-    length += bytesRead;
-  }
-  return buffer.subarray(0, length);
 }
 
 /** The code of a file system error, explained if it is common: `ENOENT, no such file or folder`. */

@@ -15,12 +15,14 @@ import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import { DisgoverError, quoteThrown } from '../../base/errors.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import type { Server } from './options.js';
-import { rcodeOf } from './rcode.js';
 
 export interface Question {
   readonly name: string;
   readonly type: RecordType;
 }
+
+/** The types of `dns-packet` lack the response code, such as `NXDOMAIN`. */
+export type Reply = DecodedPacket & { readonly rcode: string };
 
 export interface ExchangeContext {
   readonly runtime: Runtime;
@@ -39,11 +41,7 @@ const [TC_BYTE, TC_BIT] = [2, 0x02];
 const lacksEdns: ReadonlySet<string> = new Set(['FORMERR', 'NOTIMP']);
 
 /** @throws DisgoverError `ERR_DNS_TIMEOUT`, `ERR_DNS_UNREACHABLE`, `ERR_DNS_BAD_ANSWER`; the abort reason. */
-export async function exchange(
-  question: Question,
-  server: Server,
-  context: ExchangeContext,
-): Promise<DecodedPacket> {
+export async function exchange(question: Question, server: Server, context: ExchangeContext): Promise<Reply> {
   context.signal.throwIfAborted();
   const answer = await overUdp(question, server, context);
   if (answer !== 'truncated') return answer;
@@ -52,11 +50,7 @@ export async function exchange(
 }
 
 /** Queries with EDNS. Retries without it if the resolver rejects EDNS or is silent for half the timeout. */
-function overUdp(
-  question: Question,
-  server: Server,
-  context: ExchangeContext,
-): Promise<DecodedPacket | 'truncated'> {
+function overUdp(question: Question, server: Server, context: ExchangeContext): Promise<Reply | 'truncated'> {
   const { runtime, signal, timeoutMs } = context;
   const withEdns = queryOf(question, runtime, true);
   const plain = queryOf(question, runtime, false);
@@ -68,7 +62,7 @@ function overUdp(
     isPlainSent = true;
   };
   let silence: Timer | undefined;
-  return settled<DecodedPacket | 'truncated'>(
+  return settled<Reply | 'truncated'>(
     server,
     context,
     () => {
@@ -87,7 +81,7 @@ function overUdp(
         const answer = decoded(bytes, server);
         if (answer instanceof DisgoverError) reject(answer);
         else if (!answersTo(answer, question)) return;
-        else if (id === withEdns.id && lacksEdns.has(rcodeOf(answer))) sendPlain();
+        else if (id === withEdns.id && lacksEdns.has(answer.rcode)) sendPlain();
         else resolve(answer);
       });
       // `connect` gets no callback, so a missing route is reported as an `error` event.
@@ -101,7 +95,7 @@ function overUdp(
   );
 }
 
-function overTcp(question: Question, server: Server, context: ExchangeContext): Promise<DecodedPacket> {
+function overTcp(question: Question, server: Server, context: ExchangeContext): Promise<Reply> {
   const { id, packet } = queryOf(question, context.runtime, false);
   const socket = connect(server.port, server.host);
   return settled(
@@ -137,8 +131,10 @@ function settled<Answer>(
 ): Promise<Answer> {
   const where = endpoint(server.host, server.port);
   const reason = () => new DisgoverError('DNS_TIMEOUT', `${where} did not answer within ${timeoutMs} ms`);
-  const answer = new Promise<Answer>(run).catch((error: unknown) => {
-    throw error instanceof DisgoverError ? error : unreachable(where, error);
+  const answer = new Promise<Answer>(run).catch((cause: unknown) => {
+    if (cause instanceof DisgoverError) throw cause;
+    const { code = 'unknown' } = cause as NodeJS.ErrnoException;
+    throw new DisgoverError('DNS_UNREACHABLE', `no DNS server at ${where} (${code})`, { cause });
   });
   return withTimeout({ timers: runtime, ms: timeoutMs, signal, reason }, (scope) =>
     abortable(answer, scope),
@@ -173,19 +169,19 @@ function queryOf(
   return { id, packet };
 }
 
-function decoded(bytes: Buffer, server: Server): DecodedPacket | DisgoverError {
+function decoded(bytes: Buffer, server: Server): Reply | DisgoverError {
   try {
-    return decode(bytes);
+    return decode(bytes) as Reply;
   } catch (cause) {
     return badAnswer(server, quoteThrown(cause));
   }
 }
 
-function answersTo(answer: DecodedPacket, { name, type }: Question): boolean {
+function answersTo(answer: Reply, { name, type }: Question): boolean {
   const [asked, ...others] = answer.questions ?? [];
   if (answer.type !== 'response') return false;
   // A server that cannot read the question, or refuses it, may leave it out.
-  if (asked === undefined) return rcodeOf(answer) !== 'NOERROR';
+  if (asked === undefined) return answer.rcode !== 'NOERROR';
   return (
     others.length === 0 &&
     asked.type === type &&
@@ -199,9 +195,4 @@ function badAnswer(server: Server, what: string): DisgoverError {
     'DNS_BAD_ANSWER',
     `${endpoint(server.host, server.port)} is not a working DNS server: ${what}`,
   );
-}
-
-function unreachable(where: string, cause: unknown): DisgoverError {
-  const { code = 'unknown' } = cause as NodeJS.ErrnoException;
-  return new DisgoverError('DNS_UNREACHABLE', `no DNS server at ${where} (${code})`, { cause });
 }

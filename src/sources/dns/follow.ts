@@ -4,7 +4,7 @@ import type { BootstrapSource, Seed, SourceContext } from '../../base/contracts/
 import type { DisgoverError } from '../../base/errors.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
-import { SeedChanges } from '../seed-changes.js';
+import { sourceOfChanges } from '../seed-changes.js';
 import type { ExchangeContext } from './exchange.js';
 import { type ResolvedDnsOptions, type Server, serversOf } from './options.js';
 
@@ -27,29 +27,15 @@ const MAX_JITTER_MS = 750;
 
 /** A failure ends the source. The node keeps its last seeds and restarts it after a backoff. */
 export function following(name: string, options: ResolvedDnsOptions, read: ReadSeeds): BootstrapSource {
-  return {
-    name,
-    async *seeds(signal, node) {
-      const { runtime } = node;
-      const changes = new SeedChanges();
-      while (!signal.aborted) {
-        const context = { runtime, signal, timeoutMs: options.timeoutMs };
-        let reading: Reading;
-        try {
-          reading = await read(serversOf(options), context, node);
-        } catch (error) {
-          if (signal.aborted) return;
-          throw error;
-        }
-        const update = changes.of(reading.seeds, reading.faults);
-        if (update !== undefined) yield update;
-        const waitMs = Math.min(Math.max(reading.ttlMs, options.minTtlMs), options.maxTtlMs);
-        await sleep(
-          runtime,
-          waitMs + randomFraction(runtime) * Math.min(JITTER_SHARE * waitMs, MAX_JITTER_MS),
-          signal,
-        );
-      }
-    },
-  };
+  return sourceOfChanges(name, async function* (signal, node) {
+    const { runtime } = node;
+    const context = { runtime, signal, timeoutMs: options.timeoutMs };
+    while (!signal.aborted) {
+      const reading = await read(serversOf(options), context, node);
+      yield reading;
+      const waitMs = Math.min(Math.max(reading.ttlMs, options.minTtlMs), options.maxTtlMs);
+      const jitterMs = randomFraction(runtime) * Math.min(JITTER_SHARE * waitMs, MAX_JITTER_MS);
+      await sleep(runtime, waitMs + jitterMs, signal);
+    }
+  });
 }

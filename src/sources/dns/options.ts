@@ -46,14 +46,11 @@ export function dnsOptionsOf(url: URL): DnsOptions {
 export function resolveDnsOptions(where: string, options: DnsOptions): ResolvedDnsOptions {
   const { servers = [], minTtlMs = 5_000, maxTtlMs = 300_000, timeoutMs = 2_000, scheme } = options;
   if (!Array.isArray(servers)) throw new DisgoverError('BAD_SOURCE', `${where}: servers must be an array`);
-  const min = checkInteger(`${where}: minTtlMs`, minTtlMs, 500, MAX_MS);
-  return {
-    servers: servers.map(parseServer),
-    minTtlMs: min,
-    maxTtlMs: checkInteger(`${where}: maxTtlMs`, maxTtlMs, min, MAX_MS),
-    timeoutMs: checkInteger(`${where}: timeoutMs`, timeoutMs, 10, 60_000),
-    scheme: scheme === undefined ? undefined : checkScheme(where, scheme),
-  };
+  checkInteger(`${where}: minTtlMs`, minTtlMs, 500, MAX_MS);
+  checkInteger(`${where}: maxTtlMs`, maxTtlMs, minTtlMs, MAX_MS);
+  checkInteger(`${where}: timeoutMs`, timeoutMs, 10, 60_000);
+  checkScheme(where, scheme);
+  return { servers: servers.map(parseServer), minTtlMs, maxTtlMs, timeoutMs, scheme };
 }
 
 export function serversOf({ servers }: ResolvedDnsOptions): readonly Server[] {

@@ -1,11 +1,10 @@
 // Asks the resolvers in turn until one gives a usable answer.
 
-import type { Answer, DecodedPacket, SrvAnswer, StringAnswer } from 'dns-packet';
+import type { Answer, SrvAnswer, StringAnswer } from 'dns-packet';
 import { endpoint } from '../../base/address/host.js';
 import { asDisgoverError, DisgoverError, quote } from '../../base/errors.js';
-import type { ExchangeContext, Question } from './exchange.js';
+import type { ExchangeContext, Question, Reply } from './exchange.js';
 import type { Server } from './options.js';
-import { rcodeOf } from './rcode.js';
 
 const ROUNDS = 2;
 /** The longest chain of CNAME records that is followed. */
@@ -49,11 +48,11 @@ export async function resolve<Type extends keyof RecordOf>(
 }
 
 function read<Type extends keyof RecordOf>(
-  answer: DecodedPacket,
+  answer: Reply,
   { name, type }: Question & { readonly type: Type },
   server: Server,
 ): Resolved<RecordOf[Type]> {
-  const rcode = rcodeOf(answer);
+  const { rcode } = answer;
   if (rcode === 'NXDOMAIN')
     throw new DisgoverError(
       'DNS_NOT_FOUND',

@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises';
 import { isAbsolute, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
-import { asDisgoverError, DisgoverError, quote } from '../../base/errors.js';
+import { asDisgoverError, quote } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { readFileBytes } from '../../io/files/read-file.js';
@@ -39,8 +39,12 @@ export function seedFile(source: string | SeedFileOptions): BootstrapSource {
         const now = await stateOf(path);
         if (now !== state) {
           state = now;
-          const read = await readAll(path, transport);
-          last = read instanceof DisgoverError ? { seeds: last.seeds, faults: [read] } : read;
+          try {
+            const bytes = await readFileBytes(path, 'SEED_FILE_UNREADABLE', MAX_BYTES);
+            last = readSeeds(bytes, transport, quote(path));
+          } catch (error) {
+            last = { seeds: last.seeds, faults: [asDisgoverError(error)] };
+          }
           yield last;
         }
         await sleep(runtime, pollMs, signal);
@@ -78,14 +82,5 @@ async function stateOf(path: string): Promise<string> {
     return `${ino} ${size} ${mtimeMs} ${mode}`;
   } catch (error) {
     return (error as NodeJS.ErrnoException).code ?? 'unknown';
-  }
-}
-
-async function readAll(path: string, transport: string): Promise<ReadSeeds | DisgoverError> {
-  try {
-    const bytes = await readFileBytes(path, 'SEED_FILE_UNREADABLE', MAX_BYTES);
-    return readSeeds(bytes, transport, quote(path));
-  } catch (error) {
-    return asDisgoverError(error);
   }
 }

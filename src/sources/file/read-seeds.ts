@@ -1,10 +1,10 @@
 // Parses the content of a seed file.
 
 import type { Seed } from '../../base/contracts/bootstrap-source.js';
-import { asDisgoverError, DisgoverError } from '../../base/errors.js';
+import { asDisgoverError, DisgoverError, detailOf } from '../../base/errors.js';
 import { parseSeed } from '../../dht/bootstrap/seed.js';
 import { decodeText } from '../../io/files/decode-text.js';
-import { parseJson } from '../../io/files/parse-json.js';
+import { parseJson, tryJson } from '../../io/files/parse-json.js';
 
 export interface ReadSeeds {
   readonly seeds: readonly Seed[];
@@ -30,9 +30,8 @@ export function readSeeds(saved: string | Uint8Array, type: string, where: strin
       parseSeed(seed, type);
       seeds.push(seed);
     } catch (cause) {
-      const { fault, message } = asDisgoverError(cause);
-      const why = message.slice(`${fault}: `.length);
-      faults.push(new DisgoverError(fault, `${place}: ${why}`, { cause }));
+      const error = asDisgoverError(cause);
+      faults.push(new DisgoverError(error.fault, `${place}: ${detailOf(error)}`, { cause }));
     }
   }
   return { seeds, faults };
@@ -58,16 +57,7 @@ function placesOf(saved: string | Uint8Array, where: string): readonly Place[] {
 function isDocument(text: string): boolean {
   if (!documentStart.test(text)) return false;
   const [first = '', ...others] = text.trim().split('\n');
-  return others.length === 0 || !isJson(first);
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return others.length === 0 || tryJson(first) === undefined;
 }
 
 /** Accepts an array, a snapshot, a registry's answer or a single contact. */
@@ -85,9 +75,7 @@ function seedOf(line: string, hasUnreadable: boolean): Seed {
   if (hasUnreadable && seed.includes('\uFFFD'))
     throw new DisgoverError('BAD_ENCODING', 'not UTF-8: save the file as UTF-8');
   if (!isContact) return seed;
-  try {
-    return JSON.parse(line);
-  } catch {
-    throw new DisgoverError('BAD_SEED', 'a contact that is not JSON');
-  }
+  const contact = tryJson(line);
+  if (contact === undefined) throw new DisgoverError('BAD_SEED', 'a contact that is not JSON');
+  return contact as Seed;
 }

@@ -1,11 +1,9 @@
 // The HTTP agent of a source: one keep-alive connection, through a proxy if Node's global agent uses one.
 
-import http, { Agent, type AgentOptions, type ClientRequestArgs } from 'node:http';
-import https, { type RequestOptions, Agent as TlsAgent } from 'node:https';
+import http, { Agent, type AgentOptions } from 'node:http';
+import https, { Agent as TlsAgent } from 'node:https';
 import type { Socket } from 'node:net';
-import { type Attempt, connectAny } from '../../io/sockets/connect-any.js';
-
-type OnSocket = (error: Error | null, socket: Socket) => void;
+import { connectAny } from '../../io/sockets/connect-any.js';
 
 /** Since Node 24, agents accept the proxy variables. */
 type ProxyOptions = AgentOptions & { readonly proxyEnv?: unknown };
@@ -30,7 +28,7 @@ export function agentFor({ protocol }: URL, { hasCredentials, isNear = false }: 
   // Read on each call, because `http.setGlobalProxyFromEnv` replaces the global agent.
   const { proxyEnv } = ((isTls ? https : http).globalAgent as AgentWithOptions).options;
   if (proxyEnv === undefined || isNear || (hasCredentials && !isTls))
-    return isTls ? new DirectTlsAgent(keptAlive) : new DirectAgent(keptAlive);
+    return dialAllAddresses(isTls ? new TlsAgent(keptAlive) : new Agent(keptAlive));
   const options: ProxyOptions = { ...keptAlive, proxyEnv };
   return isTls ? new TlsAgent(options) : new Agent(options);
 }
@@ -40,55 +38,27 @@ export function mayUseProxy(agent: unknown): boolean {
   return agent instanceof Agent && (agent as AgentWithOptions).options.proxyEnv !== undefined;
 }
 
-class DirectAgent extends Agent {
-  readonly #attempts = new Attempts();
-
-  override createConnection(options: ClientRequestArgs, onSocket?: OnSocket): undefined {
-    this.#attempts.begin(options, (to) => super.createConnection(to) as Socket, onSocket);
-  }
-
-  override destroy(): void {
-    this.#attempts.giveUp();
-    super.destroy();
-  }
-}
-
-class DirectTlsAgent extends TlsAgent {
-  readonly #attempts = new Attempts();
-
-  override createConnection(options: RequestOptions, onSocket?: OnSocket): undefined {
-    this.#attempts.begin(options, (to) => super.createConnection(to) as Socket, onSocket);
-  }
-
-  override destroy(): void {
-    this.#attempts.giveUp();
-    super.destroy();
-  }
-}
-
-/** The connections that an agent is opening. */
-class Attempts {
-  // Bounded by maxSockets.
-  readonly #running = new Set<() => void>();
-
-  begin<Options extends ClientRequestArgs>(
-    options: Options,
-    open: (to: Options & Attempt) => Socket,
-    onSocket: OnSocket = () => {},
-  ): void {
+/** Lets the agent open its connections with `connectAny`. */
+function dialAllAddresses(agent: Agent): Agent {
+  const [open, destroy] = [agent.createConnection.bind(agent), agent.destroy.bind(agent)];
+  // Each function ends a dial that is under way. Bounded by maxSockets.
+  const dials = new Set<() => void>();
+  agent.createConnection = (options, onSocket) => {
     const done = (error: Error | null, socket?: Socket) => {
-      this.#running.delete(giveUp);
-      onSocket(error, socket as Socket);
+      dials.delete(giveUp);
+      onSocket?.(error, socket as Socket);
     };
-    const giveUp = connectAny(options.host ?? 'localhost', (attempt) => open({ ...options, ...attempt }), {
+    const giveUp = connectAny(options.host ?? 'localhost', (to) => open({ ...options, ...to }) as Socket, {
       onConnect: (socket) => done(null, socket),
       onFailure: (error) => done(error ?? new Error('the connection was given up')),
     });
-    this.#running.add(giveUp);
-  }
-
-  giveUp(): void {
-    for (const giveUp of this.#running) giveUp();
-    this.#running.clear();
-  }
+    dials.add(giveUp);
+    return undefined;
+  };
+  agent.destroy = () => {
+    for (const giveUp of dials) giveUp();
+    dials.clear();
+    destroy();
+  };
+  return agent;
 }

@@ -1,8 +1,9 @@
 // A client of the Kubernetes API server. It reads documents and watch streams over one connection.
 
 import type { Agent, IncomingMessage } from 'node:http';
-import { DisgoverError, quote } from '../../base/errors.js';
+import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
+import { tryJson } from '../../io/files/parse-json.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
 import type { Access } from './access.js';
@@ -16,6 +17,7 @@ const MAX_STATUS_BYTES = 65_536;
 const CREDENTIALS_MS = 30_000;
 /** Long enough for a 403 message, which names the account, the verb and the namespace. */
 const MAX_MESSAGE_CHARACTERS = 300;
+const ROLE_ADVICE = 'bind a Role with get, list and watch on endpointslices of discovery.k8s.io';
 
 export interface WatchEvent {
   readonly type?: unknown;
@@ -97,40 +99,22 @@ export class ApiClient {
     const { statusCode = 0 } = response;
     const text = await readText(url, response, MAX_STATUS_BYTES, this.#context).catch(() => '');
     if (statusCode === 410) return new Gone();
-    const said = quote(messageOf(text), MAX_MESSAGE_CHARACTERS);
+    // The body is usually a `Status` object.
+    const { message } = Object(tryJson(text)) as { readonly message?: unknown };
+    const said = quote(typeof message === 'string' ? message : text, MAX_MESSAGE_CHARACTERS);
+    const refusal = (code: FaultCode, why: string) => new DisgoverError(code, `${url.host} ${why}`);
     if (statusCode === 401)
-      return new DisgoverError(
-        'SOURCE_DENIED',
-        `${url.host} does not accept the token or certificate (401): ${said}`,
-      );
-    if (statusCode === 403)
-      return new DisgoverError(
-        'SOURCE_DENIED',
-        `${url.host} forbids it (403), ${said}: bind a Role with get, list and watch on endpointslices of discovery.k8s.io`,
-      );
-    if (statusCode === 404)
-      return new DisgoverError('K8S_UNSUPPORTED', `${url.host} has no ${url.pathname} (404)`);
+      return refusal('SOURCE_DENIED', `does not accept the token or certificate (401): ${said}`);
+    if (statusCode === 403) return refusal('SOURCE_DENIED', `forbids it (403), ${said}: ${ROLE_ADVICE}`);
+    if (statusCode === 404) return refusal('K8S_UNSUPPORTED', `has no ${url.pathname} (404)`);
     if (statusCode === 429 || statusCode >= 500)
-      return new DisgoverError(
-        'SOURCE_UNREACHABLE',
-        `${url.host} is overloaded or failing (${statusCode}): ${said}`,
-      );
-    return new DisgoverError('SOURCE_BAD_ANSWER', `${url.host} answers ${statusCode}: ${said}`);
+      return refusal('SOURCE_UNREACHABLE', `is overloaded or failing (${statusCode}): ${said}`);
+    return refusal('SOURCE_BAD_ANSWER', `answers ${statusCode}: ${said}`);
   }
 }
 
 /** HTTP 410: the resource version has expired, and the client must list again. */
 export class Gone {}
-
-/** Extracts the message of a Kubernetes `Status` object. */
-function messageOf(text: string): string {
-  try {
-    const { message } = JSON.parse(text) as { readonly message?: unknown };
-    return typeof message === 'string' ? message : text;
-  } catch {
-    return text;
-  }
-}
 
 function tooLong(url: URL): DisgoverError {
   return new DisgoverError(

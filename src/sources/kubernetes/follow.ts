@@ -48,7 +48,7 @@ export async function* followSlices(
       }
       const watch = `${path}&watch=true&allowWatchBookmarks=true&timeoutSeconds=${WATCH_S}&resourceVersion=${resourceVersion}`;
       for await (const { type, object } of client.watch(watch, silenceMs)) {
-        if (type === 'ERROR') throw isGone(object) ? new Gone() : lost(object);
+        if (type === 'ERROR') throw errorOf(object);
         const slice = object as EndpointSlice;
         if (typeof slice?.metadata?.resourceVersion === 'string')
           resourceVersion = slice.metadata.resourceVersion;
@@ -79,11 +79,9 @@ async function versionOf(client: ApiClient): Promise<string> {
   );
 }
 
-function isGone(status: unknown): boolean {
-  return (status as { readonly code?: unknown } | null)?.code === 410;
-}
-
-function lost(status: unknown): DisgoverError {
-  const { message = 'no message' } = (status ?? {}) as { readonly message?: unknown };
+/** `status`: the `Status` object with which the server ends a watch. */
+function errorOf(status: unknown): Gone | DisgoverError {
+  const { code, message = 'no message' } = Object(status) as Record<string, unknown>;
+  if (code === 410) return new Gone();
   return new DisgoverError('SOURCE_UNREACHABLE', `the API server ended the watch: ${String(message)}`);
 }

@@ -1,7 +1,7 @@
 // Seeds from the EndpointSlices of a Kubernetes service. Node only.
 
 import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
-import { SeedChanges } from '../seed-changes.js';
+import { sourceOfChanges } from '../seed-changes.js';
 import { accessTo } from './access.js';
 import { ApiClient } from './api-client.js';
 import { followSlices } from './follow.js';
@@ -22,23 +22,16 @@ const TIMEOUT_MS = 10_000;
  */
 export function kubernetes(source: string | KubernetesOptions): BootstrapSource {
   const options = resolveKubernetesOptions(source);
-  return {
-    name: options.title,
-    async *seeds(signal, node) {
-      const context = { runtime: node.runtime, signal, timeoutMs: TIMEOUT_MS };
-      const changes = new SeedChanges();
-      const client = new ApiClient(await accessTo(options), context);
-      try {
-        for await (const slices of followSlices(client, options, node, signal)) {
-          const seeds = slices.seeds(options, options.scheme ?? node.transport, node.runtime);
-          const update = changes.of(seeds, [], slices.hint(options));
-          if (update !== undefined) yield update;
-        }
-      } catch (error) {
-        if (!signal.aborted) throw error;
-      } finally {
-        client.close();
+  return sourceOfChanges(options.title, async function* (signal, node) {
+    const context = { runtime: node.runtime, signal, timeoutMs: TIMEOUT_MS };
+    const client = new ApiClient(await accessTo(options), context);
+    try {
+      for await (const slices of followSlices(client, options, node, signal)) {
+        const seeds = slices.seeds(options, options.scheme ?? node.transport, node.runtime);
+        yield { seeds, hint: slices.hint(options) };
       }
-    },
-  };
+    } finally {
+      client.close();
+    }
+  });
 }

@@ -24,26 +24,17 @@ export interface KubernetesOptions {
   readonly silenceMs?: number;
 }
 
-export type ResolvedKubernetesOptions = Required<
-  Pick<KubernetesOptions, 'namespace' | 'silenceMs' | 'notReady'>
-> &
-  Pick<KubernetesOptions, 'port' | 'kubeconfig' | 'context' | 'server' | 'scheme'> & {
-    readonly labelSelector: string;
-    /** The name in logs: `k8s default/disgover`. */
-    readonly title: string;
-  };
+export interface ResolvedKubernetesOptions extends KubernetesOptions {
+  readonly silenceMs: number;
+  readonly labelSelector: string;
+  /** The name in logs: `k8s default/disgover`. */
+  readonly title: string;
+}
 
 const FORM = 'k8s://namespace/service or k8s://namespace?selector=app%3Dx';
-const QUERY_NAMES = [
-  'selector',
-  'port',
-  'notReady',
-  'kubeconfig',
-  'context',
-  'server',
-  'scheme',
-  'silenceMs',
-];
+/** The options that a URL's query gives as they are. */
+const TEXT_NAMES = ['kubeconfig', 'context', 'server', 'scheme'] as const;
+const QUERY_NAMES = ['selector', 'port', 'notReady', ...TEXT_NAMES, 'silenceMs'];
 const OPTION_NAMES = ['namespace', 'service', ...QUERY_NAMES];
 
 /** A DNS label (RFC 1123), the form of the names of namespaces and services. */
@@ -69,18 +60,12 @@ export function resolveKubernetesOptions(source: string | KubernetesOptions): Re
   if (server !== undefined && kubeconfig !== undefined)
     throw bad('give a server or a kubeconfig, and not both');
   if (context !== undefined && kubeconfig === undefined) throw bad('a context needs a kubeconfig');
-  return {
-    namespace,
-    labelSelector: selector ?? `kubernetes.io/service-name=${service}`,
-    title: service === undefined ? `k8s ${namespace}?selector=${selector}` : `k8s ${namespace}/${service}`,
-    notReady,
-    silenceMs: checkInteger('kubernetes: silenceMs', silenceMs, 100, 3_600_000),
-    ...(port !== undefined && { port }),
-    ...(server !== undefined && { server }),
-    ...(kubeconfig !== undefined && { kubeconfig }),
-    ...(context !== undefined && { context }),
-    ...(scheme !== undefined && { scheme: checkScheme('kubernetes', scheme) }),
-  };
+  checkInteger('kubernetes: silenceMs', silenceMs, 100, 3_600_000);
+  checkScheme('kubernetes', scheme);
+  const labelSelector = selector ?? `kubernetes.io/service-name=${service}`;
+  const title =
+    service === undefined ? `k8s ${namespace}?selector=${selector}` : `k8s ${namespace}/${service}`;
+  return { ...given, silenceMs, labelSelector, title };
 }
 
 function optionsOf(text: string): KubernetesOptions {
@@ -94,7 +79,7 @@ function optionsOf(text: string): KubernetesOptions {
   return {
     namespace: url.hostname,
     ...(service !== '' && { service }),
-    ...textsOf(url, ['selector', 'kubeconfig', 'context', 'server', 'scheme']),
+    ...textsOf(url, ['selector', ...TEXT_NAMES]),
     ...(port !== undefined && { port: /^\d+$/.test(port) ? Number(port) : port }),
     ...(notReady !== undefined && { notReady: notReady === 'true' }),
     ...numbersOf(url, ['silenceMs']),

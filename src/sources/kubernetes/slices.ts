@@ -66,10 +66,10 @@ export class Slices {
     const names = new Set<string>();
     for (const slice of this.#byName.values()) {
       const found = portOf(slice, port);
-      if (found === undefined && endpointsOf(slice).length > 0)
-        for (const name of portNames(slice)) names.add(name);
+      const endpoints = listOf<Endpoint>(slice.endpoints);
+      if (found === undefined && endpoints.length > 0) for (const name of portNames(slice)) names.add(name);
       if (found === undefined) continue;
-      for (const { addresses, conditions } of endpointsOf(slice)) {
+      for (const { addresses, conditions } of endpoints) {
         if (conditions?.terminating === true || !Array.isArray(addresses)) continue;
         // A missing condition means ready.
         const state = conditions?.ready === false ? seeds.notReady : seeds.ready;
@@ -82,22 +82,13 @@ export class Slices {
     if (seeds.ready.size + seeds.notReady.size === 0 && names.size > 0) throw noPort(port, [...names]);
     const ready = shuffled(runtime, [...seeds.ready]);
     if (ready.length > 0 && !notReady) return ready;
-    return [
-      ...ready,
-      ...shuffled(
-        runtime,
-        [...seeds.notReady].filter((seed) => !seeds.ready.has(seed)),
-      ),
-    ];
+    const others = [...seeds.notReady].filter((seed) => !seeds.ready.has(seed));
+    return [...ready, ...shuffled(runtime, others)];
   }
 }
 
 function nameOf({ metadata }: EndpointSlice): string {
   return String(metadata?.name);
-}
-
-function endpointsOf({ endpoints }: EndpointSlice): readonly Endpoint[] {
-  return listOf<Endpoint>(endpoints);
 }
 
 function portNames({ ports }: EndpointSlice): string[] {

@@ -55,23 +55,12 @@ export class GroupSockets {
     try {
       await bound(sockets.#receiver, target.port);
       await sockets.refresh();
-      if (sockets.#senders.length > 0) return sockets;
+      if (sockets.#senders.length === 0) throw noInterface(target);
+      return sockets;
     } catch (cause) {
       await sockets.close();
       throw failed(target, cause);
     }
-    await sockets.close();
-    const there = interfacesOf(target.family, target.interface);
-    if (target.isBroadcast && there.length > 0)
-      throw new DisgoverError(
-        'MULTICAST_FAILED',
-        `${target.address} is not the broadcast address of a network here (${networksOf(there)}): 255.255.255.255 is one in each`,
-      );
-    const wanted = target.interface === undefined ? 'no interface is up' : `no interface ${target.interface}`;
-    throw new DisgoverError(
-      'MULTICAST_FAILED',
-      `${wanted} for ${target.family}; there are: ${interfaceNames()}`,
-    );
   }
 
   /** Opens sockets for new interfaces and closes those of removed ones. Returns whether anything changed. */
@@ -188,6 +177,16 @@ async function bound(socket: Socket, port: number, address?: string): Promise<vo
 
 function sent(socket: Socket, packet: Buffer, port: number, address: string): Promise<void> {
   return new Promise((resolve) => socket.send(packet, port, address, () => resolve()));
+}
+
+function noInterface({ family, interface: wanted, isBroadcast, address }: MulticastTarget): DisgoverError {
+  const there = interfacesOf(family, wanted);
+  const missing = wanted === undefined ? 'no interface is up' : `no interface ${wanted}`;
+  const why =
+    isBroadcast && there.length > 0
+      ? `${address} is not the broadcast address of a network here (${networksOf(there)}): 255.255.255.255 is one in each`
+      : `${missing} for ${family}; there are: ${interfaceNames()}`;
+  return new DisgoverError('MULTICAST_FAILED', why);
 }
 
 function failed(target: MulticastTarget, cause: unknown): DisgoverError {

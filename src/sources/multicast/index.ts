@@ -2,7 +2,7 @@
 
 import { endpoint } from '../../base/address/host.js';
 import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
-import { SeedChanges } from '../seed-changes.js';
+import { sourceOfChanges } from '../seed-changes.js';
 import { Beacon } from './beacon.js';
 import { type MulticastOptions, resolveTarget } from './options.js';
 
@@ -22,22 +22,20 @@ const EMPTY_HINT =
  */
 export function multicast(source: string | MulticastOptions): BootstrapSource {
   const target = resolveTarget(source);
-  return {
-    name: `multicast ${endpoint(target.address, target.port)}`,
-    async *seeds(signal, node) {
+  return sourceOfChanges(
+    `multicast ${endpoint(target.address, target.port)}`,
+    async function* (signal, node) {
       const beacon = new Beacon(target, node);
-      const changes = new SeedChanges();
       try {
         await beacon.open();
         await beacon.waitForChange(signal, FIRST_ANSWERS_MS);
         while (!signal.aborted) {
-          const update = changes.of(beacon.seeds(), [], EMPTY_HINT);
-          if (update !== undefined) yield update;
+          yield { seeds: beacon.seeds(), hint: EMPTY_HINT };
           await beacon.waitForChange(signal, target.intervalMs);
         }
       } finally {
         await beacon.close();
       }
     },
-  };
+  );
 }

@@ -8,6 +8,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { SourceContext } from '../../base/contracts/bootstrap-source.js';
 import type { ContactInput } from '../../base/contracts/contact.js';
+import { tryJson } from '../../io/files/parse-json.js';
 
 /** Queries are padded to this size, which avoids fragmentation and exceeds every answer. */
 const ASKING_BYTES = 1_024;
@@ -78,19 +79,11 @@ export function decodePacket(bytes: Buffer, { group, seal }: Sealing, now: numbe
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) return undefined;
     if (Math.abs(now - time) > MAX_SKEW_MS) return undefined;
   }
-  const body = parsed(bytes.toString('utf8', HEAD_BYTES, end));
+  const body = tryJson(bytes.toString('utf8', HEAD_BYTES, end));
   return { lifetime: bytes.readUInt16BE(at.lifetime), time, asks: (flags & ASKS) !== 0, body };
 }
 
 /** The name is hashed so that other hosts on the network do not learn it. */
 function tagOf(group: string): Buffer {
   return createHash('sha256').update(`disgover multicast\0${group}`).digest().subarray(0, GROUP_BYTES);
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

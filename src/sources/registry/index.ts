@@ -11,7 +11,7 @@ import { readFileBytes } from '../../io/files/read-file.js';
 import { readSecretFile } from '../../io/files/read-secret-file.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
-import { SeedChanges } from '../seed-changes.js';
+import { sourceOfChanges } from '../seed-changes.js';
 import { badSource, checkInteger } from '../source-url.js';
 
 export interface RegistryOptions {
@@ -48,30 +48,23 @@ export function registry(source: string | RegistryOptions): BootstrapSource {
   checkNotEmpty('BAD_SOURCE', 'registry: tokenFile', given.tokenFile);
   checkInteger('registry: intervalMs', intervalMs, 500, 86_400_000);
   checkInteger('registry: timeoutMs', timeoutMs, 10, 60_000);
-  return {
-    name: `registry ${url.origin}${url.pathname}`,
-    async *seeds(signal, { runtime }) {
-      const context = { runtime, signal, timeoutMs };
-      const agent = agentFor(url, { hasCredentials: given.tokenFile !== undefined });
-      const changes = new SeedChanges();
-      let etag: string | undefined;
-      try {
-        while (!signal.aborted) {
-          const list = await read(url, { ...(await credentialsOf(given)), agent }, etag, context);
-          if (list !== undefined) {
-            etag = list.etag;
-            const update = changes.of(list.seeds, [], EMPTY_HINT);
-            if (update !== undefined) yield update;
-          }
-          await sleep(runtime, jittered(runtime, intervalMs, JITTER_SHARE), signal);
+  return sourceOfChanges(`registry ${url.origin}${url.pathname}`, async function* (signal, { runtime }) {
+    const context = { runtime, signal, timeoutMs };
+    const agent = agentFor(url, { hasCredentials: given.tokenFile !== undefined });
+    let etag: string | undefined;
+    try {
+      while (!signal.aborted) {
+        const list = await read(url, { ...(await credentialsOf(given)), agent }, etag, context);
+        if (list !== undefined) {
+          etag = list.etag;
+          yield { seeds: list.seeds, hint: EMPTY_HINT };
         }
-      } catch (error) {
-        if (!signal.aborted) throw error;
-      } finally {
-        agent.destroy();
+        await sleep(runtime, jittered(runtime, intervalMs, JITTER_SHARE), signal);
       }
-    },
-  };
+    } finally {
+      agent.destroy();
+    }
+  });
 }
 
 /** Returns `undefined` if the list has not changed. */

@@ -1,12 +1,12 @@
 // Seeds from the live members of a Serf cluster, through the RPC port of one agent. Node only.
 
-import { endpoint } from '../../base/address/host.js';
+import { endpoint, isPort } from '../../base/address/host.js';
 import { printIp, unmappedIp } from '../../base/address/ip.js';
 import type { BootstrapSource, SeedUpdate, SourceContext } from '../../base/contracts/bootstrap-source.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { onAbort } from '../../base/runtime/abort.js';
 import { shuffled } from '../../base/runtime/random.js';
-import { SeedChanges } from '../seed-changes.js';
+import { sourceOfChanges } from '../seed-changes.js';
 import { Wakeup } from '../wakeup.js';
 import { fieldOf, textOf } from './fields.js';
 import { type ResolvedSerfOptions, resolveSerfOptions, type SerfOptions } from './options.js';
@@ -28,46 +28,25 @@ const EMPTY_HINT = 'no live member has the required tags: check with serf member
  */
 export function serf(source: string | SerfOptions): BootstrapSource {
   const options = resolveSerfOptions(source);
-  return {
-    name: `serf ${endpoint(options.host, options.port)}`,
-    async *seeds(signal, node) {
-      // Imported late, so that a node without a Serf source does not load the MessagePack package.
-      const { SerfRpc } = await import('./rpc.js');
-      try {
-        const rpc = await SerfRpc.open(options.host, options.port, node.runtime, signal);
-        const forget = onAbort(signal, () => rpc.close());
-        try {
-          yield* follow(rpc, options, node, signal);
-        } finally {
-          forget();
-          rpc.close();
-        }
-      } catch (fault) {
-        if (!signal.aborted) throw fault;
+  return sourceOfChanges(`serf ${endpoint(options.host, options.port)}`, async function* (signal, node) {
+    // Imported late, so that a node without a Serf source does not load the MessagePack package.
+    const { SerfRpc } = await import('./rpc.js');
+    const rpc = await SerfRpc.open(options.host, options.port, node.runtime, signal);
+    const forget = onAbort(signal, () => rpc.close());
+    try {
+      await greet(rpc, options);
+      const wakeup = new Wakeup();
+      rpc.onEvent = () => wakeup.wake();
+      while (!signal.aborted) {
+        yield await membersOf(rpc, options, node);
+        await wakeup.wait(node.runtime, REFRESH_MS, signal);
+        if (rpc.fault !== undefined) throw rpc.fault;
       }
-    },
-  };
-}
-
-/** Yields the members after each change, until the signal aborts or the connection is lost. */
-async function* follow(
-  rpc: SerfRpc,
-  options: ResolvedSerfOptions,
-  node: SourceContext,
-  signal: AbortSignal,
-): AsyncGenerator<SeedUpdate> {
-  const changes = new SeedChanges();
-  await greet(rpc, options);
-  const wakeup = new Wakeup();
-  rpc.onEvent = () => wakeup.wake();
-
-  while (!signal.aborted) {
-    const { seeds, faults } = await membersOf(rpc, options, node);
-    const update = changes.of(seeds, faults, EMPTY_HINT);
-    if (update !== undefined) yield update;
-    await wakeup.wait(node.runtime, REFRESH_MS, signal);
-    if (rpc.fault !== undefined) throw rpc.fault;
-  }
+    } finally {
+      forget();
+      rpc.close();
+    }
+  });
 }
 
 async function greet(rpc: SerfRpc, { authKey }: ResolvedSerfOptions): Promise<void> {
@@ -80,7 +59,7 @@ async function membersOf(
   rpc: SerfRpc,
   { portTag, nodePort, tags, scheme }: ResolvedSerfOptions,
   { runtime, transport }: SourceContext,
-): Promise<{ readonly seeds: string[]; readonly faults: DisgoverError[] }> {
+): Promise<SeedUpdate> {
   const wanted = Object.fromEntries(Object.entries(tags).map(([name, value]) => [name, `^(?:${value})$`]));
   const answer = await rpc
     .ask('members-filtered', { Tags: wanted, Status: 'alive', Name: '' })
@@ -94,19 +73,12 @@ async function membersOf(
     const port = nodePort ?? Number(textOf(fieldOf(member, 'Tags'), portTag));
     const address = fieldOf(member, 'Addr');
     if (!(address instanceof Uint8Array) || (address.length !== 4 && address.length !== 16)) return [];
-    if (!Number.isInteger(port) || port < 1 || port > 65_535) return [];
+    if (!isPort(port)) return [];
     return [`${scheme ?? transport}://${endpoint(printIp(unmappedIp(address)), port)}`];
   });
-  const isTagMissing = seeds.length === 0 && members.length > 0;
-  const faults = isTagMissing
-    ? [
-        new DisgoverError(
-          'SOURCE_BAD_ANSWER',
-          `none of ${members.length} members has a port: serf agent -tag ${portTag}=PORT`,
-        ),
-      ]
-    : [];
-  return { seeds: shuffled(runtime, seeds), faults };
+  if (seeds.length > 0 || members.length === 0) return { seeds: shuffled(runtime, seeds), hint: EMPTY_HINT };
+  const why = `none of ${members.length} members has a port: serf agent -tag ${portTag}=PORT`;
+  return { seeds, faults: [new DisgoverError('SOURCE_BAD_ANSWER', why)] };
 }
 
 /** Serf answers an invalid regular expression by logging it and closing the connection. */

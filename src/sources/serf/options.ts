@@ -20,8 +20,8 @@ export interface SerfOptions {
   readonly scheme?: string;
 }
 
-export type ResolvedSerfOptions = Required<Pick<SerfOptions, 'host' | 'port' | 'portTag' | 'tags'>> &
-  Pick<SerfOptions, 'authKey' | 'nodePort' | 'scheme'>;
+export type ResolvedSerfOptions = SerfOptions &
+  Required<Pick<SerfOptions, 'host' | 'port' | 'portTag' | 'tags'>>;
 
 const FORM = 'serf://[:authKey@]host[:7373][?portTag=disgover]';
 const QUERY_NAMES = ['portTag', 'nodePort', 'tag', 'scheme'];
@@ -32,15 +32,8 @@ const DEFAULT_PORT = 7_373;
 export function resolveSerfOptions(source: string | SerfOptions): ResolvedSerfOptions {
   const given = typeof source === 'string' ? optionsOf(source) : source;
   checkOptionNames('serf', given, OPTION_NAMES);
-  const {
-    host = '127.0.0.1',
-    port = DEFAULT_PORT,
-    portTag = 'disgover',
-    tags = {},
-    authKey,
-    nodePort,
-    scheme,
-  } = given;
+  const { host = '127.0.0.1', port = DEFAULT_PORT, portTag = 'disgover', tags = {} } = given;
+  const { authKey, nodePort, scheme } = given;
   try {
     checkHost(host);
   } catch (cause) {
@@ -54,21 +47,11 @@ export function resolveSerfOptions(source: string | SerfOptions): ResolvedSerfOp
   if (authKey !== undefined && typeof authKey !== 'string')
     throw new DisgoverError('BAD_SOURCE', 'serf: authKey must be a string');
   checkNotEmpty('BAD_SOURCE', 'serf: authKey', authKey);
-  if (
-    typeof tags !== 'object' ||
-    tags === null ||
-    Object.values(tags).some((value) => typeof value !== 'string')
-  )
+  if (typeof tags !== 'object' || tags === null || Object.values(tags).some((tag) => typeof tag !== 'string'))
     throw new DisgoverError('BAD_SOURCE', 'serf: tags must be an object of strings');
-  return {
-    host,
-    port: checkInteger('serf: port', port, 1, 65_535),
-    portTag,
-    tags,
-    ...(authKey !== undefined && { authKey }),
-    ...(nodePort !== undefined && { nodePort }),
-    ...(scheme !== undefined && { scheme: checkScheme('serf', scheme) }),
-  };
+  checkInteger('serf: port', port, 1, 65_535);
+  checkScheme('serf', scheme);
+  return { ...given, host, port, portTag, tags };
 }
 
 function optionsOf(text: string): SerfOptions {

@@ -4,16 +4,15 @@
 import { connect, type Socket } from 'node:net';
 import { endpoint } from '../../base/address/host.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
-import { onAbort } from '../../base/runtime/abort.js';
+import { DisgoverError, type FaultCode, quote, quoteThrown } from '../../base/errors.js';
+import { abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
+import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers.js';
 import { connectAny } from '../../io/sockets/connect-any.js';
 import { fieldOf, textOf } from './fields.js';
 import { decodeStream, type Encodable, encode } from './msgpack.js';
 
-interface Pending {
+interface Pending extends Resolvers<unknown> {
   readonly hasBody: boolean;
-  readonly resolve: (body: unknown) => void;
-  readonly reject: (fault: DisgoverError) => void;
 }
 
 const TIMEOUT_MS = 5_000;
@@ -54,27 +53,19 @@ export class SerfRpc {
 
   /** @throws DisgoverError `ERR_SOURCE_UNREACHABLE`; the abort reason. */
   static open(host: string, port: number, runtime: Runtime, signal: AbortSignal): Promise<SerfRpc> {
-    const where = endpoint(host, port);
     signal.throwIfAborted();
-    return new Promise((resolve, reject) => {
-      const end = (fault: unknown) => {
-        timer.cancel();
-        forget();
-        giveUp();
-        reject(fault);
-      };
-      const unreachable = (why: string, cause?: unknown) =>
-        end(new DisgoverError('SOURCE_UNREACHABLE', `${where}: ${why}`, { cause }));
-      const timer = runtime.setTimer(TIMEOUT_MS, () => unreachable(`no connection within ${TIMEOUT_MS} ms`));
+    const where = endpoint(host, port);
+    const unreachable = (why: string, cause?: unknown) =>
+      new DisgoverError('SOURCE_UNREACHABLE', `${where}: ${why}`, { cause });
+    const reason = () => unreachable(`no connection within ${TIMEOUT_MS} ms`);
+    return withTimeout({ timers: runtime, ms: TIMEOUT_MS, signal, reason }, (scope) => {
+      const { promise, resolve, reject } = withResolvers<SerfRpc>();
       const giveUp = connectAny(host, (attempt) => connect({ ...attempt, port }), {
-        onConnect: (socket) => {
-          timer.cancel();
-          forget();
-          resolve(new SerfRpc(socket, where, runtime));
-        },
-        onFailure: (cause) => unreachable(reasonOf(cause ?? {}), cause),
+        onConnect: (socket) => resolve(new SerfRpc(socket, where, runtime)),
+        onFailure: (cause) => reject(unreachable(reasonOf(cause ?? {}), cause)),
       });
-      const forget = onAbort(signal, () => end(signal.reason));
+      onAbort(scope, giveUp);
+      return abortable(promise, scope);
     });
   }
 
@@ -114,26 +105,16 @@ export class SerfRpc {
     return this.#hasAnswered ? '' : ': check that the port is that of -rpc-addr, 7373 by default';
   }
 
-  #ask(command: string, body: Encodable, hasBody: boolean): Promise<unknown> {
+  async #ask(command: string, body: Encodable, hasBody: boolean): Promise<unknown> {
+    if (this.#fault !== undefined) throw this.#fault;
     const seq = ++this.#seq;
-    return new Promise((resolve, reject) => {
-      if (this.#fault !== undefined) return reject(this.#fault);
-      const timer = this.#runtime.setTimer(TIMEOUT_MS, () =>
-        this.#fail('SOURCE_UNREACHABLE', `no answer within ${TIMEOUT_MS} ms${this.#portHint}`),
-      );
-      this.#pending.set(seq, {
-        hasBody,
-        resolve: (answer) => {
-          timer.cancel();
-          resolve(answer);
-        },
-        reject: (fault) => {
-          timer.cancel();
-          reject(fault);
-        },
-      });
-      this.#socket.write(Buffer.concat([encode({ Command: command, Seq: seq }), encode(body)]));
-    });
+    const reply = withResolvers<unknown>();
+    this.#pending.set(seq, { ...reply, hasBody });
+    this.#socket.write(Buffer.concat([encode({ Command: command, Seq: seq }), encode(body)]));
+    const timer = this.#runtime.setTimer(TIMEOUT_MS, () =>
+      this.#fail('SOURCE_UNREACHABLE', `no answer within ${TIMEOUT_MS} ms${this.#portHint}`),
+    );
+    return reply.promise.finally(() => timer.cancel());
   }
 
   async #read(): Promise<void> {
@@ -185,11 +166,7 @@ export class SerfRpc {
     else pending.resolve(body);
   }
 
-  #fail(
-    code: 'SOURCE_UNREACHABLE' | 'SOURCE_DENIED' | 'SOURCE_BAD_ANSWER',
-    why: string,
-    cause?: unknown,
-  ): void {
+  #fail(code: FaultCode, why: string, cause?: unknown): void {
     if (this.#fault !== undefined) return;
     const fault = new DisgoverError(code, `${this.#where}: ${why}`, { cause });
     this.#fault = fault;
