@@ -6,8 +6,8 @@ import { checkOptionNames, unknownName } from '../base/option-names.js';
 /** A year: the limit on every time in a scenario. */
 export const MAX_RUN_MS = 366 * 86_400_000;
 
-export function badOption(detail: string): DisgoverError {
-  return new DisgoverError('BAD_OPTION', detail);
+export function badOption(detail: string, cause?: unknown): DisgoverError {
+  return new DisgoverError('BAD_OPTION', detail, cause === undefined ? undefined : { cause });
 }
 
 /** Requires a plain object with only known fields. */

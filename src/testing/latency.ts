@@ -34,14 +34,8 @@ const placed = ['plane', 'regions'] as const;
 export function latencyOf(latency: Latency, seed: number): DrawLatency {
   if (typeof latency === 'function') return (random, from, to) => onGrid(latency(random, from, to));
   checkLatency('latency', latency);
-  if (typeof latency === 'number') {
-    const ms = onGrid(latency);
-    return () => ms;
-  }
-  if (!('type' in latency)) {
-    const { min, max } = latency;
-    return (random) => onGrid(min + (max - min) * random());
-  }
+  if (typeof latency === 'number') return samplerOf({ type: 'constant', ms: latency });
+  if (!('type' in latency)) return samplerOf({ type: 'uniform', minMs: latency.min, maxMs: latency.max });
   if (latency.type === 'plane') return ofPlane(latency, seed);
   if (latency.type === 'regions') return ofRegions(latency, seed);
   return samplerOf(latency);
@@ -66,11 +60,8 @@ export function checkLatency(where: string, latency: unknown): void {
 }
 
 function checkPlane(where: string, latency: unknown): void {
-  const {
-    crossingMs,
-    leastMs = 0,
-    sigma = 0,
-  } = checkFields(where, latency, ['type', 'crossingMs', 'leastMs', 'sigma']);
+  const fields = checkFields(where, latency, ['type', 'crossingMs', 'leastMs', 'sigma']);
+  const { crossingMs, leastMs = 0, sigma = 0 } = fields;
   checkNumber(`${where}.crossingMs`, crossingMs, 0, MAX_MS);
   checkNumber(`${where}.leastMs`, leastMs, 0, MAX_MS);
   checkNumber(`${where}.sigma`, sigma, 0, 10);

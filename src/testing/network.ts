@@ -2,12 +2,11 @@
 
 import type { MemoryAddress as Address, Attach, MemoryNetwork } from '../base/contracts/memory-network.js';
 import type { Timer } from '../base/contracts/runtime.js';
-import { Cuts } from './cuts.js';
 import { type HostTraffic, SimulatedHost } from './host.js';
 import { type DrawLatency, type Latency, latencyOf } from './latency.js';
 import { TraceHash } from './trace-hash.js';
 import type { VirtualRuntime } from './virtual-runtime.js';
-import { type Carrier, type Place, SimulatedWire } from './wire.js';
+import { type Carry, type Place, SimulatedWire } from './wire.js';
 
 export interface SimulatedNetworkOptions {
   /** The one-way latency of a frame. A dial takes one round trip. Default 10. */
@@ -41,8 +40,8 @@ export class SimulatedNetwork implements MemoryNetwork {
   readonly #counts = { dials: 0, links: 0, frames: 0, bytes: 0, lost: 0 };
   /** Bounded by the host names in use. */
   readonly #hosts = new Map<string, SimulatedHost>();
-  readonly #cuts = new Cuts();
-  readonly #carrier: Carrier = { carry: (from, frame) => this.#carry(from, frame) };
+  /** The hosts in `from` do not reach those in `to`. A partition consists of the cuts between its groups. */
+  readonly #cuts = new Set<{ readonly from: ReadonlySet<string>; readonly to: ReadonlySet<string> }>();
   readonly #random: () => number;
   #latency: Latency = 0;
   #drawLatency: DrawLatency = () => 0;
@@ -89,9 +88,7 @@ export class SimulatedNetwork implements MemoryNetwork {
   /** Drops frames and dials between the groups, until `heal` or a call of the returned function. */
   partition(...groups: readonly Iterable<string>[]): () => void {
     const sets = groups.map((group) => new Set(group));
-    const ends = sets.flatMap((from) =>
-      sets.filter((to) => to !== from).map((to) => this.#cuts.add(from, to)),
-    );
+    const ends = sets.flatMap((from) => sets.filter((to) => to !== from).map((to) => this.cut(from, to)));
     return () => {
       for (const end of ends) end();
     };
@@ -99,7 +96,9 @@ export class SimulatedNetwork implements MemoryNetwork {
 
   /** A partition in one direction: `to` still reaches `from`. */
   cut(from: Iterable<string>, to: Iterable<string>): () => void {
-    return this.#cuts.add(from, to);
+    const cut = { from: new Set(from), to: new Set(to) };
+    this.#cuts.add(cut);
+    return () => this.#cuts.delete(cut);
   }
 
   /** Ends every partition and cut. Dropped frames stay lost. */
@@ -138,7 +137,7 @@ export class SimulatedNetwork implements MemoryNetwork {
     const [source, target] = [this.#place(from), this.#place(to)];
     source.at.dials++;
     target.at.dialled++;
-    const near = new SimulatedWire(this.#carrier, 2 * this.#counts.dials++, source, target);
+    const near = new SimulatedWire(this.#carry, 2 * this.#counts.dials++, source, target);
     const far = near.other;
     const answered = () => {
       // Refused, or crashed meanwhile.
@@ -159,7 +158,7 @@ export class SimulatedNetwork implements MemoryNetwork {
     };
   }
 
-  #carry(from: SimulatedWire, frame: Uint8Array | undefined): void {
+  readonly #carry: Carry = (from, frame) => {
     if (frame !== undefined) {
       this.#counts.frames++;
       this.#counts.bytes += frame.length;
@@ -171,7 +170,7 @@ export class SimulatedNetwork implements MemoryNetwork {
       (frame !== undefined && this.loss > 0 && this.#random() < this.loss);
     if (!isLost) this.#depart(from, () => this.#arrive(from.other, frame));
     else if (frame !== undefined) this.#counts.lost++;
-  }
+  };
 
   /** Hands the wire to the listener, if there is one. */
   #accept(far: SimulatedWire): void {
@@ -202,7 +201,9 @@ export class SimulatedNetwork implements MemoryNetwork {
   }
 
   #isCut({ local, remote }: SimulatedWire): boolean {
-    return this.#cuts.separate(local.host, remote.host);
+    if (this.#cuts.size === 0) return false;
+    for (const { from, to } of this.#cuts) if (from.has(local.host) && to.has(remote.host)) return true;
+    return false;
   }
 
   #place({ host, port }: Address): Place {

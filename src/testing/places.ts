@@ -1,5 +1,6 @@
 // The locations of hosts. They are derived from the host names, so the order of joins does not matter.
 
+import { remembered } from './remembered.js';
 import { SeededRandom } from './seeded-random.js';
 import { TraceHash } from './trace-hash.js';
 
@@ -27,7 +28,7 @@ export interface Regions {
 
 /** The distance of two hosts, as a share of the diagonal. */
 export function planeDistance(seed: number): (from: string, to: string) => number {
-  const place = remembered((host) => {
+  const place = remembered((host: string) => {
     const random = ofHost(host, seed);
     return [random.fraction(), random.fraction()] as const;
   });
@@ -45,7 +46,7 @@ export function regionOf(
 ): (host: string) => string {
   const share = (name: string) => (shares === undefined ? 1 : (shares[name] ?? 0));
   const whole = names.reduce((sum, name) => sum + share(name), 0);
-  return remembered((host) => {
+  return remembered((host: string) => {
     const named = names.find((name) => host.startsWith(`${name}-`));
     if (named !== undefined) return named;
     let rest = ofHost(host, seed).fraction() * whole;
@@ -62,16 +63,4 @@ function ofHost(host: string, seed: number): SeededRandom {
   hash.number(seed);
   hash.text(host);
   return new SeededRandom(Number.parseInt(hash.value.slice(0, 13), 16));
-}
-
-function remembered<Place>(find: (host: string) => Place): (host: string) => Place {
-  const places = new Map<string, Place>(); // as many as there are hosts
-  return (host) => {
-    let place = places.get(host);
-    if (place === undefined) {
-      place = find(host);
-      places.set(host, place);
-    }
-    return place;
-  };
 }

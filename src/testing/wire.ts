@@ -3,10 +3,8 @@
 import type { MemoryAddress as Address, Wire, WireEnd } from '../base/contracts/memory-network.js';
 import type { SimulatedHost } from './host.js';
 
-export interface Carrier {
-  /** Sends a frame to the other end. `undefined` signals that this end has closed. */
-  carry(from: SimulatedWire, frame: Uint8Array | undefined): void;
-}
+/** Sends a frame to the other end. `undefined` signals that this end has closed. */
+export type Carry = (from: SimulatedWire, frame: Uint8Array | undefined) => void;
 
 /** An address and its host. */
 export interface Place extends Address {
@@ -23,14 +21,14 @@ export class SimulatedWire implements Wire {
   lastArrivalMs = 0;
   attached: WireEnd | undefined;
   hasEnded = false;
-  readonly #carrier: Carrier;
+  readonly #carry: Carry;
 
-  constructor(carrier: Carrier, id: number, local: Place, remote: Place, other?: SimulatedWire) {
+  constructor(carry: Carry, id: number, local: Place, remote: Place, other?: SimulatedWire) {
     this.id = id;
-    this.#carrier = carrier;
+    this.#carry = carry;
     this.local = local;
     this.remote = remote;
-    this.other = other ?? new SimulatedWire(carrier, id + 1, remote, local, this);
+    this.other = other ?? new SimulatedWire(carry, id + 1, remote, local, this);
   }
 
   get isRead(): boolean {
@@ -38,13 +36,13 @@ export class SimulatedWire implements Wire {
   }
 
   send(frame: Uint8Array): void {
-    if (!this.hasEnded) this.#carrier.carry(this, frame);
+    if (!this.hasEnded) this.#carry(this, frame);
   }
 
   end(): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    if (!this.other.hasEnded) this.#carrier.carry(this, undefined);
+    if (!this.other.hasEnded) this.#carry(this, undefined);
     this.local.at.wires.delete(this);
   }
 
@@ -59,6 +57,6 @@ export class SimulatedWire implements Wire {
     if (frame === undefined) this.break();
     else if (!this.hasEnded) this.attached?.onFrame(frame);
     // The peer missed the close because of a partition. Repeat it, like a TCP reset.
-    else if (!this.other.hasEnded) this.#carrier.carry(this, undefined);
+    else if (!this.other.hasEnded) this.#carry(this, undefined);
   }
 }

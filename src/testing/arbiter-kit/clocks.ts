@@ -3,7 +3,7 @@
 
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import type { Fields } from './fields.js';
-import type { Law } from './laws.js';
+import { type Law, orRefusal } from './laws.js';
 import { decideBy, type Text } from './trial.js';
 
 const NOT_THE_ARBITERS: ReadonlySet<string> = new Set(['id', 'data', 'transport']);
@@ -52,17 +52,9 @@ export function clocksOf(
         { ...contact, ...level },
         { ...other, ...level, [name]: 2 },
       ]);
-      return pair === undefined || isDecided(arbiter, pair);
+      return pair === undefined || orRefusal(() => newer.counterexample(arbiter, pair)) === undefined;
     }),
   );
-}
-
-function isDecided(arbiter: ArbiterFunction, pair: readonly Text[]): boolean {
-  try {
-    return newer.counterexample(arbiter, pair) === undefined;
-  } catch {
-    return false;
-  }
 }
 
 /** Returns pairs of an earlier and a later version. */

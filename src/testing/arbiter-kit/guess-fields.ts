@@ -4,8 +4,7 @@
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import { copyOfJson } from '../../base/wire/json.js';
 import { within } from './fake-globals.js';
-import type { Fields } from './fields.js';
-import { isObject, withValue } from './fields.js';
+import { type Fields, isObject, withValue } from './fields.js';
 import { USUAL } from './trial.js';
 
 type Path = readonly string[];

@@ -60,13 +60,10 @@ function failure(
   isMeant: (code: string) => boolean,
 ): Step[] | undefined {
   const decide = decideBy(arbiter);
-  const calls: [string, () => Text][] = [
-    ['arbiter(undefined, a)', () => decide(undefined, a)],
-    ['arbiter(a, b)', () => decide(a, b)],
-  ];
-  for (const [call, run] of calls) {
-    const refusal = refusalOf(run);
-    if (refusal !== undefined && isMeant(refusal.code)) return [{ call, remark: refusal.detail }];
+  const calls = { 'arbiter(undefined, a)': () => decide(undefined, a), 'arbiter(a, b)': () => decide(a, b) };
+  for (const [call, run] of Object.entries(calls)) {
+    const outcome = orRefusal(run);
+    if (outcome instanceof Refusal && isMeant(outcome.code)) return [{ call, remark: outcome.detail }];
   }
   return undefined;
 }
@@ -238,19 +235,16 @@ export function broken(
   arbiter: ArbiterFunction,
   contacts: readonly Text[],
 ): readonly Step[] | undefined {
-  let steps: readonly Step[] | undefined;
-  refusalOf(() => {
-    steps = law.counterexample(arbiter, contacts);
-  });
-  return steps;
+  const steps = orRefusal(() => law.counterexample(arbiter, contacts));
+  return steps instanceof Refusal ? undefined : steps;
 }
 
-function refusalOf(run: () => unknown): Refusal | undefined {
+/** Returns the `Refusal` of an arbiter that fails, instead of throwing it. */
+export function orRefusal<Result>(run: () => Result): Result | Refusal {
   try {
-    run();
-  } catch (refusal) {
-    if (refusal instanceof Refusal) return refusal;
-    throw refusal;
+    return run();
+  } catch (thrown) {
+    if (thrown instanceof Refusal) return thrown;
+    throw thrown;
   }
-  return undefined;
 }

@@ -3,8 +3,7 @@
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Fields } from './fields.js';
 import type { LawName, Step } from './laws.js';
-import type { Finding, Found } from './search.js';
-import { brokenOf } from './search.js';
+import { brokenOf, type Finding, type Found } from './search.js';
 import type { Text } from './trial.js';
 
 export interface ArbiterReport {

@@ -14,7 +14,7 @@ import { type ContactId, idOf, parseContactId } from '../../base/id/contact-id.j
 import { Identity } from '../../base/identity/identity.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { copyOfJson } from '../../base/wire/json.js';
-import { checkArray, checkFunction } from '../check.js';
+import { badOption, checkArray, checkFunction } from '../check.js';
 import type { Fields } from './fields.js';
 import { withFieldsRead } from './guess-fields.js';
 import { NOW, type Text, textOfContact } from './trial.js';
@@ -46,8 +46,7 @@ export class Subject {
     const { arbiter, arbiterDefaults, arbiterAdmission, arbiterParts } =
       typeof given === 'function' ? { arbiter: given } : Object(given);
     checkFunction('arbiter', arbiter);
-    if (isFactory(arbiter))
-      throw new DisgoverError('BAD_OPTION', 'arbiter: this function makes one: call it, as in vectorClock()');
+    if (isFactory(arbiter)) throw badOption('arbiter: this function makes one: call it, as in vectorClock()');
     if (arbiterDefaults !== undefined) checkFunction('arbiterDefaults', arbiterDefaults);
     if (arbiterParts !== undefined) checkFunction('arbiterParts', arbiterParts);
     this.arbiter = arbiter;
@@ -55,7 +54,7 @@ export class Subject {
     this.#defaults = arbiterDefaults;
     this.#own = [];
     const list = checkArray('samples', samples ?? USUAL_SAMPLES);
-    if (list.length === 0) throw new DisgoverError('BAD_OPTION', 'samples must hold a contact');
+    if (list.length === 0) throw badOption('samples must hold a contact');
     const [id] = list.flatMap((sample) => (sample as ContactInput | null)?.id ?? []);
     this.#id = id === undefined ? idOf('thing') : parseContactId(id);
     const isSigned = arbiterAdmission !== undefined;
@@ -93,15 +92,13 @@ export class Subject {
 
   #checked(sample: unknown, i: number): Fields {
     if (typeName(sample) !== 'object')
-      throw new DisgoverError('BAD_OPTION', `samples[${i}] must be a contact, got ${typeName(sample)}`);
+      throw badOption(`samples[${i}] must be a contact, got ${typeName(sample)}`);
     const { id: _, ...fields } = sample as ContactInput;
     try {
       this.#registered(fields, i);
     } catch (cause) {
       if (!(cause instanceof DisgoverError)) throw cause;
-      throw new DisgoverError('BAD_OPTION', `samples[${i}] cannot be registered: ${cause.message}`, {
-        cause,
-      });
+      throw badOption(`samples[${i}] cannot be registered: ${cause.message}`, cause);
     }
     // `register` adds the node's address.
     return { ...NODES[i % NODES.length], ...fields };
@@ -125,9 +122,7 @@ export class Subject {
       return this.#defaults(contact, context);
     } catch (thrown) {
       if (thrown instanceof DisgoverError) throw thrown;
-      throw new DisgoverError('BAD_OPTION', `arbiterDefaults throws ${quoteThrown(thrown)}`, {
-        cause: thrown,
-      });
+      throw badOption(`arbiterDefaults throws ${quoteThrown(thrown)}`, thrown);
     }
   }
 }

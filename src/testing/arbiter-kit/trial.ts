@@ -7,6 +7,7 @@ import { catchRejection } from '../../base/runtime/catch-rejection.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJson } from '../../base/wire/json.js';
 import { type FakeGlobals, within } from './fake-globals.js';
+import { isObject } from './fields.js';
 
 /** A contact as canonical JSON (RFC 8785), so that equal contacts have equal texts. */
 export type Text = string;
@@ -27,10 +28,7 @@ export function textOfContact(contact: unknown): Text {
 
 /** `isReversed` reverses the key order of every object. */
 export function decideBy(arbiter: ArbiterFunction, globals = USUAL, isReversed = false): Decide {
-  const copyOf = (text: Text): Contact => {
-    const contact = JSON.parse(text);
-    return isReversed ? reversed(contact) : contact;
-  };
+  const copyOf = (text: Text): Contact => JSON.parse(text, isReversed ? reversed : undefined);
   return (incumbent, candidate) => {
     const before = incumbent === undefined ? undefined : copyOf(incumbent);
     const arriving = copyOf(candidate);
@@ -62,10 +60,6 @@ function textOfResult(result: unknown, id: string, known: readonly (Text | undef
   return text as Text;
 }
 
-function reversed<Value>(value: Value): Value;
-function reversed(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(reversed);
-  if (typeof value !== 'object' || value === null) return value;
-  const entries = Object.entries(value).reverse();
-  return Object.fromEntries(entries.map(([key, item]) => [key, reversed(item)]));
+function reversed(_key: string, value: unknown): unknown {
+  return isObject(value) ? Object.fromEntries(Object.entries(value).reverse()) : value;
 }

@@ -1,7 +1,7 @@
 // The fixture of a back end test: it closes the back ends afterwards, and bounds every wait.
 
 import { sleep } from '../../base/runtime/sleep.js';
-import type { Change, ControlBackend, Entry } from '../../control/backends/backend.js';
+import type { Change, ControlBackend, Entry, Lease } from '../../control/backends/backend.js';
 import { BaseFixture, check } from '../suite.js';
 
 /** Longer than a lease takes to run out. */
@@ -87,6 +87,10 @@ export class Fixture extends BaseFixture {
 
 export const values = (entries: readonly Entry[]) =>
   Object.fromEntries(entries.map(({ key, value }) => [key, value]));
+
+/** The puts of a commit, in the order of the keys in `written`. */
+export const putsOf = (written: Record<string, string>, lease?: Lease) =>
+  Object.entries(written).map(([key, value]) => ({ key, value, ...(lease && { lease }) }));
 
 /** The code that a call rejects with. */
 export async function codeOf(call: Promise<unknown>): Promise<unknown> {

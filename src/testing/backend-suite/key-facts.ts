@@ -1,6 +1,6 @@
 import { controlLimits } from '../../control/limits.js';
 import { check } from '../suite.js';
-import { checkSame, codeOf, type Facts, values } from './fixture.js';
+import { checkSame, codeOf, type Facts, putsOf, values } from './fixture.js';
 
 export const keyFacts: Facts = {
   'a new store is empty': async (fixture) => {
@@ -27,7 +27,7 @@ export const keyFacts: Facts = {
   'values come back as they were, empty or of 64 KiB': async (fixture) => {
     const backend = await fixture.open();
     const written = { a: '', b: 'é\u0001\n"😀', c: 'x'.repeat(controlLimits.entryBytes) };
-    await backend.commit({ puts: Object.entries(written).map(([key, value]) => ({ key, value })) });
+    await backend.commit({ puts: putsOf(written) });
     checkSame(values((await backend.read('')).entries), written, 'values');
   },
 
@@ -43,7 +43,7 @@ export const keyFacts: Facts = {
 
   'a key says when it was created and when it was last written': async (fixture) => {
     const backend = await fixture.open();
-    const write = () => backend.commit({ puts: [{ key: 'a', value: 'x' }] });
+    const write = () => backend.commit({ puts: putsOf({ a: 'x' }) });
     const first = await write();
     const second = await write();
     const read = async () =>
@@ -57,16 +57,16 @@ export const keyFacts: Facts = {
 
   'a commit writes all that it has, and deletes': async (fixture) => {
     const backend = await fixture.open();
-    await backend.commit({ puts: [{ key: 'a', value: '1' }] });
-    await backend.commit({ puts: [{ key: 'b', value: '2' }], deletes: ['a', 'never'] });
+    await backend.commit({ puts: putsOf({ a: '1' }) });
+    await backend.commit({ puts: putsOf({ b: '2' }), deletes: ['a', 'never'] });
     checkSame(values((await backend.read('')).entries), { b: '2' }, 'keys');
   },
 
   'a commit writes nothing where one of its conditions does not hold': async (fixture) => {
     const backend = await fixture.open();
-    const created = await backend.commit({ puts: [{ key: 'a', value: '1' }] });
+    const created = await backend.commit({ puts: putsOf({ a: '1' }) });
     const holds = { key: 'a', created: Number(created), value: '1' };
-    const puts = [{ key: 'b', value: '2' }];
+    const puts = putsOf({ b: '2' });
     for (const fails of [
       { key: 'a', created: 0 },
       { key: 'a', created: Number(created) + 1 },
@@ -103,7 +103,7 @@ export const keyFacts: Facts = {
   'no increment is lost or made twice': async (fixture) => {
     const one = await fixture.open();
     const backends = [one, await fixture.open(), await fixture.open()];
-    await one.commit({ puts: [{ key: 'count', value: '0' }] });
+    await one.commit({ puts: putsOf({ count: '0' }) });
     await Promise.all(
       backends.map(async (backend) => {
         for (let made = 0; made < 15; ) {
@@ -123,8 +123,8 @@ export const keyFacts: Facts = {
     check((await backend.read('k')).entries.length === puts.length, 'keys are missing');
     const refused = [
       { puts, deletes: ['more'] },
-      { puts: [{ key: 'a', value: '' }], deletes: ['a'] },
-      { puts: [{ key: 'a', value: '1\u00002' }] },
+      { puts: putsOf({ a: '' }), deletes: ['a'] },
+      { puts: putsOf({ a: '1\u00002' }) },
     ];
     for (const change of refused) checkSame(await codeOf(backend.commit(change)), 'ERR_BAD_OPTION', 'code');
   },

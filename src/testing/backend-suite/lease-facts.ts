@@ -1,5 +1,5 @@
 import { check } from '../suite.js';
-import { checkSame, type Facts, values } from './fixture.js';
+import { checkSame, type Facts, putsOf, values } from './fixture.js';
 
 /** The shortest lease that etcd grants by default. */
 const TTL_MS = 2_000;
@@ -8,13 +8,9 @@ export const leaseFacts: Facts = {
   'the keys of a lease go when it ends, and others stay': async (fixture) => {
     const [one, other] = [await fixture.open(), await fixture.open()];
     const lease = await one.lease(60_000);
-    const puts = [
-      { key: 'a', value: '1', lease },
-      { key: 'b', value: '2', lease },
-      { key: 'c', value: '3' },
-    ];
+    const puts = [...putsOf({ a: '1', b: '2' }, lease), ...putsOf({ c: '3' })];
     await one.commit({ puts });
-    await one.commit({ puts: [{ key: 'b', value: 'without a lease' }] });
+    await one.commit({ puts: putsOf({ b: 'without a lease' }) });
     await lease.end();
     checkSame(values((await other.read('')).entries), { b: 'without a lease', c: '3' }, 'keys');
   },
@@ -24,10 +20,7 @@ export const leaseFacts: Facts = {
     const lease = await backend.lease(60_000);
     await lease.end();
     check(!(await lease.renew()), 'it was renewed');
-    const puts = [
-      { key: 'a', value: '1', lease },
-      { key: 'b', value: '2' },
-    ];
+    const puts = [...putsOf({ a: '1' }, lease), ...putsOf({ b: '2' })];
     check((await backend.commit({ puts })) === undefined, 'a key was written');
     checkSame((await backend.read('')).entries, [], 'keys');
   },
@@ -35,7 +28,7 @@ export const leaseFacts: Facts = {
   'a lease lasts while it is renewed, and runs out when its holder is gone': async (fixture) => {
     const [holder, other] = [await fixture.open(), await fixture.open()];
     const lease = await holder.lease(TTL_MS);
-    await holder.commit({ puts: [{ key: 'office', value: 'taken', lease }] });
+    await holder.commit({ puts: putsOf({ office: 'taken' }, lease) });
     const watched = fixture.watch(other);
     let lastUntil = 0;
     for (let beat = 0; beat < 5; beat++) {

@@ -1,26 +1,15 @@
 import { check } from '../suite.js';
-import { checkSame, codeOf, type Facts, values } from './fixture.js';
+import { checkSame, codeOf, type Facts, putsOf, values } from './fixture.js';
 
 export const watchFacts: Facts = {
   'a watch begins with all there is, and has each change as one': async (fixture) => {
     const [one, other] = [await fixture.open(), await fixture.open()];
-    await one.commit({
-      puts: [
-        { key: 'log/1', value: '1' },
-        { key: 'other', value: '' },
-      ],
-    });
+    await one.commit({ puts: putsOf({ 'log/1': '1', other: '' }) });
     const watched = fixture.watch(other, 'log/');
     await fixture.until('the first change', () => watched.changes.length > 0);
-    await one.commit({
-      puts: [
-        { key: 'log/2', value: '2' },
-        { key: 'log/3', value: '3' },
-        { key: 'x', value: '' },
-      ],
-    });
-    await one.commit({ puts: [{ key: 'x', value: 'again' }] });
-    await one.commit({ deletes: ['log/1', 'x'], puts: [{ key: 'log/2', value: 'two' }] });
+    await one.commit({ puts: putsOf({ 'log/2': '2', 'log/3': '3', x: '' }) });
+    await one.commit({ puts: putsOf({ x: 'again' }) });
+    await one.commit({ deletes: ['log/1', 'x'], puts: putsOf({ 'log/2': 'two' }) });
     await fixture.until('three changes', () => watched.changes.length >= 3);
     const seen = watched.changes.map(({ isWhole, puts, deletes }) => [isWhole, values(puts), deletes]);
     checkSame(
@@ -38,7 +27,7 @@ export const watchFacts: Facts = {
     const backend = await fixture.open();
     const watched = fixture.watch(backend);
     await fixture.until('the first change', () => watched.changes.length > 0);
-    await backend.commit({ puts: [{ key: 'a', value: '1' }] });
+    await backend.commit({ puts: putsOf({ a: '1' }) });
     await fixture.until('the key', () => watched.values.a === '1');
     checkSame(
       watched.changes.map(({ isWhole }) => isWhole),
@@ -49,10 +38,10 @@ export const watchFacts: Facts = {
 
   'a watch after a revision has what follows it, and the same as a reader finds': async (fixture) => {
     const backend = await fixture.open();
-    await backend.commit({ puts: [{ key: 'a', value: '1' }] });
+    await backend.commit({ puts: putsOf({ a: '1' }) });
     const { revision } = await backend.read('');
-    await backend.commit({ puts: [{ key: 'b', value: '2' }] });
-    await backend.commit({ puts: [{ key: 'a', value: '3' }] });
+    await backend.commit({ puts: putsOf({ b: '2' }) });
+    await backend.commit({ puts: putsOf({ a: '3' }) });
     const watched = fixture.watch(backend, '', revision);
     await fixture.until('both changes', () => watched.changes.length >= 2);
     check(
@@ -97,12 +86,7 @@ export const watchFacts: Facts = {
   'a watch has the end of a lease': async (fixture) => {
     const [one, other] = [await fixture.open(), await fixture.open()];
     const lease = await one.lease(60_000);
-    await one.commit({
-      puts: [
-        { key: 'a', value: '', lease },
-        { key: 'b', value: '', lease },
-      ],
-    });
+    await one.commit({ puts: putsOf({ a: '', b: '' }, lease) });
     const watched = fixture.watch(other);
     await fixture.until('both keys', () => Object.keys(watched.values).length === 2);
     await lease.end();
@@ -131,18 +115,14 @@ export const closeFacts: Facts = {
 
   'close ends watches, and other calls reject with ERR_CLOSED': async (fixture) => {
     const backend = await fixture.open();
-    await backend.commit({ puts: [{ key: 'a', value: '1' }] });
+    await backend.commit({ puts: putsOf({ a: '1' }) });
     const watched = fixture.watch(backend);
     await fixture.until('the first change', () => watched.changes.length > 0);
     await backend.close();
     await backend.close();
     await fixture.until('the end of the watch', () => watched.isOver);
     check(watched.fault === undefined, `the watch threw ${watched.fault}`);
-    const calls = [
-      backend.read(''),
-      backend.commit({ puts: [{ key: 'a', value: '2' }] }),
-      backend.lease(10_000),
-    ];
+    const calls = [backend.read(''), backend.commit({ puts: putsOf({ a: '2' }) }), backend.lease(10_000)];
     for (const call of calls) checkSame(await codeOf(call), 'ERR_CLOSED', 'code');
     checkSame(values((await (await fixture.open()).read('')).entries), { a: '1' }, 'keys');
   },

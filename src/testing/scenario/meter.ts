@@ -11,6 +11,8 @@ export interface Cost {
   readonly ms: number;
 }
 
+export const FREE: Cost = { requests: 0, dials: 0, bytes: 0, ms: 0 };
+
 /** Starts measuring. The returned function gives the cost so far. */
 export function meter({ runtime, network }: ScenarioNetwork, { name }: ScenarioNode): () => Cost {
   const traffic = network.trafficOf(name);
@@ -24,18 +26,4 @@ export function meter({ runtime, network }: ScenarioNetwork, { name }: ScenarioN
     bytes: traffic.bytes + traffic.receivedBytes - bytes,
     ms: runtime.now() - startMs,
   });
-}
-
-/** The cost samples of many operations. */
-export class Costs {
-  // Bounded by the scenario's workload.
-  readonly requests: number[] = [];
-  readonly bytes: number[] = [];
-  readonly ms: number[] = [];
-
-  add({ requests, bytes, ms }: Omit<Cost, 'dials'>): void {
-    this.requests.push(requests);
-    this.bytes.push(bytes);
-    this.ms.push(ms);
-  }
 }

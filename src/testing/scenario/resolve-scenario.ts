@@ -16,19 +16,14 @@ import {
 import { checkDistribution } from '../distribution.js';
 import { checkLatency, type Latency } from '../latency.js';
 import { checkFault } from './check-fault.js';
-import type { Fault } from './fault-types.js';
 import type { Action, Churn, Entities, Lookups, Scenario, ScenarioJoin } from './scenario.js';
 
 export interface ResolvedScenario
-  extends Required<Omit<Scenario, 'join' | 'churn' | 'entities' | 'lookups' | 'options' | 'check'>> {
+  extends Required<Omit<Scenario, 'join' | 'churn' | 'entities' | 'lookups'>> {
   readonly join: Required<Omit<ScenarioJoin, 'overMs'>> & Pick<ScenarioJoin, 'overMs'>;
   readonly churn: Required<Churn> | undefined;
   readonly entities: Entities;
   readonly lookups: Required<Omit<Lookups, 'overMs'>> & Pick<Lookups, 'overMs'>;
-  readonly options: NonNullable<Scenario['options']>;
-  readonly check: NonNullable<Scenario['check']>;
-  readonly faults: readonly Fault[];
-  readonly actions: readonly Action[];
 }
 
 const FIELDS = [

@@ -3,7 +3,7 @@
 import type { NetworkCounts } from '../network.js';
 import { type Summary, summarize } from '../summary.js';
 import type { LookupOutcome } from './events.js';
-import type { Costs } from './meter.js';
+import type { Cost } from './meter.js';
 import type { ResolvedScenario } from './resolve-scenario.js';
 import type { NodeCounts, ScenarioNetwork } from './scenario-network.js';
 import type { Workload } from './workload.js';
@@ -69,8 +69,9 @@ export interface Measured {
   readonly virtualMs: number;
 }
 
-function summarizeCosts({ requests, bytes, ms }: Costs): CostSummary {
-  return { requests: summarize(requests), bytes: summarize(bytes), ms: summarize(ms) };
+function summarizeCosts(costs: readonly Cost[]): CostSummary {
+  const of = (name: keyof Cost) => summarize(costs.map((cost) => cost[name]));
+  return { requests: of('requests'), bytes: of('bytes'), ms: of('ms') };
 }
 
 export function tableSizes(nodes: ScenarioNetwork): readonly number[] {
@@ -80,9 +81,8 @@ export function tableSizes(nodes: ScenarioNetwork): readonly number[] {
 export function resultOf({ name, seed }: ResolvedScenario, measured: Measured): Omit<ScenarioResult, 'left'> {
   const { nodes, workload, formation } = measured;
   const { outcomes, failures, announces, announcesFailed } = workload;
-  const { right, absent, interrupted, ...unlucky } = outcomes;
-  const wrong = Object.values(unlucky).reduce((sum, count) => sum + count, 0);
-  const count = right + absent + wrong;
+  const { right, absent, wrong, missed, failed } = outcomes;
+  const count = right + absent + wrong + missed + failed;
   const all = nodes.network.counts;
   return {
     ...{ name, seed, traceHash: nodes.network.traceHash, virtualMs: measured.virtualMs },
@@ -91,7 +91,7 @@ export function resultOf({ name, seed }: ResolvedScenario, measured: Measured): 
     joinMs: summarize(measured.joinMs),
     tables: { formed: summarize(measured.tablesFormed), end: summarize(tableSizes(nodes)) },
     announces: {
-      count: announces.ms.length + announcesFailed,
+      count: announces.length + announcesFailed,
       failed: announcesFailed,
       ...summarizeCosts(announces),
     },
@@ -107,9 +107,7 @@ export function resultOf({ name, seed }: ResolvedScenario, measured: Measured): 
 }
 
 function difference(after: NetworkCounts, before: NetworkCounts): NetworkCounts {
-  const pairs = Object.entries(after).map(([name, count]) => [
-    name,
-    (count as number) - before[name as keyof NetworkCounts],
-  ]);
-  return Object.fromEntries(pairs) as unknown as NetworkCounts;
+  const counts = { ...after };
+  for (const name of Object.keys(counts) as (keyof NetworkCounts)[]) counts[name] -= before[name];
+  return counts;
 }

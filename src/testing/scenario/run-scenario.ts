@@ -1,18 +1,18 @@
 // Runs a scenario: forms the network, plays the workload and the faults, and summarises the result.
 
 import { onAbort } from '../../base/runtime/abort.js';
+import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { MAX_RUN_MS } from '../check.js';
 import { VirtualRuntime } from '../virtual-runtime.js';
-import { Churn } from './churn.js';
+import { startChurn } from './churn.js';
 import type { ScenarioEvent } from './events.js';
 import { playFault } from './faults.js';
-import { paced } from './paced.js';
-import { type ResolvedScenario, replayOf, resolveScenario } from './resolve-scenario.js';
+import { replayOf, resolveScenario } from './resolve-scenario.js';
 import { resultOf, type ScenarioResult, tableSizes } from './result.js';
-import type { Action, Scenario } from './scenario.js';
+import type { Action, Entities, Scenario } from './scenario.js';
 import { ScenarioFailure } from './scenario-failure.js';
 import { ScenarioNetwork } from './scenario-network.js';
-import { Workload } from './workload.js';
+import { Workload, type WorkloadParts } from './workload.js';
 
 export interface ScenarioProgress {
   readonly phase: 'join' | 'settle' | 'register' | 'lookUp' | 'wait';
@@ -31,6 +31,9 @@ export interface RunScenarioOptions {
   readonly signal?: AbortSignal;
 }
 
+type Phase = ScenarioProgress['phase'];
+type Pace = Pick<Entities, 'count' | 'overMs'>;
+
 /** The time for frames in flight to arrive after the nodes have closed. */
 const SETTLED_MS = 10_000;
 
@@ -46,121 +49,92 @@ export async function runScenario(
 ): Promise<ScenarioResult> {
   const resolved = resolveScenario(scenario);
   signal?.throwIfAborted();
-  const run = new ScenarioRun(resolved, onProgress, signal);
+  const runtime = new VirtualRuntime({ seed: resolved.seed });
+  const onEvent = (event: ScenarioEvent) => {
+    signal?.throwIfAborted();
+    resolved.check(nodes, event);
+  };
+  const nodes = new ScenarioNetwork(resolved, runtime, onEvent);
+  const { promise: failed, reject: fail } = withResolvers<never>();
+  // The signal must also end a run that has no events, or an action that never ends.
+  const stopListening = onAbort(signal, () => fail(signal?.reason));
   try {
-    return await run.run();
+    const task = () => Promise.race([play({ scenario: resolved, nodes, onEvent }, onProgress, fail), failed]);
+    const result = await runtime.run(task, { maxMs: MAX_RUN_MS }).finally(stopListening);
+    await runtime.advance(SETTLED_MS);
+    return { ...result, left: { timers: runtime.pendingTimers, openEnds: nodes.network.openEnds } };
   } catch (cause) {
     if (signal?.aborted && cause === signal.reason) throw cause;
-    throw new ScenarioFailure(resolved, replayOf(scenario), run.nodes, cause);
+    throw new ScenarioFailure(resolved, replayOf(scenario), nodes, cause);
   }
 }
 
-class ScenarioRun {
-  readonly nodes: ScenarioNetwork;
-  readonly #scenario: ResolvedScenario;
-  readonly #runtime: VirtualRuntime;
-  readonly #onProgress: (progress: ScenarioProgress) => void;
-  readonly #signal: AbortSignal | undefined;
-  readonly #startMs: number;
-  readonly #joinMs: number[] = []; // as many as there are nodes
-  #progress: Pick<ScenarioProgress, 'phase' | 'of'> = { phase: 'join', of: 0 };
-  #fail: (error: unknown) => void = () => {};
+/** `fail` ends the run with an error that has occurred in the background. */
+async function play(
+  { scenario, nodes, onEvent }: WorkloadParts,
+  onProgress: (progress: ScenarioProgress) => void,
+  fail: (error: unknown) => void,
+): Promise<Omit<ScenarioResult, 'left'>> {
+  const { join, churn, durationMs, entities, lookups, faults, actions } = scenario;
+  const { runtime } = nodes;
+  const startMs = runtime.now();
+  const report = (phase: Phase, done = 0, of = 0) =>
+    onProgress({ phase, of, done, virtualMs: runtime.now() - startMs, events: runtime.events });
 
-  constructor(
-    scenario: ResolvedScenario,
-    onProgress: (progress: ScenarioProgress) => void,
-    signal: AbortSignal | undefined,
-  ) {
-    this.#scenario = scenario;
-    this.#onProgress = onProgress;
-    this.#signal = signal;
-    this.#runtime = new VirtualRuntime({ seed: scenario.seed });
-    this.#startMs = this.#runtime.now();
-    this.nodes = new ScenarioNetwork(scenario, this.#runtime, this.#onEvent);
-  }
-
-  async run(): Promise<ScenarioResult> {
-    const failed = new Promise<never>((_resolve, reject) => {
-      this.#fail = reject;
-    });
-    // The signal must also end a run that has no events, or an action that never ends.
-    const stopListening = onAbort(this.#signal, () => this.#fail(this.#signal?.reason));
-    const result = await this.#runtime
-      .run(() => Promise.race([this.#play(), failed]), { maxMs: MAX_RUN_MS })
-      .finally(stopListening);
-    await this.#runtime.advance(SETTLED_MS);
-    const left = { timers: this.#runtime.pendingTimers, openEnds: this.nodes.network.openEnds };
-    return { ...result, left };
-  }
-
-  async #play(): Promise<Omit<ScenarioResult, 'left'>> {
-    const { churn, durationMs, entities, lookups, faults, actions } = this.#scenario;
-    const { nodes } = this;
-    await this.#form();
-    const formation = nodes.network.counts;
-    const tablesFormed = tableSizes(nodes);
-    const coming = churn && new Churn(churn, nodes, this.#fail);
-    coming?.start();
-    const workload = new Workload({
-      scenario: this.#scenario,
-      nodes,
-      onEvent: this.#onEvent,
-      onProgress: this.#done,
-    });
-    const work = async () => {
-      this.#enter('register', entities.count);
-      await workload.register();
-      this.#enter('lookUp', lookups.count);
-      await workload.lookUp();
-      this.#enter('wait', 0);
+  /** Runs the steps one after the other, or spreads their starts evenly over `overMs`. */
+  async function repeat(phase: Phase, { count, overMs }: Pace, step: (i: number) => Promise<void>) {
+    let done = 0;
+    report(phase, done, count);
+    const one = async (i: number) => {
+      await step(i);
+      report(phase, ++done, count);
     };
-    await Promise.all([
-      work(),
-      nodes.sleep(durationMs),
-      ...faults.map((fault) => playFault(fault, nodes, this.#onEvent)),
-      ...actions.map((action) => this.#act(action)),
-    ]);
-    coming?.stop();
-    this.#onEvent({ type: 'end' });
-    const virtualMs = this.#runtime.now() - this.#startMs;
-    const measured = { nodes, workload, joinMs: this.#joinMs, tablesFormed, formation, virtualMs };
-    const result = resultOf(this.#scenario, measured);
-    await nodes.close();
-    return result;
+    const firstMs = runtime.now();
+    if (overMs === undefined) for (let i = 0; i < count; i++) await one(i);
+    else {
+      const running = Array.from({ length: count }, async (_, i) => {
+        await runtime.sleep(firstMs + (i * overMs) / count - runtime.now());
+        await one(i);
+      });
+      await Promise.all(running);
+    }
   }
 
-  async #form(): Promise<void> {
-    const { nodes: count, join } = this.#scenario;
-    this.#enter('join', count);
-    await paced({ count, overMs: join.overMs, runtime: this.#runtime, onDone: this.#done }, async (i) => {
-      const startMs = this.#runtime.now();
-      await this.nodes.add(`node-${i}`);
-      this.#joinMs.push(this.#runtime.now() - startMs);
-    });
-    this.#enter('settle', 0);
-    await this.#runtime.sleep(join.settleMs);
-    this.nodes.formed();
-    this.#onEvent({ type: 'formed' });
-  }
+  const joinMs: number[] = []; // as many as there are nodes
+  await repeat('join', { ...join, count: scenario.nodes }, async (i) => {
+    const addedMs = runtime.now();
+    await nodes.add(`node-${i}`);
+    joinMs.push(runtime.now() - addedMs);
+  });
+  report('settle');
+  await runtime.sleep(join.settleMs);
+  nodes.formed();
+  onEvent({ type: 'formed' });
+  const formation = nodes.network.counts;
+  const tablesFormed = tableSizes(nodes);
 
-  async #act({ atMs, name = 'action', run }: Action): Promise<void> {
-    await this.nodes.sleep(atMs);
-    await run(this.nodes);
-    this.#onEvent({ type: 'action', name });
-  }
-
-  readonly #onEvent = (event: ScenarioEvent): void => {
-    this.#signal?.throwIfAborted();
-    this.#scenario.check(this.nodes, event);
+  const stopChurn = churn && startChurn(churn, nodes, fail);
+  const workload = new Workload({ scenario, nodes, onEvent });
+  const work = async () => {
+    await repeat('register', entities, () => workload.register());
+    await repeat('lookUp', lookups, () => workload.lookUp());
+    report('wait');
   };
-
-  #enter(phase: ScenarioProgress['phase'], of: number): void {
-    this.#progress = { phase, of };
-    this.#done(0);
-  }
-
-  readonly #done = (done: number): void => {
-    const { events } = this.#runtime;
-    this.#onProgress({ ...this.#progress, done, virtualMs: this.#runtime.now() - this.#startMs, events });
+  const act = async ({ atMs, name = 'action', run }: Action) => {
+    await nodes.sleep(atMs);
+    await run(nodes);
+    onEvent({ type: 'action', name });
   };
+  await Promise.all([
+    work(),
+    nodes.sleep(durationMs),
+    ...faults.map((fault) => playFault(fault, nodes, onEvent)),
+    ...actions.map(act),
+  ]);
+  stopChurn?.();
+  onEvent({ type: 'end' });
+  const virtualMs = runtime.now() - startMs;
+  const result = resultOf(scenario, { nodes, workload, joinMs, tablesFormed, formation, virtualMs });
+  await nodes.close();
+  return result;
 }

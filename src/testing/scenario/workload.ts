@@ -5,8 +5,7 @@ import { bytesOfContactId, contactIdOfBytes, parseContactId } from '../../base/i
 import { keyOf } from '../../base/id/key.js';
 import type { LookupTrace } from '../../dht/lookup/trace.js';
 import type { LookupOutcome, ScenarioEvent } from './events.js';
-import { Costs, meter } from './meter.js';
-import { paced } from './paced.js';
+import { type Cost, FREE, meter } from './meter.js';
 import type { ResolvedScenario } from './resolve-scenario.js';
 import type { ScenarioNetwork } from './scenario-network.js';
 import type { ScenarioNode } from './scenario-node.js';
@@ -22,14 +21,14 @@ export interface WorkloadParts {
   readonly scenario: ResolvedScenario;
   readonly nodes: ScenarioNetwork;
   readonly onEvent: (event: ScenarioEvent) => void;
-  readonly onProgress: (done: number) => void;
 }
 
 export class Workload {
-  readonly announces = new Costs();
+  // The samples are bounded by the scenario's entities and lookups.
+  readonly announces: Cost[] = [];
   /** The costs of lookups with the outcome `right`, and of those that found nothing. */
-  readonly finds = new Costs();
-  readonly misses = new Costs();
+  readonly finds: Cost[] = [];
+  readonly misses: Cost[] = [];
   readonly hops: number[] = [];
   /** Failed announces and lookups by error code. */
   readonly failures: Record<string, number> = {};
@@ -45,19 +44,8 @@ export class Workload {
     this.#parts = parts;
   }
 
-  register(): Promise<void> {
-    const { scenario, nodes, onProgress } = this.#parts;
-    const { count, overMs } = scenario.entities;
-    return paced({ count, overMs, runtime: nodes.runtime, onDone: onProgress }, () => this.#registerOne());
-  }
-
-  lookUp(): Promise<void> {
-    const { scenario, nodes, onProgress } = this.#parts;
-    const { count, overMs } = scenario.lookups;
-    return paced({ count, overMs, runtime: nodes.runtime, onDone: onProgress }, () => this.#lookUpOne());
-  }
-
-  async #registerOne(): Promise<void> {
+  /** Registers one entity at a random node. */
+  async register(): Promise<void> {
     const { scenario, nodes } = this.#parts;
     const host = nodes.anyUp(nodes.chance.entities);
     if (host === undefined) return this.#failed('nobody is up');
@@ -66,7 +54,7 @@ export class Workload {
     const id = contactIdOfBytes(nodes.chance.entities.bytes(20));
     try {
       await nodes.register(host, { id, ...(data !== undefined && { data }) });
-      this.announces.add(cost());
+      this.announces.push(cost());
     } catch (error) {
       this.#failed(codeOf(error));
       if (!host.entities.has(id)) return;
@@ -90,7 +78,8 @@ export class Workload {
     return new Map(closestOf(key, all, scenario.k).map(({ node }) => [node, node.starts]));
   }
 
-  async #lookUpOne(): Promise<void> {
+  /** Makes one lookup from a random node. */
+  async lookUp(): Promise<void> {
     const { nodes, scenario, onEvent } = this.#parts;
     const random = nodes.chance.lookups;
     const isAbsent = random.fraction() < scenario.lookups.absent;
@@ -110,9 +99,9 @@ export class Workload {
       outcome = outcomeOf(trace, entity);
       if (outcome === 'right') {
         // `trace` always uses the network, but `find` at a holder would answer locally at no cost.
-        this.finds.add(isHolder ? { requests: 0, bytes: 0, ms: 0 } : cost());
+        this.finds.push(isHolder ? FREE : cost());
         this.hops.push(isHolder ? 0 : trace.hops);
-      } else if (trace.found === undefined) this.misses.add(cost());
+      } else if (trace.found === undefined) this.misses.push(cost());
     } catch (error) {
       outcome = asker.starts === starts && asker.isUp ? 'failed' : 'interrupted';
       if (outcome === 'failed') this.#count(codeOf(error));

@@ -2,9 +2,11 @@ import { DisgoverError } from '../../base/errors.js';
 import { check } from '../suite.js';
 import { type End, type Facts, type Fixture, NotDeclared } from './fixture.js';
 
-function checkCode(error: unknown, ...codes: string[]): void {
+/** The call must reject with a DisgoverError, and with this code if one is given. */
+async function checkRejects(fixture: Fixture, what: string, call: Promise<unknown>, code?: string) {
+  const error = await fixture.rejection(what, call);
   check(error instanceof DisgoverError, `rejected with ${String(error)} instead of a DisgoverError`);
-  check(codes.length === 0 || codes.includes(error.code), `rejected with ${error.code} instead of ${codes}`);
+  check(code === undefined || error.code === code, `rejected with ${error.code} instead of ${code}`);
 }
 
 /** An address whose listener is gone. */
@@ -38,13 +40,8 @@ export const transportFacts: Facts = {
   'listen rejects with ERR_BAD_OPTION when it is called again, and what listens goes on': async (fixture) => {
     const transport = await fixture.create('listener');
     const info = await transport.listen(() => undefined);
-    checkCode(
-      await fixture.rejection(
-        'a second listen',
-        transport.listen(() => undefined),
-      ),
-      'ERR_BAD_OPTION',
-    );
+    const again = transport.listen(() => undefined);
+    await checkRejects(fixture, 'a second listen', again, 'ERR_BAD_OPTION');
     if (info !== undefined) await fixture.dial(await fixture.create('dialler'), info);
   },
 
@@ -76,8 +73,10 @@ export const transportFacts: Facts = {
 
   'dial to an address without a listener rejects with ERR_DIAL_FAILED': async (fixture) => {
     const info = await closedAddress(fixture);
-    checkCode(
-      await fixture.rejection('dial', fixture.dial(await fixture.create('dialler'), info)),
+    await checkRejects(
+      fixture,
+      'dial',
+      fixture.dial(await fixture.create('dialler'), info),
       'ERR_DIAL_FAILED',
     );
   },
@@ -91,7 +90,7 @@ export const transportFacts: Facts = {
       { type, host: '127.0.0.1', port: 65_536 },
       { type, host: 5 as unknown as string, port: '80' as unknown as number },
     ]) {
-      checkCode(await fixture.rejection(`dial of ${JSON.stringify(info)}`, fixture.dial(transport, info)));
+      await checkRejects(fixture, `dial of ${JSON.stringify(info)}`, fixture.dial(transport, info));
     }
   },
 
@@ -140,9 +139,11 @@ export const transportFacts: Facts = {
     const { transport, info } = await fixture.listen();
     await transport.close();
     await transport.close();
-    checkCode(await fixture.rejection('dial after close', fixture.dial(transport, info)));
-    checkCode(
-      await fixture.rejection('dial', fixture.dial(await fixture.create('dialler'), info)),
+    await checkRejects(fixture, 'dial after close', fixture.dial(transport, info));
+    await checkRejects(
+      fixture,
+      'dial',
+      fixture.dial(await fixture.create('dialler'), info),
       'ERR_DIAL_FAILED',
     );
   },

@@ -6,7 +6,7 @@ import { decode } from '../../../base/wire/decode.js';
 import { type FindNode, Kind } from '../../../base/wire/messages.js';
 import type { LookupStep } from '../../../dht/lookup/trace.js';
 import type { SimulatedHost } from '../../host.js';
-import { type Cost, meter } from '../../scenario/meter.js';
+import { type Cost, FREE, meter } from '../../scenario/meter.js';
 import type { ScenarioNode } from '../../scenario/scenario-node.js';
 import type { Outcome } from '../figures.js';
 import type { HopsCell } from '../parameters.js';
@@ -19,8 +19,6 @@ export interface Target {
   /** The nodes that have looked the entity up. Their cache must not pass for a replica. */
   readonly askers?: Set<ScenarioNode>;
 }
-
-const FREE: Cost = { requests: 0, dials: 0, bytes: 0, ms: 0 };
 
 /** Looks up an entity or a node, until it is found. */
 export async function find(

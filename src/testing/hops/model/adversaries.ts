@@ -2,12 +2,12 @@
 
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { HopsCell } from '../parameters.js';
-import { type Contacts, contactAt } from './contacts.js';
+import { contactAt } from './contacts.js';
 import { keyOfPoint, type Nodes, type Point } from './nodes.js';
 
 export interface LiesParts {
   readonly nodes: Nodes;
-  readonly contacts: Contacts;
+  readonly contactOf: (index: number) => EncodedContact;
   readonly isAdversary: (index: number) => boolean;
 }
 
@@ -20,7 +20,7 @@ export interface LiesParts {
 export function liesOf(
   { attack, k }: HopsCell,
   target: Point,
-  { nodes, contacts, isAdversary }: LiesParts,
+  { nodes, contactOf, isAdversary }: LiesParts,
 ): () => readonly EncodedContact[] {
   let forged: readonly EncodedContact[] | undefined;
   let order: number[] = [];
@@ -34,7 +34,7 @@ export function liesOf(
     if (order.length < told + k) order = nodes.closest(target, 4 * (told + k), isAdversary);
     const lies = order.slice(told, told + k);
     if (attack === 'fresh') told += k;
-    return lies.map((index) => contacts.of(index));
+    return lies.map(contactOf);
   };
 }
 

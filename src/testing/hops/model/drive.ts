@@ -42,13 +42,13 @@ export function drive(
       arrivals.push({ at: now + (rounds ? 1 : roundTrip(named !== undefined)), peer: move.peer, named });
       continue;
     }
-    const first = earliest(arrivals);
+    const [first] = arrivals.sort((a, b) => a.at - b.at);
     if (first === undefined) throw new Error('the lookup waits, and nothing is under way');
-    if (move.type === 'wait' && move.until !== undefined && move.until < (arrivals[first] as Arrival).at) {
+    if (move.type === 'wait' && move.until !== undefined && move.until < first.at) {
       now = move.until;
       continue;
     }
-    for (const { at, peer, named } of rounds ? arrivals.splice(0) : arrivals.splice(first, 1)) {
+    for (const { at, peer, named } of arrivals.splice(0, rounds ? arrivals.length : 1)) {
       now = at;
       if (named === undefined) lookup.failed(peer);
       else {
@@ -58,11 +58,4 @@ export function drive(
     }
   }
   return now;
-}
-
-function earliest(arrivals: readonly Arrival[]): number | undefined {
-  let first: number | undefined;
-  for (const [i, { at }] of arrivals.entries())
-    if (first === undefined || at < (arrivals[first] as Arrival).at) first = i;
-  return first;
 }

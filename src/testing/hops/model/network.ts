@@ -8,12 +8,13 @@ import { likelyHolders } from '../../../dht/lookup/holders.js';
 import { Lookup } from '../../../dht/lookup/lookup.js';
 import type { LookupMachine } from '../../../dht/lookup/run-lookup.js';
 import { samplerOf } from '../../distribution.js';
+import { remembered } from '../../remembered.js';
 import { SeededRandom } from '../../seeded-random.js';
 import { checkHonest } from '../cells.js';
 import type { Outcome } from '../figures.js';
 import { type HopsCell, holdersOf } from '../parameters.js';
 import { liesOf } from './adversaries.js';
-import { Contacts, indexOf } from './contacts.js';
+import { contactAt, indexOf } from './contacts.js';
 import { drive } from './drive.js';
 import { type ExchangeBytes, exchangeBytes } from './exchange.js';
 import { Known } from './known.js';
@@ -83,11 +84,12 @@ export class Network {
     const hasTarget = (index: number, named: readonly EncodedContact[]) =>
       holders.includes(index) || named.some((contact) => indexOf(contact) === node);
 
-    const contacts = new Contacts(nodes);
+    // A contact is made when its node is first named.
+    const contactOf = remembered((index: number) => contactAt(index, keyOfPoint(nodes.pointOf(index))));
     // The adversaries know which of them are alive.
     const isAdversary = (index: number) => this.#lies(index) && this.#isDead[index] === 0;
-    const lie = liesOf(this.#cell, point, { nodes, contacts, isAdversary });
-    const start = this.#nearest(asker, point, true).map((index) => contacts.of(index));
+    const lie = liesOf(this.#cell, point, { nodes, contactOf, isAdversary });
+    const start = this.#nearest(asker, point, true).map(contactOf);
     const lookup = this.#newLookup(keyOfPoint(point));
     lookup.hear(start);
     let find = hasTarget(asker, start) ? LOCAL : undefined;
@@ -96,7 +98,7 @@ export class Network {
         const index = indexOf(contact);
         if (this.#isDead[index] === 1) return undefined;
         if (this.#lies(index)) return lie();
-        return this.#nearest(index, point, tellKnown, asker).map((other) => contacts.of(other));
+        return this.#nearest(index, point, tellKnown, asker).map(contactOf);
       },
       roundTrip: (answers) => (answers ? drawRoundTrip(() => this.#random.fraction()) : TIMEOUT),
       late: late || Number.POSITIVE_INFINITY,
