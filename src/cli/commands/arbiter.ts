@@ -50,9 +50,8 @@ export function define(arbiter: Command, { output, interruption }: Context): voi
     )
     .addHelpText('after', NOTES)
     .action(async (file: string, { samples, timeout = DEFAULT_MS, ...options }: Flags) => {
-      const given = samples === undefined ? undefined : await readSamples(samples);
-      const request = { file, options: { ...options, ...(given && { samples: given }) }, timeMs: timeout };
-      const report = await checkFile(request, interruption);
+      const given = samples !== undefined && { samples: await readSamples(samples) };
+      const report = await checkFile(file, { ...options, ...given, timeMs: timeout }, interruption);
       output.result(report, ({ text }) => text.split('\n'));
       if (report.ok) return;
       const laws = [...report.broken, ...report.notes].map(({ law }) => law);

@@ -3,16 +3,14 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { DisgoverError, quote } from '../../base/errors.js';
-import type { AgentClient, Control, Member } from '../../client/index.js';
+import type { Control, Member } from '../../client/index.js';
 import { withoutPassword } from '../../control/backends/store-url.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
-import { timeoutFlag } from '../input/flags.js';
 import { transportText } from '../output/contact-text.js';
 import { controlText } from '../output/control-text.js';
 import { aligned, printable } from '../output/output.js';
 import { askOnlyAgent } from '../requests/question.js';
-import type { Call } from '../requests/temporary-node.js';
 
 const NOTES = `
 approve, deny, remove and epoch need an agent that is a controller: name it with
@@ -21,19 +19,20 @@ approve, deny, remove and epoch need an agent that is a controller: name it with
 
 export function define(control: Command, context: Context): void {
   const { output } = context;
-  asking(control)
+  addAgentFlags(control)
     .description(
       'Shows the control plane, which decides which nodes are members: its state, its leader, and the nodes that wait for admission.',
     )
     .addHelpText('after', NOTES)
     .action(async (flags: AgentFlags) => {
-      const ask = (agent: AgentClient, call: Call) => Promise.all([agent.control(call), agent.members(call)]);
-      const [state, { members, me }] = await askOnlyAgent(flags, context, ask);
+      const [state, { members, me }] = await askOnlyAgent(flags, context, (agent, call) =>
+        Promise.all([agent.control(call), agent.members(call)]),
+      );
       output.result(state, () => linesOf(state, members, me));
     });
 
   const decides = (name: 'approve' | 'deny' | 'remove', summary: string, done: string) =>
-    asking(
+    addAgentFlags(
       control
         .command(name)
         .summary(summary)
@@ -51,7 +50,7 @@ export function define(control: Command, context: Context): void {
   decides('deny', 'keep a node out until it is approved', 'denied');
   decides('remove', 'exclude a member until it is approved again', 'removed');
 
-  asking(control.command('epoch'))
+  addAgentFlags(control.command('epoch'))
     .summary('begin a new epoch, after a restored backup')
     .description(
       'Begins a new epoch of the log. All members then replace their decisions by those of this log.',
@@ -87,8 +86,6 @@ function checkIsThere(url: string): void {
   const path = url.startsWith('sqlite:') ? url.slice('sqlite:'.length) : undefined;
   if (path !== undefined && !existsSync(path)) throw new DisgoverError('FILE_NOT_FOUND', quote(path));
 }
-
-const asking = (command: Command) => addAgentFlags(command.addOption(timeoutFlag()));
 
 function linesOf(control: Control, listed: readonly Member[], me: string): string[] {
   const { cluster, epoch, term, leader, member, members, guests } = control;

@@ -1,14 +1,13 @@
 // `disgover deregister`: withdraws an entity, whichever agent hosts it.
 
 import type { Command } from 'commander';
-import type { AgentClient, ContactId } from '../../client/index.js';
+import type { ContactId } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
-import { nameFlag, targetOf, timeoutFlag } from '../input/flags.js';
+import { nameFlag, targetOf } from '../input/flags.js';
 import { idText } from '../output/contact-text.js';
 import { missAtAgent, notFound } from '../output/miss.js';
 import { askOnlyAgent } from '../requests/question.js';
-import type { Call } from '../requests/temporary-node.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
@@ -20,15 +19,13 @@ export function define(command: Command, context: Context): void {
       'Withdraws the contact of an id or a name. Exits with 1 if there is none, and with 77 if a program hosts it with the library. A client that renews the contact will register it again.',
     )
     .argument('[id]', 'canonical base64; for a name see --name')
-    .addOption(nameFlag())
-    .addOption(timeoutFlag());
+    .addOption(nameFlag());
   addAgentFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
     const target = targetOf(id, name);
-    const withdraw = async (agent: AgentClient, call: Call) => {
+    await askOnlyAgent(flags, context, async (agent, call) => {
       if (!(await agent.deregister(target, call)))
         throw notFound(target, await missAtAgent(agent, target, call));
-    };
-    await askOnlyAgent(flags, context, withdraw);
+    });
     context.output.result({ id: target }, () => [`withdrawn ${idText(target)}`]);
   });
 }

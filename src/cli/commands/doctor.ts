@@ -16,7 +16,6 @@ import type {
 } from '../../index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
-import { timeoutFlag } from '../input/flags.js';
 import { addNodeFlags, type NodeFlags } from '../input/node-flags.js';
 import { bounded } from '../interruption.js';
 import { idText, transportText } from '../output/contact-text.js';
@@ -43,7 +42,7 @@ cannot store.
 
 export function define(command: Command, context: Context): void {
   const { output } = context;
-  addNodeFlags(addAgentFlags(command.addOption(timeoutFlag())).optionsGroup('Without an agent:'))
+  addNodeFlags(addAgentFlags(command).optionsGroup('Without an agent:'))
     .description(
       'Reports how an agent has joined; or reads the sources of seeds, asks every seed, and suggests what to do.',
     )

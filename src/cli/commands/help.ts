@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import { DisgoverError } from '../../base/errors.js';
 import { unknownName } from '../../base/option-names.js';
+import { commandNames } from '../completions/shape.js';
 
 /** `load` adds the flags to a command that has not been loaded yet. */
 export function addHelp(program: Command, load: (command: Command) => Promise<void>): void {
@@ -16,19 +17,11 @@ export function addHelp(program: Command, load: (command: Command) => Promise<vo
       let command = program;
       for (const name of names) {
         const inner = command.commands.find((one) => one.name() === name);
-        if (inner === undefined) throw new DisgoverError('UNKNOWN_COMMAND', unknownCommand(command, name));
+        if (inner === undefined)
+          throw new DisgoverError('UNKNOWN_COMMAND', unknownName('command', name, commandNames(command)));
         await load(inner);
         command = inner;
       }
       command.outputHelp();
     });
-}
-
-function unknownCommand(within: Command, name: string): string {
-  const known = within.createHelp().visibleCommands(within);
-  return unknownName(
-    'command',
-    name,
-    known.map((one) => one.name()),
-  );
 }

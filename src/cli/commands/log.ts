@@ -6,7 +6,6 @@ import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { AgentClient, Decision } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
-import { timeoutFlag } from '../input/flags.js';
 import { decisionLine } from '../output/decision-text.js';
 import { jsonText } from '../output/output.js';
 import { checkEnd } from '../requests/cluster-source.js';
@@ -25,8 +24,7 @@ export function define(command: Command, context: Context): void {
     .description(
       'Prints the decisions of the control plane in order, such as admitted and removed nodes. Needs an agent that is a controller.',
     )
-    .addOption(new Option('--follow', 'keep running and print new decisions; with --json, one per line'))
-    .addOption(timeoutFlag());
+    .addOption(new Option('--follow', 'keep running and print new decisions; with --json, one per line'));
   addAgentFlags(command).action(async ({ follow, ...flags }: Flags) => {
     const read = (after: number) =>
       askOnlyAgent(flags, context, (agent, call) => decisionsAfter(agent, after, call));

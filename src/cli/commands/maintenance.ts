@@ -2,14 +2,13 @@
 
 import { Argument, type Command } from 'commander';
 import { DisgoverError } from '../../base/errors.js';
-import type { AgentClient, ContactId } from '../../client/index.js';
+import type { ContactId } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
-import { flag, nameFlag, targetOf, timeoutFlag } from '../input/flags.js';
+import { flag, nameFlag, targetOf } from '../input/flags.js';
 import { idText } from '../output/contact-text.js';
 import { missAtAgent, notFound } from '../output/miss.js';
 import { askOnlyAgent } from '../requests/question.js';
-import type { Call } from '../requests/temporary-node.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
@@ -32,15 +31,14 @@ export function define(command: Command, context: Context): void {
     .addArgument(new Argument('<state>').choices(['on', 'off']))
     .argument('[id]', 'canonical base64; for a name see --name')
     .addOption(nameFlag())
-    .addOption(flag('--reason <text>', 'shown with the health of each entry', String))
-    .addOption(timeoutFlag());
+    .addOption(flag('--reason <text>', 'shown with the health of each entry', String));
   addAgentFlags(command)
     .addHelpText('after', NOTES)
     .action(async (state: string, id: string | undefined, { name, reason, ...flags }: Flags) => {
       const isOn = state === 'on';
       if (!isOn && reason !== undefined) throw new DisgoverError('BAD_OPTION', 'only "on" takes --reason');
       const target = id === undefined && name === undefined ? undefined : targetOf(id, name);
-      await askOnlyAgent(flags, context, async (agent: AgentClient, call: Call) => {
+      await askOnlyAgent(flags, context, async (agent, call) => {
         if (target === undefined)
           return isOn ? agent.startAgentMaintenance({ ...call, reason }) : agent.endAgentMaintenance(call);
         const isFound = isOn

@@ -2,16 +2,14 @@
 
 import type { Command } from 'commander';
 import { DisgoverError, quote } from '../../base/errors.js';
-import type { AgentClient } from '../../client/index.js';
 import type { Guest, Member } from '../../cluster/index.js';
 import { memberStates, summedUp } from '../../cluster/member-states.js';
 import type { Context } from '../context.js';
 import { addAgentFlags } from '../input/agent-flags.js';
-import { listFlag, timeoutFlag, watchFlag } from '../input/flags.js';
+import { listFlag, watchFlag } from '../input/flags.js';
 import { type Listing, printChanges, printList } from '../output/cluster-table.js';
 import { rolesText, transportText } from '../output/contact-text.js';
 import { type AskFlags, addAskFlags, askOnlyAgent } from '../requests/question.js';
-import type { Call } from '../requests/temporary-node.js';
 
 const members: Listing<Member | Guest> = {
   head: ['state', 'address', 'roles', 'tags', 'id'],
@@ -93,19 +91,17 @@ function defineForget(command: Command, context: Context): void {
       '[names...]',
       'names, ids, or starts of ids (default: all dead and left members, unless their grace time runs)',
     );
-  addAgentFlags(command.addOption(timeoutFlag())).action(async (names: readonly string[]) => {
+  addAgentFlags(command).action(async (names: readonly string[]) => {
     // `members` has read the flags that both commands accept, and also its own.
     const { agent, tokenFile, timeout, ...others } = { ...command.parent?.opts(), ...command.opts() };
     const stray = command.parent?.options.find((option) => option.attributeName() in others);
     if (stray !== undefined)
       throw new DisgoverError('BAD_OPTION', `members forget asks an agent, and takes no ${stray.long}`);
-    const ask = async (client: AgentClient, call: Call) => {
-      const ids: string[] = [];
+    const forgotten: string[] = [];
+    await askOnlyAgent({ agent, tokenFile, timeout }, context, async (client, call) => {
       for (const name of names.length > 0 ? new Set(names) : [undefined])
-        ids.push(...(await client.forget(name, call)));
-      return ids;
-    };
-    const forgotten = await askOnlyAgent({ agent, tokenFile, timeout }, context, ask);
+        forgotten.push(...(await client.forget(name, call)));
+    });
     const { length } = forgotten;
     context.output.result({ forgotten }, () => [`forgot ${length} member${length === 1 ? '' : 's'}`]);
   });

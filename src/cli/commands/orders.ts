@@ -4,7 +4,6 @@ import type { Command } from 'commander';
 import type { Orders } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
-import { timeoutFlag } from '../input/flags.js';
 import { transportText } from '../output/contact-text.js';
 import { aligned } from '../output/output.js';
 import { askOnlyAgent } from '../requests/question.js';
@@ -13,7 +12,7 @@ export function define(command: Command, context: Context): void {
   command.description(
     'Lists the replica groups (orders) of the members, with the number of members, the herald and the shards of each.',
   );
-  addAgentFlags(command.addOption(timeoutFlag())).action(async (flags: AgentFlags) => {
+  addAgentFlags(command).action(async (flags: AgentFlags) => {
     const orders = await askOnlyAgent(flags, context, (agent, call) => agent.orders(call));
     context.output.result(orders, linesOf);
   });

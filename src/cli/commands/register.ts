@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander';
 import { checkOfUrl } from '../../agent/registry/check.js';
 import { parseDuration } from '../../base/duration.js';
 import { DisgoverError, detailOf, quote } from '../../base/errors.js';
-import type { AgentClient, Check, ContactId, ContactInput } from '../../client/index.js';
+import type { Check, ContactId, ContactInput } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { flag, listFlag, nameFlag, targetOf } from '../input/flags.js';
 import { readJson } from '../input/json-input.js';
@@ -15,7 +15,6 @@ import { failingText, healthAtAgent } from '../output/miss.js';
 import { holdClaim } from '../requests/claim.js';
 import { connectionNotices } from '../requests/cluster-source.js';
 import { type AskFlags, addAskFlags, askOnlyAgent, asksNetwork } from '../requests/question.js';
-import type { Call } from '../requests/temporary-node.js';
 
 /** A check, or its JSON as for --data. */
 type CheckFlag = Check | string;
@@ -90,7 +89,7 @@ export function define(command: Command, context: Context): void {
       const checks = await checksOf(checkFlags);
       // Agents of earlier releases know only `check`.
       const checked = checks.length > 1 ? { checks } : { check: checks[0] };
-      const register = async (agent: AgentClient, call: Call) => {
+      await askOnlyAgent(flags, context, async (agent, call) => {
         const terms = { ...call, ...checked, standby };
         const registration = detach
           ? undefined
@@ -109,8 +108,7 @@ export function define(command: Command, context: Context): void {
         });
         if (registration?.isLeftToExpire)
           output.notice(`the agent has not withdrawn ${what}: it stays until its lease ends`);
-      };
-      await askOnlyAgent(flags, context, register);
+      });
       throwIfInterrupted(interruption);
     });
 }

@@ -6,7 +6,7 @@ import { bytesOfContactId, checkContactId, idOf } from '../../base/id/contact-id
 import type { ContactId } from '../../index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
-import { nameFlag, targetOf, timeoutFlag } from '../input/flags.js';
+import { nameFlag, targetOf } from '../input/flags.js';
 import { idText, MIN_RANDOM_BYTES, nameOf, transportText } from '../output/contact-text.js';
 import { askOnlyAgent } from '../requests/question.js';
 
@@ -20,8 +20,7 @@ export function define(command: Command, context: Context): void {
       'Prints the replica group that is responsible for a name or an id, and the address of its herald.',
     )
     .argument('[name]', 'or an id')
-    .addOption(nameFlag())
-    .addOption(timeoutFlag());
+    .addOption(nameFlag());
   addAgentFlags(command).action(async (given: string | undefined, { name, ...flags }: Flags) => {
     const id = name === undefined && isName(given) ? idOf(given) : targetOf(given, name);
     const place = await askOnlyAgent(flags, context, (agent, call) => agent.where(id, call));

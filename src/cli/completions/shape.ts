@@ -60,8 +60,13 @@ function flagOf(option: Option): Flag[] {
 function argumentOf(argument: Argument, { parent }: Command): Value {
   // `disgover help COMMAND`.
   if (argument.name() !== 'command' || parent === null) return valueNamed(argument.name(), argument);
-  const commands = parent.createHelp().visibleCommands(parent);
-  return { type: 'choice', choices: commands.map((command) => command.name()) };
+  return { type: 'choice', choices: commandNames(parent) };
+}
+
+/** The names of the subcommands that the help lists. */
+export function commandNames(command: Command): string[] {
+  const visible = command.createHelp().visibleCommands(command);
+  return visible.map((inner) => inner.name());
 }
 
 /** The kind of value, by its name in the help: `<path>`, `<folder>`. */

@@ -5,8 +5,7 @@ import { once } from 'node:events';
 import { tcp } from '../../../transports/tcp/index.js';
 import { Disgover } from '../../index.js';
 import { transportText } from '../output/contact-text.js';
-import { timed } from './scene.js';
-import type { Stage, Step } from './stage.js';
+import type { Stage } from './stage.js';
 
 const NAME = 'cart-42';
 const HOSTS = 3;
@@ -25,11 +24,6 @@ export async function race(stage: Stage): Promise<void> {
     'Plain nodes claim a name at the same moment. One wins, and the others get its contact.',
     'A caller watches the name, and learns that its owner has crashed.',
   );
-  const step = (shown: Step, run: () => Promise<string>) =>
-    stage.step(shown, async () => {
-      const { value: result, ms } = await timed(run);
-      return { result, ms };
-    });
   const caller = await Disgover.start({ transport: tcp(), expect: 1 });
   const signal = AbortSignal.timeout(CHAPTER_MS);
   const args = ['demo-host', transportText(caller.contact.transport)];
@@ -40,30 +34,31 @@ export async function race(stage: Stage): Promise<void> {
   const watch = caller.watch<{ pid: number }>({ name: NAME }, { signal });
   const sees = async (pid: number | undefined) => {
     for (let next = await watch.next(); !next.done; next = await watch.next())
-      if (next.value?.data?.pid === pid) return pid ? `at process ${pid}` : 'nothing: its host is gone';
+      if (next.value?.data?.pid === pid)
+        return { result: pid ? `at process ${pid}` : 'nothing: its host is gone' };
     throw new Error('the watch has not changed');
   };
   let owner: ChildProcess | undefined;
   try {
-    await step({ who: 'hosts', does: 'start' }, async () => {
+    await stage.step({ who: 'hosts', does: 'start' }, async () => {
       await Promise.all(hosts.map(answerOf));
-      return `${HOSTS} more processes`;
+      return { result: `${HOSTS} more processes` };
     });
-    await step({ who: 'hosts', does: 'claim', what: NAME }, async () => {
+    await stage.step({ who: 'hosts', does: 'claim', what: NAME }, async () => {
       for (const host of hosts) host.send(NAME);
       const answers = await Promise.all(hosts.map(answerOf));
       const winners = hosts.filter((_host, i) => answers[i]?.isMine);
       [owner] = winners;
       if (winners.length !== 1 || answers.some(({ pid }) => pid !== owner?.pid))
         throw new Error(`they were told ${JSON.stringify(answers)}`);
-      return `one winner: process ${owner?.pid}`;
+      return { result: `one winner: process ${owner?.pid}` };
     });
-    await step({ who: 'caller', does: 'sees', what: NAME }, () => sees(owner?.pid));
-    await step({ who: 'owner', does: 'is killed' }, async () => {
+    await stage.step({ who: 'caller', does: 'sees', what: NAME }, () => sees(owner?.pid));
+    await stage.step({ who: 'owner', does: 'is killed' }, async () => {
       if (!owner?.kill('SIGKILL')) throw new Error('no owner runs');
-      return `SIGKILL to process ${owner.pid}`;
+      return { result: `SIGKILL to process ${owner.pid}` };
     });
-    await step({ who: 'caller', does: 'sees', what: NAME }, () => sees(undefined));
+    await stage.step({ who: 'caller', does: 'sees', what: NAME }, () => sees(undefined));
   } finally {
     for (const host of hosts) host.kill('SIGKILL');
     await caller.close();

@@ -9,7 +9,7 @@ import type { Contact } from '../../index.js';
 import { transportText } from '../output/contact-text.js';
 import type { DemoProcess } from './demo-process.js';
 import type { DemoServer } from './demo-server.js';
-import type { Shown, Stage } from './stage.js';
+import type { Stage } from './stage.js';
 
 /** Returns the text to show for the expected contact, and undefined for any other. */
 export type Expected = (contact: Contact) => string | undefined;
@@ -41,51 +41,49 @@ export class Scene {
 
   starts(agent: DemoProcess): Promise<void> {
     return this.#stage.step({ who: agent.name, does: 'starts' }, async () => {
-      const { ms } = await timed(() => agent.start([]));
-      return { result: `${agent.endpoint}, process ${agent.pid}`, ms };
+      await agent.start([]);
+      return { result: `${agent.endpoint}, process ${agent.pid}` };
     });
   }
 
   joins(agent: DemoProcess, seed: DemoProcess): Promise<void> {
     return this.#stage.step({ who: agent.name, does: 'joins', what: `through ${seed.name}` }, async () => {
-      const { ms } = await timed(() => agent.start([seed.address]));
+      await agent.start([seed.address]);
       const { members } = await agent.client.members();
       if (members.length < 2) throw new Error(`no node answered at ${seed.address}`);
-      return { result: `${agent.endpoint}, process ${agent.pid}`, ms };
+      return { result: `${agent.endpoint}, process ${agent.pid}` };
     });
   }
 
   registers(host: DemoProcess, name: string, data: unknown, result: string, check?: Check): Promise<void> {
     return this.#stage.step({ who: host.name, does: 'registers', what: name }, async () => {
-      const { ms } = await timed(() => host.register({ id: idOf(name), data, check }));
-      return { result, ms };
+      await host.register({ id: idOf(name), data, check });
+      return { result };
     });
   }
 
   /** Registers an entity that another agent hosts or has hosted. */
   takesOver(host: DemoProcess, name: string, data: unknown, expected: Expected): Promise<void> {
     return this.#stage.step({ who: host.name, does: 'registers', what: name }, async () => {
-      const { value, ms } = await timed(() => host.register({ id: idOf(name), data }));
-      return { result: expect(value, expected), ms };
+      const contact = await host.register({ id: idOf(name), data });
+      return { result: expect(contact, expected) };
     });
   }
 
   /** Looks the name up in the network even if the agent knows it, to show the hops. */
   asks(agent: DemoProcess, name: string, expected: Expected): Promise<void> {
-    return this.#stage.step({ who: agent.name, does: 'asks for', what: name }, async () => {
-      const { value, result } = await soon(async () => {
-        const trace = await agent.client.trace(idOf(name));
-        return { value: trace, result: expect(trace.found, expected) };
-      });
-      const { steps, hops, ms } = value;
-      return { result, from: this.#nameOf(steps.at(-1)?.id), hops, ms };
-    });
+    return this.#stage.step({ who: agent.name, does: 'asks for', what: name }, () =>
+      soon(async () => {
+        const { found, steps, hops, ms } = await agent.client.trace(idOf(name));
+        return { result: expect(found, expected), from: this.#nameOf(steps.at(-1)?.id), hops, ms };
+      }),
+    );
   }
 
   finds(agent: DemoProcess, name: string, expected: Expected): Promise<void> {
     return this.#stage.step({ who: agent.name, does: 'finds', what: name }, async () => {
-      const { value, ms } = await findsSoon(agent, name, expected);
-      return { result: value, from: agent.name, ms };
+      const result = await findsSoon(agent, name, expected);
+      return { result, from: agent.name };
     });
   }
 
@@ -96,47 +94,47 @@ export class Scene {
       const resolver = new Resolver({ timeout: SOON_MS, tries: 1 });
       resolver.setServers([agent.dns]);
       const domain = `${name}.disgover`;
-      const { ms } = await timed(() =>
-        soon(async () => {
-          const [[host], [service]] = await Promise.all([
-            resolver.resolve4(domain),
-            resolver.resolveSrv(domain),
-          ]);
-          if (`${host}:${service?.port}` !== expected) throw new Error(`found ${host}:${service?.port}`);
-        }),
-      );
-      return { result: `is ${expected}, by DNS`, from: agent.name, ms };
+      await soon(async () => {
+        const [[host], [service]] = await Promise.all([
+          resolver.resolve4(domain),
+          resolver.resolveSrv(domain),
+        ]);
+        if (`${host}:${service?.port}` !== expected) throw new Error(`found ${host}:${service?.port}`);
+      });
+      return { result: `is ${expected}, by DNS`, from: agent.name };
     });
   }
 
   findsNothing(agent: DemoProcess, name: string, result: string): Promise<void> {
     return this.#stage.step({ who: agent.name, does: 'finds', what: name }, async () => {
-      const { value, ms } = await timed(() => agent.client.find(idOf(name)));
-      if (value !== undefined) throw new Error(`found ${JSON.stringify(value)}`);
-      return { result, ms };
+      const contact = await agent.client.find(idOf(name));
+      if (contact !== undefined) throw new Error(`found ${JSON.stringify(contact)}`);
+      return { result };
     });
   }
 
   /** All agents find the same contact. Shows the time of the slowest. */
   allFind(name: string, expected: Expected): Promise<void> {
     return this.#stage.step({ who: 'all', does: 'find', what: name }, async () => {
-      const finds = await Promise.all(this.#alive().map((agent) => findsSoon(agent, name, expected)));
-      return { result: finds[0]?.value ?? '', ms: Math.max(...finds.map(({ ms }) => ms)) };
+      const [result = ''] = await Promise.all(this.#alive().map((agent) => findsSoon(agent, name, expected)));
+      return { result };
     });
   }
 
   crashes(agent: DemoProcess): Promise<void> {
     return this.#stage.step({ who: agent.name, does: 'is killed' }, async () => {
       const { pid } = agent;
-      const { ms } = await timed(() => agent.kill());
-      return { result: `SIGKILL to process ${pid}`, ms };
+      await agent.kill();
+      return { result: `SIGKILL to process ${pid}` };
     });
   }
 
   /** Call it directly after `crashes`, since the time starts here. */
   allMiss(gone: DemoProcess): Promise<void> {
     return this.#stage.step({ who: 'all', does: 'miss', what: gone.name }, async () => {
-      const { ms } = await timed(() => Promise.all(this.#alive().map((agent) => seesEnd(agent, gone.id))));
+      const startedAt = performance.now();
+      await Promise.all(this.#alive().map((agent) => seesEnd(agent, gone.id)));
+      const ms = performance.now() - startedAt;
       return { result: `dead in every list after ${(ms / 1_000).toFixed(1)} s`, ms };
     });
   }
@@ -150,8 +148,8 @@ export class Scene {
         if (entry?.health?.status !== 'critical' || (await client.find({ name })))
           throw new Error('its check has not failed');
       };
-      const { ms } = await timed(() => soon(() => Promise.all(this.#alive().map(leavesOut)), CHECKED_MS));
-      return { result: `status ${server.status}: out of every list`, ms };
+      await soon(() => Promise.all(this.#alive().map(leavesOut)), CHECKED_MS);
+      return { result: `status ${server.status}: out of every list` };
     });
   }
 
@@ -159,8 +157,8 @@ export class Scene {
   recovers(server: DemoServer, waitMs: number): Promise<void> {
     return this.#stage.step({ who: 'server', does: 'recovers' }, async () => {
       server.status = 200;
-      const { ms } = await timed(() => setTimeout(waitMs));
-      return { result: `status ${server.status}, for ${waitMs / 1_000} s`, ms };
+      await setTimeout(waitMs);
+      return { result: `status ${server.status}, for ${waitMs / 1_000} s` };
     });
   }
 
@@ -173,16 +171,8 @@ export class Scene {
   }
 }
 
-export async function timed<Value>(
-  run: () => Promise<Value>,
-): Promise<{ readonly value: Value } & Pick<Shown, 'ms'>> {
-  const startedAt = performance.now();
-  return { value: await run(), ms: performance.now() - startedAt };
-}
-
-/** Measures the time until the agent finds the expected contact. */
-function findsSoon({ client }: DemoProcess, name: string, expected: Expected) {
-  return timed(() => soon(async () => expect(await client.find(idOf(name)), expected)));
+function findsSoon({ client }: DemoProcess, name: string, expected: Expected): Promise<string> {
+  return soon(async () => expect(await client.find(idOf(name)), expected));
 }
 
 /** Retries `run`, since changes take a moment to reach all agents. @throws the last error. */

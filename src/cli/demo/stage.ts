@@ -6,7 +6,8 @@ import { cut, jsonText, milliseconds, type Output, printable } from '../output/o
 /** The result of a step. */
 export interface Shown {
   readonly result: string;
-  readonly ms: number;
+  /** Default: the time that the step took. */
+  readonly ms?: number;
   /** Nodes that were asked one after the other. 0 if the asking node knew the answer. */
   readonly hops?: number;
   /** The node that gave the answer. */
@@ -62,8 +63,10 @@ export class Stage {
    * @throws the signal's reason.
    */
   async step(step: Step, run: () => Promise<Shown>): Promise<void> {
+    const startedAt = performance.now();
     try {
-      this.#wentRight(step, await abortable(run(), this.#signal));
+      const shown = await abortable(run(), this.#signal);
+      this.#wentRight(step, { ...shown, ms: shown.ms ?? performance.now() - startedAt });
     } catch (fault) {
       this.#signal.throwIfAborted();
       this.#failures++;
@@ -71,7 +74,7 @@ export class Stage {
     }
   }
 
-  #wentRight(step: Step, shown: Shown): void {
+  #wentRight(step: Step, shown: Shown & { readonly ms: number }): void {
     const { isJson, colors } = this.#output;
     if (isJson) return this.#output.line(jsonText({ chapter: this.#chapter, ...step, ok: true, ...shown }));
     const { result, from, hops, ms } = shown;

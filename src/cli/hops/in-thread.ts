@@ -1,10 +1,9 @@
 // Measures a cell in a new worker thread, so that no cell inherits anything from another.
 
-import { on } from 'node:events';
-import { Worker } from 'node:worker_threads';
 import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
-import type { CellMessage, CellRequest } from './hops-worker.js';
+import { askThread } from '../thread.js';
+import type { CellRequest } from './hops-worker.js';
 import { digits } from './labels.js';
 import { CODE_BYTES, MIB, YOUNG_BYTES } from './memory.js';
 
@@ -26,23 +25,12 @@ export async function measureInThread(
     maxYoungGenerationSizeMb: YOUNG_BYTES / MIB,
     codeRangeSizeMb: CODE_BYTES / MIB,
   };
-  const worker = new Worker(workerUrl, { workerData: request, resourceLimits, stdout: true });
-  // An arbiter may print, and stdout has the command's result.
-  worker.stdout.on('data', (chunk) => process.stderr.write(chunk));
   try {
-    for await (const event of on(worker, 'message', { signal, close: ['exit'] })) {
-      const [message] = event as [CellMessage];
-      if (message.type === 'result') return message.result;
-      if (message.type === 'fault') throw new DisgoverError(message.fault, message.detail);
-      onProgress(message.share);
-    }
-    const advice = 'it calls process.exit(), or awaits a promise that never settles';
-    throw new DisgoverError('ARBITER_LOAD_FAILED', `${quote(request.arbiter ?? '')} ends early: ${advice}`);
+    const { arbiter = '' } = request;
+    return await askThread(workerUrl, { workerData: request, resourceLimits, arbiter, signal, onProgress });
   } catch (cause) {
     signal.throwIfAborted();
     throw explained(cause, request);
-  } finally {
-    await worker.terminate();
   }
 }
 

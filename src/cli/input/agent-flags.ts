@@ -7,7 +7,7 @@ import { AgentClient } from '../../client/index.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import { readSecretFile } from '../../io/files/read-secret-file.js';
 import { fetchByHttp } from '../requests/fetch-by-http.js';
-import { flag, tokenFlag } from './flags.js';
+import { flag, timeoutFlag, tokenFlag } from './flags.js';
 
 export interface AgentFlags {
   readonly agent?: string;
@@ -18,8 +18,10 @@ export interface AgentFlags {
 /** A larger file cannot be a token file. */
 const MAX_BYTES = 4_096;
 
+/** Also adds --timeout, as the last of the command's own flags. */
 export function addAgentFlags(command: Command): Command {
   return command
+    .addOption(timeoutFlag())
     .optionsGroup('Options of the agent:')
     .addOption(
       flag('--agent <url>', 'URL of the agent (default: DISGOVER_AGENT, or http://127.0.0.1:8642)', String),

@@ -3,16 +3,14 @@
 import type { Sources } from '../../agent/config/configure.js';
 import type { KeyName } from '../../agent/config/keys.js';
 import type { Flags } from '../../agent/config/settings.js';
-import { flag, keyFlag } from './flags.js';
+import { flag, valuesOfKeys } from './flags.js';
 
 export const configFlag = () =>
   flag('--config <file>', 'the configuration in TOML (also DISGOVER_CONFIG)', String);
 
 /** `given` has the parsed flags of a command: `--config`, and those of the keys in `names`. */
 export function sourcesOf(given: Readonly<Record<string, unknown>>, names: readonly KeyName[]): Sources {
-  const flags = Object.fromEntries(
-    names.map((name) => [name, given[keyFlag(name).attributeName()]]),
-  ) as Flags;
+  const flags = valuesOfKeys(given, names) as Flags;
   return { file: fileOf(given.config as string | undefined), environment: process.env, flags };
 }
 

@@ -61,6 +61,11 @@ export function keyFlag(name: KeyName, parse: (text: string) => unknown = String
   return option;
 }
 
+/** The values of the parsed flags, by the names of their configuration keys. */
+export function valuesOfKeys(given: object, names: readonly KeyName[]): Record<string, unknown> {
+  return Object.fromEntries(names.map((name) => [name, Reflect.get(given, keyFlag(name).attributeName())]));
+}
+
 /** Commander takes the next word as the value, even if it is a flag. */
 function checkValue(option: Option, text: string): void {
   if (text.startsWith('--')) throw new DisgoverError('MISSING_VALUE', quote(option.flags));

@@ -11,8 +11,10 @@ import type { Call } from '../requests/temporary-node.js';
 import { NegativeAnswer } from './failure.js';
 import { aligned, cut, jsonText, type Output, printable } from './output.js';
 
+type WithId = { readonly id: string };
+
 /** The items that a command lists, and their columns. */
-export interface Table<Item extends { readonly id: string }> extends HealthFilter {
+export interface Table<Item extends WithId> extends HealthFilter {
   readonly head: readonly string[];
   items(state: ClusterState): readonly Item[];
   cells(item: Item): readonly string[];
@@ -20,7 +22,7 @@ export interface Table<Item extends { readonly id: string }> extends HealthFilte
   shorten?(items: readonly Item[]): { readonly rows: readonly Item[]; readonly summary: readonly string[] };
 }
 
-export interface Listing<Item extends { readonly id: string }> extends Table<Item> {
+export interface Listing<Item extends WithId> extends Table<Item> {
   /** Gets the items from an agent without reading the whole list. */
   ask(agent: AgentClient, call: Call): Promise<readonly Item[]>;
   /** The message for an empty list. */
@@ -32,7 +34,7 @@ export interface Listing<Item extends { readonly id: string }> extends Table<Ite
 const CELL = 60;
 
 /** @throws NegativeAnswer if the list is empty and `isWanted`; errors of the source. */
-export async function printList<Item extends { readonly id: string }>(
+export async function printList<Item extends WithId>(
   flags: AskFlags,
   context: Context,
   listing: Listing<Item>,
@@ -66,7 +68,7 @@ export async function listed(contacts: AsyncIterable<Contact>): Promise<readonly
 }
 
 /** Prints the items, then each change: `+` new, `~` changed, `-` gone. JSON repeats all items each time. */
-export async function printChanges<Item extends { readonly id: string }>(
+export async function printChanges<Item extends WithId>(
   flags: AskFlags,
   context: Context,
   table: Table<Item>,
@@ -74,11 +76,11 @@ export async function printChanges<Item extends { readonly id: string }>(
   const { output, interruption } = context;
   const read = async (changes: AsyncIterable<ClusterChange>) => {
     const state = new ClusterState();
-    const printer = output.isJson ? new JsonPrinter(output) : new RowPrinter(output, table);
+    const printItems = output.isJson ? jsonPrinter(output) : rowPrinter(output, table);
     let next: NodeJS.Immediate | undefined;
     const print = () => {
       next = undefined;
-      printer.print(table.items(state));
+      printItems(table.items(state));
     };
     for await (const change of changes) {
       state.apply(change);
@@ -91,40 +93,26 @@ export async function printChanges<Item extends { readonly id: string }>(
   checkEnd(interruption);
 }
 
-class JsonPrinter {
-  readonly #output: Output;
-  #last = '';
-
-  constructor(output: Output) {
-    this.#output = output;
-  }
-
-  print(items: readonly unknown[]): void {
+function jsonPrinter(output: Output): (items: readonly unknown[]) => void {
+  let last = '';
+  return (items) => {
     const text = jsonText(items);
-    if (text !== this.#last) this.#output.line(text);
-    this.#last = text;
-  }
+    if (text !== last) output.line(text);
+    last = text;
+  };
 }
 
-class RowPrinter<Item extends { readonly id: string }> {
-  readonly #output: Output;
-  readonly #table: Table<Item>;
-  readonly #widths: number[] = [];
-  #last: ReadonlyMap<string, readonly string[]> | undefined;
-
-  constructor(output: Output, table: Table<Item>) {
-    this.#output = output;
-    this.#table = table;
-  }
-
-  print(items: readonly Item[]): void {
+function rowPrinter<Item extends WithId>(
+  output: Output,
+  table: Table<Item>,
+): (items: readonly Item[]) => void {
+  const widths: number[] = [];
+  let before: ReadonlyMap<string, readonly string[]> | undefined;
+  return (items) => {
     const time = new Date().toTimeString().slice(0, 8);
-    const rows = new Map(items.map((item) => [item.id, cellsOf(this.#table, item)]));
-    const before = this.#last;
-    this.#last = rows;
-    const changed: (readonly string[])[] = [];
-    if (before === undefined) changed.push(['time', ' ', ...this.#table.head]);
-    const first = before === undefined ? this.#table.shorten?.(items) : undefined;
+    const rows = new Map(items.map((item) => [item.id, cellsOf(table, item)]));
+    const changed = before === undefined ? [['time', ' ', ...table.head]] : [];
+    const first = before === undefined ? table.shorten?.(items) : undefined;
     for (const { id } of first?.rows ?? items) {
       const cells = rows.get(id) ?? [];
       const known = before?.get(id);
@@ -132,12 +120,13 @@ class RowPrinter<Item extends { readonly id: string }> {
       changed.push([time, before === undefined ? ' ' : known === undefined ? '+' : '~', ...cells]);
     }
     for (const [id, cells] of before ?? []) if (!rows.has(id)) changed.push([time, '-', ...cells]);
-    for (const line of aligned(changed, [], this.#widths)) this.#output.line(this.#output.fitted(line));
-    for (const line of first?.summary ?? []) this.#output.line(line);
-  }
+    before = rows;
+    for (const line of aligned(changed, [], widths)) output.line(output.fitted(line));
+    for (const line of first?.summary ?? []) output.line(line);
+  };
 }
 
-export function linesOf<Item extends { readonly id: string }>(
+export function linesOf<Item extends WithId>(
   output: Output,
   table: Table<Item>,
   items: readonly Item[],
@@ -147,6 +136,6 @@ export function linesOf<Item extends { readonly id: string }>(
   return [...lines.map((line) => output.fitted(line)), ...summary];
 }
 
-function cellsOf<Item extends { readonly id: string }>(table: Table<Item>, item: Item): string[] {
+function cellsOf<Item extends WithId>(table: Table<Item>, item: Item): string[] {
   return table.cells(item).map((cell) => cut(printable(cell), CELL));
 }

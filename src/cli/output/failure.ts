@@ -170,62 +170,41 @@ function usageFailure({ code, exitCode, message }: CommanderError): Failure {
   );
 }
 
-/** Names of the same commands in other tools. */
-const commandFor: Readonly<Record<string, string>> = {
-  announce: 'register',
-  add: 'register',
-  put: 'register',
-  publish: 'register',
-  unregister: 'deregister',
-  withdraw: 'deregister',
-  remove: 'deregister',
-  rm: 'deregister',
-  delete: 'deregister',
-  start: 'node',
-  run: 'node',
-  serve: 'node',
-  join: 'node --seed',
-  get: 'find',
-  lookup: 'find',
-  dig: 'resolve',
-  search: 'find',
-  list: 'ls',
-  contacts: 'ls',
-  nodes: 'members',
-  status: 'doctor',
-  events: 'watch',
-  check: 'arbiter check',
-  version: '--version',
+/** For each command, its names in other tools. */
+const commandAliases = {
+  register: ['announce', 'add', 'put', 'publish'],
+  deregister: ['unregister', 'withdraw', 'remove', 'rm', 'delete'],
+  node: ['start', 'run', 'serve'],
+  'node --seed': ['join'],
+  find: ['get', 'lookup', 'search'],
+  resolve: ['dig'],
+  ls: ['list', 'contacts'],
+  members: ['nodes'],
+  doctor: ['status'],
+  watch: ['events'],
+  'arbiter check': ['check'],
+  '--version': ['version'],
 };
 
-const LISTEN = '--listen tcp://HOST:PORT';
-
-/** Names of the same flags in other tools. */
-const flagFor: Readonly<Record<string, string>> = {
-  '--port': LISTEN,
-  '-p': LISTEN,
-  '--host': LISTEN,
-  '--bind': LISTEN,
-  '--join': '--seed',
-  '--peer': '--seed',
-  '--bootstrap': '--seed',
-  '--secret': '--secret-file',
-  '--key': '--key-file',
-  '--identity': '--key-file',
-  '--cert': '--tls-cert',
-  '--ca': '--tls-ca',
-  '-v': '--version',
-  '--url': '--agent',
-  '--server': '--agent',
-  '--output': '--json',
-  '-o': '--json',
+/** For each flag, its names in other tools. */
+const flagAliases = {
+  '--listen tcp://HOST:PORT': ['--port', '-p', '--host', '--bind'],
+  '--seed': ['--join', '--peer', '--bootstrap'],
+  '--secret-file': ['--secret'],
+  '--key-file': ['--key', '--identity'],
+  '--tls-cert': ['--cert'],
+  '--tls-ca': ['--ca'],
+  '--version': ['-v'],
+  '--agent': ['--url', '--server'],
+  '--json': ['--output', '-o'],
 };
 
 function meantBy(fault: FaultCode, given = ''): string | undefined {
-  if (fault === 'UNKNOWN_COMMAND') return Object.hasOwn(commandFor, given) ? commandFor[given] : undefined;
+  const findIn = (aliases: Record<string, string[]>) =>
+    Object.keys(aliases).find((name) => aliases[name]?.includes(given));
+  if (fault === 'UNKNOWN_COMMAND') return findIn(commandAliases);
   if (fault !== 'UNKNOWN_FLAG') return undefined;
-  if (Object.hasOwn(flagFor, given)) return flagFor[given];
-  return /^-\w{2,}$/.test(given) ? `-${given}` : undefined;
+  return /^-\w{2,}$/.test(given) ? `-${given}` : findIn(flagAliases);
 }
 
 /** A busy port, a missing address, or a full or failing disk. The same start may succeed later. */

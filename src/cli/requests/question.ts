@@ -8,7 +8,7 @@ import type { AgentClient } from '../../client/index.js';
 import type { Disgover } from '../../index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags, agentOf } from '../input/agent-flags.js';
-import { seedFlag, timeoutFlag } from '../input/flags.js';
+import { seedFlag } from '../input/flags.js';
 import { addGroupFlags } from '../input/group-flags.js';
 import type { Call, ClientFlags } from './temporary-node.js';
 
@@ -43,8 +43,7 @@ export function askOnlyNetwork<Answer>(
 }
 
 export function addAskFlags(command: Command): Command {
-  addAgentFlags(command.addOption(timeoutFlag()));
-  return addGroupFlags(command.optionsGroup('Without an agent:').addOption(seedFlag()));
+  return addGroupFlags(addAgentFlags(command).optionsGroup('Without an agent:').addOption(seedFlag()));
 }
 
 type AskAgent<Answer> = (agent: AgentClient, call: Call) => Promise<Answer>;

@@ -14,23 +14,17 @@ import { element, figure, framed, row, table } from './frame.js';
 import { histogramPlots, type Trend, timePlots, trendPlots } from './plots.js';
 import { escapeText } from './svg.js';
 
+const trendOf = (name: 'hops' | 'requests' | 'roundTrips', label: string): Trend => ({
+  label,
+  measured: ({ figures }) => figures[name],
+  ideal: ({ ideal }) => ideal[name],
+});
+
 const trends: readonly Trend[] = [
-  {
-    label: 'hops (mean)',
-    measured: ({ figures }) => figures.hops,
-    ideal: ({ ideal }) => ideal.hops,
-  },
-  {
-    label: 'requests (mean)',
-    measured: ({ figures }) => figures.requests,
-    ideal: ({ ideal }) => ideal.requests,
-  },
+  trendOf('hops', 'hops (mean)'),
+  trendOf('requests', 'requests (mean)'),
   { label: 'dials (mean)', measured: ({ figures }) => figures.dials },
-  {
-    label: 'mean time (median round trips)',
-    measured: ({ figures }) => figures.roundTrips,
-    ideal: ({ ideal }) => ideal.roundTrips,
-  },
+  trendOf('roundTrips', 'mean time (median round trips)'),
 ];
 
 const found: Trend = {
