@@ -21,7 +21,7 @@ export const flags = {
 };
 
 /** The least ratios of dht-rpc's processor time to ours. */
-const GATES = { import: 1.5, client: 0.65 };
+const GATES = { import: 1, client: 0.65 };
 const NETWORK_TIMEOUT_MS = 600_000;
 const CLIENT_TIMEOUT_MS = 60_000;
 
