@@ -266,6 +266,12 @@ export class Refusal {
   }
 }
 
+/** Returns the result of a check, and throws a refusal as a DisgoverError. */
+export function orThrow<Value>(result: Value | Refusal): Value {
+  if (result instanceof Refusal) throw DisgoverError.from(result);
+  return result;
+}
+
 /** The codes for a malformed contact. */
 const malformedContactCodes = [
   'BAD_CONTACT',

@@ -1,13 +1,11 @@
 // Canonical JSON and its order. Arbiters use them to break ties.
 
-import { DisgoverError, Refusal } from '../errors.js';
+import { orThrow } from '../errors.js';
 import { canonicalJson } from '../wire/json.js';
 
 /** The canonical JSON (RFC 8785) of a value. @throws DisgoverError if a contact may not hold the value. */
 export function canonicalText(value: unknown): string {
-  const text = canonicalJson(value);
-  if (text instanceof Refusal) throw DisgoverError.from(text);
-  return text;
+  return orThrow(canonicalJson(value));
 }
 
 /** Compares two strings by their UTF-8 bytes. */

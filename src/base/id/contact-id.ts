@@ -1,6 +1,6 @@
 // Contact ids. Each byte string has exactly one text form, which is validated once, on input.
 
-import { DisgoverError, quote, Refusal, typeName } from '../errors.js';
+import { DisgoverError, orThrow, quote, Refusal, typeName } from '../errors.js';
 import { limits } from '../limits.js';
 import { base64Of, bytesOfBase64 } from './base64.js';
 import { utf8 } from './bytes.js';
@@ -36,7 +36,7 @@ export function checkContactId(id: unknown): ContactId | Refusal {
 
 /** Like `checkContactId`. @throws DisgoverError `ERR_BAD_ID`. */
 export function parseContactId(id: unknown): ContactId {
-  return accepted(checkContactId(id));
+  return orThrow(checkContactId(id));
 }
 
 /** Converts any `IdInput`. @throws DisgoverError `ERR_BAD_ID`. */
@@ -63,7 +63,7 @@ export function nameIn(input: unknown): string | undefined {
 /** @throws DisgoverError `ERR_BAD_ID`. */
 export function contactIdOfBytes(bytes: Uint8Array): ContactId {
   if (!isBytes(bytes)) throw new DisgoverError('BAD_ID', `expected a Uint8Array, got ${typeName(bytes)}`);
-  return accepted(checkBytes(bytes));
+  return orThrow(checkBytes(bytes));
 }
 
 /**
@@ -90,11 +90,6 @@ export function bytesOfContactId(id: ContactId): Uint8Array {
 }
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
-
-function accepted(id: ContactId | Refusal): ContactId {
-  if (id instanceof Refusal) throw DisgoverError.from(id);
-  return id;
-}
 
 /** Whether the value is a Uint8Array of any realm. Some test runners give each file its own realm. */
 function isBytes(value: unknown): value is Uint8Array {

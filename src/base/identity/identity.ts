@@ -36,12 +36,8 @@ export class Identity {
 
   /** `seed`: the 32 secret bytes of the key (RFC 8032 §5.1.5). @throws DisgoverError `ERR_BAD_KEY`. */
   constructor(seed: Uint8Array) {
-    if (!(seed instanceof Uint8Array)) {
-      throw new DisgoverError('BAD_KEY', `need ${KEY_BYTES} bytes, got ${typeName(seed)}`);
-    }
-    if (seed.length !== KEY_BYTES) {
-      throw new DisgoverError('BAD_KEY', `need ${KEY_BYTES} bytes, got ${seed.length}`);
-    }
+    const got = seed instanceof Uint8Array ? seed.length : typeName(seed);
+    if (got !== KEY_BYTES) throw new DisgoverError('BAD_KEY', `need ${KEY_BYTES} bytes, got ${got}`);
     this.#seed = seed.slice();
     this.#key = signingKeyOf(this.#seed);
     this.publicKey = this.#key.publicKey;

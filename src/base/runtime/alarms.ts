@@ -11,10 +11,7 @@ const ABSENCE_MS = 10_000;
 /** The time to read what has arrived during an absence. */
 const CATCH_UP_MS = 1_000;
 
-export interface Alarm {
-  /** Idempotent. Does nothing once the alarm has rung. */
-  cancel(): void;
-}
+export type Alarm = Timer;
 
 /** The alarms of one grid point, as a linked list in the order they were set. */
 class Slot {

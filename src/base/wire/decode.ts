@@ -81,11 +81,7 @@ export function decode(frame: Uint8Array, onUnknownPart?: OnUnknownPart): Messag
   }
 }
 
-function badFrame(
-  { code, detail }: Refusal,
-  kind: number | undefined,
-  requestId: number | undefined,
-): BadFrame {
+function badFrame({ code, detail }: Refusal, kind?: number, requestId?: number): BadFrame {
   const isReply = kind === Kind.pong || kind === Kind.nodes || kind === Kind.error;
   const isOther = kind === undefined || kind === Kind.hello || kind === Kind.proof || kind === Kind.close;
   const of = isReply ? 'reply' : isOther ? 'other' : 'request';
@@ -343,22 +339,18 @@ function readContact(reader: ByteReader, field: string, index?: number, cut = co
   const length = reader.u16(field, index);
   if (length > limits.contactBytes)
     throw new Refusal('CONTACT_TOO_LARGE', `${nameOf(field, index)}: ${length} B > ${limits.contactBytes} B`);
-  const start = reader.at;
-  reader.skip(length, field, index);
+  const start = reader.skip(length, field, index);
   const idLength = length === 0 ? 0 : (reader.bytes[start] as number);
   if (idLength === 0 || 1 + idLength > length) {
-    throw new Refusal(
-      'BAD_CONTACT',
-      `${nameOf(field, index)}: an id of ${idLength} B in a contact of ${length} B`,
-    );
+    const detail = `an id of ${idLength} B in a contact of ${length} B`;
+    throw new Refusal('BAD_CONTACT', detail).within(nameOf(field, index));
   }
   return cut(reader.bytes, start, start + length);
 }
 
 function readId(reader: ByteReader): Uint8Array {
   const length = reader.u8('target id');
-  const start = reader.at;
-  reader.skip(length, 'target id');
+  const start = reader.skip(length, 'target id');
   if (length === 0) throw new Refusal('BAD_ID', `1..${limits.idBytes} bytes, got 0`);
   return copyOf(reader.bytes, start, start + length);
 }

@@ -6,9 +6,7 @@ import { quote } from '../errors.js';
 export function duplicateKey(text: string): string | undefined {
   // One set of keys for each open object. Bounded by the text, which has at most 3 KiB.
   const open: (Set<string> | undefined)[] = [];
-  const tokens = /"(?:[^"\\]|\\.)*"(\s*:)?|[[\]{}]/g;
-  for (let token = tokens.exec(text); token !== null; token = tokens.exec(text)) {
-    const [found, colon] = token;
+  for (const [found, colon] of text.matchAll(/"(?:[^"\\]|\\.)*"(\s*:)?|[[\]{}]/g)) {
     if (found === '{') open.push(new Set());
     else if (found === '[') open.push(undefined);
     else if (found === '}' || found === ']') open.pop();

@@ -67,7 +67,7 @@ function encodeHello(hello: Hello): Uint8Array {
     .short(utf8(hello.group))
     .short(hello.expectedId ?? EMPTY)
     .long(hello.contact.bytes);
-  const parts: OptionalPart[] = [
+  return finish(extra, [
     [HelloPart.key, key],
     [HelloPart.exchangeKey, exchangeKey],
     [HelloPart.remembered, remembered],
@@ -75,8 +75,7 @@ function encodeHello(hello: Hello): Uint8Array {
     [HelloPart.arbiter, arbiter === undefined ? undefined : utf8(arbiter)],
     [HelloPart.visit, isVisit ? EMPTY : undefined],
     [HelloPart.replicas, replicas === undefined ? undefined : Uint8Array.of(replicas)],
-  ];
-  return writeParts(parts, extra).frame();
+  ]);
 }
 
 function encodeProof({ identity, secret }: Proof): Uint8Array {
@@ -91,24 +90,22 @@ function encodeProof({ identity, secret }: Proof): Uint8Array {
 function encodePing({ requestId, id, claims, question, poll, extra }: Ping): Uint8Array {
   writer.start(Kind.ping).u32(requestId).short(id);
   if ((claims ?? question ?? poll ?? extra) === undefined) return writer.u8(NO_PARTS).frame();
-  const parts: OptionalPart[] = [
+  return finish(extra, [
     [PingPart.claims, partOf(claims, writeClaims)],
     [PingPart.question, partOf(question, writeQuestion)],
     [PingPart.poll, partOf(poll, writePoll)],
-  ];
-  return writeParts(parts, extra).frame();
+  ]);
 }
 
 function encodePong({ requestId, contact, confirmed, word, news, extra }: Pong): Uint8Array {
   writer.start(Kind.pong).u32(requestId);
   writeOptional(contact);
   if ((confirmed ?? word ?? news ?? extra) === undefined) return writer.u8(NO_PARTS).frame();
-  const parts: OptionalPart[] = [
+  return finish(extra, [
     [PongPart.confirmed, confirmed && Uint8Array.from(confirmed, Number)],
     [PongPart.word, partOf(word, writeWord)],
     [PongPart.news, partOf(news, writeNews)],
-  ];
-  return writeParts(parts, extra).frame();
+  ]);
 }
 
 function encodeFindNode(message: FindNode): Uint8Array {
@@ -122,7 +119,7 @@ function encodeFindNode(message: FindNode): Uint8Array {
   const lifetimes = announced.map(({ lifetimeSeconds }) => lifetimeSeconds);
   const stamps = announced.map(({ stamp }) => stamp);
   const origins = handedOver?.map(({ origin }) => origin);
-  const parts: OptionalPart[] = [
+  return finish(extra, [
     [FindNodePart.onBehalf, onBehalf ? EMPTY : undefined],
     [FindNodePart.exactWillDo, exactWillDo ? EMPTY : undefined],
     [FindNodePart.lifetimes, listPart(lifetimes, 0, writeU32)],
@@ -135,8 +132,7 @@ function encodeFindNode(message: FindNode): Uint8Array {
     [FindNodePart.wanted, partOf(wanted, writeWanted)],
     [FindNodePart.reserved, partOf(reserved, writeReserved)],
     [FindNodePart.watch, watch ? EMPTY : undefined],
-  ];
-  return writeParts(parts, extra).frame();
+  ]);
 }
 
 function writeU32(to: ByteWriter, value: number): void {
@@ -172,7 +168,7 @@ function encodeNodes(nodes: Nodes): Uint8Array {
   writer.u8(contacts.length);
   for (const contact of contacts) writer.long(contact.bytes);
   writeList(conflicts);
-  const parts: readonly OptionalPart[] = [
+  return finish(extra, [
     [NodesPart.beyond, beyond ? EMPTY : undefined],
     [NodesPart.unreached, unreached ? EMPTY : undefined],
     [NodesPart.mark, partOf(mark, writeU32)],
@@ -183,26 +179,24 @@ function encodeNodes(nodes: Nodes): Uint8Array {
     [NodesPart.votes, partOf(votes, writeVotes)],
     [NodesPart.lease, partOf(lease, writeU32)],
     [NodesPart.isNew, isNew ? EMPTY : undefined],
-  ];
-  return writeParts(parts, extra).frame();
+  ]);
 }
 
 type OptionalPart = readonly [tag: number, bytes: Uint8Array | undefined];
 
-/** Writes the parts that are present, and then the parts of extensions. */
-function writeParts(parts: readonly OptionalPart[], extra = NO_EXTRA): ByteWriter {
+/** Writes the parts that are present, and then the parts of extensions. Returns the frame. */
+function finish(extra: readonly Part[] = NO_EXTRA, parts: readonly OptionalPart[]): Uint8Array {
   writer.u8(parts.filter(([, bytes]) => bytes !== undefined).length + extra.length);
   for (const [tag, bytes] of parts) if (bytes !== undefined) writer.u8(tag).long(bytes);
   for (const [tag, bytes] of extra) writer.u8(tag).long(bytes);
-  return writer;
+  return writer.frame();
 }
 
 function writeOptional(contact: EncodedContact | undefined): ByteWriter {
   return contact === undefined ? writer.u8(0) : writer.u8(1).long(contact.bytes);
 }
 
-function writeList(contacts: readonly EncodedContact[]): ByteWriter {
+function writeList(contacts: readonly EncodedContact[]): void {
   writer.u16(contacts.length);
   for (const contact of contacts) writer.long(contact.bytes);
-  return writer;
 }

@@ -9,17 +9,12 @@ export const ANNOUNCED_AT_ONCE = 400;
 
 /** Splits contacts into batches that fit a frame. Their conflicts may not fit the reply: see `isFull`. */
 export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly EncodedContact[]> {
-  return batchesOf(
-    limits.sweepFrameBytes,
-    contacts,
-    ({ bytes }) => LENGTH_BYTES + bytes.length,
-    ANNOUNCED_AT_ONCE,
-  );
+  return batchesOf(limits.sweepFrameBytes, contacts, sizeOf, ANNOUNCED_AT_ONCE);
 }
 
 /** Whether the reply may have had no room for some conflicts. */
 export function isFull({ contacts, conflicts }: Pick<Nodes, 'contacts' | 'conflicts'>): boolean {
-  const size = [...contacts, ...conflicts].reduce((sum, { bytes }) => sum + LENGTH_BYTES + bytes.length, 0);
+  const size = [...contacts, ...conflicts].reduce((sum, contact) => sum + sizeOf(contact), 0);
   // Room for `exact`, for the conflict that did not fit, and for the other parts.
   return conflicts.length >= limits.contactsInAnnounce || size > limits.frameBytes - 3 * limits.contactBytes;
 }
@@ -53,5 +48,5 @@ export function* batchesOf<Item>(
   if (list.length > 0) yield list;
 }
 
-/** The length field before each contact. */
-const LENGTH_BYTES = 2;
+/** The bytes of a contact in a frame, with its length field. */
+const sizeOf = ({ bytes }: EncodedContact): number => 2 + bytes.length;

@@ -57,13 +57,8 @@ export function isSameJson(a: unknown, b: unknown): boolean {
   return keys.every((key) => Object.hasOwn(b, key) && isSameJson(a[key], b[key]));
 }
 
-interface Read {
-  readonly bytes: Uint8Array;
-  readonly value: unknown | Refusal;
-}
-
 /** A direct-mapped cache of parsed texts. The contacts of one host often differ only in their ids. */
-const parsedCache: (Read | undefined)[] = new Array(limits.jsonTextsRead);
+const parsedCache = new Array<{ bytes: Uint8Array; value: unknown } | undefined>(limits.jsonTextsRead);
 
 /** Parses and validates untrusted JSON. Returns the deeply frozen value or a Refusal. */
 export function parseJson(bytes: Uint8Array): unknown | Refusal {
@@ -95,10 +90,7 @@ function readJson(bytes: Uint8Array): unknown | Refusal {
   const isCanonical = text.length <= limits.contactBytes && JSON.stringify(value) === text;
   const duplicate = isCanonical ? undefined : duplicateKey(text);
   if (duplicate !== undefined) return new Refusal('DUPLICATE_KEY', duplicate);
-  return refusalOf(() => {
-    freezeChecked(value, '', 0);
-    return value;
-  });
+  return refusalOf(() => freezeChecked(value, '', 0)) ?? value;
 }
 
 function refusalOf<Result>(run: () => Result): Result | Refusal {

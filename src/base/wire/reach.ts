@@ -7,15 +7,10 @@ import type { EncodedContact } from './contact-codec.js';
 /** A set of transport names. */
 export type Reach = ReadonlySet<string>;
 
-interface End {
-  readonly peer: EncodedContact | undefined;
-  readonly linkType: string;
-}
-
 /** The reach of the many peers that have only the link's transport. Bounded by the transports in use. */
 const singles = new Map<string, Reach>();
 
-export function reachOf({ peer, linkType }: End): Reach {
+export function reachOf({ peer, linkType }: { peer: EncodedContact | undefined; linkType: string }): Reach {
   const single = singles.get(linkType) ?? new Set([linkType]);
   singles.set(linkType, single);
   return peer !== undefined && isBridging(single, peer) ? new Set([linkType, ...typesOf(peer)]) : single;
@@ -36,15 +31,10 @@ function typesOf(contact: EncodedContact): ReadonlySet<string> {
   return new Set(addressesOf(contact).map(({ type }) => type));
 }
 
-interface Kind {
-  readonly types: ReadonlySet<string>;
-  count: number;
-}
-
 /** Counts contacts by their set of transports, so that `areAllWithin` need not look at each contact. */
 export class KindCounts {
   // Bounded by the number of contacts. It usually has one to three entries.
-  readonly #kinds = new Map<string, Kind>();
+  readonly #kinds = new Map<string, { readonly types: ReadonlySet<string>; count: number }>();
 
   add(contact: EncodedContact): void {
     const types = typesOf(contact);

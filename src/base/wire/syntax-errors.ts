@@ -1,12 +1,8 @@
 // Locates the error in invalid UTF-8 or JSON, with the same result on every version of Node. The position is
 // used only in error messages and never decides what is accepted.
 
+/** Finds the end of the longest valid prefix by binary search. */
 export function describeUtf8Error(bytes: Uint8Array): string {
-  return `invalid UTF-8 at byte ${validUtf8Length(bytes)}`;
-}
-
-/** The length of the longest valid prefix, by binary search. */
-function validUtf8Length(bytes: Uint8Array): number {
   let low = 0;
   let high = bytes.length;
   while (low < high) {
@@ -19,7 +15,7 @@ function validUtf8Length(bytes: Uint8Array): number {
       high = middle - 1;
     }
   }
-  return low;
+  return `invalid UTF-8 at byte ${low}`;
 }
 
 const WHITE_SPACE = /[\t\n\r ]*/y;
@@ -84,31 +80,24 @@ function jsonError(text: string): JsonError {
 
 function after(wanted: Wanted, [token, string, scalar]: RegExpExecArray, open: string[]): Wanted | undefined {
   const container = open.at(-1);
+  const closes = (token === ']' && container === '[') || (token === '}' && container === '{');
+  if (closes && (wanted === 'next' || wanted === 'item' || wanted === 'property')) {
+    open.pop();
+    return 'next';
+  }
   switch (wanted) {
     case 'colon':
       return token === ':' ? 'value' : undefined;
     case 'next':
-      if (token === ',' && container !== undefined) return container === '[' ? 'value' : 'key';
-      return closes(token, container) ? close(open) : undefined;
+      if (token !== ',' || container === undefined) return undefined;
+      return container === '[' ? 'value' : 'key';
     case 'key':
     case 'property':
-      if (string !== undefined) return 'colon';
-      return wanted === 'property' && token === '}' ? close(open) : undefined;
+      return string === undefined ? undefined : 'colon';
     default:
       if (string !== undefined || scalar !== undefined) return 'next';
-      if (token === '[' || token === '{') {
-        open.push(token);
-        return token === '[' ? 'item' : 'property';
-      }
-      return wanted === 'item' && token === ']' ? close(open) : undefined;
+      if (token !== '[' && token !== '{') return undefined;
+      open.push(token);
+      return token === '[' ? 'item' : 'property';
   }
-}
-
-function closes(token: string, container: string | undefined): boolean {
-  return (token === ']' && container === '[') || (token === '}' && container === '{');
-}
-
-function close(open: string[]): Wanted {
-  open.pop();
-  return 'next';
 }
