@@ -1,5 +1,6 @@
 // Piggybacks the bytes of extensions on messages, delivers incoming bytes to them, and catches their errors.
 
+import type { Contact } from '../base/contracts/contact.js';
 import type { Admission, Extension, SessionEnd, Staleness } from '../base/contracts/extension.js';
 import { DisgoverError, quoteThrown, Refusal } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
@@ -165,28 +166,22 @@ export class Extensions {
     for (const [tag, bytes] of parts) void this.#hear(session, tag, bytes, false, 0);
   }
 
-  /** Calls the `opened` hooks in a microtask, so that the pool has indexed the session by then. */
   opened(session: Session): void {
-    if (this.isEmpty) return;
-    const { contact } = session.peer as EncodedContact;
-    queueMicrotask(() => {
-      for (const extension of this.#attached) {
-        if (ignoresVisit(extension, session)) continue;
-        const greeting = this.#greetingOf(session, extension);
-        this.#guard(extension.tag, () => extension.opened?.(contact, greeting));
-      }
-    });
+    this.#notify(session, (hooks, peer) => hooks.opened?.(peer, this.#greetingOf(session, hooks)));
   }
 
   closed(session: Session): void {
-    if (this.isEmpty || !session.isProved) return;
-    const { contact } = session.peer as EncodedContact;
     const how = endOf(session);
-    // Use a microtask as `opened` does, so that the hooks run in order.
+    if (session.isProved) this.#notify(session, (hooks, peer) => hooks.closed?.(peer, how));
+  }
+
+  /** Calls a hook of each extension in a microtask, so that the pool has indexed the session by then. */
+  #notify(session: Session, call: (hooks: Extension, peer: Contact) => void): void {
+    if (this.isEmpty) return;
+    const { contact } = session.peer as EncodedContact;
     queueMicrotask(() => {
       for (const extension of this.#attached)
-        if (!ignoresVisit(extension, session))
-          this.#guard(extension.tag, () => extension.closed?.(contact, how));
+        if (!ignoresVisit(extension, session)) this.#guard(extension.tag, () => call(extension, contact));
     });
   }
 

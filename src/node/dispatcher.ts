@@ -13,8 +13,7 @@ import type { Bridges } from '../dht/relay/bridges.js';
 import type { Reports } from '../dht/reports.js';
 import type { RoutingEvents } from '../dht/routing/parts.js';
 import type { ClientEvents } from '../net/rpc/rpc-call.js';
-import type { DialTarget } from '../net/session/dial-policy.js';
-import { wasNotDialled } from '../net/session/dial-policy.js';
+import { type DialTarget, wasNotDialled } from '../net/session/dial-policy.js';
 import type { Session } from '../net/session/session.js';
 
 export interface DispatcherParts {

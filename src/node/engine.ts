@@ -11,7 +11,7 @@ import { TickBudget } from '../base/runtime/tick-budget.js';
 import { wallClock } from '../base/runtime/wall-clock.js';
 import { addressesOf, haveSameAddresses, isRelayedOnly } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { retainInterner } from '../base/wire/contact-interner.js';
+import { interner } from '../base/wire/contact-interner.js';
 import type { Nodes } from '../base/wire/messages.js';
 import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
@@ -46,129 +46,101 @@ import { type NodesQuery, type RequestOptions, RpcClient } from '../net/rpc/clie
 import { DialPolicy } from '../net/session/dial-policy.js';
 import { PeerKeyCache } from '../net/session/peer-key-cache.js';
 import { RateLimiter } from '../net/session/rate-limiter.js';
-import type { RoundTrip } from '../net/session/round-trip.js';
+import { RoundTrip } from '../net/session/round-trip.js';
 import { SeenNonces } from '../net/session/seen-nonces.js';
 import { SessionPool } from '../net/session/session-pool.js';
 import { Dispatcher } from './dispatcher.js';
-import { Inbound } from './inbound.js';
+import { sessionHostOf } from './inbound.js';
 
 const SEED_BYTES = 32;
 
-export class Engine {
+/** Sets the options before the fields of `Engine` are initialised. */
+class WithOptions {
   readonly options: ResolvedOptions;
-  readonly reports: Reports;
-  readonly self: OwnNode;
-  readonly alarms: Alarms;
-  /** Limits the batches of announced contacts that one turn of the event loop stores. */
-  readonly tickBudget: TickBudget;
-  readonly extensions: Extensions;
-  readonly arbitration: Arbitration;
-  readonly admission: Admission | undefined;
-  readonly contacts: Contacts;
+
+  constructor(options: ResolvedOptions) {
+    this.options = options;
+  }
+}
+
+/** Each part receives the engine as its `parts`. A part's constructor may use only earlier parts. */
+export class Engine extends WithOptions {
+  #isClosed = false;
+  readonly dispatcher: Dispatcher = new Dispatcher(this);
   /** Contacts that the application reported with `unreachable`. */
   readonly unreachable = new Quarantine(limits.unreachableDecayMs);
-  readonly peerKeys: PeerKeyCache;
-  readonly seenNonces = new SeenNonces();
-  readonly dialPolicy: DialPolicy;
-  readonly rateLimiter: RateLimiter;
-  /** The round-trip estimate over all peers. */
-  readonly roundTrip: RoundTrip;
-  readonly pool: SessionPool;
-  readonly client: RpcClient;
-  readonly peers: Peers;
-  readonly bridges: Bridges;
-  readonly routing: Routing;
-  readonly lookupRunner: LookupRunner;
   readonly silentNodes = new SilentNodes();
-  readonly dispatcher: Dispatcher = new Dispatcher(this);
-  readonly outOfReach: OutOfReach;
-  readonly hostChecks: HostChecks;
-  readonly confirmer: Confirmer;
-  readonly notices: Notices;
-  readonly finder: Finder;
-  readonly holder: Holder;
-  readonly handOver: HandOver;
-  readonly relayService: RelayService;
-  readonly registrar: Registrar;
-  readonly reservations: Reservations;
-  readonly claims: Claims;
-  readonly watchers: Watchers;
-  readonly watches: Watches;
-  readonly selfLookup: SelfLookup;
-  readonly bootstrap: Bootstrap;
-  readonly #releaseInterner: () => void;
-  #isClosed = false;
+  readonly reports = new Reports(this.options.logger, this.options.metrics, this.options.hasLogger);
+  readonly self = new OwnNode(this.options);
+  readonly alarms: Alarms = new Alarms(this.options.runtime, () => this.registrar.triggers.onStalled());
+  /** Limits the batches of announced contacts that one turn of the event loop stores. */
+  readonly tickBudget = new TickBudget(this.options.runtime, limits.partsInTurn);
+  readonly extensions = new Extensions((error) => this.reports.fault(error));
 
-  /** Each part receives the engine as its `parts`. A part's constructor may use only earlier parts. */
-  constructor(options: ResolvedOptions) {
-    const { runtime, k } = options;
-    const now = () => runtime.now();
-    this.options = options;
-    this.reports = new Reports(options.logger, options.metrics, options.hasLogger);
-    this.self = new OwnNode(options);
-    this.alarms = new Alarms(runtime, () => this.registrar.triggers.onStalled());
-    this.tickBudget = new TickBudget(runtime, limits.partsInTurn);
-    const { reports, self, alarms } = this;
-    this.extensions = new Extensions((error) => reports.fault(error));
+  // Contacts
+  readonly #onArbiterFault = this.reports.arbiterFault.bind(this.reports);
+  readonly arbitration = new Arbitration(
+    this.options.arbiter,
+    () => this.options.runtime.now(),
+    this.#onArbiterFault,
+    this.options.arbiterParts,
+  );
+  readonly admission: Admission | undefined =
+    this.options.arbiterAdmission &&
+    new Admission(this.options.arbiterAdmission, () => wallClock(this.options.runtime), this.#onArbiterFault);
+  readonly contacts: Contacts = new Contacts(this);
 
-    // Contacts
-    const onArbiterFault = reports.arbiterFault.bind(reports);
-    this.arbitration = new Arbitration(options.arbiter, now, onArbiterFault, options.arbiterParts);
-    const { arbiterAdmission } = options;
-    this.admission =
-      arbiterAdmission && new Admission(arbiterAdmission, () => wallClock(runtime), onArbiterFault);
-    this.contacts = new Contacts(this);
+  // Sessions and requests
+  readonly peerKeys = new PeerKeyCache(() => this.options.runtime.randomBytes(SEED_BYTES));
+  readonly seenNonces = new SeenNonces();
+  readonly dialPolicy: DialPolicy = new DialPolicy(this);
+  readonly rateLimiter: RateLimiter = new RateLimiter(this);
+  /** The round-trip estimate over all peers. */
+  readonly roundTrip = new RoundTrip(
+    this.reports.isTimed ? (ms) => this.reports.took('request', ms) : undefined,
+  );
+  readonly pool: SessionPool = new SessionPool(this.options.transports, sessionHostOf(this), this.dialPolicy);
+  readonly client = new RpcClient(this.pool, this.dispatcher);
 
-    // Sessions and requests
-    const { dispatcher } = this;
-    this.peerKeys = new PeerKeyCache(() => runtime.randomBytes(SEED_BYTES));
-    this.dialPolicy = new DialPolicy(this);
-    this.rateLimiter = new RateLimiter(this);
-    const inbound = new Inbound(this);
-    this.roundTrip = inbound.roundTrip;
-    this.pool = new SessionPool(options.transports, inbound, this.dialPolicy);
-    this.client = new RpcClient(this.pool, dispatcher);
+  // Routing
+  readonly peers: Peers = new Peers(this);
+  readonly bridges = new Bridges(this.self.transportNames);
+  readonly routing: Routing = new Routing({
+    own: this.self.contact.key,
+    k: this.options.k,
+    replicas: this.options.replicas,
+    runtime: this.options.runtime,
+    alarms: this.alarms,
+    arbitrate: (incumbent, candidate) => this.arbitration.decide(incumbent, candidate),
+    isDialable: (contact) => this.self.canDial(contact),
+    hintBytes: this.options.hintBytes,
+    fillsBuckets: !isPage,
+    isDialOnly: () => this.self.isDialOnly,
+    peers: this.peers,
+    events: this.dispatcher,
+  });
+  readonly lookupRunner: LookupRunner = new LookupRunner(this);
+  readonly selfLookup: SelfLookup = new SelfLookup(this);
+  readonly bootstrap: Bootstrap = new Bootstrap(this);
 
-    // Routing
-    this.peers = new Peers(this);
-    this.bridges = new Bridges(self.transportNames);
-    this.routing = new Routing({
-      own: self.contact.key,
-      k,
-      replicas: options.replicas,
-      runtime,
-      alarms,
-      arbitrate: (incumbent, candidate) => this.arbitration.decide(incumbent, candidate),
-      isDialable: (contact) => self.canDial(contact),
-      hintBytes: options.hintBytes,
-      fillsBuckets: !isPage,
-      isDialOnly: () => self.isDialOnly,
-      peers: this.peers,
-      events: dispatcher,
-    });
-    this.lookupRunner = new LookupRunner(this);
-    this.selfLookup = new SelfLookup(this);
-    this.bootstrap = new Bootstrap(this);
+  // Finding, holding and registering
+  readonly outOfReach: OutOfReach = new OutOfReach(this);
+  readonly hostChecks: HostChecks = new HostChecks(this);
+  readonly confirmer: Confirmer = new Confirmer(this);
+  readonly notices: Notices = new Notices(this);
+  readonly finder: Finder = new Finder(this);
+  readonly holder: Holder = new Holder(this);
+  readonly handOver: HandOver = new HandOver(this);
+  readonly relayService: RelayService = new RelayService(this);
+  readonly registrar: Registrar = new Registrar(this);
 
-    // Finding, holding and registering
-    this.outOfReach = new OutOfReach(this);
-    this.hostChecks = new HostChecks(this);
-    this.confirmer = new Confirmer(this);
-    this.notices = new Notices(this);
-    this.finder = new Finder(this);
-    this.holder = new Holder(this);
-    this.handOver = new HandOver(this);
-    this.relayService = new RelayService(this);
-    this.registrar = new Registrar(this);
-
-    // Claims and watches
-    this.reservations = new Reservations(this);
-    this.claims = new Claims(this);
-    this.watchers = new Watchers(this);
-    this.watches = new Watches(this);
-    // This comes last, so that a constructor that throws leaves nothing to release.
-    this.#releaseInterner = retainInterner();
-  }
+  // Claims and watches
+  readonly reservations: Reservations = new Reservations(this);
+  readonly claims: Claims = new Claims(this);
+  readonly watchers: Watchers = new Watchers(this);
+  readonly watches: Watches = new Watches(this);
+  // This comes last, so that a constructor that throws leaves nothing to release.
+  readonly #releaseInterner: () => void = interner.open();
 
   /** Listens on every transport. @throws the errors of the transports. */
   async listen(): Promise<void> {

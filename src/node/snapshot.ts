@@ -32,6 +32,7 @@ export function snapshotOf(engine: Engine): Snapshot {
   const { relays, relaysFailed, relayedEntities, republications, withdrawals, redeliveries } =
     registrar.sizes();
   const { table, replacements, quarantine, verifications, lost, hints, residents } = routing.sizes();
+  const maxUnconfirmed = Math.floor(handOver.receiver.maxBytes / limits.heldEntryOverheadBytes);
   return {
     contact: self.contact.contact,
     state: bootstrap.state,
@@ -62,11 +63,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'notices', size: engine.notices.size, cap: limits.noticesAtOnce },
       { name: 'redeliveries', size: redeliveries, cap: limits.sweepHosts },
       { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },
-      {
-        name: 'unconfirmed',
-        size: handOver.receiver.size,
-        cap: Math.floor(handOver.receiver.maxBytes / limits.heldEntryOverheadBytes),
-      },
+      { name: 'unconfirmed', size: handOver.receiver.size, cap: maxUnconfirmed },
       { name: 'tombstones', size: contacts.held.tombstones.size, cap: limits.tombstones },
       { name: 'unreachable', size: unreachable.size, cap: limits.quarantined },
       { name: 'relayed', size: relayed, cap: limits.relayedIds },

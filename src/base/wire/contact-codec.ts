@@ -4,7 +4,7 @@
 
 import type { Contact } from '../contracts/contact.js';
 import type { TransportInfo } from '../contracts/transport.js';
-import { DisgoverError, Refusal, typeName } from '../errors.js';
+import { orThrow, Refusal, typeName } from '../errors.js';
 import { equalBytes, textOf, utf8, utf8Into } from '../id/bytes.js';
 import { bytesOfContactId, type ContactId, checkContactId, contactIdOfBytes } from '../id/contact-id.js';
 import { type Key, keyOf } from '../id/key.js';
@@ -95,14 +95,9 @@ export class EncodedContact {
     if (isShared) this.#marks = SHARED;
   }
 
-  /** Wraps bytes whose lengths the decoder has checked. It does not copy them. */
-  static ofBytes(bytes: Uint8Array): EncodedContact {
-    return new EncodedContact(bytes);
-  }
-
-  /** Like `ofBytes`, for the interner, which gives one object to all senders of the same bytes. */
-  static shared(bytes: Uint8Array): EncodedContact {
-    return new EncodedContact(bytes, true);
+  /** Wraps bytes whose lengths the decoder has checked. It does not copy them. The interner sets `isShared`. */
+  static ofBytes(bytes: Uint8Array, isShared = false): EncodedContact {
+    return new EncodedContact(bytes, isShared);
   }
 
   /** This object, or a copy if it is interned. `lifetimeSeconds` may be set on the result. */
@@ -122,28 +117,19 @@ export class EncodedContact {
     }
     const encodedBefore = ParsedHere.encodedOf(contact);
     if (encodedBefore !== undefined) return encodedBefore;
-    return EncodedContact.#encode(contact, WITHOUT_ID, undefined);
+    const json = canonicalJsonWithout(WITHOUT_ID, contact);
+    if (json instanceof Refusal) return json;
+    if (!Object.hasOwn(contact, 'id')) return new Refusal('BAD_CONTACT', 'id is missing');
+    const fields = contact as Contact;
+    const id = checkContactId(fields.id);
+    if (id instanceof Refusal) return id;
+    return checkTransport(fields.transport) ?? EncodedContact.ofCanonical(id, json, fields.data);
   }
 
   /** Like `encode`, but replaces the id and omits the transport. */
   static encodeEntity(id: ContactId, contact: object): EncodedContact | Refusal {
-    return EncodedContact.#encode(contact, WITHOUT_ID_AND_TRANSPORT, id);
-  }
-
-  static #encode(
-    contact: object,
-    omitted: readonly string[],
-    given: ContactId | undefined,
-  ): EncodedContact | Refusal {
-    const json = canonicalJsonWithout(omitted, contact);
-    if (json instanceof Refusal) return json;
-    if (given === undefined && !Object.hasOwn(contact, 'id'))
-      return new Refusal('BAD_CONTACT', 'id is missing');
-    const fields = contact as Contact;
-    const id = given ?? checkContactId(fields.id);
-    if (id instanceof Refusal) return id;
-    const refusal = given === undefined ? checkTransport(fields.transport) : undefined;
-    return refusal ?? EncodedContact.ofCanonical(id, json, fields.data);
+    const json = canonicalJsonWithout(WITHOUT_ID_AND_TRANSPORT, contact);
+    return json instanceof Refusal ? json : EncodedContact.ofCanonical(id, json, (contact as Contact).data);
   }
 
   /** Encodes fields that `encode` has written as JSON, without validating them again. `data` is for messages. */
@@ -166,9 +152,7 @@ export class EncodedContact {
 
   /** Like `encode`, but throws. @throws DisgoverError with the code of the refusal. */
   static from(contact: unknown): EncodedContact {
-    const encoded = EncodedContact.encode(contact);
-    if (encoded instanceof Refusal) throw DisgoverError.from(encoded);
-    return encoded;
+    return orThrow(EncodedContact.encode(contact));
   }
 
   get idBytes(): Uint8Array {
@@ -241,9 +225,7 @@ export class EncodedContact {
 
   /** The parsed contact, for bytes that are known to be valid. @throws DisgoverError if they are not. */
   get contact(): Contact {
-    const parsed = this.parse();
-    if (parsed instanceof Refusal) throw DisgoverError.from(parsed);
-    return parsed;
+    return orThrow(this.parse());
   }
 
   /** Whether both have the same content. The order of keys in the JSON does not matter. */
@@ -289,16 +271,12 @@ function checkTransport(transport: unknown): Refusal | undefined {
   if (addresses.length > limits.addressesInContact) {
     return new Refusal('TOO_MANY_ADDRESSES', `${addresses.length} > ${limits.addressesInContact}`);
   }
-  for (const address of addresses) {
-    if (
-      typeof address !== 'object' ||
-      address === null ||
-      typeof (address as { type?: unknown }).type !== 'string'
-    ) {
-      return new Refusal('BAD_CONTACT', 'transport is not an object with a type, nor a list of such objects');
-    }
-  }
-  return undefined;
+  if (addresses.every(hasType)) return undefined;
+  return new Refusal('BAD_CONTACT', 'transport is not an object with a type, nor a list of such objects');
+}
+
+function hasType(address: unknown): boolean {
+  return typeof address === 'object' && typeof (address as { type?: unknown } | null)?.type === 'string';
 }
 
 function sizeOfData(data: unknown): string {

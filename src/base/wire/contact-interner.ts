@@ -33,18 +33,14 @@ export class ContactInterner {
       slots[first] = older;
       return older;
     }
-    const contact = EncodedContact.shared(copyOf(frame, start, end));
+    const contact = EncodedContact.ofBytes(copyOf(frame, start, end), true);
     slots[first] = contact;
     return contact;
   }
 }
 
 /** Shared by all nodes of the process. */
-const interner = new ContactInterner();
-
-export function retainInterner(): () => void {
-  return interner.open();
-}
+export const interner = new ContactInterner();
 
 export function contactIn(frame: Uint8Array, start: number, end: number): EncodedContact {
   return interner.contactIn(frame, start, end);

@@ -155,17 +155,15 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
 
   #fail(reason: unknown): void {
     const { events } = this.#options;
-    if (events !== undefined && this.#counts(reason)) this.#report(events, reason);
+    // An abort does not count against the target.
+    if (events !== undefined && reason instanceof DisgoverError && !this.signal?.aborted)
+      this.#report(events, reason);
     this.#reject(reason);
   }
 
-  /** Whether the failure counts against the target. An abort, or our own overload or closing, does not. */
-  #counts(reason: unknown): reason is DisgoverError {
-    if (!(reason instanceof DisgoverError) || this.signal?.aborted) return false;
-    return reason.code !== 'ERR_CLOSED' && reason.code !== 'ERR_BUSY';
-  }
-
   #report(events: ClientEvents, error: DisgoverError): void {
+    // Our own overload or closing says nothing about the target.
+    if (error.code === 'ERR_CLOSED' || error.code === 'ERR_BUSY') return;
     // A peer that refuses a contact or limits our rate is alive.
     const isBusy = error instanceof RequestRefused && error.code === 'ERR_RATE_LIMITED';
     if (isBusy || isContactRefused(error)) events.onAnswered(this.#target, this.#session as Session);

@@ -1,7 +1,7 @@
 // Opens a link to a target. Concurrent callers share one dial, a semaphore limits the dials in progress, and
 // the addresses of one target race. The node's own addresses are never dialled.
 
-import type { DialGuard, Link, Transport, TransportInfo } from '../../base/contracts/transport.js';
+import type { Link, Transport, TransportInfo } from '../../base/contracts/transport.js';
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
@@ -9,16 +9,12 @@ import type { Alarms } from '../../base/runtime/alarms.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { addressesOf, addressKey, idOfTarget } from '../../base/wire/addresses.js';
-import { type DialTarget, wasNotDialled } from './dial-policy.js';
+import { type DialPolicy, type DialTarget, wasNotDialled } from './dial-policy.js';
 import { GuardedLink } from './guarded-link.js';
 import { race } from './race.js';
 import type { Dialled, Session } from './session.js';
 
-/** The methods of `DialPolicy` that the dialler uses. */
-export interface DialChecks {
-  isGiven(target: DialTarget): boolean;
-  guard(target: DialTarget, address: TransportInfo): DialGuard;
-}
+export type DialChecks = Pick<DialPolicy, 'isGiven' | 'guard'>;
 
 export interface DiallerParts {
   readonly transports: readonly Transport[];
@@ -40,7 +36,6 @@ interface Dial {
   readonly session: Promise<Session>;
   readonly stop: AbortScope;
   waiters: number;
-  isOver: boolean;
 }
 
 /** The longest wait for a permit: long enough for two earlier dials to time out in turn. */
@@ -72,11 +67,8 @@ export class Dialler {
     try {
       return await abortable(dial.session, signal);
     } finally {
-      // The last caller has left: abort the dial. The next caller starts a new one.
-      if (--dial.waiters === 0 && !dial.isOver) {
-        this.#forget(key, dial);
-        dial.stop.abort(signal?.reason);
-      }
+      // The last caller has left: abort the dial if it still runs. The next caller starts a new one.
+      if (--dial.waiters === 0 && this.#forget(key, dial)) dial.stop.abort(signal?.reason);
     }
   }
 
@@ -92,19 +84,17 @@ export class Dialler {
 
   #begin(key: string, target: DialTarget, isVisit: boolean): Dial {
     const stop = new AbortScope();
-    const end = () => {
-      dial.isOver = true;
-      this.#forget(key, dial);
-    };
+    const end = () => this.#forget(key, dial);
     const session = this.#connect(target, stop, isVisit);
     session.then(end, end); // every waiter may have left
-    const dial: Dial = { session, stop, waiters: 0, isOver: false };
+    const dial: Dial = { session, stop, waiters: 0 };
     this.#dials.set(key, dial);
     return dial;
   }
 
-  #forget(key: string, dial: Dial): void {
-    if (this.#dials.get(key) === dial) this.#dials.delete(key);
+  /** Returns false if the dial was already over. */
+  #forget(key: string, dial: Dial): boolean {
+    return this.#dials.get(key) === dial && this.#dials.delete(key);
   }
 
   /** Starts a session at the first address that connects. All addresses share one timeout. */

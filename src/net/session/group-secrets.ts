@@ -27,7 +27,8 @@ export class GroupSecrets {
 
   /** Sets the secrets for later handshakes. @throws as the constructor; the old secrets then stay. */
   replace(ring: SecretRing): void {
-    const given: readonly (Secret | null)[] = isOne(ring) ? [ring] : ring;
+    const isOne = typeof ring === 'string' || ring instanceof Uint8Array;
+    const given: readonly (Secret | null)[] = isOne ? [ring] : ring;
     if (!Array.isArray(given)) {
       const wanted = `${SECRET_BYTES} bytes, their base64, or a list of these, [] for none`;
       throw new DisgoverError('BAD_OPTION', `secret: ${wanted}; got ${typeName(given)}`);
@@ -58,10 +59,6 @@ export class GroupSecrets {
     for (const secret of secrets) isOurs = isSameSecret(keyedHash(secret, message), proof) || isOurs;
     return isOurs;
   }
-}
-
-function isOne(ring: SecretRing): ring is Secret {
-  return typeof ring === 'string' || ring instanceof Uint8Array;
 }
 
 /** Validates a secret and returns its bytes. Errors never show it. @throws DisgoverError `ERR_BAD_KEY`. */

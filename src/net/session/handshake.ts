@@ -6,13 +6,13 @@
 import { isSameSecret, keyedHash, sha256 } from '#platform';
 import { Refusal } from '../../base/errors.js';
 import { bytesOfU32, equalBytes, joinBytes, utf8 } from '../../base/id/bytes.js';
-import type { ContactId } from '../../base/id/contact-id.js';
+import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
 import { type Identity, isSigned } from '../../base/identity/identity.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { encode } from '../../base/wire/encode.js';
-import type { Hello, Part, Proof } from '../../base/wire/messages.js';
+import { type Hello, type Part, type Proof, protocolVersions } from '../../base/wire/messages.js';
 import type { GroupSecrets, Prove } from './group-secrets.js';
-import { judgeHello, makeHello } from './hello.js';
+import { judgeHello } from './hello.js';
 import type { PeerKeyCache } from './peer-key-cache.js';
 import type { SeenNonces } from './seen-nonces.js';
 
@@ -98,7 +98,13 @@ export class Handshake {
     const extra = this.#context.greeting?.(peerId === own().id);
     // Choose the secret now: PROOF must match this HELLO, even if the secrets are replaced in between.
     this.#prove = secrets.prover();
-    const parts = {
+    const hello: Hello = {
+      type: 'hello',
+      minVersion: protocolVersions.min,
+      maxVersion: protocolVersions.max,
+      group,
+      contact: own(),
+      expectedId: this.#dialledId && bytesOfContactId(this.#dialledId),
       key: identity?.publicKey,
       exchangeKey: identity && peerKeys.exchangeKey,
       remembered: identity && peerId && peerKeys.exchangeKeyOf(peerId),
@@ -107,8 +113,8 @@ export class Handshake {
       replicas,
       isVisit,
       extra,
+      nonce: nonce(),
     };
-    const hello = makeHello({ own: own(), group, dialledId: this.#dialledId }, nonce(), parts);
     const frame = encode(hello).slice();
     this.#own = { hello, frame };
     return frame;
@@ -144,9 +150,8 @@ export class Handshake {
   receiveProof(proof: Proof): Refusal | undefined {
     if (!this.awaitsProof) return new Refusal('BAD_FRAME', 'a PROOF that was not announced, or a second one');
     const refusal = this.#judgeIdentity(proof) ?? this.#judgeSecret(proof);
-    if (refusal !== undefined) return refusal;
-    this.#isProved = true;
-    return undefined;
+    this.#isProved = refusal === undefined;
+    return refusal;
   }
 
   /** Call it after admission. Caches the peer's exchange key, if signed, and frees the large HELLOs. */

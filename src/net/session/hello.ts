@@ -1,8 +1,8 @@
-// Builds and validates the HELLO message. Pure.
+// Validates the HELLO message. Pure.
 
 import { quote, Refusal } from '../../base/errors.js';
 import { equalBytes } from '../../base/id/bytes.js';
-import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import { idBytesOfKey } from '../../base/identity/identity.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Hello, protocolVersions } from '../../base/wire/messages.js';
@@ -20,27 +20,6 @@ export interface HelloSide {
   readonly mayBeTwin?: boolean;
 }
 
-/** The optional fields of HELLO. */
-type HelloParts = Pick<
-  Hello,
-  'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter' | 'isVisit' | 'replicas'
->;
-
-/** `nonce`: 16 fresh random bytes. */
-export function makeHello(side: HelloSide, nonce: Uint8Array, parts: HelloParts = {}): Hello {
-  const { own, group, dialledId } = side;
-  return {
-    type: 'hello',
-    minVersion: protocolVersions.min,
-    maxVersion: protocolVersions.max,
-    nonce,
-    group,
-    contact: own,
-    expectedId: dialledId && bytesOfContactId(dialledId),
-    ...parts,
-  };
-}
-
 /**
  * Why the peer is refused, or `undefined`. The order of the checks decides which code a peer with several
  * errors gets: version, group, own id, contact, expected ids, key, announced proofs.
@@ -48,23 +27,19 @@ export function makeHello(side: HelloSide, nonce: Uint8Array, parts: HelloParts 
 export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
   const { own, group, dialledId } = side;
   const { min, max } = protocolVersions;
-  const { minVersion, maxVersion } = hello;
+  const { minVersion, maxVersion, key, contact, provesSecret } = hello;
   if (minVersion > max || maxVersion < min)
     return new Refusal('VERSION_MISMATCH', `we speak ${min}..${max}, peer ${minVersion}..${maxVersion}`);
   if (hello.group !== group)
     return new Refusal('GROUP_MISMATCH', `the peer belongs to group ${quote(hello.group)}`);
-  if (!side.mayBeTwin && equalBytes(hello.contact.idBytes, own.idBytes))
+  if (!side.mayBeTwin && equalBytes(contact.idBytes, own.idBytes))
     return new Refusal('SELF_CONNECT', 'it is this node itself, or another with its key');
-  const contact = hello.contact.parse();
-  if (contact instanceof Refusal) return contact.within('HELLO');
-  if (dialledId !== undefined && hello.contact.id !== dialledId)
-    return new Refusal('ID_MISMATCH', `dialled ${dialledId}, got ${hello.contact.id}`);
+  const parsed = contact.parse();
+  if (parsed instanceof Refusal) return parsed.within('HELLO');
+  if (dialledId !== undefined && contact.id !== dialledId)
+    return new Refusal('ID_MISMATCH', `dialled ${dialledId}, got ${contact.id}`);
   if (hello.expectedId !== undefined && !equalBytes(hello.expectedId, own.idBytes))
     return new Refusal('ID_MISMATCH', `the peer expected another id than ${own.id}`);
-  return judgeProofParts(hello, side);
-}
-
-function judgeProofParts({ key, contact, provesSecret }: Hello, side: HelloSide): Refusal | undefined {
   if (key !== undefined && !contact.hasId(idBytesOfKey(key)))
     return new Refusal('ID_KEY_MISMATCH', `${contact.id} is not the id of the key`);
   if (side.requiresIdentity && key === undefined) return new Refusal('KEY_REQUIRED', 'the peer has no key');

@@ -68,13 +68,9 @@ export class PeerKeyCache {
 
   #agree(exchangeKey: Uint8Array): Uint8Array | undefined {
     const shared = agreeOn(this.#own, exchangeKey);
-    const [first, second] = inOrder(this.exchangeKey, exchangeKey);
-    return shared && keyedHash(shared, LABEL, first, second);
+    // Sort the keys, so that both ends derive the same secret.
+    const keys = [this.exchangeKey, exchangeKey];
+    if (binaryText(this.exchangeKey) > binaryText(exchangeKey)) keys.reverse();
+    return shared && keyedHash(shared, LABEL, ...keys);
   }
-}
-
-/** Sorts the keys, so that both ends derive the same secret. */
-function inOrder(a: Uint8Array, b: Uint8Array): [Uint8Array, Uint8Array] {
-  const at = a.findIndex((byte, i) => byte !== b[i]);
-  return (a[at] ?? 0) <= (b[at] ?? 0) ? [a, b] : [b, a];
 }

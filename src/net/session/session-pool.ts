@@ -42,27 +42,16 @@ export class SessionPool {
   #isClosed = false;
 
   constructor(transports: readonly Transport[], host: SessionHost, policy?: DialChecks) {
-    const { now, alarms, handshake, admit, extensions, roundTrip } = host;
     this.#host = {
-      now,
-      alarms,
-      handshake,
-      admit,
-      extensions,
-      roundTrip,
-      mayConnect: (remote) => host.mayConnect?.(remote) !== false,
+      ...host,
       onOpen: (session) => this.#onOpen(session, host),
-      onMember: (session) => host.onMember(session),
-      onFrame: (session, frame) => host.onFrame(session, frame),
-      onRefused: (session, refusal) => host.onRefused(session, refusal),
       onClosed: (session) => this.#onClosed(session, host),
-      onError: (error) => host.onError(error),
     };
     this.#dialler = new Dialler({
       transports,
       alarms: host.alarms,
       policy,
-      onError: this.#host.onError,
+      onError: host.onError,
       start: (link, dialled) => this.#startDialled(link, dialled),
     });
   }

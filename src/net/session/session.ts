@@ -50,7 +50,7 @@ export interface SessionExtensions {
   metTwin?(session: Session): void;
 }
 
-/** What a session needs from its node. */
+/** What a session needs from its node. It is a plain object: the pool copies it. */
 export interface SessionHost {
   readonly now: () => number;
   readonly alarms: Alarms;
@@ -63,16 +63,16 @@ export interface SessionHost {
   /** The round-trip estimate over all peers. It applies to a peer without samples of its own. */
   readonly roundTrip: RoundTrip;
   /** The peer has completed the handshake and is admitted. */
-  onOpen(session: Session): void;
+  readonly onOpen: (session: Session) => void;
   /** A guest has become a member. */
-  onMember(session: Session): void;
+  readonly onMember: (session: Session) => void;
   /** A frame after HELLO. If the group requires no proof, it may come before the peer's PROOF. */
-  onFrame(session: Session, frame: Uint8Array): void;
+  readonly onFrame: (session: Session, frame: Uint8Array) => void;
   /** Reports a refusal. The caller decides whether the session ends. */
-  onRefused(session: Session, refusal: Refusal): void;
-  onClosed(session: Session): void;
+  readonly onRefused: (session: Session, refusal: Refusal) => void;
+  readonly onClosed: (session: Session) => void;
   /** Reports a bug of this node or of a plugin. */
-  onError(error: unknown): void;
+  readonly onError: (error: unknown) => void;
 }
 
 /** Close codes that are not reported as refusals. */

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Refusal } from '../../../src/base/errors.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Hello } from '../../../src/base/wire/messages.js';
-import { judgeHello, makeHello } from '../../../src/net/session/hello.js';
+import { judgeHello } from '../../../src/net/session/hello.js';
 import { encodedNodeOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idBytesOf, idOf } from '../../support/ids.js';
@@ -12,27 +12,13 @@ const peer = encodedNodeOf('peer');
 const side = { own, group: 'g' };
 const nonce = new Uint8Array(16).fill(7);
 const hello = (fields: Partial<Hello> = {}): Hello => ({
-  ...makeHello({ own: peer, group: 'g' }, nonce),
+  type: 'hello',
+  minVersion: 1,
+  maxVersion: 1,
+  nonce,
+  group: 'g',
+  contact: peer,
   ...fields,
-});
-
-describe('makeHello', () => {
-  it("contains the node's contact, the group, the versions and the nonce", () => {
-    expect(makeHello(side, nonce)).to.deep.equal({
-      type: 'hello',
-      minVersion: 1,
-      maxVersion: 1,
-      nonce,
-      group: 'g',
-      expectedId: undefined,
-      contact: own,
-    });
-  });
-
-  it('contains the dialled id', () => {
-    const made = makeHello({ ...side, dialledId: peer.id }, nonce);
-    expect(made.expectedId).to.deep.equal(idBytesOf(peer.id));
-  });
 });
 
 describe('judgeHello', () => {
