@@ -18,7 +18,8 @@ export interface Endpoint {
   readonly weight: number;
 }
 
-type Address = Omit<Endpoint, 'contact' | 'weight'>;
+/** The parts of an address, as they are written. */
+type Address = readonly [scheme: string | undefined, host: string, port: string | undefined, path: string];
 
 const PORTS = new Map([
   ['http', 80],
@@ -36,15 +37,18 @@ const SCHEME = /^([a-z][a-z0-9+.-]*):\/\//i;
  * address: falling back to the next source could send clients to the wrong server.
  */
 export function endpointOf(contact: Contact): Endpoint | undefined {
-  const { url, address, host, port, weight } = Object(contact.data) as Readonly<Record<string, unknown>>;
+  const data = Object(contact.data) as Readonly<Record<string, unknown>>;
   // An address with `via` is that of a relay, on another machine.
   const own = [contact.transport].flat().find((one) => one?.via === undefined);
-  const texts = [url, address, host, own?.host];
+  const texts = [data.url, data.address, data.host, own?.host];
   const text = texts.find((one) => (one ?? '') !== '');
-  const found = typeof text === 'string' ? read(text, port) : undefined;
-  if (found === undefined || !isHost(found.host)) return undefined;
+  const [writtenScheme, host, writtenPort, path = ''] = (typeof text === 'string' && read(text)) || [];
+  if (host === undefined || !isHost(host)) return undefined;
+  const scheme = writtenScheme?.toLowerCase();
+  const port = portOf(writtenPort) ?? portOf(data.port) ?? PORTS.get(scheme ?? '');
   // Weights have the range of ports, as in SRV records.
-  return { ...found, weight: portOf(weight) ?? 1, contact };
+  const weight = portOf(data.weight) ?? 1;
+  return { ...(scheme && { scheme }), host, ...(port && { port }), path, weight, contact };
 }
 
 /** The strings in `data.tags`. Callers store them, so the usual result is the contact's own array. */
@@ -67,10 +71,10 @@ const isHost = (host: string) =>
 
 const hostInUrl = (host: string) => (host.includes(':') ? `[${host}]` : host);
 
-function read(text: string, otherPort: unknown): Address | undefined {
+function read(text: string): Address | undefined {
   const [, plainScheme, plainHost, plainPort, path = ''] = PLAIN.exec(text) ?? [];
   if (plainHost !== undefined && (plainPort === undefined || portOf(plainPort) !== undefined))
-    return endpointAt(plainScheme, plainHost, portOf(plainPort) ?? portOf(otherPort), path);
+    return [plainScheme, plainHost, plainPort, path];
   const scheme = SCHEME.exec(text)?.[1];
   const authorityAndPath = text.replace(SCHEME, '');
   // An IPv6 address without brackets is not valid in a URL.
@@ -79,18 +83,7 @@ function read(text: string, otherPort: unknown): Address | undefined {
   const isMail = scheme === undefined && parsed?.username !== '';
   if (parsed === undefined || isMail || !/^[^%]+$/.test(parsed.hostname)) return undefined;
   const host = parsed.hostname.replace(/^\[(.*)\]$/, '$1');
-  return endpointAt(scheme, host, portOf(parsed.port) ?? portOf(otherPort), parsed.pathname);
-}
-
-function endpointAt(
-  givenScheme: string | undefined,
-  host: string,
-  givenPort: number | undefined,
-  path: string,
-): Address {
-  const scheme = givenScheme?.toLowerCase();
-  const port = givenPort ?? PORTS.get(scheme ?? '');
-  return { ...(scheme !== undefined && { scheme }), host, ...(port !== undefined && { port }), path };
+  return [scheme, host, parsed.port, parsed.pathname];
 }
 
 function parse(text: string): URL | undefined {

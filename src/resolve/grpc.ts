@@ -18,17 +18,14 @@ export interface GrpcOptions {
   readonly scheme?: string;
 }
 
+/** The service configuration of a channel. */
+type Config = object | null;
+
 /** A function from version 1.14 on. */
 type Listener =
-  | ((endpoints: object, attributes: object, config: object | null, note: string) => void)
+  | ((endpoints: object, attributes: object, config: Config, note: string) => void)
   | {
-      onSuccessfulResolution(
-        list: object,
-        config: object | null,
-        error: null,
-        selector: null,
-        more: object,
-      ): void;
+      onSuccessfulResolution(list: object, config: Config, error: null, selector: null, more: object): void;
       onError(status: object): void;
     };
 
@@ -52,7 +49,7 @@ export function registerGrpc(pools: Pools, grpc: GrpcModule, options: GrpcOption
   class NameResolver {
     readonly #name: string;
     readonly #listener: Listener;
-    readonly #config: object | null;
+    readonly #config: Config;
     /** Present from `updateResolution` to `destroy`. An idle channel calls both again and again. */
     #run: { timer?: Timer; last?: string | undefined; farUntil?: number } | undefined;
 

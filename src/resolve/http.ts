@@ -98,15 +98,8 @@ function intercept(
     if (url.isAddress || !(isStrict || (host !== pools.source.host && !pools.isClosed && isName(host))))
       return dispatch(request, handler);
     const attempts = new Attempts(pools, host, key?.(request), !isStrict);
-    void dispatchByName({
-      url,
-      request,
-      handler,
-      dispatch,
-      attempts,
-      isStrict,
-      signal: options.signal ?? request.signal,
-    });
+    const signal = options.signal ?? request.signal;
+    void dispatchByName({ url, request, handler, dispatch, attempts, isStrict, signal });
     return true;
   };
 }

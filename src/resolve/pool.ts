@@ -58,10 +58,8 @@ export class Pool {
 
   /** Takes endpoints out that are known to have ended, while the rest of a lookup may be slow or fail. */
   drop(hasEnded: (endpoint: Endpoint) => boolean): void {
-    this.update(
-      this.endpoints.filter((endpoint) => !hasEnded(endpoint)),
-      0,
-    );
+    const left = this.endpoints.filter((endpoint) => !hasEnded(endpoint));
+    this.update(left, 0);
   }
 
   /** Takes an endpoint that has failed only if no other one is left. */

@@ -1,6 +1,5 @@
 // Looks names up in a cluster, through a plain node, or at an agent.
 
-import type { Contact } from '../base/contracts/contact.js';
 import type { Runtime } from '../base/contracts/runtime.js';
 import { DisgoverError, typeName } from '../base/errors.js';
 import { idOf } from '../base/id/contact-id.js';
@@ -8,10 +7,10 @@ import type { AgentClient } from '../client/agent-client.js';
 import type { Cluster } from '../cluster/index.js';
 import { namedAtAgent } from './at-agent.js';
 import type { Endpoint } from './endpoint.js';
-import { endpointsOf, missIfAlone, otherCase, resolveName } from './endpoints.js';
+import { endpointsOf, missIfAlone, type NameSource, otherCase, resolveName } from './endpoints.js';
 import { nearnessOf } from './nearness.js';
 import type { Pool } from './pool.js';
-import { WatchedNames } from './watched-names.js';
+import { watchNames } from './watched-names.js';
 
 type Node = Cluster['node'];
 
@@ -60,11 +59,7 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
     last.setNearness(nearnessOf(cluster, found, prefer));
     return found;
   };
-  const entity = (
-    name: string,
-    fresh: boolean,
-    last: Pool,
-  ): Contact | undefined | Promise<Contact | undefined> => {
+  const entity = (name: string, fresh: boolean, last: Pool): ReturnType<NameSource['entity']> => {
     const id = idOf(name);
     const listed = cluster.get(id);
     // An entity that fails its check is not listed, but caches of the network may still have it.
@@ -82,10 +77,10 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
 }
 
 function ofNode(node: Node, { signal, runtime }: SourceOptions): Source {
-  const watched = new WatchedNames(node, signal, runtime);
+  const markUsed = watchNames(node, signal, runtime);
   const entity = async (name: string, fresh: boolean) => {
     const contact = await node.find(idOf(name), { fresh, signal });
-    watched.use(name);
+    markUsed(name);
     return contact;
   };
   return {

@@ -9,42 +9,34 @@ const PERIOD_MS = 60_000;
 /** Further names are found without a watch. */
 const MAX_WATCHED = 1_000;
 
-export class WatchedNames {
-  readonly #node: Cluster['node'];
-  readonly #closed: AbortSignal;
-  readonly #runtime: Runtime;
+/** Returns the function to call at each use of a name. */
+export function watchNames(node: Cluster['node'], closed: AbortSignal, runtime: Runtime) {
   // Whether each watched name was used in its current period. Bounded by MAX_WATCHED.
-  readonly #isUsed = new Map<string, boolean>();
+  const isUsed = new Map<string, boolean>();
 
-  constructor(node: Cluster['node'], closed: AbortSignal, runtime: Runtime) {
-    this.#node = node;
-    this.#closed = closed;
-    this.#runtime = runtime;
-  }
-
-  use(name: string): void {
-    if (this.#isUsed.has(name)) this.#isUsed.set(name, true);
-    else if (this.#isUsed.size < MAX_WATCHED) void this.#watch(name);
-  }
-
-  async #watch(name: string): Promise<void> {
+  async function watch(name: string): Promise<void> {
     const stop = new AbortController();
-    const forget = onAbort(this.#closed, () => stop.abort());
+    const forget = onAbort(closed, () => stop.abort());
     const startPeriod = () => {
-      this.#isUsed.set(name, false);
-      return this.#runtime.setTimer(PERIOD_MS, () => {
-        if (this.#isUsed.get(name)) timer = startPeriod();
+      isUsed.set(name, false);
+      return runtime.setTimer(PERIOD_MS, () => {
+        if (isUsed.get(name)) timer = startPeriod();
         else stop.abort();
       });
     };
     let timer = startPeriod();
     try {
-      for await (const _ of this.#node.watch({ name }, { signal: stop.signal }));
+      for await (const _ of node.watch({ name }, { signal: stop.signal }));
     } catch {
       // The node is closed, or has too many watches. Finds work without one.
     }
     timer.cancel();
     forget();
-    this.#isUsed.delete(name);
+    isUsed.delete(name);
   }
+
+  return (name: string): void => {
+    if (isUsed.has(name)) isUsed.set(name, true);
+    else if (isUsed.size < MAX_WATCHED) void watch(name);
+  };
 }

@@ -1,5 +1,7 @@
 // Wraps the undici handler of a request. It holds back errors that come before the answer.
 
+import type { RequestBody } from './request-body.js';
+
 export type Handler = Record<string, ((...values: unknown[]) => unknown) | undefined>;
 
 export interface Failure {
@@ -13,11 +15,6 @@ export interface Failure {
 /** Called once: with the failure, or with `undefined` when the answer begins. */
 type Settle = (failure: Failure | undefined) => void;
 
-/** The body of the request, which is freed when the answer has ended. */
-interface Body {
-  destroy(): void;
-}
-
 const ENDS = ['onComplete', 'onResponseEnd'];
 
 /** The methods are made once for each generation of handlers: closures for each request slow `fetch` down. */
@@ -25,13 +22,14 @@ function watcherClass(start: string, error: string, answers: readonly string[], 
   class Watcher {
     readonly handler: Handler;
     readonly settle: Settle;
-    readonly body: Body;
+    /** It is freed when the answer has ended. */
+    readonly body: RequestBody;
     isSent = false;
     isAnswered = false;
     /** Undici 8 has this object for each request. Undici 6 has only its function `abort`. */
     controller = { aborted: false };
 
-    constructor(handler: Handler, settle: Settle, body: Body) {
+    constructor(handler: Handler, settle: Settle, body: RequestBody) {
       this.body = body;
       this.handler = handler;
       this.settle = settle;
@@ -86,7 +84,7 @@ const OfUndici8 = watcherClass(
 /** Undici 7 has handlers of both generations, and tells them apart in this way. */
 export const isOfUndici8 = (handler: Handler): boolean => handler.onRequestStart !== undefined;
 
-export function watch(handler: Handler, settle: Settle, body: Body): Handler {
+export function watch(handler: Handler, settle: Settle, body: RequestBody): Handler {
   return new (isOfUndici8(handler) ? OfUndici8 : OfUndici6)(handler, settle, body) as unknown as Handler;
 }
 
