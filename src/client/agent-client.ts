@@ -11,7 +11,6 @@ import type { LookupTrace } from '../dht/lookup/trace.js';
 import type { RoutingHealth } from '../dht/routing/health-report.js';
 import type { Snapshot } from '../node/snapshot.js';
 import { AgentError } from './agent-error.js';
-import type { CheckResult, Report } from './checks.js';
 import {
   type AgentClientOptions,
   type CallOptions,
@@ -22,7 +21,7 @@ import {
 import type { Control, Decision, Orders, Place } from './control.js';
 import type { AgentChange, Entry, HealthFilter } from './entry.js';
 import { warnOfMiss } from './miss.js';
-import { type PutOptions, put } from './put.js';
+import { type CheckResult, type PutOptions, put, type Report } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
 import { type WatchOptions, watch } from './watch.js';
 
@@ -77,6 +76,8 @@ export interface Service<Data = unknown> {
   /** For each name of `prefer`: the ids of the near instances, and the number of places that have instances. */
   readonly nearness?: { readonly near: readonly (readonly string[])[]; readonly places: readonly number[] };
 }
+
+type MaintenanceOptions = CallOptions & { readonly reason?: string | undefined };
 
 export interface Members {
   readonly members: readonly Member[];
@@ -141,17 +142,8 @@ export class AgentClient {
   }
 
   /** The contact of an id, given as text, as bytes or as `{ name }`. Undefined if there is none. */
-  async find<Data = unknown>(
-    id: IdInput,
-    {
-      fresh,
-      alive,
-      maxAgeMs,
-      health,
-      onMiss = (reason) => warnOfMiss(id, reason),
-      ...call
-    }: FindOptions = {},
-  ): Promise<Entry<Data> | undefined> {
+  async find<Data = unknown>(id: IdInput, options: FindOptions = {}): Promise<Entry<Data> | undefined> {
+    const { fresh, alive, maxAgeMs, health, onMiss = (reason) => warnOfMiss(id, reason), ...call } = options;
     if (maxAgeMs !== undefined && !(typeof maxAgeMs === 'number' && maxAgeMs >= 0))
       throw new DisgoverError('BAD_DURATION', `maxAgeMs: 0 ms or more, got ${shown(maxAgeMs)}`);
     // A duration in a URL cannot be infinite. No copy lives for a day.
@@ -209,10 +201,7 @@ export class AgentClient {
    * Takes a contact out of lists and finds until `endMaintenance`. Resolves to false if there is none.
    * @throws AgentError `ERR_HOSTED_ELSEWHERE` unless this agent hosts it.
    */
-  async startMaintenance(
-    id: IdInput,
-    { reason, ...call }: CallOptions & { readonly reason?: string | undefined } = {},
-  ): Promise<boolean> {
+  async startMaintenance(id: IdInput, { reason, ...call }: MaintenanceOptions = {}): Promise<boolean> {
     const path = `contacts/${segment(id)}/maintenance`;
     return this.#isFound(path, { ...call, method: 'PUT', query: { reason: reason || undefined } });
   }
@@ -223,15 +212,9 @@ export class AgentClient {
   }
 
   /** Takes all present and later contacts of this agent out of lists and finds. Needs the scope `write`. */
-  async startAgentMaintenance({
-    reason,
-    ...call
-  }: CallOptions & { readonly reason?: string | undefined } = {}): Promise<void> {
-    await this.#connection.json('maintenance', {
-      ...call,
-      method: 'PUT',
-      query: { reason: reason || undefined },
-    });
+  async startAgentMaintenance({ reason, ...call }: MaintenanceOptions = {}): Promise<void> {
+    const query = { reason: reason || undefined };
+    await this.#connection.json('maintenance', { ...call, method: 'PUT', query });
   }
 
   /** Contacts with a maintenance of their own stay in it. */
@@ -419,17 +402,15 @@ function nameSegment(name: string): string {
   throw new DisgoverError('BAD_ID', `expected the name or id of a node, got ${quote(name)}`);
 }
 
-async function unlessUnknown<Answer>(
+function unlessUnknown<Answer>(
   answer: Promise<Answer>,
   onMiss?: FindOptions['onMiss'],
 ): Promise<Answer | undefined> {
-  try {
-    return await answer;
-  } catch (error) {
+  return answer.catch((error) => {
     if (!(error instanceof AgentError) || error.status !== 404) throw error;
     onMiss?.(error.message);
     return undefined;
-  }
+  });
 }
 
 /** Strings are written without quotes, all other values as JSON: `data.room=7`. */

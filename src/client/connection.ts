@@ -193,10 +193,7 @@ async function jsonOf(response: FetchAnswer): Promise<unknown> {
 
 /** `fetch` rejects with a TypeError whose `cause` has the reason. Browsers give no cause. */
 function reasonOf(error: unknown): string {
-  const { code, message } = Object(Object(error).cause) as {
-    readonly code?: string;
-    readonly message?: string;
-  };
+  const { code, message } = Object(Object(error).cause) as Partial<Record<string, string>>;
   return code ?? message ?? Object(error).code ?? 'no answer';
 }
 

@@ -20,10 +20,9 @@ export {
   type ServiceSummary,
 } from './agent-client.js';
 export { AgentError } from './agent-error.js';
-export type { CheckResult, Report } from './checks.js';
 export type { AgentClientOptions, CallOptions, Fetch, FetchAnswer } from './connection.js';
 export type { Control, Decision, Orders, Place } from './control.js';
 export type { AgentChange, Entry, EntryHealth, HealthFilter } from './entry.js';
-export type { Check, CheckStatus, PutOptions } from './put.js';
+export type { Check, CheckResult, CheckStatus, PutOptions, Report } from './put.js';
 export type { RegisterOptions, Registration } from './registration.js';
 export type { WatchOptions } from './watch.js';

@@ -1,6 +1,6 @@
 // The state of one check, and the pure functions that change it. Times are milliseconds since the Unix epoch.
 
-import type { Report } from '../../client/checks.js';
+import type { Report } from '../../client/put.js';
 import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
 import type { Check } from './check.js';
 
