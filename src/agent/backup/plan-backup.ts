@@ -48,12 +48,10 @@ export async function planBackup(given: Given): Promise<BackupPlan> {
   for (const [name, path] of Object.entries(originals))
     await checkReadable(path, name === 'secret' || name === 'tokens');
   const files = await named(originals, folder);
-  const notes = [
-    ...(control.startsWith('etcd')
-      ? ['the control log is in etcd: save it with "etcdctl snapshot save"']
-      : []),
-    ...(given.environment.DISGOVER_SECRET ? ['DISGOVER_SECRET is not in the backup'] : []),
-  ];
+  const notes: string[] = [];
+  if (control.startsWith('etcd'))
+    notes.push('the control log is in etcd: save it with "etcdctl snapshot save"');
+  if (given.environment.DISGOVER_SECRET) notes.push('DISGOVER_SECRET is not in the backup');
   return { files, notes };
 }
 

@@ -1,14 +1,15 @@
-// Checks that the agent can listen at its addresses, and that other nodes can dial the advertised ones.
+// Checks the addresses of a configuration: those to listen at, the advertised ones, and the seeds.
 
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { endpoint, isLoopback, isWildcard } from '../../base/address/host.js';
 import type { DisgoverError } from '../../base/errors.js';
+import { parseAddress } from '../../dht/bootstrap/seed.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import type { Findings } from './findings.js';
 import type { Settings } from './keys.js';
 import type { HostAndPort } from './kinds.js';
-import { DEFAULT_LISTEN, needsRoot, RUNNING_AS_ROOT } from './transports.js';
+import { DEFAULT_LISTEN, isUnreachable, needsRoot, RUNNING_AS_ROOT } from './transports.js';
 
 interface Listener extends HostAndPort {
   readonly type: 'tcp' | 'ws' | 'http' | 'dns';
@@ -19,7 +20,7 @@ export async function checkAddresses(
   { listen = DEFAULT_LISTEN, advertise = [], 'dns.listen': dns = [] }: Settings,
   http: HostAndPort,
   findings: Findings,
-  { isRunning }: { readonly isRunning: boolean | 'perhaps' },
+  isRunning: boolean | 'perhaps',
 ): Promise<void> {
   for (const { type, host } of listen) {
     const advertised = advertise.find((one) => one.type === type);
@@ -68,4 +69,26 @@ async function checkAvailable(listener: Listener): Promise<void> {
     throw ['EMFILE', 'ENFILE'].includes(cause.code) ? cause : listenError(cause, urlOf(listener));
   });
   await once(server.close(), 'close');
+}
+
+/** Finds mistakes in a valid list of seeds, such as duplicates or the node's own address. */
+export function checkSeeds(settings: Settings, findings: Findings): void {
+  const { listen = DEFAULT_LISTEN, advertise = [], seeds = [], expect } = settings;
+  const addresses = seeds.filter((seed) => typeof seed === 'string');
+  const twice = new Set(addresses.filter((seed, i) => addresses.indexOf(seed) !== i));
+  const { name } = findings.placeOf('seeds');
+  for (const seed of twice) findings.notes.push(`${name}: ${seed} is listed twice`);
+  if (isUnreachable(settings, addresses))
+    findings.notes.push(
+      `others cannot dial 127.0.0.1: ${findings.setting('listen', '"tcp://OWN-ADDRESS:PORT"')} lets them`,
+    );
+  const own = [...listen, ...advertise];
+  const isOwn = (seed: string) => {
+    const { type, host, port } = parseAddress(seed, 'tcp');
+    return own.some((one) => one.type === type && one.host === host && one.port === port);
+  };
+  const isAlone = addresses.length === seeds.length && addresses.length > 0 && addresses.every(isOwn);
+  if (!isAlone || expect === 1) return;
+  const advice = `name another node, or say with ${findings.setting('expect', '1')} that this one begins alone`;
+  findings.refuse('seeds', 'SEED_IS_SELF', advice);
 }

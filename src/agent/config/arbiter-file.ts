@@ -24,18 +24,13 @@ const PARTS = ['arbiter', 'arbiterDefaults', 'arbiterAdmission', 'arbiterParts',
  */
 export async function loadArbiter(path: string): Promise<ArbiterModule> {
   const file = resolve(path);
-  try {
-    if ((await stat(file)).isDirectory()) throw loadFailed(path, 'is a folder');
-  } catch (cause) {
-    if (cause instanceof DisgoverError) throw cause;
+  const stats = await stat(file).catch((cause) => {
     throw loadFailed(path, `cannot be read: ${reasonOf(cause)}`, cause);
-  }
-  let exported: Record<string, unknown>;
-  try {
-    exported = await import(pathToFileURL(file).href);
-  } catch (cause) {
+  });
+  if (stats.isDirectory()) throw loadFailed(path, 'is a folder');
+  const exported: Record<string, unknown> = await import(pathToFileURL(file).href).catch(async (cause) => {
     throw loadFailed(path, await whyNot(file, cause), cause);
-  }
+  });
   // A CommonJS module is the default export. One compiled from an ES module has its own `default`.
   const { default: whole } = exported;
   const found = [exported, whole, Object(whole).default].flatMap((value) => arbiterIn(value) ?? []);

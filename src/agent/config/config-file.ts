@@ -17,19 +17,16 @@ const codes = {
 
 /** @throws DisgoverError `ERR_CONFIG_…` or `ERR_BAD_ENCODING`. */
 export async function readConfigFile(path: string): Promise<ConfigFile> {
-  const { text, fault } = decodeText(await readBytes(path));
+  const bytes = await readFileBytes(path, 'CONFIG_UNREADABLE', MAX_BYTES).catch(refuse);
+  const { text, fault } = decodeText(bytes);
   if (text.trim() === '') throw new DisgoverError('CONFIG_EMPTY', quote(path));
   if (fault !== undefined) throw new DisgoverError('BAD_ENCODING', `${quote(path)}: ${fault}`);
   return { path, folder: dirname(resolve(path)), text };
 }
 
-async function readBytes(path: string): Promise<Uint8Array> {
-  try {
-    return await readFileBytes(path, 'CONFIG_UNREADABLE', MAX_BYTES);
-  } catch (fault) {
-    const { cause } = fault as DisgoverError;
-    const { code = '' } = Object(cause) as NodeJS.ErrnoException;
-    if (!Object.hasOwn(codes, code)) throw fault;
-    throw new DisgoverError(codes[code as keyof typeof codes], detailOf(fault as DisgoverError), { cause });
-  }
+function refuse(fault: DisgoverError): never {
+  const { cause } = fault;
+  const { code = '' } = Object(cause) as NodeJS.ErrnoException;
+  if (!Object.hasOwn(codes, code)) throw fault;
+  throw new DisgoverError(codes[code as keyof typeof codes], detailOf(fault), { cause });
 }

@@ -7,7 +7,7 @@ import type { AgentOptions } from '../agent.js';
 import { defined } from '../defined.js';
 import { type DnsOptions, parseNetwork, settingsOf } from '../dns/options.js';
 import { CheckPolicy } from '../registry/probes/policy.js';
-import { checkAddresses } from './addresses.js';
+import { checkAddresses, checkSeeds } from './addresses.js';
 import { readConfigFile } from './config-file.js';
 import { checkDataFolder, defaultDataFolder } from './data-folder.js';
 import { Findings } from './findings.js';
@@ -16,29 +16,21 @@ import { flagOf, keyNames, type Settings } from './keys.js';
 import { nodeOptions } from './node-options.js';
 import { checkNodeVersion } from './node-version.js';
 import { ConfigurationError, type Place } from './problem.js';
-import { checkSeeds } from './seeds.js';
 import {
   type ConfigFile,
   type Environment,
-  type Flags,
+  type Given,
   type ReadSettings,
   readSettings,
 } from './settings.js';
 
-export interface Sources {
+export interface Sources extends Omit<Given, 'file'> {
   /** The path of the configuration file, and the flag or variable that gave it. `undefined`: no file. */
   readonly file: { readonly path: string; readonly name: string } | undefined;
-  readonly environment: Environment;
-  readonly flags: Flags;
 }
 
-export interface Configuration {
+export interface Configuration extends Pick<ReadSettings, 'settings' | 'written' | 'places' | 'notes'> {
   readonly options: AgentOptions;
-  readonly settings: Settings;
-  readonly written: ReadSettings['written'];
-  readonly places: ReadSettings['places'];
-  /** Advice for the user. It does not prevent the start. */
-  readonly notes: readonly string[];
 }
 
 /**
@@ -59,25 +51,18 @@ export async function configure(
   const options = read.isPartial ? undefined : await optionsOf(read, environment, findings);
   if (options !== undefined) {
     const isOver = read.problems.length > 0;
-    await checkAddresses(settings, options.http, findings, { isRunning: isOver || isRunning });
+    await checkAddresses(settings, options.http, findings, isOver || isRunning);
   }
   const [first, ...others] = [...read.problems, ...findings.problems];
   if (first !== undefined) throw new ConfigurationError([first, ...others]);
-  return {
-    options: options as AgentOptions,
-    settings,
-    written,
-    places,
-    notes: [...read.notes, ...findings.notes],
-  };
+  const notes = [...read.notes, ...findings.notes];
+  return { options: options as AgentOptions, settings, written, places, notes };
 }
 
-async function readFile({ path, name }: NonNullable<Sources['file']>): Promise<ConfigFile> {
-  try {
-    return await readConfigFile(path);
-  } catch (fault) {
+function readFile({ path, name }: NonNullable<Sources['file']>): Promise<ConfigFile> {
+  return readConfigFile(path).catch((fault) => {
     throw new ConfigurationError([{ fault: asDisgoverError(fault), place: { name } }]);
-  }
+  });
 }
 
 const ofControllers = [

@@ -35,14 +35,13 @@ export interface Kind<Value> {
   readonly choices?: readonly string[];
   /** `value`: from the TOML parser, with integers as bigint. @throws DisgoverError */
   read(value: unknown, where: Where): Value;
-  /** Converts the text of a flag or variable to the value that TOML would give. */
-  ofText(text: string): unknown;
+  /** Converts the text of a flag or variable to the value that TOML would give. Default: the text. */
+  ofText?(text: string): unknown;
 }
 
 /** A kind that is written as a string. `read` never gets an empty one. */
 function ofTexts<Value>(read: (text: string, where: Where) => Value): Kind<Value> {
   return {
-    ofText: (text) => text,
     read: (value, where) => {
       if (typeof value === 'string' && value.trim() !== '') return read(value, where);
       if (typeof value === 'string') throw new DisgoverError('BAD_OPTION', `${where.name} is empty`);
@@ -107,7 +106,6 @@ export const boolean: Kind<boolean> = {
 
 /** Read as milliseconds. */
 export const duration = (min: string, max: string): Kind<number> => ({
-  ofText: (value) => value,
   read: (value, { name }) => {
     const isWritten = typeof value === 'string' || typeof value === 'bigint';
     const refuse = (expected: string) => new DisgoverError('BAD_DURATION', `${name}: ${expected}`);
@@ -120,7 +118,6 @@ export const duration = (min: string, max: string): Kind<number> => ({
 
 /** A duration that may be zero. */
 export const durationOrZero = (max: string): Kind<number> => ({
-  ofText: (value) => value,
   read: (value, where) =>
     /^0(ms|s|m|h)?$/.test(String(value)) ? 0 : duration('1ms', max).read(value, where),
 });
@@ -165,7 +162,6 @@ export const controlStore = ofTexts((value, { name, folder, urlReaders }) =>
 
 /** Ids of nodes: an array, or one string with blanks between them. */
 export const nodeIds: Kind<readonly ContactId[]> = {
-  ofText: (value) => value,
   read: (value, where) => {
     const ids = typeof value === 'string' ? value.split(/\s+/).filter((id) => id !== '') : value;
     if (!Array.isArray(ids) || ids.length === 0) throw mismatch(where, 'ids of nodes', value);

@@ -5,7 +5,8 @@ import { type Key, type KeyName, keyNames, keys } from './keys.js';
 
 /** Changed keys that take effect at the next start. `before` is the configuration of the last start. */
 export function changesForLater(before: Configuration, after: Configuration): readonly KeyName[] {
-  const keepsTls = hasTls(before) && hasTls(after);
+  // Certificates change at once. Turning TLS on or off needs a restart.
+  const keepsTls = [before, after].every(({ settings }) => settings['tls.cert_file'] !== undefined);
   return keyNames.filter((name) => {
     if (name === 'seeds') return sourcesOf(before) !== sourcesOf(after);
     // Turning HTTPS or the certificates of clients on or off needs a restart.
@@ -15,11 +16,6 @@ export function changesForLater(before: Configuration, after: Configuration): re
     const isApplied = name.startsWith('tls.') ? keepsTls : isLive;
     return !isApplied && before.written.get(name) !== after.written.get(name);
   });
-}
-
-/** Certificates change at once. Turning TLS on or off needs a restart. */
-function hasTls({ settings }: Configuration): boolean {
-  return settings['tls.cert_file'] !== undefined;
 }
 
 /** The names of the seeds' sources. Sources need a restart; addresses of seeds change at once. */

@@ -118,7 +118,7 @@ class Reader implements ReadSettings {
   /** Takes the value of a flag or variable. */
   #takeTexts(name: KeyName, texts: readonly string[], place: Place): void {
     const { form, kind }: Key<unknown> = keys[name];
-    const values = texts.map((text) => kind.ofText(text));
+    const values = texts.map((text) => kind.ofText?.(text) ?? text);
     try {
       const value = form === 'one' ? values[0] : form === 'list' ? values : parsePairs(texts, place.name);
       this.#take(name, value, () => place, process.cwd());

@@ -11,22 +11,15 @@ const CONTROL_STATES = ['none', 'guest', 'refused', 'normal', 'degraded'] as con
 const MAX_SERVICES = 100;
 
 export function addNodeMetrics({ metrics, node, cluster, registry, store, whyNotReady }: AgentParts): void {
-  metrics.gauges('members', 'state', 'Members of the cluster by state, this one included.', () => {
-    const members = cluster.members();
-    return memberStates.map((state) => [state, members.filter((member) => member.state === state).length]);
-  });
+  metrics.gauges('members', 'state', 'Members of the cluster by state, this one included.', () =>
+    countEach(memberStates, cluster.members(), ({ state }) => state),
+  );
   metrics.gauge('contacts', 'Entities that the living members have registered.', () => cluster.size);
   metrics.gauges(
     'unhealthy_contacts',
     'status',
     'Entities of the cluster that warn, fail or are in maintenance, by status. /v1/contacts?health=any has the reasons.',
-    () => {
-      const entries = cluster.unhealthy();
-      return HEALTH_STATES.map((status) => [
-        status,
-        entries.filter(({ health }) => health.status === status).length,
-      ]);
-    },
+    () => countEach(HEALTH_STATES, cluster.unhealthy(), ({ health }) => health.status),
   );
   metrics.gauges('failing_instances', 'service', 'Instances that fail or are in maintenance.', () =>
     [...failingCounts(cluster)].sort(([, a], [, b]) => b - a).slice(0, MAX_SERVICES),
@@ -61,4 +54,8 @@ export function addNodeMetrics({ metrics, node, cluster, registry, store, whyNot
     'Sizes of the collections of the node. table: the nodes that it knows; sessions: the nodes that it is connected to.',
     () => node.snapshot().collections.map(({ name, size }) => [name, size]),
   );
+}
+
+function countEach<Item>(labels: readonly string[], items: readonly Item[], labelOf: (item: Item) => string) {
+  return labels.map((label) => [label, items.filter((item) => labelOf(item) === label).length] as const);
 }

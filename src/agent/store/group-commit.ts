@@ -7,10 +7,9 @@ import { dirname } from 'node:path';
 import type { Database } from 'libsql';
 import type { Logger } from '../../base/contracts/logger.js';
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
-import type { FaultCode } from '../../base/errors.js';
-import { DisgoverError } from '../../base/errors.js';
+import { DisgoverError, type FaultCode } from '../../base/errors.js';
 import { syncFolder } from '../../io/files/sync-folder.js';
-import { transact } from './transact.js';
+import { transact } from './schema.js';
 
 interface Write {
   run(): void;

@@ -12,8 +12,7 @@ import { wallClock } from '../../base/runtime/wall-clock.js';
 import { loadSqlite } from '../../control/backends/load-sqlite.js';
 import { reasonOf } from '../../io/files/read-file.js';
 import { damagedRows } from './damaged-rows.js';
-import { migrate } from './schema.js';
-import { transact } from './transact.js';
+import { migrate, transact } from './schema.js';
 
 export const FILE = 'disgover.db';
 /** Time to wait for the lock. An ending agent releases it within this time. */
@@ -27,11 +26,9 @@ const DAMAGED: ReadonlySet<unknown> = new Set(['SQLITE_CORRUPT', 'SQLITE_NOTADB'
 export async function openDatabase(folder: string, runtime: Runtime, log: Logger): Promise<Database> {
   const Sqlite = await loadSqlite();
   const path = join(folder, FILE);
-  try {
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-  } catch (cause) {
+  await mkdir(folder, { recursive: true, mode: 0o700 }).catch((cause) => {
     throw new DisgoverError('DATA_DIR_NOT_WRITABLE', `${quote(folder)}: ${reasonOf(cause)}`, { cause });
-  }
+  });
   const database = open(Sqlite, path, folder);
   const aside = `${path}.damaged-${Math.floor(wallClock(runtime))}`;
   if (database !== undefined) return withoutDamagedRows(database, folder, aside, log);

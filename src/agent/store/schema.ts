@@ -1,8 +1,7 @@
-// The tables of an agent's database, and the migration of older files.
+// The tables of an agent's database, the migration of older files, and transactions.
 
 import type { Database } from 'libsql';
 import { DisgoverError } from '../../base/errors.js';
-import { transact } from './transact.js';
 
 /**
  * The first step turns an empty file into version 1, the next one turns version 1 into version 2, and so on.
@@ -40,4 +39,17 @@ export function migrate(database: Database, all: readonly string[] = steps): voi
     for (const step of all.slice(version)) database.exec(step);
     database.exec(`PRAGMA user_version = ${all.length}`);
   });
+}
+
+/** Runs the statements of `run` in one transaction, which is rolled back if it throws. */
+export function transact(database: Database, run: () => void): void {
+  database.exec('BEGIN IMMEDIATE');
+  try {
+    run();
+    database.exec('COMMIT');
+  } catch (error) {
+    // After some errors, such as a full disk, SQLite has already rolled back.
+    if (database.inTransaction) database.exec('ROLLBACK');
+    throw error;
+  }
 }
