@@ -1,6 +1,7 @@
 // All routes of the HTTP interface.
 
 import { addPageRoutes } from '../page/routes.js';
+import { reply } from './answer.js';
 import { Dispatcher } from './dispatch.js';
 import { addConsulRoutes } from './interop/consul/routes.js';
 import { eurekaApps } from './interop/eureka.js';
@@ -8,7 +9,6 @@ import { exportRoutes } from './interop/exports.js';
 import { registryRoutes } from './interop/registry.js';
 import { openApiRoute } from './openapi.js';
 import type { HttpParts } from './parts.js';
-import { reply } from './reply.js';
 import type { Route } from './route.js';
 import { contactRoutes } from './routes/contacts.js';
 import { controlRoutes } from './routes/control.js';

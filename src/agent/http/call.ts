@@ -3,7 +3,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { DisgoverError } from '../../base/errors.js';
 import { type ContactId, contactIdOf } from '../../base/id/contact-id.js';
-import type { ContactInput } from '../../index.js';
+import { limits } from '../../base/limits.js';
+import { withTimeout } from '../../base/runtime/abort.js';
+import type { ContactInput, Runtime } from '../../index.js';
 import { bytesOf, readObject } from './body.js';
 import { callerOf } from './guards/guard.js';
 import type { Caller } from './guards/tokens.js';
@@ -65,8 +67,8 @@ export class Call<Query extends Parameters = Parameters> {
   }
 
   /** @throws DisgoverError `ERR_FORBIDDEN`. */
-  checkIsAdmin(): void {
-    if (!this.caller.mayDecide) throw new DisgoverError('FORBIDDEN', 'needs admin');
+  checkScope(scope: 'write' | 'admin'): void {
+    if (!this.caller.may(scope)) throw new DisgoverError('FORBIDDEN', `needs ${scope}`);
   }
 
   /** The JSON object of the body. @throws as `readObject`. */
@@ -79,5 +81,15 @@ export class Call<Query extends Parameters = Parameters> {
     const stop = new AbortController();
     this.outgoing.once('close', () => stop.abort(GONE));
     return stop.signal;
+  }
+
+  /** Calls `wait` with a signal that aborts when the time is over or the client disconnects. */
+  waitFor<Result>(
+    timers: Runtime,
+    ms: number,
+    wait: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const timeout = { timers, ms: Math.min(ms, limits.waitMs), signal: this.signal };
+    return withTimeout(timeout, (scope) => wait(scope.toSignal()));
   }
 }

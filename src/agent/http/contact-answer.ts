@@ -1,17 +1,14 @@
-// Answers with a contact. The serialized text is cached as long as the contact object lives, because the same
-// contacts are requested often.
+// Answers with a contact, and compares `If-Match` and `If-None-Match` with its `ETag` (RFC 9110 §13).
 
 import { DisgoverError, quote } from '../../base/errors.js';
 import { nameMeantBy, nameOf } from '../../base/id/name.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { Cluster, Health } from '../../cluster/index.js';
 import type { Contact } from '../../index.js';
-import { etagOf } from '../registry/etag.js';
+import { etagOf } from '../registry/contact-versions.js';
 import { describeHealth } from '../registry/record.js';
-import { JSON_HEADERS, json, textOfJson } from './answer.js';
+import { JSON_HEADERS, json, type Reply, reply, textOfJson } from './answer.js';
 import type { Call } from './call.js';
-import { isKnown } from './conditions.js';
-import { type Reply, reply } from './reply.js';
 import { type HealthQuery, shownContact } from './shown.js';
 
 interface Written {
@@ -19,6 +16,7 @@ interface Written {
   readonly headers: Readonly<Record<string, string>>;
 }
 
+/** The text is cached as long as the contact object lives, because the same contacts are requested often. */
 const written = new WeakMap<Contact, Written>();
 
 /** @throws DisgoverError `ERR_CONTACT_NOT_FOUND`. */
@@ -37,8 +35,8 @@ export function contactAnswer(
     throw new DisgoverError('CONTACT_NOT_FOUND', `${quote(call.name || call.id)} does not fail`);
   const { text, headers } = textOf(contact);
   const { ETag = '' } = headers;
-  if (isKnown(call, ETag)) return reply(null, { ETag }, 304);
-  return reply(text, headers);
+  const known = call.header('if-none-match');
+  return known !== undefined && names(known, ETag) ? reply(null, { ETag }, 304) : reply(text, headers);
 }
 
 function textOf(contact: Contact): Written {
@@ -65,4 +63,21 @@ export function notFound(
   if (meant !== undefined && services.find(meant).length > 0)
     hints.push(`a service has this name: ask /v1/services/${encodeURIComponent(meant)}`);
   return new DisgoverError('CONTACT_NOT_FOUND', hints.join('; '));
+}
+
+/** Call it in the same event loop turn as the change. @throws DisgoverError `ERR_REVISION_CONFLICT`. */
+export function checkConditions(call: Pick<Call, 'header'>, current: Contact | undefined): void {
+  const [match, noneMatch] = [call.header('if-match'), call.header('if-none-match')];
+  if (match === undefined && noneMatch === undefined) return;
+  const have = current && etagOf(current);
+  const isMet =
+    (match === undefined || names(match, have)) && (noneMatch === undefined || !names(noneMatch, have));
+  if (!isMet)
+    throw new DisgoverError('REVISION_CONFLICT', `have ${have ?? 'none'}, sent ${match ?? noneMatch}`);
+}
+
+/** `*` matches any version. `W/` is ignored, because compressing proxies turn strong ETags into weak ones. */
+function names(list: string, etag: string | undefined): boolean {
+  if (etag === undefined) return false;
+  return list.trim() === '*' || list.split(',').some((one) => one.trim().replace(/^W\//, '') === etag);
 }

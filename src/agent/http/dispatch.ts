@@ -7,10 +7,9 @@ import { getPath, tryDecodeURIComponent } from 'hono/utils/url';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { whyOutside } from '../../cluster/twins/twins.js';
 import type { AgentParts } from '../parts.js';
-import { failure } from './answer.js';
+import { failure, type Reply } from './answer.js';
 import { Call } from './call.js';
 import type { Parameters } from './query.js';
-import type { Reply } from './reply.js';
 
 export const METHODS = ['GET', 'POST', 'PUT', 'DELETE'] as const;
 

@@ -3,13 +3,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Refusal } from '../../base/errors.js';
 import type { AgentParts } from '../parts.js';
-import { failure, refused } from './answer.js';
+import { failure, type Reply, refused, send } from './answer.js';
 import type { Dispatcher } from './dispatch.js';
 import { hasBody, readBody, refusalOfBody } from './guards/body.js';
 import type { Connections } from './guards/connections.js';
 import type { Guard } from './guards/guard.js';
 import { type LogRefusal, OverLimit } from './guards/over-limit.js';
-import { type Reply, send } from './reply.js';
 import { isRead, RequestOrder } from './request-order.js';
 
 /**

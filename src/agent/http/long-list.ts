@@ -2,8 +2,7 @@
 // that other requests are not held up.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { JSON_HEADERS } from './answer.js';
-import { type Reply, reply } from './reply.js';
+import { type Fields, JSON_HEADERS, type Reply, reply } from './answer.js';
 
 /** Longest time without a turn for other requests. */
 const TURN_MS = 10;
@@ -22,14 +21,13 @@ export async function* inTurns<Item>(
     await new Promise<void>((resolve) => void runtime.setTimer(0, resolve));
     endsAt = runtime.now() + TURN_MS;
   }
-  return undefined;
 }
 
 export interface LongText {
   readonly before: string;
   readonly between: string;
   readonly after: string;
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: Fields;
 }
 
 /** `write` returns '' to skip an item. Items are read on demand, so a slow client gets later versions. */
@@ -52,21 +50,19 @@ export async function longText<Item>(
   return reply(all(), headers);
 }
 
-/** The same text as `json` of an array. `around` replaces the brackets. */
+/** The same text as `json` of an array. `before` and `after` replace the brackets. */
 export function longJson<Item>(
   items: AsyncIterable<Item>,
   write: (item: Item) => string,
-  {
-    around: [before, after] = ['[', ']'],
-    headers = {},
-  }: {
-    readonly around?: readonly [before: string, after: string];
-    readonly headers?: LongText['headers'];
-  } = {},
+  [before, after]: readonly [before: string, after: string] = ['[', ']'],
+  headers: Fields = {},
 ): Promise<Reply> {
   const all = { ...JSON_HEADERS, ...headers };
   return longText(items, write, { before, between: ',', after: `${after}\n`, headers: all });
 }
+
+/** One field of a JSON object. */
+export const jsonField = (key: string, value: object) => `${JSON.stringify(key)}:${JSON.stringify(value)}`;
 
 /** As `longText`, but returns the whole text as bytes. */
 export async function longBytes<Item>(
@@ -96,5 +92,4 @@ async function* partsOf<Item>(
     text = '';
   }
   yield text + after;
-  return undefined;
 }

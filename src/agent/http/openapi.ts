@@ -3,7 +3,7 @@
 import { version } from '../version.js';
 import { jsonText } from './answer.js';
 import type { Parameters } from './query.js';
-import { type Route, route } from './route.js';
+import { ok, type Route, route } from './route.js';
 import { contact, id, member, object, openObject, type Schema, text } from './schemas.js';
 
 const failure = object({
@@ -23,11 +23,9 @@ const named = new Map<unknown, string>([
 /** `table`: all routes, including this one. */
 export function openApiRoute(table: () => readonly Route[]): Route {
   let document: string | undefined;
-  return route({
-    method: 'GET',
-    path: '/v1/openapi.json',
+  return route('GET', '/v1/openapi.json', {
     summary: 'This document.',
-    answers: { 200: { description: 'OpenAPI 3.1.', schema: openObject({ openapi: text }) } },
+    answers: ok('OpenAPI 3.1.', openObject({ openapi: text })),
     run: () => {
       document ??= `${JSON.stringify(documentOf(table()), refer)}\n`;
       return jsonText(document);

@@ -56,12 +56,7 @@ export function integer(
     const number = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
     return number >= min && number <= max ? number : undefined;
   };
-  const schema = {
-    type: 'integer',
-    minimum: min,
-    maximum: max,
-    ...(otherwise !== undefined && { default: otherwise }),
-  };
+  const schema = { type: 'integer', minimum: min, maximum: max, default: otherwise };
   return { description, schema, read: once(read, `an integer ${min}..${max}`) };
 }
 

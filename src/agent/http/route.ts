@@ -1,10 +1,10 @@
 // The description of one HTTP route: parameters, answers and function. The OpenAPI document is generated from
 // the same description.
 
+import type { Reply } from './answer.js';
 import type { Call } from './call.js';
 import type { HttpParts } from './parts.js';
 import type { Parameters } from './query.js';
-import type { Reply } from './reply.js';
 import type { Schema } from './schemas.js';
 
 export interface Answer {
@@ -17,10 +17,7 @@ export interface Answer {
   readonly otherTypes?: readonly string[];
 }
 
-export interface Route<Query extends Parameters = Parameters> {
-  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  /** `:name` marks a parameter. */
-  readonly path: string;
+interface Operation<Query extends Parameters> {
   /** One sentence. */
   readonly summary: string;
   /** Schema of the parameter in the path. Default: an id for `:id`, otherwise a text. */
@@ -33,7 +30,22 @@ export interface Route<Query extends Parameters = Parameters> {
   readonly run: (call: Call<Query>, parts: HttpParts) => Reply | Promise<Reply>;
 }
 
-/** Infers the types of the query parameters for `run`. */
-export function route<Query extends Parameters = Record<never, never>>(definition: Route<Query>): Route {
-  return definition as unknown as Route;
+export interface Route extends Operation<Parameters> {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  /** `:name` marks a parameter. */
+  readonly path: string;
 }
+
+/** Infers the types of the query parameters for `run`. */
+export function route<Query extends Parameters = Record<never, never>>(
+  method: Route['method'],
+  path: string,
+  operation: Operation<Query>,
+): Route {
+  return { method, path, ...operation } as unknown as Route;
+}
+
+/** The `answers` of a route that has only the status 200. */
+export const ok = (description: string, schema: Schema): Route['answers'] => ({
+  200: { description, schema },
+});

@@ -32,7 +32,7 @@ export const transport: Schema = {
   anyOf: [address, listOf(address)],
 };
 
-export const healthSchema = object({
+const healthSchema = object({
   status: { enum: ['warning', 'critical', 'maintenance'] },
   reason: text,
 });
@@ -85,3 +85,28 @@ export const order = object({
 });
 
 export const office = object({ order: text, term: count });
+
+const number = { type: 'integer' };
+const change = {
+  oneOf: [
+    object({
+      number,
+      type: { const: 'all' },
+      members: listOf(member),
+      contacts: listOf(contact),
+      'unhealthy?': listOf(object({ contact, health: healthSchema })),
+      'orders?': listOf(order),
+      'office?': office,
+    }),
+    object({ number, type: { enum: ['member', 'forgotten'] }, member }),
+    object({ number, type: { enum: ['registered', 'ended'] }, contact }),
+    object({ number, type: { const: 'control' }, control: object(controlFields) }),
+    object({ number, type: { const: 'health' }, contact, 'health?': healthSchema }),
+    object({ number, type: { const: 'order' }, order }),
+    object({ number, type: { const: 'disbanded' }, name: text }),
+    object({ number, type: { enum: ['appointed', 'dismissed'] }, office }),
+  ],
+};
+
+/** The answer to a long poll. */
+export const changes = object({ changes: listOf(change), next: number });

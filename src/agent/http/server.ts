@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { endpoint, isLoopback } from '../../base/address/host.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
@@ -134,11 +135,7 @@ function limit(server: Server, current: HttpLimits): void {
 }
 
 /** Ends idle connections repeatedly, because `server.close` would wait for those that are kept alive. */
-function closeServer(
-  server: Server,
-  connections: Connections,
-  runtime: AgentParts['runtime'],
-): Promise<void> {
+function closeServer(server: Server, connections: Connections, runtime: Runtime): Promise<void> {
   return new Promise((resolve) => {
     let sweeps = 0;
     const sweep = () => {

@@ -3,9 +3,11 @@
 import { hash } from 'node:crypto';
 import type { NodeExtensionHost } from '../../base/contracts/extension.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { canonicalJson } from '../../base/wire/json.js';
+import { canonicalJson, canonicalJsonWithout } from '../../base/wire/json.js';
 import type { Contact, ContactId, ContactInput } from '../../index.js';
 import type { Terms } from './record.js';
+
+const ETAG_LENGTH = 22;
 
 /** A contact as the client gave it, with its id. */
 export type Given = ContactInput & { readonly id: ContactId };
@@ -54,4 +56,10 @@ export function contains(whole: unknown, part: unknown): boolean {
   return Object.entries(part).every(([key, value]) =>
     contains((whole as Record<string, unknown>)[key], value),
   );
+}
+
+/** A strong entity tag (RFC 9110 §8.8.3), in quotes. It omits the address, so all agents give the same one. */
+export function etagOf(contact: Contact): string {
+  const text = String(canonicalJsonWithout(['transport'], contact));
+  return `"${hash('sha256', text, 'base64url').slice(0, ETAG_LENGTH)}"`;
 }

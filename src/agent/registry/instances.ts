@@ -47,7 +47,6 @@ export class Instances {
       const newest = this.#newest(address);
       if (newest !== undefined) yield newest;
     }
-    return undefined;
   }
 
   get(address: string): Instance | undefined {

@@ -26,13 +26,9 @@ export interface PreconditionsParts {
 
 export class Preconditions {
   readonly #parts: PreconditionsParts;
-  readonly #records: Records;
-  readonly #rivals: Rivals;
 
   constructor(parts: PreconditionsParts) {
     this.#parts = parts;
-    this.#records = parts.records;
-    this.#rivals = parts.rivals;
   }
 
   /**
@@ -45,19 +41,20 @@ export class Preconditions {
     { expect, authorize, handle }: WriteOptions,
     isTakeOver = false,
   ): RegistrationRecord | undefined {
-    const stored = this.#records.get(id);
-    const living = stored && !this.#rivals.isDeleted(stored) ? stored : undefined;
+    const { records, rivals } = this.#parts;
+    const stored = records.get(id);
+    const living = stored && !rivals.isDeleted(stored) ? stored : undefined;
     if (authorize !== undefined)
-      for (const { contact } of [living ?? [], this.#rivals.all(id)].flat()) authorize(contact.contact);
+      for (const { contact } of [living ?? [], rivals.all(id)].flat()) authorize(contact.contact);
     const held = handle === undefined ? undefined : readHandle(handle);
     const record = living && held && precedes(living, held) ? undefined : living;
     if (held !== undefined && held.handle !== record?.handle) {
-      const successor = this.#rivals.successorOf(id, held);
-      const place = record ? 'this agent' : successor && this.#rivals.hostOf(successor);
+      const successor = rivals.successorOf(id, held);
+      const place = record ? 'this agent' : successor && rivals.hostOf(successor);
       if (place) throw new DisgoverError('SUPERSEDED', `${place} has another registration in its place`);
     }
-    const isOwn = record && !isTakeOver && (record.isStandby || isFailing(this.#records.healthOf(record)));
-    expect?.(isOwn ? record.contact.contact : this.#rivals.current(id, record));
+    const isOwn = record && !isTakeOver && (record.isStandby || isFailing(records.healthOf(record)));
+    expect?.(isOwn ? record.contact.contact : rivals.current(id, record));
     return record;
   }
 

@@ -15,8 +15,7 @@ import {
 } from '../../index.js';
 import { type Check, checkCount, checkTtl, readChecks } from './check.js';
 import { hasConsulId } from './consul-id.js';
-import { contains, digestOf, filledFields, type Given, nextVersion } from './contact-versions.js';
-import { etagOf } from './etag.js';
+import { contains, digestOf, etagOf, filledFields, type Given, nextVersion } from './contact-versions.js';
 import { readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
 import type { Preconditions, WriteOptions } from './preconditions.js';

@@ -36,8 +36,6 @@ import { isLiving, Rivals } from './rivals.js';
 import { StoredTombstones } from './stored-tombstones.js';
 import { WriteOrder } from './write-order.js';
 
-export type { Lease, PutOptions, Registered, WriteOptions };
-
 export interface ReportOptions extends WriteOptions {
   /** A probed check counts as absent. Default false. */
   readonly needsTtl?: boolean;
@@ -96,12 +94,8 @@ export class Registry implements RowListener {
   restore(): Promise<void> {
     this.#storedTombstones.settle();
     this.#maintenance.restore();
-    return restore({
-      ...this.#parts,
-      host: this.#parts.rows.host,
-      records: this.#records,
-      rivals: this.#rivals,
-    });
+    const { host } = this.#parts.rows;
+    return restore({ ...this.#parts, host, records: this.#records, rivals: this.#rivals });
   }
 
   /** Number of entities that are registered through this agent. */

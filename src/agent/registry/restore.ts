@@ -116,12 +116,9 @@ export async function takeBack(
 
 /** Restores a Consul service that was stored under an earlier key of the agent. */
 async function move(parts: RestoreParts, stored: StoredRecord, id: ContactId): Promise<void> {
-  const { records, rivals } = parts;
+  const { host, records, rivals } = parts;
   const { id: former, service, data } = stored.contact;
-  const record = withCheckList(
-    { ...stored, contact: EncodedContact.from(stored.contact) },
-    parts.host.contact.id,
-  );
+  const record = withCheckList({ ...stored, contact: EncodedContact.from(stored.contact) }, host.contact.id);
   if (rivals.isDeleted(record)) return records.dropStored(record, DELETED);
   if (records.get(id)) return records.saveLater(former);
   const terms = termsOf(parts, defined({ id, service, data }) as Given);

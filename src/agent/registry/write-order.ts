@@ -2,7 +2,8 @@
 // waits for first probes. Timers and rivals do not wait for it: they use only the queue of `Records`.
 
 import { Queues } from '../../base/runtime/queues.js';
-import type { ContactId, Runtime } from '../../index.js';
+import { withResolvers } from '../../base/runtime/with-resolvers.js';
+import type { ContactId, Runtime, Timer } from '../../index.js';
 import type { Check } from './check.js';
 import type { Records } from './records.js';
 
@@ -45,16 +46,14 @@ export class WriteOrder {
   ): Promise<Result> {
     if (checks.length === 0) return this.run(id, task);
     const { runtime, records } = this.#parts;
-    let timer: ReturnType<Runtime['setTimer']> | undefined;
-    let hurry = () => {};
-    const hurried = new Promise<void>((resolve) => {
-      hurry = () => {
-        timer ??= runtime.setTimer(PATIENCE_MS, resolve);
-      };
-    });
+    const hurried = withResolvers();
+    let timer: Timer | undefined;
+    const hurry = () => {
+      timer ??= runtime.setTimer(PATIENCE_MS, hurried.resolve);
+    };
     const result = this.#queue(id, async () => {
       records.checkOpen();
-      await Promise.race([probe(), hurried]);
+      await Promise.race([probe(), hurried.promise]);
       return records.run(id, task);
     });
     const pending = { id, checks, hurry };

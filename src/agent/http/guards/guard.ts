@@ -56,12 +56,9 @@ export class Guard {
     const { method, headers, rawHeaders, url = '' } = incoming;
     // Only HTTP/1.1 needs the header (RFC 9112 §3.2). Browsers always send it.
     const { host = incoming.httpVersion === '1.0' ? 'localhost' : undefined, origin } = headers;
-    if (rawHeaders.length > 2 * this.#options.limits.headers)
-      return new OverLimit(
-        'HEADERS_TOO_LARGE',
-        `${rawHeaders.length / 2} > ${this.#options.limits.headers} headers`,
-        'limits.headers',
-      );
+    const count = rawHeaders.length / 2;
+    const max = this.#options.limits.headers;
+    if (count > max) return new OverLimit('HEADERS_TOO_LARGE', `${count} > ${max} headers`, 'limits.headers');
     if (host === undefined || countOf('host', rawHeaders) > 1)
       return new Refusal('BAD_REQUEST', 'a request has one Host header');
     const isWrite = !READS.has(method);
@@ -107,8 +104,8 @@ export class Guard {
     if (caller instanceof Refusal) return !isWrite && PUBLIC.test(url) ? undefined : caller;
     if (caller !== anonymous) callers.set(incoming, caller);
     if (!isWrite)
-      return caller.mayRead || PUBLIC.test(url) ? undefined : new Refusal('FORBIDDEN', 'needs read');
-    if (!(REGISTERS.test(url) ? caller.mayRegister : caller.mayWrite))
+      return caller.may('read') || PUBLIC.test(url) ? undefined : new Refusal('FORBIDDEN', 'needs read');
+    if (!(REGISTERS.test(url) ? caller.mayRegister : caller.may('write')))
       return new Refusal('FORBIDDEN', 'needs write');
     return this.#refusalOfRate(caller);
   }

@@ -3,13 +3,7 @@
 
 import { isIP } from 'node:net';
 import { quote, Refusal } from '../../../base/errors.js';
-
-export interface HostOptions {
-  /** The host that the agent listens on. */
-  readonly host: string;
-  readonly allowedHosts?: readonly string[] | undefined;
-  readonly allowedOrigins?: readonly string[] | undefined;
-}
+import type { HttpOptions } from '../options.js';
 
 export class Hosts {
   readonly #names: ReadonlySet<string>;
@@ -19,7 +13,7 @@ export class Hosts {
   /** The last allowed `Host`. Most requests have the same one. */
   #last: string | undefined;
 
-  constructor({ host, allowedHosts = [], allowedOrigins = [] }: HostOptions) {
+  constructor({ host, allowedHosts = [], allowedOrigins = [] }: Omit<HttpOptions, 'port'>) {
     const names = [host, 'localhost', ...allowedHosts].map((name) => name.toLowerCase());
     this.#names = new Set(names);
     this.#ends = [

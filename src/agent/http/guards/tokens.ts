@@ -82,26 +82,19 @@ export class Caller {
     this.#scopes = scopes;
   }
 
-  get mayRead(): boolean {
-    return this.#has('read');
-  }
-
-  get mayWrite(): boolean {
-    return this.#has('write');
-  }
-
-  get mayDecide(): boolean {
-    return this.#has('admin');
+  /** `admin` includes the other scopes. */
+  may(scope: (typeof NAMED)[number]): boolean {
+    return this.#scopes.includes(scope) || this.#scopes.includes('admin');
   }
 
   /** Whether the caller may register at least some entities. */
   get mayRegister(): boolean {
-    return this.mayWrite || this.#scopes.some((scope) => scope.startsWith('register:'));
+    return this.may('write') || this.#scopes.some((scope) => scope.startsWith('register:'));
   }
 
   /** Why the caller may not register, change or withdraw the entity; `undefined` if it may. */
   refusalOf(entity: Named): Refusal | undefined {
-    if (this.mayWrite) return undefined;
+    if (this.may('write')) return undefined;
     const names = namesOf(entity);
     const isAllowed = (name: string) => this.#scopes.some((scope) => fits(name, scope));
     const other = names.find((name) => !isAllowed(name));
@@ -110,10 +103,6 @@ export class Caller {
       'FORBIDDEN',
       `needs ${other === undefined ? 'write' : `register:${quote(other).slice(1, -1)}`}`,
     );
-  }
-
-  #has(scope: Scope): boolean {
-    return this.#scopes.includes(scope) || this.#scopes.includes('admin');
   }
 }
 

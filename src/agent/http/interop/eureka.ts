@@ -1,8 +1,8 @@
 // Lists the instances of services in the XML format of a Eureka server, for readers such as Prometheus.
 
 import type { AgentParts } from '../../parts.js';
+import type { Reply } from '../answer.js';
 import { longText } from '../long-list.js';
-import type { Reply } from '../reply.js';
 import { exportedInstances, type ServiceInstance } from './service-instances.js';
 
 export function eurekaApps(parts: AgentParts): Promise<Reply> {
@@ -27,7 +27,6 @@ async function* elementsOf(instances: AsyncIterable<ServiceInstance>): AsyncGene
     yield instanceElement(instance);
   }
   if (last !== undefined) yield '</application>';
-  return undefined;
 }
 
 function instanceElement({ id, service, endpoint, details }: ServiceInstance): string {

@@ -4,7 +4,7 @@ import { targetOf } from '../../../resolve/endpoint.js';
 import { json } from '../answer.js';
 import { longJson } from '../long-list.js';
 import { text, where } from '../query.js';
-import { type Route, route } from '../route.js';
+import { ok, type Route, route } from '../route.js';
 import { listOf, object, text as textSchema } from '../schemas.js';
 import { exportedInstances, type ServiceInstance } from './service-instances.js';
 
@@ -12,31 +12,23 @@ const query = { service: text('Only instances of this service, or else the entit
 const texts = { type: 'object', additionalProperties: textSchema };
 
 export const exportRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/export/prometheus',
+  route('GET', '/v1/export/prometheus', {
     summary: 'All instances as targets, for `http_sd_configs` of Prometheus.',
     query,
-    answers: {
-      200: {
-        description: 'One group for each instance. Its labels begin with `__meta_disgover_`.',
-        schema: listOf(object({ targets: listOf(textSchema), labels: texts })),
-      },
-    },
+    answers: ok(
+      'One group for each instance. Its labels begin with `__meta_disgover_`.',
+      listOf(object({ targets: listOf(textSchema), labels: texts })),
+    ),
     run: (call, parts) =>
       longJson(exportedInstances(parts, call.query), (instance) => JSON.stringify(targetGroup(instance))),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/export/traefik',
+  route('GET', '/v1/export/traefik', {
     summary: 'All services with their servers, for the `http` provider of Traefik.',
     query,
-    answers: {
-      200: {
-        description: 'A dynamic configuration with services only.',
-        schema: object({ 'http?': object({ services: { type: 'object' } }) }),
-      },
-    },
+    answers: ok(
+      'A dynamic configuration with services only.',
+      object({ 'http?': object({ services: { type: 'object' } }) }),
+    ),
     run: async (call, parts) => json(await traefikConfiguration(exportedInstances(parts, call.query))),
   }),
 ];

@@ -1,16 +1,18 @@
 // Routes of the list of servers, a simple registry for programs in any language.
 
+import type { Contact } from '../../../index.js';
+import { endpointOf, targetOf } from '../../../resolve/endpoint.js';
 import type { AgentParts } from '../../parts.js';
-import type { Instance } from '../../registry/instances.js';
-import { json } from '../answer.js';
+import { type Instance, instanceOf, isNewer } from '../../registry/instances.js';
+import { json, type Reply } from '../answer.js';
 import { bytesOf } from '../body.js';
 import type { Call } from '../call.js';
-import { inTurns, longJson } from '../long-list.js';
-import type { Reply } from '../reply.js';
-import { type Route, route } from '../route.js';
+import { inTurns, jsonField, longJson } from '../long-list.js';
+import { ok, type Route, route } from '../route.js';
 import { count, id, object, type Schema, text } from '../schemas.js';
 import { readInstance } from './instance-body.js';
-import { type ServerList, serverList } from './server-list.js';
+
+type ServerList = ReadonlyMap<string, Instance>;
 
 const time = { ...count, description: 'Unix time in seconds.' };
 const entry = object({ app_name: text, last_update: time });
@@ -20,52 +22,45 @@ const byAddress = (entry: Schema): Schema => ({ type: 'object', additionalProper
 const registering = {
   summary: 'Registers an instance, unless the list has an equally new or newer one for its address.',
   body: instance,
-  answers: {
-    200: {
-      description: 'The instance that is now listed for the address. `stored`: whether it is the given one.',
-      schema: object({
-        stored: { type: 'boolean' },
-        ...(instance.properties as Readonly<Record<string, Schema>>),
-      }),
-    },
-  },
+  answers: ok(
+    'The instance that is now listed for the address. `stored`: whether it is the given one.',
+    object({
+      stored: { type: 'boolean' },
+      ...(instance.properties as Readonly<Record<string, Schema>>),
+    }),
+  ),
   run: register,
 };
 
 const updating = {
   summary: 'One step of gossip: compares the list with that of one other agent.',
-  answers: {
-    200: {
-      description:
-        '`with`: the id of the other agent, null if none has answered. `sent`, `received`: entries that were new to the other agent, and to this one. `changed`: the changed entries of this list, null for removed ones.',
-      schema: object({
-        with: { anyOf: [id, { type: 'null' }] },
-        sent: count,
-        received: count,
-        changed: byAddress({ anyOf: [entry, { type: 'null' }] }),
-      }),
-    },
-  },
+  answers: ok(
+    '`with`: the id of the other agent, null if none has answered. `sent`, `received`: entries that were new to the other agent, and to this one. `changed`: the changed entries of this list, null for removed ones.',
+    object({
+      with: { anyOf: [id, { type: 'null' }] },
+      sent: count,
+      received: count,
+      changed: byAddress({ anyOf: [entry, { type: 'null' }] }),
+    }),
+  ),
   run: update,
 };
 
 export const registryRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/registry/list',
+  route('GET', '/registry/list', {
     summary: 'All healthy instances that have an address, by address.',
-    answers: { 200: { description: 'The newest instance of each address.', schema: byAddress(entry) } },
+    answers: ok('The newest instance of each address.', byAddress(entry)),
     run: async (_call, parts) =>
       longJson(
         inTurns((await serverList(parts)).values(), parts.runtime),
-        (instance) => `${JSON.stringify(instance.address)}:${JSON.stringify(entryOf(instance))}`,
-        { around: ['{', '}'] },
+        (instance) => jsonField(instance.address, entryOf(instance)),
+        ['{', '}'],
       ),
   }),
-  route({ method: 'POST', path: '/registry/register_instance', ...registering }),
-  route({ method: 'POST', path: '/register/register_instance', ...registering }),
-  route({ method: 'GET', path: '/registry/perform_update', ...updating }),
-  route({ method: 'POST', path: '/registry/perform_update', ...updating }),
+  route('POST', '/registry/register_instance', registering),
+  route('POST', '/register/register_instance', registering),
+  route('GET', '/registry/perform_update', updating),
+  route('POST', '/registry/perform_update', updating),
 ];
 
 async function register(call: Call, { instances }: AgentParts): Promise<Reply> {
@@ -87,13 +82,34 @@ const isEqual = (one: Instance | undefined, other: Instance | undefined) =>
   one?.last_update === other?.last_update && one?.app_name === other?.app_name;
 
 function changesBetween(before: ServerList, after: ServerList): object {
-  const addresses = [...new Set([...before.keys(), ...after.keys()])];
-  return Object.fromEntries(
-    addresses
-      .filter((address) => !isEqual(before.get(address), after.get(address)))
-      .map((address) => {
-        const instance = after.get(address);
-        return [address, instance === undefined ? null : entryOf(instance)];
-      }),
-  );
+  const changes = [...new Set([...before.keys(), ...after.keys()])].flatMap((address) => {
+    const instance = after.get(address);
+    return isEqual(before.get(address), instance) ? [] : [[address, instance ? entryOf(instance) : null]];
+  });
+  return Object.fromEntries(changes);
+}
+
+/** All instances by address. An entry of the list of servers has precedence; of others, the newest has. */
+async function serverList({ cluster, instances, registry, runtime }: AgentParts): Promise<ServerList> {
+  const { services } = cluster;
+  const list = new Map<string, Instance>();
+  const contacts = services.names.flatMap((name) => services.find(name));
+  for await (const contact of inTurns(contacts, runtime)) {
+    const address = instanceOf(contact) === undefined ? addressOf(contact) : undefined;
+    if (address === undefined) continue;
+    const last_update = Math.floor(registry.registeredAt(contact.id) / 1_000);
+    const instance = { address, app_name: contact.service, last_update };
+    const other = list.get(address);
+    if (other === undefined || isNewer(instance, other)) list.set(address, instance);
+  }
+  for await (const instance of inTurns(instances.all(), runtime)) list.set(instance.address, instance);
+  return list;
+}
+
+/** `10.0.0.7:80`, with the path if there is one. The node's host alone does not count as an address. */
+function addressOf(contact: Contact): string | undefined {
+  const endpoint = endpointOf(contact);
+  const { url, address, host } = Object(contact.data) as Readonly<Record<string, unknown>>;
+  if (endpoint === undefined || !(endpoint.port || url || address || host)) return undefined;
+  return `${targetOf(endpoint)}${endpoint.path === '/' ? '' : endpoint.path}`;
 }

@@ -23,40 +23,28 @@ export interface InstanceQuery {
   readonly where?: readonly Condition[];
 }
 
-type Parts = Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>;
-
 /**
  * The endpoints of all services, or of one name, for tools that connect to them. Endpoints without a port are
  * left out, because these tools would take port 80. @throws DisgoverError `ERR_NOT_READY`.
  */
 export async function* exportedInstances(
-  parts: Parts,
+  { cluster, runtime, whyNotReady }: Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>,
   { service, where = [] }: InstanceQuery = {},
 ): AsyncGenerator<ServiceInstance, undefined> {
-  const { cluster, runtime } = parts;
+  const error = whyNotReady();
+  if (error !== undefined) throw error;
   const list = listOf(cluster);
-  for await (const name of inTurns(namesOf(parts, service), runtime)) {
+  for await (const name of inTurns(service === undefined ? cluster.services.names : [service], runtime)) {
     const contacts = (await contactsNamed(list, name)).filter((contact) => meetsShown(contact, where));
     // These tools ignore paths, so endpoints that differ only in their path count once.
     const targets = new Set<string>();
     for await (const endpoint of inTurns(eachEndpoint(contacts), runtime)) {
       const target = targetOf(endpoint);
-      if (endpoint.port !== undefined && !targets.has(target)) yield instanceAt(endpoint, name);
+      if (endpoint.port !== undefined && !targets.has(target))
+        yield { id: endpoint.contact.id, service: name, endpoint, details: detailsOf(endpoint.contact) };
       targets.add(target);
     }
   }
-  return undefined;
-}
-
-function instanceAt(endpoint: Endpoint, service: string): ServiceInstance {
-  const { contact } = endpoint;
-  return { id: contact.id, service, endpoint, details: detailsOf(contact) };
-}
-
-function namesOf({ cluster, whyNotReady }: Parts, service: string | undefined): readonly string[] {
-  const error = whyNotReady();
-  if (error !== undefined) throw error;
-  return service === undefined ? cluster.services.names : [service];
 }
 
 /** Only the list counts, so that a tool that polls for an unknown name causes no lookups. */

@@ -4,19 +4,17 @@ import { DisgoverError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { Contact } from '../../../index.js';
 import { fields, PROBED_KINDS } from '../../registry/check.js';
-import { etagOf } from '../../registry/etag.js';
+import { etagOf } from '../../registry/contact-versions.js';
 import { instanceOf } from '../../registry/instances.js';
-import type { WriteOptions } from '../../registry/registry.js';
-import { json } from '../answer.js';
+import type { WriteOptions } from '../../registry/preconditions.js';
+import { json, type Reply, reply } from '../answer.js';
 import type { Call } from '../call.js';
-import { checkConditions } from '../conditions.js';
-import { contactAnswer, notFound } from '../contact-answer.js';
+import { checkConditions, contactAnswer, notFound } from '../contact-answer.js';
 import { type Entity, readEntity } from '../entity.js';
 import { pageOf } from '../page-of.js';
 import type { HttpParts } from '../parts.js';
 import { health, integer, text, where } from '../query.js';
-import { type Reply, reply } from '../reply.js';
-import { type Route, route } from '../route.js';
+import { ok, type Route, route } from '../route.js';
 import { contact, count, listOf, object, openObject, text as textSchema } from '../schemas.js';
 import { shownContact } from '../shown.js';
 
@@ -68,7 +66,7 @@ const isNew = {
 export function optionsOf(call: Call): WriteOptions {
   return {
     expect: (current) => checkConditions(call, current),
-    authorize: call.caller.mayWrite ? undefined : (contact) => call.checkMayRegister(contact),
+    authorize: call.caller.may('write') ? undefined : (contact) => call.checkMayRegister(contact),
     handle: call.header('x-disgover-handle'),
   };
 }
@@ -120,33 +118,25 @@ export function alsoForNames(routes: readonly Route[]): readonly Route[] {
 }
 
 const changes: readonly Route[] = [
-  route({
-    method: 'PUT',
-    path: '/v1/contacts/:id',
+  route('PUT', '/v1/contacts/:id', {
     summary:
       'Registers or changes an entity. `If-Match`: only if this is the current version; `If-None-Match: *`: only if the entity is new.',
     body,
     answers: { 200: registered, 201: isNew },
     run: (call, parts) => put(call, parts, readEntity(call.body(), call.id)),
   }),
-  route({
-    method: 'DELETE',
-    path: '/v1/contacts/:id',
+  route('DELETE', '/v1/contacts/:id', {
     summary:
       'Withdraws an entity, also one that another agent hosts. Takes `If-Match` and `X-Disgover-Handle`.',
     answers: { 204: { description: 'The entity is withdrawn.' } },
     run: (call, { registry, cluster }) => noContent(call, cluster, registry.delete(call.id, optionsOf(call))),
   }),
-  route({
-    method: 'POST',
-    path: '/v1/contacts/:id/renew',
+  route('POST', '/v1/contacts/:id/renew', {
     summary: 'Renews the lease of an entity, and passes its TTL checks. Takes `X-Disgover-Handle`.',
-    answers: {
-      200: {
-        description: 'Length of the lease in seconds, and its end as Unix time in seconds.',
-        schema: object({ ttl: count, expires: count }),
-      },
-    },
+    answers: ok(
+      'Length of the lease in seconds, and its end as Unix time in seconds.',
+      object({ ttl: count, expires: count }),
+    ),
     run: async (call, { registry }) => {
       const lease = await registry.renew(call.id, optionsOf(call));
       if (lease !== undefined) return json(lease);
@@ -159,9 +149,7 @@ const changes: readonly Route[] = [
 ];
 
 export const contactRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/contacts',
+  route('GET', '/v1/contacts', {
     summary: 'Contacts of all living members, sorted by id.',
     query: {
       service: text('Only instances of this service.'),
@@ -170,25 +158,19 @@ export const contactRoutes: readonly Route[] = [
       limit: integer('Contacts on a page.', 1, limits.pageContacts, limits.pageContactsDefault),
       cursor: text('`next` of the previous page.'),
     },
-    answers: {
-      200: {
-        description: 'A page. `next`: the cursor of the next page, or null on the last one.',
-        schema: object({ contacts: listOf(contact), next: { type: ['string', 'null'] } }),
-      },
-    },
+    answers: ok(
+      'A page. `next`: the cursor of the next page, or null on the last one.',
+      object({ contacts: listOf(contact), next: { type: ['string', 'null'] } }),
+    ),
     run: async ({ query }, parts) => json(await pageOf(parts, query)),
   }),
-  route({
-    method: 'POST',
-    path: '/v1/contacts',
+  route('POST', '/v1/contacts', {
     summary: 'Registers an entity, under a random id if the body has neither `id` nor `name`.',
     body,
     answers: { 200: registered, 201: isNew },
     run: (call, parts) => put(call, parts, readEntity(call.body())),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/contacts/:id',
+  route('GET', '/v1/contacts/:id', {
     summary: 'A contact from the list of the cluster.',
     query: { health },
     answers: {

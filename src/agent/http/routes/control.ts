@@ -8,7 +8,7 @@ import { targetOf, type Verb } from '../decision-target.js';
 import { nodeParameter } from '../named-nodes.js';
 import type { HttpParts } from '../parts.js';
 import { integer, yes } from '../query.js';
-import { type Route, route } from '../route.js';
+import { ok, type Route, route } from '../route.js';
 import { controlFields, count, id, listOf, object, openObject, text, transport } from '../schemas.js';
 
 const guest = object({
@@ -23,31 +23,22 @@ const guest = object({
 const entry = openObject({ number: count, epoch: count, term: count, at: count, type: text });
 
 export const controlRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/control',
+  route('GET', '/v1/control', {
     summary: 'The control plane, which decides which nodes are members.',
-    answers: {
-      200: {
-        description:
-          '`none`: there is no control plane, and every node may join. `guest`: this agent waits for admission. `refused`: it was not admitted. `degraded`: the control plane cannot decide at the moment. `member`: the member number of this agent. `guests`: nodes that wait for admission and have asked this agent; the leader lists all of them.',
-        schema: object({ ...controlFields, guests: listOf(guest) }),
-      },
-    },
+    answers: ok(
+      '`none`: there is no control plane, and every node may join. `guest`: this agent waits for admission. `refused`: it was not admitted. `degraded`: the control plane cannot decide at the moment. `member`: the member number of this agent. `guests`: nodes that wait for admission and have asked this agent; the leader lists all of them.',
+      object({ ...controlFields, guests: listOf(guest) }),
+    ),
     run: (_call, { cluster }) => json({ ...cluster.control, guests: cluster.guests }),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/log',
+  route('GET', '/v1/log', {
     summary: 'The decisions of the control plane. Only at controllers.',
     query: {
       after: integer('Entries after this number.', 0, Number.MAX_SAFE_INTEGER, 0),
       limit: integer('Most entries.', 1, controlLimits.entries, 100),
       latest: yes('The latest entries instead of the first ones.'),
     },
-    answers: {
-      200: { description: 'In the order of their numbers.', schema: object({ entries: listOf(entry) }) },
-    },
+    answers: ok('In the order of their numbers.', object({ entries: listOf(entry) })),
     run: async ({ query: { after = 0, limit = 100, latest } }, parts) => {
       const controller = controllerOf(parts);
       const from = latest ? Math.max(after, (controller.log?.decided.last ?? 0) - limit) : after;
@@ -57,33 +48,24 @@ export const controlRoutes: readonly Route[] = [
   decision('approve', 'Admits a node, whether it is waiting or joins later.'),
   decision('deny', 'Keeps a node out until it is approved.'),
   decision('remove', 'Excludes a member until it is approved again.'),
-  route({
-    method: 'POST',
-    path: '/v1/control/epoch',
+  route('POST', '/v1/control/epoch', {
     summary: 'Begins a new epoch of the log. Only at controllers. Needs the scope `admin`.',
-    answers: { 200: { description: 'The epoch is in the log.', schema: object({ epoch: count }) } },
+    answers: ok('The epoch is in the log.', object({ epoch: count })),
     run: async (call, parts) => {
-      call.checkIsAdmin();
+      call.checkScope('admin');
       return json({ epoch: await controllerOf(parts).newEpoch() });
     },
   }),
 ];
 
 function decision(verb: Verb, summary: string): Route {
-  return route({
-    method: 'POST',
-    path: `/v1/control/${verb}/:id`,
+  return route('POST', `/v1/control/${verb}/:id`, {
     summary: `${summary} Only at controllers. Needs the scope \`admin\`.`,
     parameter: nodeParameter,
     query: { known: yes('Refuse also a whole id that this agent has never heard of.') },
-    answers: {
-      200: {
-        description: 'The decision is in the log.',
-        schema: object({ node: id, 'member?': count }),
-      },
-    },
+    answers: ok('The decision is in the log.', object({ node: id, 'member?': count })),
     run: async (call, parts) => {
-      call.checkIsAdmin();
+      call.checkScope('admin');
       const controller = controllerOf(parts);
       const wanted = { verb, text: call.idText, mustBeKnown: call.query.known === true };
       const node = targetOf(wanted, parts.cluster, controller);

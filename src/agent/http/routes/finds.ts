@@ -3,12 +3,11 @@
 import { parseAge } from '../../../base/duration.js';
 import { defined } from '../../defined.js';
 import type { AgentParts } from '../../parts.js';
-import { json } from '../answer.js';
+import { json, type Reply } from '../answer.js';
 import type { Call } from '../call.js';
 import { contactAnswer } from '../contact-answer.js';
 import { duration, health, yes } from '../query.js';
-import type { Reply } from '../reply.js';
-import { type Route, route } from '../route.js';
+import { ok, type Route, route } from '../route.js';
 import { contact, count, id, listOf, object, text } from '../schemas.js';
 
 const query = {
@@ -19,7 +18,7 @@ const query = {
   timeout: duration('Longest time; default 10s.'),
 };
 type Query = typeof query;
-const answers = { 200: { description: 'The contact.', schema: contact } };
+const answers = ok('The contact.', contact);
 
 function found(call: Call<Query>, parts: AgentParts): Reply | Promise<Reply> {
   const known = call.query.fresh ? undefined : parts.cluster.get(call.id);
@@ -51,41 +50,33 @@ const step = object({
 });
 
 export const findRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/find/:id',
+  route('GET', '/v1/find/:id', {
     summary: 'Finds the contact of an id in the whole network.',
     query,
     answers,
     run: found,
   }),
-  route({
-    method: 'GET',
-    path: '/v1/names/:name',
+  route('GET', '/v1/names/:name', {
     summary: 'Finds the contact of a name in the whole network.',
     query,
     answers,
     run: found,
   }),
-  route({
-    method: 'GET',
-    path: '/v1/trace/:id',
+  route('GET', '/v1/trace/:id', {
     summary: 'Looks an id up in the network and reports each step.',
     query: { timeout: query.timeout },
-    answers: {
-      200: {
-        description: 'The whole lookup.',
-        schema: object({
-          id,
-          'found?': contact,
-          hops: count,
-          requests: count,
-          ms: { type: 'number' },
-          end: { type: 'string', enum: ['found', 'closest', 'requests'] },
-          steps: listOf(step),
-        }),
-      },
-    },
+    answers: ok(
+      'The whole lookup.',
+      object({
+        id,
+        'found?': contact,
+        hops: count,
+        requests: count,
+        ms: { type: 'number' },
+        end: { type: 'string', enum: ['found', 'closest', 'requests'] },
+        steps: listOf(step),
+      }),
+    ),
     run: async ({ id, query, signal }, { node }) =>
       json(await node.trace(id, defined({ signal, timeoutMs: query.timeout }))),
   }),

@@ -4,11 +4,10 @@ import { DisgoverError, quote, shown } from '../../../base/errors.js';
 import { unknownName } from '../../../base/option-names.js';
 import { kindOf, PROBED_KINDS, STATUSES, targetOf } from '../../registry/check.js';
 import type { CheckState, Report } from '../../registry/check-state.js';
-import { json } from '../answer.js';
+import { json, reply } from '../answer.js';
 import type { Call } from '../call.js';
 import { text as textParameter } from '../query.js';
-import { reply } from '../reply.js';
-import { type Route, route } from '../route.js';
+import { ok, type Route, route } from '../route.js';
 import { listOf, object, text } from '../schemas.js';
 import { alsoForNames, noContent, optionsOf } from './contacts.js';
 
@@ -56,22 +55,16 @@ function notHere(call: Call, what: string): DisgoverError {
 }
 
 const ofEntities: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/contacts/:id/checks',
+  route('GET', '/v1/contacts/:id/checks', {
     summary: 'The checks of an entity of this agent.',
-    answers: {
-      200: { description: 'In the order of the put.', schema: object({ checks: listOf(checkSchema) }) },
-    },
+    answers: ok('In the order of the put.', object({ checks: listOf(checkSchema) })),
     run: (call, { registry }) => {
       const record = registry.record(call.id);
       if (record === undefined) throw notHere(call, 'registration');
       return json({ checks: record.checks?.map(shownCheck) ?? [] });
     },
   }),
-  route({
-    method: 'POST',
-    path: '/v1/contacts/:id/report',
+  route('POST', '/v1/contacts/:id/report', {
     summary: 'Sets the status of one TTL check, and renews it and the lease. Takes `X-Disgover-Handle`.',
     body: object({
       'check?': { ...text, description: 'The id of the check. Default: the first TTL check.' },
@@ -86,9 +79,7 @@ const ofEntities: readonly Route[] = [
       throw notHere(call, report.check === undefined ? 'TTL check' : `TTL check ${quote(report.check)}`);
     },
   }),
-  route({
-    method: 'PUT',
-    path: '/v1/contacts/:id/maintenance',
+  route('PUT', '/v1/contacts/:id/maintenance', {
     summary: 'Takes an entity of this agent out of the lists until its maintenance ends.',
     query: { reason },
     answers: { 204: { description: 'The entity is in maintenance.' } },
@@ -99,9 +90,7 @@ const ofEntities: readonly Route[] = [
         registry.setMaintenance(call.id, call.query.reason ?? NO_REASON, optionsOf(call)),
       ),
   }),
-  route({
-    method: 'DELETE',
-    path: '/v1/contacts/:id/maintenance',
+  route('DELETE', '/v1/contacts/:id/maintenance', {
     summary: 'Ends the maintenance of an entity.',
     answers: { 204: { description: 'The checks of the entity decide again whether it is listed.' } },
     run: (call, { registry, cluster }) =>
@@ -111,9 +100,7 @@ const ofEntities: readonly Route[] = [
 
 export const healthRoutes: readonly Route[] = [
   ...alsoForNames(ofEntities),
-  route({
-    method: 'PUT',
-    path: '/v1/maintenance',
+  route('PUT', '/v1/maintenance', {
     summary: 'Takes all present and later entities of this agent out of the lists. Needs the scope `write`.',
     query: { reason },
     answers: { 204: { description: 'The agent is in maintenance.' } },
@@ -122,9 +109,7 @@ export const healthRoutes: readonly Route[] = [
       return reply(null, {}, 204);
     },
   }),
-  route({
-    method: 'DELETE',
-    path: '/v1/maintenance',
+  route('DELETE', '/v1/maintenance', {
     summary: 'Ends the maintenance of this agent. Needs the scope `write`.',
     answers: { 204: { description: 'Entities with a maintenance of their own stay in it.' } },
     run: async (_call, { registry }) => {

@@ -3,59 +3,45 @@
 import type { Cluster, Member } from '../../../cluster/index.js';
 import { memberStates } from '../../../cluster/member-states.js';
 import { hasEnded, isServing } from '../../../cluster/members/state.js';
-import { json } from '../answer.js';
+import { json, type Reply } from '../answer.js';
 import { nodeParameter, nodesCalled, notFound } from '../named-nodes.js';
 import { choices } from '../query.js';
-import type { Reply } from '../reply.js';
-import { type Route, route } from '../route.js';
+import { ok, type Route, route } from '../route.js';
 import { id, listOf, member, object } from '../schemas.js';
 
-const answers = {
-  200: { description: 'The members that were forgotten.', schema: object({ forgotten: listOf(id) }) },
-};
+const answers = ok('The members that were forgotten.', object({ forgotten: listOf(id) }));
 
 function forget(cluster: Cluster, members: readonly Pick<Member, 'id'>[]): Reply {
   return json({ forgotten: members.map(({ id }) => id).filter((id) => cluster.forget(id)) });
 }
 
 export const memberRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/members',
+  route('GET', '/v1/members', {
     summary: 'The members of the cluster.',
     query: { state: choices('Only members in these states, with commas between them.', memberStates) },
-    answers: {
-      200: {
-        description:
-          'Current members, and members that ended within the last day. `me`: the id of this agent.',
-        schema: object({ members: listOf(member), me: id }),
-      },
-    },
+    answers: ok(
+      'Current members, and members that ended within the last day. `me`: the id of this agent.',
+      object({ members: listOf(member), me: id }),
+    ),
     run: ({ query: { state: wanted = memberStates } }, { cluster, node }) =>
       json({ members: cluster.members().filter(({ state }) => wanted.includes(state)), me: node.id }),
   }),
-  route({
-    method: 'POST',
-    path: '/v1/members/forget',
+  route('POST', '/v1/members/forget', {
     summary:
       'Removes all dead and left members from all lists, except those in their grace time. Needs the scope `admin`.',
     answers,
     run: (call, { cluster }) => {
-      call.checkIsAdmin();
-      return forget(
-        cluster,
-        cluster.members().filter((member) => !isServing(member)),
-      );
+      call.checkScope('admin');
+      const gone = cluster.members().filter((member) => !isServing(member));
+      return forget(cluster, gone);
     },
   }),
-  route({
-    method: 'POST',
-    path: '/v1/members/forget/:name',
+  route('POST', '/v1/members/forget/:name', {
     summary: 'Removes the dead and left members of this name or id. Needs the scope `admin`.',
     parameter: nodeParameter,
     answers,
     run: (call, { cluster }) => {
-      call.checkIsAdmin();
+      call.checkScope('admin');
       const ended = cluster
         .members()
         .filter(hasEnded)

@@ -4,10 +4,9 @@ import { DisgoverError } from '../../../base/errors.js';
 import type { Orders } from '../../../client/control.js';
 import type { Cluster, Order } from '../../../cluster/index.js';
 import type { AgentParts } from '../../parts.js';
-import { json } from '../answer.js';
+import { json, type Reply } from '../answer.js';
 import type { Call } from '../call.js';
-import type { Reply } from '../reply.js';
-import { type Route, route } from '../route.js';
+import { ok, type Route, route } from '../route.js';
 import { contact, count, listOf, object, office, order, text } from '../schemas.js';
 
 /** `established`: there are at least two living members, and each order has a living herald. */
@@ -23,7 +22,7 @@ function stateOf(cluster: Pick<Cluster, 'control' | 'members'>, orders: readonly
 }
 
 const place = object({ shard: count, order: text, 'herald?': contact, term: count });
-const answers = { 200: { description: 'The order that is responsible for the id.', schema: place } };
+const answers = ok('The order that is responsible for the id.', place);
 
 function where({ id }: Pick<Call, 'id'>, { cluster }: Pick<AgentParts, 'cluster'>): Reply {
   const found = cluster.orderOf(id);
@@ -34,36 +33,27 @@ function where({ id }: Pick<Call, 'id'>, { cluster }: Pick<AgentParts, 'cluster'
 }
 
 export const orderRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/orders',
+  route('GET', '/v1/orders', {
     summary: 'The replica groups (orders): the members of each, its herald, and its part of the key space.',
-    answers: {
-      200: {
-        description:
-          '`established`: each order has a living herald. `degraded`: the control plane cannot change the orders at the moment. `none`: there is no control plane. `office`: present if this agent is the herald of an order.',
-        schema: object({
-          state: { enum: ['none', 'forming', 'established', 'degraded'] },
-          orders: listOf(order),
-          'office?': office,
-        }),
-      },
-    },
+    answers: ok(
+      '`established`: each order has a living herald. `degraded`: the control plane cannot change the orders at the moment. `none`: there is no control plane. `office`: present if this agent is the herald of an order.',
+      object({
+        state: { enum: ['none', 'forming', 'established', 'degraded'] },
+        orders: listOf(order),
+        'office?': office,
+      }),
+    ),
     run: (_call, { cluster }) => {
       const orders = cluster.orders();
       return json({ state: stateOf(cluster, orders), orders, office: cluster.office });
     },
   }),
-  route({
-    method: 'GET',
-    path: '/v1/where/:id',
+  route('GET', '/v1/where/:id', {
     summary: 'The order that is responsible for an id, and its herald.',
     answers,
     run: where,
   }),
-  route({
-    method: 'GET',
-    path: '/v1/names/:name/where',
+  route('GET', '/v1/names/:name/where', {
     summary: 'The order that is responsible for a name, and its herald.',
     answers,
     run: where,

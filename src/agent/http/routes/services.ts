@@ -5,25 +5,20 @@ import { failingCounts } from '../../failing-counts.js';
 import { json } from '../answer.js';
 import { inTurns, longJson } from '../long-list.js';
 import { duration, health, integer, text as textParameter } from '../query.js';
-import { type Route, route } from '../route.js';
+import { ok, type Route, route } from '../route.js';
 import { contact, count, listOf, object, text } from '../schemas.js';
 import { instancesOf, shownContact } from '../shown.js';
-import { waited } from '../waited.js';
 
 export const serviceRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/services',
+  route('GET', '/v1/services', {
     summary: 'All services with living instances. With `health`, failing instances are counted, too.',
     query: { health },
-    answers: {
-      200: {
-        description: 'In the order of their names.',
-        schema: object({
-          services: listOf(object({ name: text, instances: count, 'failing?': count })),
-        }),
-      },
-    },
+    answers: ok(
+      'In the order of their names.',
+      object({
+        services: listOf(object({ name: text, instances: count, 'failing?': count })),
+      }),
+    ),
     run: ({ query }, { cluster }) => {
       const failing = query.health ? failingCounts(cluster) : new Map<string, number>();
       const names = new Set([
@@ -38,9 +33,7 @@ export const serviceRoutes: readonly Route[] = [
       return json({ services });
     },
   }),
-  route({
-    method: 'GET',
-    path: '/v1/services/:name',
+  route('GET', '/v1/services/:name', {
     summary:
       'The living instances of a service. With `after` and `wait`, the answer comes as soon as they change.',
     query: {
@@ -73,19 +66,16 @@ export const serviceRoutes: readonly Route[] = [
       const prefer = checkPrefer(query.prefer?.split(',').filter(Boolean) ?? usual);
       if (after !== undefined && wait !== undefined && services.number(name) === after) {
         const release = permits.acquire(call.caller);
-        await waited(call, runtime, wait, (signal) => services.changed(after, { name, signal })).finally(
-          release,
-        );
+        const changed = (signal: AbortSignal) => services.changed(after, { name, signal });
+        await call.waitFor(runtime, wait, changed).finally(release);
       }
       const nearness = nearnessOf(cluster, services.find(name), prefer);
       const end = nearness ? `],"nearness":${JSON.stringify(nearness)}}` : ']}';
       return longJson(
         inTurns(instancesOf(cluster, name, query.health), runtime),
         (instance) => JSON.stringify(shownContact(instance)),
-        {
-          around: [`{"name":${JSON.stringify(name)},"instances":[`, end],
-          headers: { 'X-Disgover-Index': String(services.number(name)) },
-        },
+        [`{"name":${JSON.stringify(name)},"instances":[`, end],
+        { 'X-Disgover-Index': String(services.number(name)) },
       );
     },
   }),

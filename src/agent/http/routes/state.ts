@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { whyMinority } from '../../readiness.js';
 import { version } from '../../version.js';
 import { json } from '../answer.js';
-import { type Route, route } from '../route.js';
+import { ok, type Route, route } from '../route.js';
 import { controlFields, controlState, count, id, listOf, object, text, transport } from '../schemas.js';
 
 const joinState = { type: 'string', enum: ['joining', 'joined', 'alone', 'isolated'] };
@@ -38,38 +38,28 @@ const health = object({
 });
 
 export const stateRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/routing',
+  route('GET', '/v1/routing', {
     summary: 'The routing table of this node, and the size of each of its collections.',
-    answers: {
-      200: {
-        description: 'The results of `node.routing.health()` and `node.snapshot()`.',
-        schema: object({ health: anyObject, snapshot: anyObject }),
-      },
-    },
+    answers: ok(
+      'The results of `node.routing.health()` and `node.snapshot()`.',
+      object({ health: anyObject, snapshot: anyObject }),
+    ),
     run: (_call, { node }) => json({ health: node.routing.health(), snapshot: node.snapshot() }),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/bootstrap',
+  route('GET', '/v1/bootstrap', {
     summary: 'How this node has found other nodes, or why it has found none.',
-    answers: {
-      200: {
-        description: 'The result of `node.bootstrap.explain()`.',
-        schema: object({
-          state: joinState,
-          'hint?': text,
-          sources: listOf(anyObject),
-          seeds: listOf(anyObject),
-        }),
-      },
-    },
+    answers: ok(
+      'The result of `node.bootstrap.explain()`.',
+      object({
+        state: joinState,
+        'hint?': text,
+        sources: listOf(anyObject),
+        seeds: listOf(anyObject),
+      }),
+    ),
     run: (_call, { node }) => json(node.bootstrap.explain()),
   }),
-  route({
-    method: 'GET',
-    path: '/v1/health',
+  route('GET', '/v1/health', {
     summary: 'Whether this agent is ready.',
     answers: {
       200: { description: 'The agent is ready.', schema: health },
@@ -79,7 +69,7 @@ export const stateRoutes: readonly Route[] = [
       },
     },
     run: async (_call, { node, cluster, name, state, runtime, startedAt, dataDir, store, whyNotReady }) => {
-      const disk = dataDir === undefined ? undefined : await diskOf(dataDir);
+      const disk = dataDir === undefined ? undefined : await statfs(dataDir).catch(() => undefined);
       const error = whyNotReady() ?? store.error;
       const trouble = error?.code === 'ERR_NOT_READY' ? 'waiting' : error && 'read-only';
       const body = {
@@ -96,25 +86,14 @@ export const stateRoutes: readonly Route[] = [
         twin: cluster.twin,
         version,
         uptime: Math.round((runtime.now() - startedAt) / 1_000),
-        ...(disk && { disk }),
+        disk: disk && { free: disk.bavail * disk.bsize, size: disk.blocks * disk.bsize },
       };
       return json(body, { 'Cache-Control': 'no-store' }, body.status === 'ok' ? 200 : 503);
     },
   }),
-  route({
-    method: 'GET',
-    path: '/v1/live',
+  route('GET', '/v1/live', {
     summary: 'Whether the process answers, ready or not. Needs no token.',
-    answers: { 200: { description: 'It does.', schema: object({ status: { const: 'ok' } }) } },
+    answers: ok('It does.', object({ status: { const: 'ok' } })),
     run: () => json({ status: 'ok' }, { 'Cache-Control': 'no-store' }),
   }),
 ];
-
-async function diskOf(folder: string): Promise<{ free: number; size: number } | undefined> {
-  try {
-    const { bavail, blocks, bsize } = await statfs(folder);
-    return { free: bavail * bsize, size: blocks * bsize };
-  } catch {
-    return undefined;
-  }
-}

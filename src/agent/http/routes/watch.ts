@@ -2,56 +2,16 @@
 // changes have come (long polling).
 
 import { DisgoverError, quote } from '../../../base/errors.js';
-import { jsonText } from '../answer.js';
+import { jsonText, reply } from '../answer.js';
 import { duration, health, integer, text, types, where } from '../query.js';
-import { reply } from '../reply.js';
 import { type Route, route } from '../route.js';
-import {
-  contact,
-  controlFields,
-  healthSchema,
-  listOf,
-  member,
-  text as name,
-  object,
-  office,
-  order,
-} from '../schemas.js';
-import { waited } from '../waited.js';
+import { changes } from '../schemas.js';
 import { ChangeFilter } from '../watch/change-filter.js';
 import { poll } from '../watch/poll.js';
 import { stream } from '../watch/stream.js';
 
-const number = { type: 'integer' };
-const change = {
-  oneOf: [
-    object({
-      number,
-      type: { const: 'all' },
-      members: listOf(member),
-      contacts: listOf(contact),
-      'unhealthy?': listOf(object({ contact, health: healthSchema })),
-      'orders?': listOf(order),
-      'office?': office,
-    }),
-    object({ number, type: { enum: ['member', 'forgotten'] }, member }),
-    object({ number, type: { enum: ['registered', 'ended'] }, contact }),
-    object({
-      number,
-      type: { const: 'control' },
-      control: object(controlFields),
-    }),
-    object({ number, type: { const: 'health' }, contact, 'health?': healthSchema }),
-    object({ number, type: { const: 'order' }, order }),
-    object({ number, type: { const: 'disbanded' }, name }),
-    object({ number, type: { enum: ['appointed', 'dismissed'] }, office }),
-  ],
-};
-
 export const watchRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/watch',
+  route('GET', '/v1/watch', {
     summary:
       'The whole list, then each change: a stream of events, which `Last-Event-ID` resumes. With `wait`, one answer as soon as there are changes.',
     query: {
@@ -66,7 +26,7 @@ export const watchRoutes: readonly Route[] = [
       200: {
         description:
           'In the stream, `id` is the number of a change, `event` its type and `data` the change. With `wait`: use `next` as `after` of the next request.',
-        schema: object({ changes: listOf(change), next: number }),
+        schema: changes,
         otherTypes: ['text/event-stream'],
       },
     },
@@ -81,7 +41,7 @@ export const watchRoutes: readonly Route[] = [
         return reply(null);
       }
       const next = (signal: AbortSignal) => poll({ cluster, runtime }, filter, after, signal);
-      return jsonText(await waited(call, runtime, query.wait ?? 1, next).finally(release));
+      return jsonText(await call.waitFor(runtime, query.wait ?? 1, next).finally(release));
     },
   }),
 ];

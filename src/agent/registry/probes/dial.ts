@@ -10,6 +10,19 @@ import {
 import type { Check, Target } from '../check.js';
 import type { ProbeRules } from './probe-rules.js';
 
+/** What the probe of each kind is given. */
+export interface Attempt {
+  readonly check: Check;
+  readonly target: Target;
+  /** Closes the last connection, and opens one as `dial` does. Its errors fail the probe. */
+  readonly open: (target: Target, protocols?: string[]) => Socket;
+  /** Ends the probe. It passes without a reason. Only the first result counts. */
+  readonly end: (reason?: string, status?: 'warning' | 'critical') => void;
+  readonly fail: (error: unknown) => void;
+  /** Set once the result is known. An error or the timeout then calls this, and fails nothing. */
+  known?: () => void;
+}
+
 /** An error whose message is safe to publish as a reason. */
 export class ProbeFailure extends Error {}
 

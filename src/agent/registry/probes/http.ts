@@ -3,7 +3,7 @@
 import { type IncomingMessage, request } from 'node:http';
 import { unescape as decode } from 'node:querystring';
 import { type Check, httpTargetOf, type Target } from '../check.js';
-import type { Attempt } from './attempt.js';
+import type { Attempt } from './dial.js';
 
 /** A probe stops reading a body after this many bytes. */
 const ANSWER_BYTES = 65_536;

@@ -4,12 +4,11 @@ import { createHash } from 'node:crypto';
 import { endpoint } from '../../../../base/address/host.js';
 import type { RegistrationRecord } from '../../../registry/record.js';
 import { version } from '../../../version.js';
-import { json } from '../../answer.js';
+import { json, type Reply, reply } from '../../answer.js';
 import type { Call } from '../../call.js';
 import type { AddRoute } from '../../dispatch.js';
-import { inTurns, longJson } from '../../long-list.js';
+import { inTurns, jsonField, longJson } from '../../long-list.js';
 import type { HttpParts } from '../../parts.js';
-import { type Reply, reply } from '../../reply.js';
 import { type Catalog, topics } from './catalog.js';
 import { DATACENTER, type Host, hostOf, type Instance, ownInstance } from './instance.js';
 import { noSuchService, recordOf } from './own-records.js';
@@ -44,12 +43,12 @@ export function addAgentReads(add: AddRoute, parts: HttpParts, catalog: () => Ca
 
   add('GET', '/v1/agent/services', (call) => {
     const filter = filterIn(queryOf(call), SAMPLE.service);
-    const write = ({ service }: Instance) => (filter(service) ? entryOf(service.ID, service) : '');
-    return longJson(ownInstances(), write, { around: ['{', '}'] });
+    const write = ({ service }: Instance) => (filter(service) ? jsonField(service.ID, service) : '');
+    return longJson(ownInstances(), write, ['{', '}']);
   });
   add('GET', '/v1/agent/checks', (call) => {
     const filter = filterIn(queryOf(call), SAMPLE_CHECK);
-    return longJson(ownChecks(filter), (check) => entryOf(check.CheckID, check), { around: ['{', '}'] });
+    return longJson(ownChecks(filter), (check) => jsonField(check.CheckID, check), ['{', '}']);
   });
   add('GET', `/v1/agent/service/${NAME}`, async (call) => {
     const [query, id] = [queryOf(call), call.name];
@@ -129,8 +128,6 @@ function read(record: RegistrationRecord, host: Host): Instance | undefined {
   record.contact.forgetParsed();
   return instance;
 }
-
-const entryOf = (key: string, value: object) => `${JSON.stringify(key)}:${JSON.stringify(value)}`;
 
 function localHealthOf(instance: Instance) {
   const Checks = [...maintenanceChecksOf(instance.host), ...checksOf(instance)];

@@ -2,11 +2,10 @@
 // Consul. All other requests are refused with the name of the part.
 
 import { DisgoverError } from '../../../../base/errors.js';
-import { json } from '../../answer.js';
+import { json, reply } from '../../answer.js';
 import type { Call } from '../../call.js';
 import { type AddRoute, METHODS } from '../../dispatch.js';
 import type { HttpParts } from '../../parts.js';
-import { reply } from '../../reply.js';
 import type { Catalog } from './catalog.js';
 import { indexHeaders, indexIn, NAME, nextChange, queryOf } from './request.js';
 

@@ -2,7 +2,7 @@
 
 import { jsonText, textOfJson } from '../../answer.js';
 import type { AddRoute } from '../../dispatch.js';
-import { inTurns, longBytes } from '../../long-list.js';
+import { inTurns, jsonField, longBytes } from '../../long-list.js';
 import type { HttpParts } from '../../parts.js';
 import { AnswerCache } from './answer-cache.js';
 import { type Catalog, topics } from './catalog.js';
@@ -47,12 +47,7 @@ export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => 
     return checks(query, host === undefined ? [] : [host, ...instancesAt(host)]);
   });
   get(`/v1/catalog/node/${NAME}`, topics.node, (query, name) =>
-    nodeWithServices(
-      query,
-      name,
-      '{}',
-      ({ service }) => `${JSON.stringify(service.ID)}:${JSON.stringify(service)}`,
-    ),
+    nodeWithServices(query, name, '{}', ({ service }) => jsonField(service.ID, service)),
   );
   get(`/v1/catalog/node-services/${NAME}`, topics.node, (query, name) =>
     nodeWithServices(query, name, '[]', ({ service }) => JSON.stringify(service)),
@@ -71,8 +66,7 @@ export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => 
         for (const tag of Tags) known.add(tag);
         tags.set(Service, known);
       }
-    const entryOf = (name: string) =>
-      `${JSON.stringify(name)}:${JSON.stringify([...(tags.get(name) ?? [])].sort())}`;
+    const entryOf = (name: string) => jsonField(name, [...(tags.get(name) ?? [])].sort());
     return joined([...tags.keys()].sort(), (names) => names.map(entryOf).join(), '{', '}');
   });
 

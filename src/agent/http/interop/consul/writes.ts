@@ -7,9 +7,9 @@ import type { CheckStatus } from '../../../registry/check.js';
 import type { Report } from '../../../registry/check-state.js';
 import { consulId, defaultCheckId } from '../../../registry/consul-id.js';
 import type { WriteOptions } from '../../../registry/preconditions.js';
+import { reply } from '../../answer.js';
 import type { Call } from '../../call.js';
 import type { AddRoute } from '../../dispatch.js';
-import { reply } from '../../reply.js';
 import { readCheck, statusIn } from './check-definition.js';
 import { Fields } from './fields.js';
 import { contactIdOfService, holdersOf, noSuchService, recordOf } from './own-records.js';
@@ -51,7 +51,7 @@ export function addWrites(add: AddRoute, parts: AgentParts): void {
     if (!isKnown) throw noSuchService(id);
   });
   put('maintenance', (call, query) => {
-    if (!call.caller.mayWrite) throw new DisgoverError('FORBIDDEN', 'needs write');
+    call.checkScope('write');
     return registry.setAgentMaintenance(reasonIn(query));
   });
 
