@@ -12,12 +12,9 @@ import type { Session } from '../net/session/session.js';
 
 export interface ConcurrentJoinsParts {
   readonly alarms: Alarms;
-  /** Resolves when the running address verifications have ended. */
-  readonly checks: () => Promise<void>;
-  /** Resolves when this node has joined. */
-  readonly ownJoin: () => Promise<void>;
-  /** Whether this node still waits for its own seed, and so knows nothing to tell the asker. */
-  readonly awaitsSeed: (asker: EncodedContact) => boolean;
+  readonly routing: { settled(): Promise<void> };
+  /** `Bootstrap` documents these. */
+  readonly bootstrap: { hurry(): Promise<void>; awaitsSeed(asker: EncodedContact): boolean };
 }
 
 /** The longest wait. A dead address must not delay a join, nor make the joiner try its next seed. */
@@ -38,13 +35,13 @@ export class ConcurrentJoins {
   ready({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
     const asker = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, asker.key)) return undefined;
-    const { alarms, checks, ownJoin, awaitsSeed } = this.#parts;
+    const { alarms, routing, bootstrap } = this.#parts;
     const earlier = Array.from(this.#unproved.values(), ({ promise }) => promise);
     if (!session.isProved && !this.#unproved.has(session)) this.#unproved.set(session, withResolvers());
     return new Promise((resolve) => {
       let waits = 1;
       const ring = () => {
-        if (isJoining || waits++ === MAX_WAITS || !awaitsSeed(asker)) resolve();
+        if (isJoining || waits++ === MAX_WAITS || !bootstrap.awaitsSeed(asker)) resolve();
         else alarm = alarms.after(MAX_WAIT_MS, ring);
       };
       let alarm = alarms.after(MAX_WAIT_MS, ring);
@@ -53,8 +50,8 @@ export class ConcurrentJoins {
         resolve();
       };
       // Only the request to a seed lacks `isJoining`. Other joiners must not wait for each other.
-      void Promise.all([...earlier, isJoining || ownJoin()])
-        .then(checks)
+      void Promise.all([...earlier, isJoining || bootstrap.hurry()])
+        .then(() => routing.settled())
         .then(done);
     });
   }

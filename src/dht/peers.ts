@@ -8,20 +8,18 @@ import type { ContactId } from '../base/id/contact-id.js';
 import { compareDistance } from '../base/id/distance.js';
 import type { Key } from '../base/id/key.js';
 import { limits } from '../base/limits.js';
-import type { Alarms } from '../base/runtime/alarms.js';
 import { LazyMap } from '../base/runtime/lazy-map.js';
 import { haveSameAddresses } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { FindNode, Nodes, Pong } from '../base/wire/messages.js';
 import { isBridging } from '../base/wire/reach.js';
 import type { RpcClient } from '../net/rpc/client.js';
-import type { DialTarget } from '../net/session/dial-policy.js';
-import { type DialPolicy, wasNotDialled } from '../net/session/dial-policy.js';
+import { type DialPolicy, type DialTarget, wasNotDialled } from '../net/session/dial-policy.js';
 import type { RateLimiter } from '../net/session/rate-limiter.js';
 import type { Session } from '../net/session/session.js';
 import type { SessionPool } from '../net/session/session-pool.js';
 import type { SeedAnswer } from './bootstrap/join.js';
-import { ConcurrentJoins } from './concurrent-joins.js';
+import { ConcurrentJoins, type ConcurrentJoinsParts } from './concurrent-joins.js';
 import type { LookupRunner } from './lookup/lookup-runner.js';
 import type { QueryStep } from './lookup/run-lookup.js';
 import type { ResolvedOptions } from './options.js';
@@ -38,10 +36,9 @@ const DIAL_BACK = 1.5;
 /** A node that knows fewer nodes may be on an island, so it keeps asking its seeds for neighbours. */
 const ISLAND_NODES = 20;
 
-export interface PeersParts {
+export interface PeersParts extends ConcurrentJoinsParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
-  readonly alarms: Alarms;
   readonly dialPolicy: DialPolicy;
   readonly rateLimiter: RateLimiter;
   readonly pool: SessionPool;
@@ -49,8 +46,7 @@ export interface PeersParts {
   readonly routing: Routing;
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
-  readonly bootstrap: { hurry(): Promise<void>; awaitsSeed(asker: EncodedContact): boolean };
-  readonly selfLookup: { readonly named: readonly EncodedContact[]; hurry(): Promise<void> };
+  readonly selfLookup: { readonly named: readonly EncodedContact[] };
 }
 
 export class Peers {
@@ -61,12 +57,7 @@ export class Peers {
 
   constructor(parts: PeersParts) {
     this.#parts = parts;
-    this.#concurrentJoins = new ConcurrentJoins({
-      alarms: parts.alarms,
-      checks: () => parts.routing.settled(),
-      ownJoin: () => parts.bootstrap.hurry(),
-      awaitsSeed: (asker) => parts.bootstrap.awaitsSeed(asker),
-    });
+    this.#concurrentJoins = new ConcurrentJoins(parts);
   }
 
   /** Offers a peer that dialled us to the table. One that we dialled may refuse us, so must answer first. */
@@ -262,11 +253,6 @@ export class Peers {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
     return self.isDialOnly ? 0 : (nearest?.knowsUsAt ?? 0);
-  }
-
-  /** Resolves when this node knows its neighbours, even if it only dials. Never rejects. */
-  meetNeighbours(): Promise<void> {
-    return this.#parts.selfLookup.hurry();
   }
 
   /** Verifies a few bridges (nodes with a transport that we lack), even if the table has no room for them. */

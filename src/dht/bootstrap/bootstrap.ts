@@ -6,17 +6,13 @@ import type { DisgoverError } from '../../base/errors.js';
 import { joinBytes, utf8 } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Abortable } from '../../base/runtime/abort.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import { shuffled } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
-import type { ResolvedOptions } from '../options.js';
-import type { OwnNode } from '../own-node.js';
+import type { NodeParts } from '../parts.js';
 import type { Peers } from '../peers.js';
-import type { Reports } from '../reports.js';
-import type { Routing } from '../routing/routing.js';
 import { explain } from './explain.js';
 import { Join } from './join.js';
 import type { BootstrapReport, BootstrapView, JoinState } from './report.js';
@@ -25,12 +21,8 @@ import type { SeedOrigin } from './seed-list.js';
 import type { SelfLookup } from './self-lookup.js';
 import { Sources } from './sources.js';
 
-export interface BootstrapParts {
-  readonly options: ResolvedOptions;
-  readonly self: OwnNode;
-  readonly alarms: Alarms;
-  readonly reports: Reports;
-  readonly routing: Routing;
+export interface BootstrapParts
+  extends Pick<NodeParts, 'options' | 'self' | 'alarms' | 'reports' | 'routing'> {
   readonly selfLookup: SelfLookup;
   readonly peers: Peers;
 }

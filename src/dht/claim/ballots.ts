@@ -3,7 +3,6 @@
 // The closest nodes of the routing table are asked without a lookup if they are near enough. Each vote says
 // whether the voter knows closer nodes than the claimant does, and only then does a lookup follow.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { type DisgoverError, isRefused } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
@@ -11,34 +10,24 @@ import { compareDistance } from '../../base/id/distance.js';
 import { type Key, keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
-import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { batchesOf } from '../../base/wire/frames.js';
 import type { Nodes, Reserve, Vote } from '../../base/wire/messages.js';
-import type { NodesQuery, RequestOptions } from '../../net/rpc/client.js';
 import { approach } from '../lookup/converge.js';
 import { likelyHolders } from '../lookup/holders.js';
-import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { SilentNodes } from '../lookup/silent-nodes.js';
+import type { NodeParts } from '../parts.js';
 import type { Reservations } from './reservations.js';
 
-export interface BallotsParts {
-  readonly options: {
-    readonly runtime: Runtime;
-    readonly replicas: number;
-    readonly expected?: number | undefined;
-  };
-  readonly alarms: Alarms;
-  readonly self: { readonly contact: EncodedContact; readonly isDialOnly: boolean };
+export interface BallotsParts
+  extends Pick<NodeParts, 'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner' | 'findNode'> {
   readonly bootstrap: { readonly state: string };
-  readonly routing: { readonly size: number; readonly networkSize: number };
   readonly roundTrip: { readonly deadlineMs: number };
-  readonly lookupRunner: LookupRunner;
   readonly silentNodes: Pick<SilentNodes, 'among'>;
   readonly reservations: Pick<Reservations, 'vote'>;
-  findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }
 
 /** `abstains`: most holders are silent, full, or of an earlier release. */

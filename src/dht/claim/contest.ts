@@ -8,19 +8,16 @@ import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import { jittered } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Extensions } from '../../net/extensions.js';
-import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Copy } from '../contacts/copy.js';
-import type { Finder } from '../lookup/find.js';
-import type { OutOfReach } from '../relay/out-of-reach.js';
-import type { Ballots, BallotsParts } from './ballots.js';
+import type { NodeParts } from '../parts.js';
+import type { Ballots } from './ballots.js';
 import type { Ownerships, Win } from './ownerships.js';
 import { RESERVED_MS } from './reservations.js';
 
-export interface ContestParts extends Pick<BallotsParts, 'options' | 'alarms' | 'roundTrip'> {
-  readonly arbitration: Pick<Arbitration, 'isSet'>;
+export interface ContestParts
+  extends Pick<NodeParts, 'options' | 'alarms' | 'arbitration' | 'finder' | 'outOfReach'> {
+  readonly roundTrip: { readonly deadlineMs: number };
   readonly extensions: Pick<Extensions, 'find'>;
-  readonly finder: Pick<Finder, 'valueOf'>;
-  readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
   readonly claims: { readonly ballots: Ballots; readonly ownerships: Pick<Ownerships, 'checkKey'> };
 }
 

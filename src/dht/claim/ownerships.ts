@@ -6,13 +6,11 @@ import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { type Abortable, abortable, onAbort } from '../../base/runtime/abort.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Contacts } from '../contacts/contacts.js';
+import type { NodeParts } from '../parts.js';
 import type { ExactVersions } from '../registrar/versions.js';
-import type { Reports } from '../reports.js';
 
 export interface ClaimResult<Owner extends Contact = Contact> {
   /** Whether this node hosts the id. */
@@ -23,13 +21,9 @@ export interface ClaimResult<Owner extends Contact = Contact> {
   readonly lost: AbortSignal;
 }
 
-export interface OwnershipsParts {
-  readonly alarms: Alarms;
-  readonly self: { readonly contact: EncodedContact };
+export interface OwnershipsParts
+  extends Pick<NodeParts, 'alarms' | 'self' | 'contacts' | 'reports' | 'admission'> {
   readonly roundTrip: { readonly deadlineMs: number };
-  readonly contacts: Contacts;
-  readonly reports: Pick<Reports, 'events'>;
-  readonly admission: { readonly hasOwners: boolean } | undefined;
   readonly registrar: {
     readonly versions: Pick<ExactVersions, 'next'>;
     register(contact: EncodedContact, options: RegisterOptions, afterStamp: number): Promise<Contact>;

@@ -1,22 +1,15 @@
 // A holder's side of `claim`. It keeps one hidden reservation for an id, until the claimant announces its
 // contact or says that it has given up.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
 import { keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Reserve, Vote } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
-import type { Contacts } from '../contacts/contacts.js';
-import type { Routing } from '../routing/routing.js';
+import type { NodeParts } from '../parts.js';
 
-export interface ReservationsParts {
-  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
-  readonly self: { readonly contact: EncodedContact };
-  readonly contacts: Contacts;
-  readonly routing: Pick<Routing, 'isAmongClosest'>;
+export interface ReservationsParts extends Pick<NodeParts, 'options' | 'self' | 'contacts' | 'routing'> {
   readonly claims: { isClaiming(id: ContactId): boolean };
 }
 

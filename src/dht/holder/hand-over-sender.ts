@@ -3,27 +3,19 @@
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
-import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { batchesOf } from '../../base/wire/frames.js';
 import type { HandedOver } from '../../base/wire/messages.js';
-import type { RpcClient } from '../../net/rpc/client.js';
-import type { Contacts } from '../contacts/contacts.js';
 import { lifetimeMsOf } from '../contacts/copy.js';
-import type { ResolvedOptions } from '../options.js';
-import type { OwnNode } from '../own-node.js';
-import type { Routing } from '../routing/routing.js';
+import type { NodeParts } from '../parts.js';
 import { type Changes, newHoldersOf } from './new-holders.js';
 
-export interface HandOverSenderParts {
-  readonly alarms: Alarms;
-  readonly options: Pick<ResolvedOptions, 'k' | 'replicas' | 'heldBytes' | 'runtime'>;
-  readonly self: Pick<OwnNode, 'contact'>;
-  readonly routing: Pick<Routing, 'closest' | 'known' | 'isAmongClosest'>;
-  readonly contacts: Pick<Contacts, 'held'>;
-  readonly client: Pick<RpcClient, 'findNode'>;
-}
+export type HandOverSenderParts = Pick<
+  NodeParts,
+  'alarms' | 'options' | 'self' | 'routing' | 'contacts' | 'client'
+>;
 
 /** Changes within this time are handled together. Meanwhile the newcomers' addresses get verified. */
 const GATHER_MS = 2_000;

@@ -5,12 +5,8 @@ import { contactIdOfBytes } from '../../base/id/contact-id.js';
 import { isClaimOf } from '../../base/wire/claims.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Claim } from '../../base/wire/messages.js';
-import type { RpcClient } from '../../net/rpc/client.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
 import type { HostChecks } from '../confirm/host-checks.js';
-import type { Contacts } from '../contacts/contacts.js';
-import type { OwnNode } from '../own-node.js';
-import type { Routing } from '../routing/routing.js';
 import { HandOverReceiver } from './hand-over-receiver.js';
 import { HandOverSender, type HandOverSenderParts } from './hand-over-sender.js';
 import { MAYBE_DEAD } from './holder.js';
@@ -18,10 +14,6 @@ import { SetCompletion, type SetCompletionParts } from './set-completion.js';
 
 /** The constructor may use only the parts that `Engine` has already created. */
 export interface HandOverParts extends HandOverSenderParts, SetCompletionParts {
-  readonly self: Pick<OwnNode, 'contact' | 'isDialOnly'>;
-  readonly routing: HandOverSenderParts['routing'] & Pick<Routing, 'isTooFarToHold' | 'size'>;
-  readonly contacts: Pick<Contacts, 'held' | 'registrations' | 'replicas'>;
-  readonly client: Pick<RpcClient, 'ping' | 'findNode'>;
   readonly hostChecks: Pick<HostChecks, 'ask'>;
   readonly pool: Pick<SessionPool, 'get'>;
 }

@@ -5,14 +5,9 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Arbitration } from '../contacts/arbitrate.js';
-import type { Finder } from '../lookup/find.js';
+import type { NodeParts } from '../parts.js';
 
-export interface SetCompletionParts {
-  readonly arbitration: Pick<Arbitration, 'mayMerge'>;
-  readonly contacts: { readonly held: { of(id: ContactId): readonly unknown[] } };
-  readonly finder: Pick<Finder, 'valueOf'>;
-}
+export type SetCompletionParts = Pick<NodeParts, 'arbitration' | 'contacts' | 'finder'>;
 
 /** How many answers the find needs: ours and three others, since some of those may be new holders too. */
 const AGREE = 4;

@@ -10,25 +10,13 @@ import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
-import type { LookupEnd, LookupMove } from './lookup.js';
+import type { Lookup, LookupEnd } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
 
-/** The methods that `Lookup` and `DisjointLookup` share. */
-export interface LookupMachine {
-  next(now: number): LookupMove;
-  asked(peer: LookupPeer, lateAt: number): void;
-  answered(
-    peer: LookupPeer,
-    contacts: Iterable<EncodedContact>,
-    hasTarget?: boolean,
-    all?: readonly EncodedContact[],
-  ): boolean;
-  failed(peer: LookupPeer, wasAsked?: boolean): boolean;
-  /** Only `Lookup` has this method. */
+/** The methods that `Lookup` and `DisjointLookup` share. Only `Lookup` has `again`. */
+export interface LookupMachine
+  extends Pick<Lookup, 'next' | 'asked' | 'answered' | 'failed' | 'requests' | 'answers' | 'closest'> {
   again?(peer: LookupPeer): void;
-  readonly requests: number;
-  readonly answers: number;
-  readonly closest: readonly LookupPeer[];
 }
 
 export interface DriverParts {

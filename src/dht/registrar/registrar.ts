@@ -148,13 +148,13 @@ export class Registrar {
   }
 
   #createRelays(): Relays {
-    const { options, self, contacts, alarms, routing, bridges, client, peers } = this.#node;
+    const { options, self, contacts, alarms, routing, bridges, client, selfLookup } = this.#node;
     const { key } = self.contact;
     return new Relays({
       now: () => options.runtime.now(),
       alarms,
       isNeeded: () => self.isDialOnly && contacts.registrations.size > 0,
-      meetNeighbours: () => peers.meetNeighbours(),
+      meetNeighbours: () => selfLookup.hurry(),
       candidates: () => bridges.aheadOf(routing.closest(key, options.k), key),
       isBridge: (node) => isBridging(self.transportNames, node),
       ping: (relay) => client.ping(relay, relay.idBytes, {}, (_pong, session) => session),

@@ -3,40 +3,28 @@
 
 import { Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Exact } from '../../base/wire/messages.js';
 import { reachOf } from '../../base/wire/reach.js';
 import type { Session } from '../../net/session/session.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
-import type { Contacts } from '../contacts/contacts.js';
 import { exactOf } from '../contacts/copy.js';
-import type { Finder } from '../lookup/find.js';
-import type { LookupRunner } from '../lookup/lookup-runner.js';
-import type { ResolvedOptions } from '../options.js';
-import type { OwnNode } from '../own-node.js';
+import type { NodeParts } from '../parts.js';
 import { announceFor, withdraw } from '../registrar/publish/announce.js';
-import type { Routing } from '../routing/routing.js';
 import { FindsForOthers } from './finds-for-others.js';
 import { Forwarder } from './forwarder.js';
 import { RelayedHosts } from './relayed-hosts.js';
 
-export interface RelayServiceParts {
-  readonly options: Pick<ResolvedOptions, 'runtime'>;
-  readonly self: Pick<OwnNode, 'contact'>;
-  readonly alarms: Alarms;
-  readonly arbitration: Pick<Arbitration, 'decide'>;
-  readonly contacts: Contacts;
-  readonly routing: Pick<Routing, 'isBeyond'>;
-  readonly lookupRunner: LookupRunner;
-  readonly finder: Pick<Finder, 'valueOf'>;
-}
+export type RelayServiceParts = Pick<
+  NodeParts,
+  'options' | 'self' | 'alarms' | 'arbitration' | 'contacts' | 'routing' | 'lookupRunner' | 'finder'
+>;
 
 export class RelayService {
   readonly hosts: RelayedHosts;
   readonly #forwarder: Forwarder;
   readonly finds: FindsForOthers<Exact>;
-  readonly #arbitration: Pick<Arbitration, 'decide'>;
+  readonly #arbitration: Arbitration;
 
   constructor(parts: RelayServiceParts) {
     const { alarms, arbitration, self } = parts;

@@ -1,12 +1,10 @@
 // A holder's side of `watch`. A find may ask for one notice: the holder then names the id as soon as its answer
 // would be another one. Each watcher keeps one PING open, whose PONG carries the notices.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { binaryText } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -15,17 +13,12 @@ import type { Exact, News, Poll, Silence } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 import type { Confirmer } from '../confirm/confirmer.js';
 import type { HostChecks } from '../confirm/host-checks.js';
-import type { Contacts } from '../contacts/contacts.js';
 import { type Copy, hostKeyOf, isYoung } from '../contacts/copy.js';
-import type { Routing } from '../routing/routing.js';
+import type { NodeParts } from '../parts.js';
 
-export interface WatchersParts {
-  readonly options: { readonly runtime: Runtime };
-  readonly alarms: Alarms;
-  readonly contacts: Contacts;
+export interface WatchersParts extends Pick<NodeParts, 'options' | 'alarms' | 'contacts' | 'routing'> {
   readonly confirmer: Pick<Confirmer, 'valueOf'>;
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
-  readonly routing: Pick<Routing, 'isTooFarToHold' | 'get'>;
 }
 
 interface Watcher {

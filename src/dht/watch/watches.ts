@@ -1,32 +1,23 @@
 // `watch` finds an id, and finds it again when one of two holders says that it has changed. Where no holder
 // can say so, it finds the id every few seconds.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { RpcClient } from '../../net/rpc/client.js';
-import type { Contacts } from '../contacts/contacts.js';
-import type { Finder, WatchedValue } from '../lookup/find.js';
+import type { WatchedValue } from '../lookup/find.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
-import type { OutOfReach } from '../relay/out-of-reach.js';
+import type { NodeParts } from '../parts.js';
 import { Listener } from './listener.js';
 import { LEASE_MS, textOf } from './watchers.js';
 
-export interface WatchesParts {
-  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
-  readonly alarms: Alarms;
-  readonly client: Pick<RpcClient, 'poll'>;
-  readonly contacts: Pick<Contacts, 'registrations' | 'doubt'>;
-  readonly finder: Pick<Finder, 'valueOf'>;
-  readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
-  readonly reports: { fault(error: unknown): void };
-}
+export type WatchesParts = Pick<
+  NodeParts,
+  'options' | 'alarms' | 'client' | 'contacts' | 'finder' | 'outOfReach' | 'reports'
+>;
 
 interface Watch {
   readonly id: ContactId;
