@@ -1,6 +1,7 @@
 // Parses seeds and addresses as the application writes them.
 
 import { addressText } from '../../base/address/address-text.js';
+import { checkHost, checkPort } from '../../base/address/host.js';
 import { readHost } from '../../base/address/read-host.js';
 import { checkUrlPath } from '../../base/address/url-path.js';
 import type { Seed } from '../../base/contracts/bootstrap-source.js';
@@ -9,7 +10,9 @@ import { DisgoverError, quote, typeName } from '../../base/errors.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
-import { checkDialable, overSockets } from './dialable.js';
+
+/** Transports whose hosts are IP addresses or DNS names. Other transports have their own host syntax. */
+export const overSockets: ReadonlySet<string> = new Set(['tcp', 'ws']);
 
 const MAX_PORT = 65_535;
 /** URL paths that mean the default path (docs/PROTOCOL.md 2.4). */
@@ -35,6 +38,27 @@ export function resolveSeed(seed: Seed, names: readonly string[]): DialTarget {
  */
 export function parseSeed(seed: Seed, type: string): DialTarget {
   return checkDialable(targetOf(seed, type));
+}
+
+/**
+ * Makes a typo throw at once, so that it is not retried forever.
+ * Returns the target if at least one address is valid. Invalid ones may come from a remote node's contact.
+ * @throws DisgoverError `ERR_BAD_HOST`, `ERR_BAD_PORT`.
+ */
+function checkDialable<Target extends DialTarget>(target: Target): Target {
+  let fault: unknown;
+  for (const { type, host, port } of addressesOf(target)) {
+    if (!overSockets.has(type)) return target;
+    try {
+      checkHost(host);
+      checkPort(port);
+      return target;
+    } catch (thrown) {
+      fault ??= thrown;
+    }
+  }
+  if (fault === undefined) return target;
+  throw fault;
 }
 
 function targetOf(seed: Seed, type: string): DialTarget {

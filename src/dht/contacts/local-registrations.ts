@@ -6,7 +6,6 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Copy } from './copy.js';
-import { EndedRegistrations } from './ended-registrations.js';
 
 /** A registration was added, replaced or ended. */
 export interface Change {
@@ -26,7 +25,10 @@ export class LocalRegistrations {
   readonly #rivals = new Map<ContactId, Copy>();
   // When the holders of the latest announces have answered without a rival.
   readonly #unrivalledAt = new LatestMap<ContactId, number>(limits.unrivalled);
-  readonly #ended: EndedRegistrations;
+  // The change numbers of ended registrations, in ascending order.
+  readonly #ended = new LatestMap<ContactId, number>(limits.endedRemembered);
+  /** Registrations that ended up to this number may be missing from `#ended`. */
+  #forgottenUpTo: number;
   readonly #now: () => number;
   /** Higher than all change numbers of this host's earlier processes. */
   #firstNumber: number;
@@ -38,7 +40,7 @@ export class LocalRegistrations {
   constructor(now: () => number, startedAt = now()) {
     this.#now = now;
     this.#firstNumber = Math.floor(startedAt) * 1_000;
-    this.#ended = new EndedRegistrations(this.#firstNumber);
+    this.#forgottenUpTo = this.#firstNumber;
   }
 
   get size(): number {
@@ -55,9 +57,9 @@ export class LocalRegistrations {
    * change. Returns `undefined` if some are forgotten; the reader must then start again from 0.
    */
   changesAfter(number: number, limit: number): readonly Change[] | undefined {
-    const ended = this.#ended.after(number);
-    if (ended === undefined) return undefined;
-    const changes: Change[] = [...ended];
+    if (number > 0 && number < this.#forgottenUpTo) return undefined;
+    const changes: Change[] = [];
+    for (const [id, at] of this.#ended) if (at > number) changes.push({ id, number: at });
     let left = limit;
     for (const [id, contact] of this.#own) {
       const at = this.#firstNumber + contact.change;
@@ -163,7 +165,8 @@ export class LocalRegistrations {
     this.#rivals.delete(id);
     this.#unrivalledAt.delete(id);
     if (!this.#own.delete(id)) return false;
-    this.#ended.add(id, this.#firstNumber + ++this.#changes);
+    this.#changes++;
+    this.#forgottenUpTo = this.#ended.set(id, this.number) ?? this.#forgottenUpTo;
     this.#notify(id);
     return true;
   }

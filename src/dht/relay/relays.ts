@@ -1,16 +1,16 @@
 // Runs on a node that cannot be dialled, while it has registrations. Keeps sessions open to a few relays near
 // the node's key, which pass PINGs on to the node.
 
+import { compareText } from '../../base/arbiter/text.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import { addressKey } from '../../base/wire/addresses.js';
+import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Session } from '../../net/session/session.js';
-import { relayAddresses } from './relay-addresses.js';
 
 export interface RelaysParts {
   readonly now: () => number;
@@ -213,4 +213,22 @@ export class Relays {
       else this.rest();
     });
   }
+}
+
+/**
+ * One address per relay, covering as many transports as possible. The relays are sorted by id, because a
+ * different order would change the contact and cause a new announce.
+ */
+export function relayAddresses(relays: readonly EncodedContact[]): readonly TransportInfo[] {
+  const types = new Set<string>();
+  const chosen: TransportInfo[] = [];
+  const inOrder = [...relays].sort((a, b) => compareText(a.id, b.id));
+  for (const relay of inOrder.slice(0, limits.addressesInContact)) {
+    const addresses = addressesOf(relay);
+    const address = addresses.find(({ type }) => !types.has(type)) ?? addresses[0];
+    if (address === undefined) continue;
+    types.add(address.type);
+    chosen.push({ ...address, via: relay.id });
+  }
+  return chosen;
 }

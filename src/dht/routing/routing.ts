@@ -9,11 +9,11 @@ import { bucketIndex, compareDistance } from '../../base/id/distance.js';
 import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { jittered } from '../../base/runtime/random.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isWithin, type Reach } from '../../base/wire/reach.js';
-import { AddressOwners } from './address-owners.js';
 import { Filler } from './filler.js';
 import { healthReport, type RoutingHealth } from './health-report.js';
 import { Hints } from './hints.js';
@@ -47,7 +47,8 @@ export class Routing implements CheckedTable {
   readonly #replacements: ReplacementCache;
   readonly #hints: Hints;
   readonly #quarantine = new Quarantine(undefined, limits.nodeQuarantineMs);
-  readonly #owners = new AddressOwners();
+  // The node that answered last at each `addressKey`. It shows a process that restarts with a new id.
+  readonly #owners = new LatestMap<string, { contact: EncodedContact; answeredAt: number }>(limits.residents);
   readonly #checks: NodeChecks;
   readonly #lost: LostNodes;
   readonly #refreshState: RefreshState;
@@ -247,7 +248,10 @@ export class Routing implements CheckedTable {
 
   /** Whether the node was the last to answer at the address, within the last hour. */
   hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
-    return this.#owners.isAt(addressKey(address), contact, this.#parts.runtime.now());
+    const owner = this.#owners.get(addressKey(address));
+    return (
+      owner?.contact.id === contact.id && this.#parts.runtime.now() < owner.answeredAt + limits.registrationMs
+    );
   }
 
   /** Removes the node from the table and checks a replacement. */
@@ -422,8 +426,9 @@ export class Routing implements CheckedTable {
 
   #claimAddress(contact: EncodedContact, address: TransportInfo): void {
     const key = addressKey(address);
-    const former = this.#owners.answered(key, contact, this.#parts.runtime.now());
-    if (former === undefined) return;
+    const former = this.#owners.get(key)?.contact;
+    this.#owners.set(key, { contact, answeredAt: this.#parts.runtime.now() });
+    if (former === undefined || former.id === contact.id) return;
     const entry = this.#table.at(former.key)?.contact ?? former;
     // The previous owner has moved, and the table already has its new address.
     if (!addressesOf(entry).some((other) => addressKey(other) === key)) return;

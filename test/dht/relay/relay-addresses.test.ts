@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { relayAddresses } from '../../../src/dht/relay/relay-addresses.js';
+import { relayAddresses } from '../../../src/dht/relay/relays.js';
 import { encodedOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
 
