@@ -112,7 +112,7 @@ export class Peers {
     bridges.failed(target.id);
     // A dial that was refused locally is not a failure of the node.
     if (wasNotDialled(error)) routing.denied(target);
-    else routing.failed(target.id, target, askedAt);
+    else routing.failed(target, askedAt);
   }
 
   /** Handles a goodbye. A peer with no key and no verified address may forge one, so we ping the node. */

@@ -66,11 +66,8 @@ export class Ballots {
   async run(id: ContactId, deadStamp: number, signal: Abortable): Promise<Outcome> {
     const { options, bootstrap, routing, lookupRunner, reservations } = this.#parts;
     const own = reservations.vote({ id, closer: 0, deadStamp });
-    if (
-      own.verdict !== 'granted' ||
-      (options.expected === 1 && bootstrap.state === 'alone' && routing.size === 0)
-    )
-      return own;
+    const isAlone = options.expected === 1 && bootstrap.state === 'alone' && routing.size === 0;
+    if (own.verdict !== 'granted' || isAlone) return own;
     const target = { id: bytesOfContactId(id) };
     const key = keyOf(target.id);
     const count = Math.max(options.replicas, LEAST_VOTERS);

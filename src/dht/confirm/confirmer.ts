@@ -51,16 +51,11 @@ export class Confirmer {
     const silent: Copy[] = [];
     const unreached: Copy[] = [];
     const open = new Map<Copy, Promise<void>>();
+    const maxAgeMs = needs.isWatched ? Infinity : needs.maxAgeMs;
     const ask = (copy: Copy) => {
-      const word = hostChecks.askWithin(
-        copy,
-        deadline - options.runtime.now(),
-        needs.isWatched ? Infinity : needs.maxAgeMs,
-      );
-      open.set(
-        copy,
-        word.then((answer) => onWord(copy, answer)),
-      );
+      const word = hostChecks.askWithin(copy, deadline - options.runtime.now(), maxAgeMs);
+      const handled = word.then((answer) => onWord(copy, answer));
+      open.set(copy, handled);
     };
     const onWord = (copy: Copy, word: Word) => {
       open.delete(copy);

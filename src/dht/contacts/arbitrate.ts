@@ -132,23 +132,19 @@ export class Arbitration {
 /** Encodes the arbiter's result. Catches errors, since reading it may run a getter or a Proxy trap. */
 function readResult(result: unknown, candidate: EncodedContact): EncodedContact | Refusal {
   try {
-    return encodeResult(result, candidate);
+    if (typeof (result as { then?: unknown } | null | undefined)?.then === 'function') {
+      // An unhandled rejection would end the process.
+      (result as Promise<unknown>).then(undefined, () => {});
+      return new Refusal('ARBITER_BAD_RESULT', 'got a promise: an arbiter decides at once');
+    }
+    if (typeof result !== 'object' || result === null)
+      return new Refusal('ARBITER_BAD_RESULT', `expected a contact, got ${typeName(result)}`);
+    const encoded = EncodedContact.encode(result);
+    if (encoded instanceof Refusal)
+      return new Refusal('ARBITER_BAD_RESULT', `${encoded.code}: ${encoded.detail}`);
+    if (encoded.id !== candidate.id) return new Refusal('ARBITER_BAD_RESULT', 'id changed');
+    return encoded;
   } catch (cause) {
     return new Refusal('ARBITER_BAD_RESULT', `its result cannot be read: ${quoteThrown(cause)}`);
   }
-}
-
-function encodeResult(result: unknown, candidate: EncodedContact): EncodedContact | Refusal {
-  if (typeof (result as { then?: unknown } | null | undefined)?.then === 'function') {
-    // An unhandled rejection would end the process.
-    (result as Promise<unknown>).then(undefined, () => {});
-    return new Refusal('ARBITER_BAD_RESULT', 'got a promise: an arbiter decides at once');
-  }
-  if (typeof result !== 'object' || result === null)
-    return new Refusal('ARBITER_BAD_RESULT', `expected a contact, got ${typeName(result)}`);
-  const encoded = EncodedContact.encode(result);
-  if (encoded instanceof Refusal)
-    return new Refusal('ARBITER_BAD_RESULT', `${encoded.code}: ${encoded.detail}`);
-  if (encoded.id !== candidate.id) return new Refusal('ARBITER_BAD_RESULT', 'id changed');
-  return encoded;
 }

@@ -2,7 +2,6 @@
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Arbitration } from './arbitrate.js';
 
 /** The arbiter compared two contacts with one id, and did not choose the arriving one. */
 export interface Conflict {
@@ -24,25 +23,9 @@ export interface Displacement {
   readonly standing: Contact;
 }
 
-interface ConflictsParts {
-  readonly arbitration: Arbitration;
-  readonly reports: { happened(name: 'conflict', conflict: Conflict): void };
-}
-
-/** The contact that the arbiter keeps. Emits `conflict` when that is not the candidate. */
-export function settle(
-  parts: ConflictsParts,
-  incumbent: EncodedContact | undefined,
-  candidate: EncodedContact,
-) {
-  const standing = parts.arbitration.decide(incumbent, candidate);
-  if (incumbent !== undefined) reportConflict(parts, incumbent, candidate, standing);
-  return standing;
-}
-
 /** Emits `conflict` unless the candidate is the contact that stands. Returns whether it did. */
 export function reportConflict(
-  { reports }: ConflictsParts,
+  { reports }: { readonly reports: { happened(name: 'conflict', conflict: Conflict): void } },
   incumbent: EncodedContact,
   candidate: EncodedContact,
   standing = incumbent,

@@ -97,7 +97,8 @@ export class HeldContacts {
     if (this.#wouldBeEvicted(hosted.contact)) return;
     const first = this.#held.get(id);
     const distance = first?.distance ?? this.#distanceOf(hosted.contact);
-    const kept = listOf(first).map(({ bytes }) => bytes);
+    const kept: Uint8Array[] = [];
+    for (let held = first; held !== undefined; held = held.next) kept.push(held.bytes);
     this.#count(first, -1);
     let next: Held | undefined;
     for (const { contact, until, seenAt, stamp, host, isMerge } of copies.toReversed()) {
@@ -184,12 +185,6 @@ export class HeldContacts {
 
 function isHosted({ isMerge }: Copy): boolean {
   return !isMerge;
-}
-
-function listOf(first: Held | undefined): Held[] {
-  const list: Held[] = [];
-  for (let held = first; held !== undefined; held = held.next) list.push(held);
-  return list;
 }
 
 function copyOf({ bytes, lifetimeSeconds, until, seenAt, stamp, host, isMerge }: Held): Copy {

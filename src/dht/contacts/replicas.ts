@@ -177,10 +177,8 @@ export class Replicas {
     const copies = held.of(id);
     if (copies.every((copy) => copy.host === host)) return;
     const aged = (copy: Copy) => ({ ...copy, seenAt: copy.seenAt - limits.registrationMs });
-    held.set(
-      id,
-      copies.map((copy) => (copy.host === host ? copy : aged(copy))),
-    );
+    const after = copies.map((copy) => (copy.host === host ? copy : aged(copy)));
+    held.set(id, after);
     cache.delete(id);
   }
 
@@ -204,12 +202,8 @@ export class Replicas {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
     const isFromHost = this.#parts.admission !== undefined && isHostOrRelay(contact, sender);
-    return this.#stores.screening.verdictOn(contact, {
-      from: sender.from,
-      isAnnounced: true,
-      isWithdrawal,
-      isFromHost,
-    });
+    const how = { from: sender.from, isAnnounced: true, isWithdrawal, isFromHost };
+    return this.#stores.screening.verdictOn(contact, how);
   }
 
   /** Stores a copy in place of those of its host, and returns the value of its id. */
@@ -223,10 +217,8 @@ export class Replicas {
     const copies = [...before.filter((other) => !(isOwned ? isOf(other, contact) : isReplaced(other))), copy];
     const isFull = copies.filter(({ isMerge }) => !isMerge).length > (isOwned ? 1 : limits.partsOfContact);
     const dropped = isFull ? (values.worstOf(copies) ?? copy) : undefined;
-    this.#store(
-      id,
-      copies.filter((other) => other !== dropped),
-    );
+    const kept = copies.filter((other) => other !== dropped);
+    this.#store(id, kept);
     if (isNew) held.tombstones.forget(id, copy.host);
     if (isNew) cache.delete(id);
     const own = registrations.own(id);

@@ -127,16 +127,8 @@ export class Finder {
       const release = this.#turns.tryAcquire() ?? (await this.#turn(signal, asked.timeoutMs));
       // The default deadline starts with the turn, so a long queue makes no find fail.
       const leftMs = asked.timeoutMs === undefined ? timeoutMs : timeoutMs - (options.runtime.now() - now);
-      return this.#search(id, {
-        wanted,
-        fresh,
-        agree,
-        paths,
-        signal,
-        onBehalf,
-        onAnswer,
-        timeoutMs: leftMs,
-      }).finally(release);
+      const search = { wanted, fresh, agree, paths, signal, onBehalf, onAnswer, timeoutMs: leftMs };
+      return this.#search(id, search).finally(release);
     });
   }
 

@@ -124,7 +124,9 @@ export class ContactBuilder {
   }
 
   #encodeEntity(id: ContactId, input: GivenContact): EncodedContact {
-    const encoded = isPlain(input) && EncodedContact.encodeEntity(id, input);
+    // Other objects are read through their property descriptors.
+    const isPlain = Object.getPrototypeOf(input) === Object.prototype;
+    const encoded = isPlain && EncodedContact.encodeEntity(id, input);
     if (encoded instanceof EncodedContact) return encoded;
     return this.#encode({ ...descriptorsOf(input), ...descriptorsOf({ id, transport: undefined }) });
   }
@@ -150,9 +152,4 @@ function haveSame(
   { contact: b }: EncodedContact,
 ): boolean {
   return fields.every((name) => isSameJson(a[name] ?? null, b[name] ?? null));
-}
-
-/** Whether the object can be encoded directly. Other objects are read through their property descriptors. */
-function isPlain(input: object): boolean {
-  return Object.getPrototypeOf(input) === Object.prototype;
 }

@@ -2,14 +2,13 @@
 // built. A contact names its relays, so it needs a new version when they change. A signed contact needs one
 // for each republish, since holders treat a second announce of one version as a replay.
 
-import type { Contact } from '../../base/contracts/contact.js';
 import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { ANNOUNCED_AT_ONCE, batchesOf } from '../../base/wire/frames.js';
-import { canonicalJson, copyOfJson } from '../../base/wire/json.js';
+import { copyOfJson, isSameJson } from '../../base/wire/json.js';
 import { LIFETIME_BYTES, STAMP_BYTES } from '../../base/wire/messages.js';
 import type { Relays } from '../relay/relays.js';
 import type { ContactBuilder } from './contact-builder.js';
@@ -63,7 +62,8 @@ export class RelayedEntities {
     const [own, current] = [registrations.own(id), registrations.current(id)];
     const transport = this.#relays.addresses;
     if (own === undefined || current === undefined || transport.length === 0) return false;
-    const isStale = !isAt(own, transport) || (this.#announced.has(own) && this.#isEcho(own));
+    const isStale =
+      !isSameJson(own.contact.transport, transport) || (this.#announced.has(own) && this.#isEcho(own));
     const isOutdated = isStale && (this.#parts.admission === undefined || current === own);
     own.forgetParsed(); // saves memory with many registrations
     return isOutdated;
@@ -82,7 +82,7 @@ export class RelayedEntities {
       : []) {
       const renewed = this.#builder.fill(copyOfJson(fields), current);
       const winner = arbitration.decide(own, renewed);
-      if (winner.equals(own) || !isAt(winner, this.#relays.addresses)) continue;
+      if (winner.equals(own) || !isSameJson(winner.contact.transport, this.#relays.addresses)) continue;
       // The new version keeps its place in the order of registration.
       contacts.register(renewed).stamp = own.stamp;
       return;
@@ -121,8 +121,4 @@ export class RelayedEntities {
     const verdict = admission?.ask(own, how);
     return verdict !== undefined && !(verdict instanceof Refusal) && verdict.isEcho === true;
   }
-}
-
-function isAt(contact: EncodedContact, transport: Contact['transport']): boolean {
-  return canonicalJson(contact.contact.transport ?? null) === canonicalJson(transport ?? null);
 }

@@ -44,23 +44,16 @@ export class RelayedHosts {
     return true;
   }
 
-  /**
-   * Routes the id to the session if this relay serves the contact. The latest host of an id wins. Returns
-   * whether the id is routed to the session.
-   */
-  add(contact: EncodedContact, session: Session): boolean {
+  /** Routes the id to the session if this relay serves the contact. The latest host of an id wins. */
+  add(contact: EncodedContact, session: Session): void {
     const { id } = contact;
-    if (!this.serves(contact, session)) {
-      this.remove(id, session);
-      return false;
-    }
+    if (!this.serves(contact, session)) return void this.remove(id, session);
     const ids = this.#ids.get(session) ?? new Set();
-    if (!ids.has(id) && ids.size >= limits.relayedIdsPerSession) return false;
+    if (!ids.has(id) && ids.size >= limits.relayedIdsPerSession) return;
     if (!ids.has(id)) this.#drop(id);
     this.#ids.set(session, ids.add(id));
     this.#hosts.set(id, { session, contact });
     if (this.#hosts.size > limits.relayedIds) this.#dropOne();
-    return true;
   }
 
   get(id: ContactId): RelayedHost | undefined {
@@ -95,12 +88,7 @@ export class RelayedHosts {
     return this.#ask(host, id, asker, question);
   }
 
-  async #ask(
-    host: Session,
-    id: ContactId,
-    asker: Session | undefined,
-    question?: Question,
-  ): Promise<HostAnswer> {
+  async #ask(host: Session, id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> {
     if (asker !== undefined) this.#count(asker, 1);
     try {
       const make = (requestId: number) =>

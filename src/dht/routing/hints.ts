@@ -33,8 +33,9 @@ const NO_UINT32 = new Uint32Array(0);
 const NO_UINT8 = new Uint8Array(0);
 
 export class Hints {
-  readonly #maxSize: number;
-  // Grows up to `#maxSize`.
+  /** The number of hints that fit into the budget. */
+  readonly maxSize: number;
+  // Grows up to `maxSize`.
   #capacity = 0;
   #bits = 1;
   #cells = NO_INT32;
@@ -57,16 +58,11 @@ export class Hints {
   /** `bytes` is the total budget. If it is too small for one hint, none is kept. */
   constructor(bytes: number) {
     const forHints = bytes - 4 * SHARES - 2 * CELL_BYTES;
-    this.#maxSize = Math.max(0, Math.floor(forHints / (HINT_BYTES + CELL_BYTES / CELL_MEAN)));
+    this.maxSize = Math.max(0, Math.floor(forHints / (HINT_BYTES + CELL_BYTES / CELL_MEAN)));
   }
 
   get size(): number {
     return this.#size;
-  }
-
-  /** The number of hints that fit into the budget. */
-  get maxSize(): number {
-    return this.#maxSize;
   }
 
   /** The current size of the arrays. */
@@ -130,7 +126,7 @@ export class Hints {
 
   #put(contact: EncodedContact, referrer: Key | undefined, now: number): void {
     const { bytes, key } = contact;
-    if (bytes.length > CONTACT_BYTES || this.#maxSize === 0) return;
+    if (bytes.length > CONTACT_BYTES || this.maxSize === 0) return;
     const high = prefixOf(key);
     const low = lowOf(key);
     const seconds = Math.floor(now / 1_000);
@@ -162,12 +158,12 @@ export class Hints {
   }
 
   get #maxPerShare(): number {
-    return Math.max(MIN_SHARE, this.#maxSize / SHARE_OF_ALL);
+    return Math.max(MIN_SHARE, this.maxSize / SHARE_OF_ALL);
   }
 
   /** Frees a slot by growing the arrays or by evicting a hint. Returns false if neither is possible. */
   #makeRoomFor(high: number, isUnverified: boolean, seconds: number): boolean {
-    if (this.#free === NONE && this.#capacity < this.#maxSize) this.#grow();
+    if (this.#free === NONE && this.#capacity < this.maxSize) this.#grow();
     const cell = this.#cellOf(high);
     if (this.#countIn(cell) >= MAX_CELL && !this.#evictFrom(cell, isUnverified, seconds)) return false;
     if (this.#free !== NONE) return true;
@@ -249,7 +245,7 @@ export class Hints {
   /** Doubles the capacity and redistributes the hints over the cells. */
   #grow(): void {
     const before = this.#capacity;
-    this.#capacity = Math.min(this.#maxSize, Math.max(FIRST_CAPACITY, 2 * before));
+    this.#capacity = Math.min(this.maxSize, Math.max(FIRST_CAPACITY, 2 * before));
     this.#high = grown(this.#high, new Uint32Array(this.#capacity));
     this.#low = grown(this.#low, new Uint32Array(this.#capacity));
     this.#seenAt = grown(this.#seenAt, new Uint32Array(this.#capacity));

@@ -54,13 +54,9 @@ export class NodeChecks {
     this.#entries.add(contact);
   }
 
-  /** Whether a check of the contact's address is queued or running. */
-  isClaimPending(contact: EncodedContact): boolean {
-    return this.#claims.pending(contact) !== undefined;
-  }
-
   /** Queues a check of the contact's address; see `Verifier.add`. Resolves to the error if it fails. */
   addClaim(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
+    // The node may dial back to verify us while our own check is pending.
     return this.#claims.pending(contact) ?? this.#claims.add(contact, isAtAsker);
   }
 

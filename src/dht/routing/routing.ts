@@ -135,9 +135,7 @@ export class Routing implements CheckedTable {
     if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     const isKnown = this.known(contact)?.equals(contact) && this.#isFresh(contact);
     const hasToWait = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
-    // The node may dial back to verify us while our own check is pending.
-    if (!isKnown && !hasToWait && !this.#checks.isClaimPending(contact))
-      this.#checks.addClaim(contact, isAtAsker);
+    if (!isKnown && !hasToWait) this.#checks.addClaim(contact, isAtAsker);
   }
 
   /**
@@ -209,16 +207,11 @@ export class Routing implements CheckedTable {
    * Records that a node did not answer at the address in `asked`. Its table entry counts the failure only if
    * it has that address. A request sent (`askedAt`) before the entry's last failure does not count again.
    */
-  failed(
-    id: ContactId,
-    asked: EncodedContact | undefined = this.get(id),
-    askedAt = this.#parts.runtime.now(),
-  ): void {
+  failed(asked: EncodedContact, askedAt = this.#parts.runtime.now()): void {
     if (this.#isClosed) return;
     const now = this.#parts.runtime.now();
     this.#failedAt = now;
-    this.#quarantine.strike(id, now, asked);
-    if (asked === undefined) return;
+    this.#quarantine.strike(asked.id, now, asked);
     this.#hints.forget(asked.key);
     const entry = this.#table.at(asked.key);
     if (entry === undefined || this.isElsewhere(asked)) return;
@@ -229,7 +222,7 @@ export class Routing implements CheckedTable {
     if (entry.failures < MAX_FAILURES) this.#checks.add(entry.contact);
     else {
       this.#lost.add(entry.contact);
-      this.remove(id);
+      this.remove(asked.id);
       this.#checkOldest(entry);
     }
   }

@@ -4,7 +4,7 @@ import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { RateLimit } from '../../base/runtime/rate-limit.js';
-import { withResolvers } from '../../base/runtime/with-resolvers.js';
+import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers.js';
 import { addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
@@ -17,13 +17,11 @@ export interface VerifierParts {
   readonly check: (contact: EncodedContact) => Promise<unknown>;
 }
 
-interface Check {
+interface Check extends Resolvers<unknown> {
   readonly key: string;
   readonly contact: EncodedContact;
   /** Whether the address is on the machine that dialled us. If so, the check is not rate-limited. */
   readonly isAtAsker: boolean;
-  readonly done: Promise<unknown>;
-  readonly end: (outcome?: unknown) => void;
 }
 
 export class Verifier {
@@ -47,7 +45,7 @@ export class Verifier {
   pending(contact: EncodedContact): Promise<unknown> | undefined {
     const key = keyOf(contact);
     const check = this.#queue.get(key) ?? [...this.#inFlight].find((other) => other.key === key);
-    return check?.done;
+    return check?.promise;
   }
 
   /**
@@ -57,28 +55,28 @@ export class Verifier {
   add(contact: EncodedContact, isAtAsker = false): Promise<unknown> | undefined {
     const key = keyOf(contact);
     const waiting = this.#queue.get(key);
-    if (waiting !== undefined) return waiting.done;
+    if (waiting !== undefined) return waiting.promise;
     if (this.#queue.size >= limits.verifications) return undefined;
-    const { promise: done, resolve: end } = withResolvers<unknown>();
-    this.#queue.set(key, { key, contact, isAtAsker, done, end });
+    const check = { key, contact, isAtAsker, ...withResolvers<unknown>() };
+    this.#queue.set(key, check);
     this.#run();
-    return done;
+    return check.promise;
   }
 
   /** Cancels the contact's queued check. */
   drop(contact: EncodedContact): void {
     const key = keyOf(contact);
-    this.#queue.get(key)?.end();
+    this.#queue.get(key)?.resolve(undefined);
     this.#queue.delete(key);
   }
 
   /** Resolves when the checks that are queued or running now have ended. */
   async settled(): Promise<void> {
-    await Promise.all([...this.#queue.values(), ...this.#inFlight].map(({ done }) => done));
+    await Promise.all([...this.#queue.values(), ...this.#inFlight].map(({ promise }) => promise));
   }
 
   close(): void {
-    for (const { end } of this.#queue.values()) end(undefined);
+    for (const { resolve } of this.#queue.values()) resolve(undefined);
     this.#queue.clear();
     this.#alarm?.cancel();
   }
@@ -87,7 +85,7 @@ export class Verifier {
     this.#inFlight.add(check);
     const outcome = await this.#parts.check(check.contact);
     this.#inFlight.delete(check);
-    check.end(outcome);
+    check.resolve(outcome);
     this.#run();
   }
 

@@ -27,10 +27,10 @@ interface Watcher {
   readonly ids: Set<ContactId>;
   readonly changed: Set<ContactId>;
   /** The last answer, and the number of its poll. A repeated poll gets these ids again. */
-  last: { readonly number: number; readonly ids: readonly ContactId[] } | undefined;
+  last?: { readonly number: number; readonly ids: readonly ContactId[] };
   heardAt: number;
   /** Answers the open poll. */
-  wake: (() => void) | undefined;
+  wake?: () => void;
 }
 
 interface Watched {
@@ -39,7 +39,7 @@ interface Watched {
   /** The contents of the copies when the first watcher asked. */
   readonly copies: string;
   /** The value that the watchers were told, once the first answer is sent. */
-  told: string | undefined;
+  told?: string;
 }
 
 /** A poll without news is answered after this time. The hosts of watched ids are pinged as often. */
@@ -77,21 +77,13 @@ export class Watchers {
         : known.ids.size + known.changed.size >= limits.watches;
     if (isFull || this.#size >= limits.watchedForOthers) return 0;
     const lease = 1 + Math.floor(randomFraction(runtime) * (2 ** 32 - 1));
-    const watcher = known ?? {
-      lease,
-      ids: new Set(),
-      changed: new Set(),
-      last: undefined,
-      heardAt: 0,
-      wake: undefined,
-    };
+    const watcher: Watcher = known ?? { lease, ids: new Set(), changed: new Set(), heardAt: 0 };
     watcher.heardAt = runtime.now();
     this.#watchers.set(node, watcher);
     const watched = this.#watched.get(id) ?? {
       key: keyOfId(id),
       watchers: new Set(),
       copies: this.#copiesOf(id),
-      told: undefined,
     };
     this.#watched.set(id, watched);
     if (!watcher.ids.has(id)) this.#size++;

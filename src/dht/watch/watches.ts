@@ -24,13 +24,13 @@ interface Watch {
   /** Wakes each loop of the application. */
   readonly readers: Set<() => void>;
   readonly stop: AbortScope;
-  value: WatchedValue | undefined;
+  value?: WatchedValue;
   /** Whether the value is this node's registration. */
   isOwn?: boolean;
   listeners: readonly Listener[];
   /** `finding`: a notice may be about an answer that the running find has used. */
   state: 'due' | 'finding' | 'current';
-  wake: (() => void) | undefined;
+  wake?: () => void;
 }
 
 type Answered = Extract<QueryStep, { type: 'answered' }>;
@@ -102,16 +102,7 @@ export class Watches {
 
   #begin(id: ContactId): Watch {
     if (this.size >= limits.watches) throw new DisgoverError('BUSY', `${limits.watches} ids are watched`);
-    const stop = new AbortScope();
-    const watch: Watch = {
-      id,
-      readers: new Set(),
-      stop,
-      value: undefined,
-      listeners: [],
-      state: 'due',
-      wake: undefined,
-    };
+    const watch: Watch = { id, readers: new Set(), stop: new AbortScope(), listeners: [], state: 'due' };
     this.#watches.set(id, watch);
     this.#forgetRegistrations ??= this.#parts.contacts.registrations.onChange((change) =>
       this.#onChange(change.id),

@@ -108,9 +108,11 @@ describe('RelayedHosts', () => {
   it('ignore an announce that another relay of the host has forwarded', () => {
     const hosts = new RelayedHosts(relayId);
     const [host, relay] = [silentSession(), silentSession(encodedNodeOf('other'))];
-    expect(hosts.add(relayed('thing'), relay)).to.equal(false);
-    expect(hosts.add(relayed('thing'), host)).to.equal(true);
-    expect(hosts.add(relayed('thing'), relay)).to.equal(false);
+    hosts.add(relayed('thing'), relay);
+    expect(hosts.size).to.equal(0);
+    hosts.add(relayed('thing'), host);
+    hosts.add(relayed('thing'), relay);
+    expect(hosts.get(thing)?.session).to.equal(host);
     hosts.forget(relay);
     expect(hosts.ping(thing)).to.be.a('promise');
     expect(host.asked).to.have.length(1);

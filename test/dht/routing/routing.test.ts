@@ -78,7 +78,7 @@ class Table {
     try {
       return await this.pings.ping(contact);
     } catch (error) {
-      this.routing.failed(contact.id);
+      this.routing.failed(contact);
       throw error;
     }
   };
@@ -130,7 +130,7 @@ describe('Routing', () => {
     it('ends its quarantine', () => {
       const table = new Table();
       const contact = encodedNodeOf('a');
-      table.routing.failed(contact.id);
+      table.routing.failed(contact);
       expect(table.routing.isQuarantined(contact.id)).to.equal(true);
       table.add(contact);
       expect(table.routing.isQuarantined(contact.id)).to.equal(false);
@@ -189,7 +189,7 @@ describe('Routing', () => {
       const table = new Table();
       const [a, b] = [encodedNodeOf('a'), encodedNodeOf('b')];
       table.add(a, b);
-      table.routing.failed(a.id);
+      table.routing.failed(a);
       expect(table.routing.closest(a.key, 2)).to.deep.equal([b]);
       await table.settle();
       expect(table.pings.pinged).to.deep.equal([a]);
@@ -201,7 +201,7 @@ describe('Routing', () => {
       const a = encodedNodeOf('a');
       table.add(a);
       table.pings.dead.add(a.id);
-      table.routing.failed(a.id);
+      table.routing.failed(a);
       await table.settle();
       expect(table.removed).to.deep.equal([a.id]);
       expect(table.routing.size).to.equal(0);
@@ -214,7 +214,7 @@ describe('Routing', () => {
       table.add(a);
       const askedAt = table.runtime.now();
       await table.settle(500);
-      for (let i = 0; i < 3; i++) table.routing.failed(a.id, a, askedAt);
+      for (let i = 0; i < 3; i++) table.routing.failed(a, askedAt);
       await table.settle();
       expect([table.removed, table.pings.pinged]).to.deep.equal([[], [a]]);
     });
@@ -232,15 +232,16 @@ describe('Routing', () => {
       const table = new Table();
       const a = encodedNodeOf('a');
       table.add(a);
-      table.routing.failed(a.id);
+      table.routing.failed(a);
       expect(table.routing.start(a.key, 3)).to.deep.equal([a]);
       expect(table.routing.closest(a.key, 3)).to.deep.equal([]);
     });
 
     it('is quarantined for 5 seconds although it was not in the table', async () => {
       const table = new Table();
-      const { id } = encodedNodeOf('a');
-      table.routing.failed(id);
+      const node = encodedNodeOf('a');
+      const { id } = node;
+      table.routing.failed(node);
       expect(table.routing.isQuarantined(id)).to.equal(true);
       await table.settle(limits.quarantineFirstMs);
       expect(table.routing.isQuarantined(id)).to.equal(false);
@@ -250,10 +251,10 @@ describe('Routing', () => {
   context('when a node was lost', () => {
     const lose = async (table: Table, ...nodes: EncodedContact[]) => {
       table.add(...nodes);
-      for (const { id } of nodes) {
-        table.pings.dead.add(id);
-        table.addressPings.dead.add(id);
-        table.routing.failed(id);
+      for (const node of nodes) {
+        table.pings.dead.add(node.id);
+        table.addressPings.dead.add(node.id);
+        table.routing.failed(node);
       }
       await table.settle(2_000);
     };
@@ -286,11 +287,11 @@ describe('Routing', () => {
 
     it('lets lookups ask it after 15 seconds, however often it has failed', async () => {
       const { routing, runtime } = new Table();
-      const { id } = encodedNodeOf('a');
+      const node = encodedNodeOf('a');
       for (let i = 0; i < 8; i++) {
-        routing.failed(id);
+        routing.failed(node);
         await runtime.advance(15_000);
-        expect(routing.isQuarantined(id)).to.equal(false);
+        expect(routing.isQuarantined(node.id)).to.equal(false);
       }
     });
   });
@@ -299,7 +300,7 @@ describe('Routing', () => {
     const table = new Table();
     table.add(encodedNodeOf('a'));
     expect(table.routing.isCalm).to.equal(true);
-    table.routing.failed(encodedNodeOf('a').id);
+    table.routing.failed(encodedNodeOf('a'));
     expect(table.routing.isCalm).to.equal(false);
     await table.settle(5 * MINUTE);
     expect(table.routing.isCalm).to.equal(true);
@@ -329,7 +330,7 @@ describe('Routing', () => {
       const { table, a, d } = await setUp();
       table.pings.dead.add(a.id);
       table.add(d);
-      table.routing.failed(a.id);
+      table.routing.failed(a);
       await table.settle();
       // One failure is not enough: it was asked again.
       expect(table.pings.pinged).to.deep.equal([a]);
@@ -343,7 +344,7 @@ describe('Routing', () => {
       const { table, a, b, d, e } = await setUp();
       for (const { id } of [a, b]) table.pings.dead.add(id);
       table.add(d, e);
-      table.routing.failed(a.id);
+      table.routing.failed(a);
       await table.settle();
       expect([...table.routing.contacts()]).to.include.members([d, e]);
       expect([...table.routing.contacts()]).not.to.include(b);
@@ -363,7 +364,7 @@ describe('Routing', () => {
       await table.settle();
       expect(table.addressPings.pinged).to.deep.equal([]);
       // So many are to be checked that the next is not asked for the place.
-      for (const { id } of near) table.routing.failed(id);
+      for (const node of near) table.routing.failed(node);
       table.routing.unreachable(first.id);
       table.routing.verify(waiting);
       await table.settle();
@@ -564,7 +565,7 @@ describe('Routing', () => {
       expect(called(table, contact)).to.equal(false);
       expect(called(table, elsewhere('b'))).to.equal(true);
       await table.settle(2 * MINUTE);
-      table.routing.failed(contact.id);
+      table.routing.failed(contact);
       expect(called(table, contact)).to.equal(true);
     });
   });
@@ -666,7 +667,7 @@ describe('Routing', () => {
     it('leaves out a node that did not answer, though others name it again', () => {
       const { routing } = setUp();
       const [first] = closestNamed as [EncodedContact];
-      routing.failed(first.id, first);
+      routing.failed(first);
       expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
       routing.heard([first], referrer);
       expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
@@ -685,7 +686,7 @@ describe('Routing', () => {
         const table = setUp();
         const { routing } = table;
         const [gone] = closestNamed as [EncodedContact];
-        if (when !== '') routing.failed(gone.id, gone);
+        if (when !== '') routing.failed(gone);
         routing.left(gone);
         await table.settle(limits.goodbyeMs - 1);
         routing.heard([gone], referrer);
@@ -721,7 +722,7 @@ describe('Routing', () => {
       table.routing.close();
       table.add(encodedNodeOf('b'));
       table.routing.verify(encodedNodeOf('c'));
-      table.routing.failed(encodedNodeOf('a').id);
+      table.routing.failed(encodedNodeOf('a'));
       expect(table.routing.size).to.equal(1);
       expect(table.runtime.pendingTimers).to.equal(0);
     });
@@ -734,7 +735,7 @@ describe('Routing', () => {
       fillBucket(table.routing, own, 252, 1);
       table.routing.lookedUp(far[0]?.key as Key);
       await table.settle(1_000);
-      table.routing.failed(far[0]?.id as EncodedContact['id']);
+      table.routing.failed(far[0] as EncodedContact);
       expect(table.routing.health()).to.deep.equal({
         size: 3,
         doubtful: 1,
@@ -755,7 +756,7 @@ describe('Routing', () => {
     const table = new Table();
     const a = encodedNodeOf('a');
     table.add(a);
-    table.routing.failed(encodedNodeOf('b').id);
+    table.routing.failed(encodedNodeOf('b'));
     expect([...table.routing.contacts()]).to.deep.equal([a]);
     expect(table.routing.sizes()).to.deep.equal({
       table: 1,
