@@ -9,11 +9,11 @@ import { bucketIndex, compareDistance } from '../../base/id/distance.js';
 import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { jittered } from '../../base/runtime/random.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isWithin, type Reach } from '../../base/wire/reach.js';
-import { AddressOwners } from './address-owners.js';
 import { Filler } from './filler.js';
 import { healthReport, type RoutingHealth } from './health-report.js';
 import { Hints } from './hints.js';
@@ -47,7 +47,8 @@ export class Routing implements CheckedTable {
   readonly #replacements: ReplacementCache;
   readonly #hints: Hints;
   readonly #quarantine = new Quarantine(undefined, limits.nodeQuarantineMs);
-  readonly #owners = new AddressOwners();
+  // The node that answered last at each `addressKey`. It shows a process that restarts with a new id.
+  readonly #owners = new LatestMap<string, { contact: EncodedContact; answeredAt: number }>(limits.residents);
   readonly #checks: NodeChecks;
   readonly #lost: LostNodes;
   readonly #refreshState: RefreshState;
@@ -134,9 +135,7 @@ export class Routing implements CheckedTable {
     if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     const isKnown = this.known(contact)?.equals(contact) && this.#isFresh(contact);
     const hasToWait = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
-    // The node may dial back to verify us while our own check is pending.
-    if (!isKnown && !hasToWait && !this.#checks.isClaimPending(contact))
-      this.#checks.addClaim(contact, isAtAsker);
+    if (!isKnown && !hasToWait) this.#checks.addClaim(contact, isAtAsker);
   }
 
   /**
@@ -208,16 +207,11 @@ export class Routing implements CheckedTable {
    * Records that a node did not answer at the address in `asked`. Its table entry counts the failure only if
    * it has that address. A request sent (`askedAt`) before the entry's last failure does not count again.
    */
-  failed(
-    id: ContactId,
-    asked: EncodedContact | undefined = this.get(id),
-    askedAt = this.#parts.runtime.now(),
-  ): void {
+  failed(asked: EncodedContact, askedAt = this.#parts.runtime.now()): void {
     if (this.#isClosed) return;
     const now = this.#parts.runtime.now();
     this.#failedAt = now;
-    this.#quarantine.strike(id, now, asked);
-    if (asked === undefined) return;
+    this.#quarantine.strike(asked.id, now, asked);
     this.#hints.forget(asked.key);
     const entry = this.#table.at(asked.key);
     if (entry === undefined || this.isElsewhere(asked)) return;
@@ -228,7 +222,7 @@ export class Routing implements CheckedTable {
     if (entry.failures < MAX_FAILURES) this.#checks.add(entry.contact);
     else {
       this.#lost.add(entry.contact);
-      this.remove(id);
+      this.remove(asked.id);
       this.#checkOldest(entry);
     }
   }
@@ -247,7 +241,10 @@ export class Routing implements CheckedTable {
 
   /** Whether the node was the last to answer at the address, within the last hour. */
   hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
-    return this.#owners.isAt(addressKey(address), contact, this.#parts.runtime.now());
+    const owner = this.#owners.get(addressKey(address));
+    return (
+      owner?.contact.id === contact.id && this.#parts.runtime.now() < owner.answeredAt + limits.registrationMs
+    );
   }
 
   /** Removes the node from the table and checks a replacement. */
@@ -422,8 +419,9 @@ export class Routing implements CheckedTable {
 
   #claimAddress(contact: EncodedContact, address: TransportInfo): void {
     const key = addressKey(address);
-    const former = this.#owners.answered(key, contact, this.#parts.runtime.now());
-    if (former === undefined) return;
+    const former = this.#owners.get(key)?.contact;
+    this.#owners.set(key, { contact, answeredAt: this.#parts.runtime.now() });
+    if (former === undefined || former.id === contact.id) return;
     const entry = this.#table.at(former.key)?.contact ?? former;
     // The previous owner has moved, and the table already has its new address.
     if (!addressesOf(entry).some((other) => addressKey(other) === key)) return;

@@ -1,12 +1,10 @@
 // A holder's side of `watch`. A find may ask for one notice: the holder then names the id as soon as its answer
 // would be another one. Each watcher keeps one PING open, whose PONG carries the notices.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { binaryText } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -15,17 +13,12 @@ import type { Exact, News, Poll, Silence } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 import type { Confirmer } from '../confirm/confirmer.js';
 import type { HostChecks } from '../confirm/host-checks.js';
-import type { Contacts } from '../contacts/contacts.js';
 import { type Copy, hostKeyOf, isYoung } from '../contacts/copy.js';
-import type { Routing } from '../routing/routing.js';
+import type { NodeParts } from '../parts.js';
 
-export interface WatchersParts {
-  readonly options: { readonly runtime: Runtime };
-  readonly alarms: Alarms;
-  readonly contacts: Contacts;
+export interface WatchersParts extends Pick<NodeParts, 'options' | 'alarms' | 'contacts' | 'routing'> {
   readonly confirmer: Pick<Confirmer, 'valueOf'>;
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
-  readonly routing: Pick<Routing, 'isTooFarToHold' | 'get'>;
 }
 
 interface Watcher {
@@ -34,10 +27,10 @@ interface Watcher {
   readonly ids: Set<ContactId>;
   readonly changed: Set<ContactId>;
   /** The last answer, and the number of its poll. A repeated poll gets these ids again. */
-  last: { readonly number: number; readonly ids: readonly ContactId[] } | undefined;
+  last?: { readonly number: number; readonly ids: readonly ContactId[] };
   heardAt: number;
   /** Answers the open poll. */
-  wake: (() => void) | undefined;
+  wake?: () => void;
 }
 
 interface Watched {
@@ -46,7 +39,7 @@ interface Watched {
   /** The contents of the copies when the first watcher asked. */
   readonly copies: string;
   /** The value that the watchers were told, once the first answer is sent. */
-  told: string | undefined;
+  told?: string;
 }
 
 /** A poll without news is answered after this time. The hosts of watched ids are pinged as often. */
@@ -84,21 +77,13 @@ export class Watchers {
         : known.ids.size + known.changed.size >= limits.watches;
     if (isFull || this.#size >= limits.watchedForOthers) return 0;
     const lease = 1 + Math.floor(randomFraction(runtime) * (2 ** 32 - 1));
-    const watcher = known ?? {
-      lease,
-      ids: new Set(),
-      changed: new Set(),
-      last: undefined,
-      heardAt: 0,
-      wake: undefined,
-    };
+    const watcher: Watcher = known ?? { lease, ids: new Set(), changed: new Set(), heardAt: 0 };
     watcher.heardAt = runtime.now();
     this.#watchers.set(node, watcher);
     const watched = this.#watched.get(id) ?? {
       key: keyOfId(id),
       watchers: new Set(),
       copies: this.#copiesOf(id),
-      told: undefined,
     };
     this.#watched.set(id, watched);
     if (!watcher.ids.has(id)) this.#size++;
