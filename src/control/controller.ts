@@ -150,8 +150,7 @@ class StoredController implements Controller {
       isHeld: () => !isArranged(log.decided) || (host.isCutOff() && log.decided.members.size > 2),
       onFault: (error) => this.#onFault(error),
     });
-    const rolesOf = (node: string) => host.guests().find(({ id }) => id === node)?.roles ?? [];
-    const verdicts = new Verdicts({ log, rolesOf });
+    const verdicts = new Verdicts(log);
     this.#running = { host, log, alarms, arranger, departures, succession, verdicts };
     log.onChange(() => this.#onChange());
     this.#onChange();
@@ -232,7 +231,8 @@ class StoredController implements Controller {
   async approve(node: string): Promise<number> {
     const forbidden = this.#forbidden.get(node);
     if (forbidden !== undefined) throw new DisgoverError('BAD_OPTION', forbidden);
-    return this.#used().verdicts.approve(node);
+    const { host, verdicts } = this.#used();
+    return verdicts.approve(node, host.guests().find(({ id }) => id === node)?.roles ?? []);
   }
 
   async deny(node: string): Promise<void> {

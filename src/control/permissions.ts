@@ -17,9 +17,6 @@ export function checkPermissions(permissions: Permissions = {}): void {
 }
 
 /** A role of the node that the permissions forbid. */
-export function forbiddenRole(
-  permissions: Permissions,
-  { node, roles }: Pick<JoinRequest, 'node' | 'roles'>,
-): string | undefined {
+export function forbiddenRole(permissions: Permissions, { node, roles }: JoinRequest): string | undefined {
   return roles.find((role) => Object.hasOwn(permissions, role) && !permissions[role]?.includes(node));
 }

@@ -2,7 +2,6 @@
 // writes a mark, on condition that the mark is unchanged. So at most one of several attempts takes effect,
 // even if a server processes the others much later.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { Revision } from './backend.js';
 import type { EtcdGateway } from './etcd-gateway.js';
@@ -31,16 +30,14 @@ interface TxnAnswer extends Header {
 
 export class EtcdCommits {
   readonly #gateway: EtcdGateway;
-  readonly #runtime: Runtime;
   readonly #prefix: string;
   // Unused marks. Bounded by the largest number of simultaneous commits.
   readonly #marks: Mark[] = [];
   #count = 0;
 
   /** `prefix`: the prefix of the marks' keys. */
-  constructor(gateway: EtcdGateway, runtime: Runtime, prefix: string) {
+  constructor(gateway: EtcdGateway, prefix: string) {
     this.#gateway = gateway;
-    this.#runtime = runtime;
     this.#prefix = prefix;
   }
 
@@ -70,12 +67,12 @@ export class EtcdCommits {
 
   async #take(): Promise<Mark> {
     const mark = this.#marks.pop();
-    if (mark !== undefined && this.#runtime.now() < mark.openedAt + MARK_MS) return mark;
-    const openedAt = this.#runtime.now();
+    if (mark !== undefined && this.#gateway.runtime.now() < mark.openedAt + MARK_MS) return mark;
+    const openedAt = this.#gateway.runtime.now();
     const { ID: lease } = await this.#gateway.call<{ ID: string }>('lease/grant', () => ({
       TTL: MARK_SECONDS,
     }));
-    const key = encode(this.#prefix + Buffer.from(this.#runtime.randomBytes(12)).toString('hex'));
+    const key = encode(this.#prefix + Buffer.from(this.#gateway.runtime.randomBytes(12)).toString('hex'));
     const answer = await this.#gateway.call<TxnAnswer>('kv/txn', () => ({
       compare: [{ key, target: 'CREATE', create_revision: '0', result: 'EQUAL' }],
       success: [{ request_put: { key, lease } }],

@@ -49,10 +49,7 @@ export class EtcdCredentials {
     if (password !== undefined) return { name, password };
     const [line = ''] = decodeText(readPassword(passwordFile)).text.split(/\r?\n/);
     if (line !== '') return { name, password: line };
-    throw new DisgoverError(
-      'KEY_FILE_UNREADABLE',
-      `etcd: ${quote(passwordFile, 256)} has no password in its first line`,
-    );
+    throw unreadable(`${quote(passwordFile, 256)} has no password in its first line`);
   }
 
   secureContext(): SecureContext {
@@ -63,16 +60,19 @@ export class EtcdCredentials {
     try {
       return createSecureContext({ ...ca, ...pair });
     } catch (cause) {
-      throw new DisgoverError(
-        'TLS_KEY_MISMATCH',
-        `etcd: ${quote(keyFile, 256)} must hold the key of ${quote(certFile, 256)}, in PEM and without a passphrase`,
-        { cause },
+      throw mismatch(
+        `${quote(keyFile, 256)} must hold the key of ${quote(certFile, 256)}, in PEM and without a passphrase`,
+        cause,
       );
     }
   }
 }
 
 const badOption = (rule: string) => new DisgoverError('BAD_OPTION', `etcd: ${rule}`);
+const unreadable = (why: string, options?: ErrorOptions) =>
+  new DisgoverError('KEY_FILE_UNREADABLE', `etcd: ${why}`, options);
+const mismatch = (why: string, cause: unknown) =>
+  new DisgoverError('TLS_KEY_MISMATCH', `etcd: ${why}`, { cause });
 
 function certificatesIn(path: string): string {
   const pem = pemOf(read(path));
@@ -81,9 +81,7 @@ function certificatesIn(path: string): string {
     new X509Certificate(pem);
     return pem;
   } catch (cause) {
-    throw new DisgoverError('TLS_KEY_MISMATCH', `etcd: ${quote(path, 256)} holds no certificate in PEM`, {
-      cause,
-    });
+    throw mismatch(`${quote(path, 256)} holds no certificate in PEM`, cause);
   }
 }
 
@@ -93,11 +91,7 @@ function readPassword(path: string): Uint8Array {
     return readFileSync(path);
   } catch (error) {
     const cause = Object.assign(new Error(reasonOf(error)), { code: (error as NodeJS.ErrnoException).code });
-    throw new DisgoverError(
-      'KEY_FILE_UNREADABLE',
-      `etcd: the password file cannot be read: ${cause.message}`,
-      { cause },
-    );
+    throw unreadable(`the password file cannot be read: ${cause.message}`, { cause });
   }
 }
 
@@ -105,10 +99,6 @@ function read(path: string): Uint8Array {
   try {
     return readFileSync(path);
   } catch (cause) {
-    throw new DisgoverError(
-      'KEY_FILE_UNREADABLE',
-      `etcd: ${quote(path, 256)} cannot be read: ${reasonOf(cause)}`,
-      { cause },
-    );
+    throw unreadable(`${quote(path, 256)} cannot be read: ${reasonOf(cause)}`, { cause });
   }
 }

@@ -26,14 +26,14 @@ interface Attempt {
 export class EtcdGateway {
   /** At least one. */
   readonly servers: readonly EtcdServer[];
-  readonly #runtime: Runtime;
+  readonly runtime: Runtime;
   #isClosed = false;
   /** Index of the server to ask next: the last one that has answered, or the one after the last failure. */
   #at = 0;
 
   constructor(servers: readonly EtcdServer[], runtime: Runtime) {
     this.servers = servers;
-    this.#runtime = runtime;
+    this.runtime = runtime;
   }
 
   /** The server to ask next. */
@@ -51,16 +51,16 @@ export class EtcdGateway {
    * @throws EtcdRefusal, or DisgoverError `ERR_CONTROL_UNAVAILABLE`, `ERR_CONTROL_DENIED`, `ERR_CLOSED`.
    */
   async call<Answer>(path: string, bodyOf: () => object): Promise<Answer> {
-    const giveUpAt = this.#runtime.now() + GIVE_UP_MS;
+    const giveUpAt = this.runtime.now() + GIVE_UP_MS;
     // Bounded by the time limit and the pauses.
     const attempts = new Set<Attempt>();
     const errors = new Map<EtcdServer, unknown>();
     const isHopeless = () => this.servers.every((server) => errors.get(server) instanceof EtcdMismatch);
     try {
-      for (let count = 1; this.#runtime.now() < giveUpAt && !this.#isClosed && !isHopeless(); count++) {
+      for (let count = 1; this.runtime.now() < giveUpAt && !this.#isClosed && !isHopeless(); count++) {
         const { server } = this;
         attempts.add(attemptAt(server, path, bodyOf()));
-        const first = await this.#firstOf(attempts, Math.min(NEXT_MS, giveUpAt - this.#runtime.now()));
+        const first = await this.#firstOf(attempts, Math.min(NEXT_MS, giveUpAt - this.runtime.now()));
         if (first !== undefined) {
           try {
             return await this.#answerOf<Answer>(first, attempts);
@@ -70,7 +70,7 @@ export class EtcdGateway {
           }
         }
         this.pass(server);
-        if (first !== undefined && count % this.servers.length === 0) await pause(this.#runtime, PAUSE_MS);
+        if (first !== undefined && count % this.servers.length === 0) await pause(this.runtime, PAUSE_MS);
       }
       for (const { server } of attempts) if (!errors.has(server)) server.forgetToken();
     } finally {
@@ -94,7 +94,7 @@ export class EtcdGateway {
   async #firstOf(attempts: ReadonlySet<Attempt>, ms: number): Promise<Attempt | undefined> {
     const isOver = new AbortScope();
     const first = await Promise.race([
-      sleep(this.#runtime, ms, isOver).then(() => undefined),
+      sleep(this.runtime, ms, isOver).then(() => undefined),
       ...Array.from(attempts, (attempt) => attempt.outcome.then(() => attempt)),
     ]);
     isOver.abort(undefined);

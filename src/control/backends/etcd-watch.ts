@@ -1,7 +1,6 @@
 // A watch that survives failures of servers. A server that is stopped or cut off leaves the stream open and
 // silent, so it is also asked a question regularly.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import { AbortScope, onAbort } from '../../base/runtime/abort.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -27,7 +26,6 @@ interface WatchAnswer {
 
 export class EtcdWatch {
   readonly #gateway: EtcdGateway;
-  readonly #runtime: Runtime;
   readonly #keys: EtcdKeys;
   readonly #prefix: string;
   /** All changes up to this revision were yielded. 0: none yet, or some were lost. */
@@ -37,14 +35,8 @@ export class EtcdWatch {
   /** Counts the arrivals of bytes in the stream. */
   #arrivals = 0;
 
-  constructor(
-    gateway: EtcdGateway,
-    runtime: Runtime,
-    keys: EtcdKeys,
-    { prefix, after }: { prefix: string; after: Revision },
-  ) {
+  constructor(gateway: EtcdGateway, keys: EtcdKeys, prefix: string, after: Revision) {
     this.#gateway = gateway;
-    this.#runtime = runtime;
     this.#keys = keys;
     this.#prefix = prefix;
     this.#known = after;
@@ -74,7 +66,7 @@ export class EtcdWatch {
         stop.abort(undefined);
       }
       if (server !== undefined) this.#gateway.pass(server);
-      await sleep(this.#runtime, PAUSE_MS, signal);
+      await sleep(this.#gateway.runtime, PAUSE_MS, signal);
     }
   }
 
@@ -103,12 +95,8 @@ export class EtcdWatch {
     const request = {
       create_request: { ...this.#keys.range(this.#prefix), start_revision: String(this.#known + 1) },
     };
-    for await (const { result } of server.stream<WatchAnswer>(
-      'watch',
-      request,
-      stop,
-      () => this.#arrivals++,
-    )) {
+    const answers = server.stream<WatchAnswer>('watch', request, stop, () => this.#arrivals++);
+    for await (const { result } of answers) {
       // Without `compact_revision`, the token or the permission is gone. The next question finds out which.
       if (result?.compact_revision !== undefined) this.#known = 0;
       if (result === undefined || result.canceled) return;
@@ -129,7 +117,7 @@ export class EtcdWatch {
   async #keepAlive(server: EtcdServer, stop: AbortScope): Promise<void> {
     const question = { key: this.#keys.encode(this.#prefix), keys_only: true };
     while (!stop.aborted) {
-      await sleep(this.#runtime, ASK_MS, stop);
+      await sleep(this.#gateway.runtime, ASK_MS, stop);
       if (stop.aborted) return;
       const arrivals = this.#arrivals;
       // On a slow link, the answer waits behind the changes that the stream catches up with.

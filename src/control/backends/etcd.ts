@@ -1,6 +1,5 @@
 // The store of the control plane in etcd 3.4 or later. It works while a majority of the servers runs.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote, shown } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
@@ -34,12 +33,10 @@ export function etcd(options: EtcdOptions): ControlBackend {
       `etcd: prefix must be of letters, digits, _, . and -, with / between them, got ${shown(prefix)}`,
     );
   const origins = endpoints.map(checkEndpoint);
-  const credentials = new EtcdCredentials(
-    options,
-    origins.every((origin) => origin.startsWith('https:')),
-  );
+  const isTls = origins.every((origin) => origin.startsWith('https:'));
+  const credentials = new EtcdCredentials(options, isTls);
   const servers = origins.map((origin) => new EtcdServer(origin, credentials, runtime));
-  return new EtcdBackend(servers, prefix, runtime);
+  return new EtcdBackend(new EtcdGateway(servers, runtime), prefix);
 }
 
 function checkEndpoint(endpoint: unknown): string {
@@ -60,16 +57,14 @@ interface KeepAlive {
 
 class EtcdBackend implements ControlBackend {
   readonly name = 'etcd';
-  readonly #runtime: Runtime;
   readonly #gateway: EtcdGateway;
   readonly #keys: EtcdKeys;
   readonly #commits: EtcdCommits;
 
-  constructor(servers: readonly EtcdServer[], prefix: string, runtime: Runtime) {
-    this.#runtime = runtime;
-    this.#gateway = new EtcdGateway(servers, runtime);
+  constructor(gateway: EtcdGateway, prefix: string) {
+    this.#gateway = gateway;
     this.#keys = new EtcdKeys(`${prefix}/keys/`);
-    this.#commits = new EtcdCommits(this.#gateway, runtime, `${prefix}/marks/`);
+    this.#commits = new EtcdCommits(gateway, `${prefix}/marks/`);
   }
 
   read(prefix: string): Promise<Reading> {
@@ -91,7 +86,7 @@ class EtcdBackend implements ControlBackend {
 
   async lease(ttlMs: number): Promise<Lease> {
     const gateway = this.#gateway;
-    let until = this.#runtime.now() + ttlMs;
+    let until = gateway.runtime.now() + ttlMs;
     const { ID: id } = await gateway.call<{ ID: string }>('lease/grant', () => ({
       TTL: Math.ceil(ttlMs / 1_000),
     }));
@@ -101,7 +96,7 @@ class EtcdBackend implements ControlBackend {
         return until;
       },
       renew: async () => {
-        const next = this.#runtime.now() + ttlMs;
+        const next = gateway.runtime.now() + ttlMs;
         const { result } = await gateway.call<KeepAlive>('lease/keepalive', () => ({ ID: id }));
         const isHeld = Number(result.TTL ?? 0) > 0;
         if (isHeld) until = Math.max(until, next);
@@ -118,7 +113,7 @@ class EtcdBackend implements ControlBackend {
     after: Revision,
     { signal }: { readonly signal: AbortSignal },
   ): AsyncIterable<Change> {
-    return new EtcdWatch(this.#gateway, this.#runtime, this.#keys, { prefix, after }).changes(signal);
+    return new EtcdWatch(this.#gateway, this.#keys, prefix, after).changes(signal);
   }
 
   async status(): Promise<{ readonly servers: number; readonly up: number }> {

@@ -138,11 +138,8 @@ export class SqliteStore {
   }
 
   grant(ttlMs: number): string {
-    return String(
-      this.#write(
-        () => this.#run('insert into leases (ttlMs, renewals) values (?, 0)', ttlMs).lastInsertRowid,
-      ),
-    );
+    const insert = 'insert into leases (ttlMs, renewals) values (?, 0)';
+    return String(this.#write(() => this.#run(insert, ttlMs).lastInsertRowid));
   }
 
   /** Returns false if the lease has ended. */
@@ -157,12 +154,9 @@ export class SqliteStore {
     this.#write(() => {
       const [stored] = this.leases().filter(({ id }) => id === lease);
       if (stored === undefined || (renewals !== undefined && renewals !== stored.renewals)) return;
-      const keys = this.#all<{ key: string }>('select key from entries where lease = ?', lease);
-      if (keys.length > 0)
-        this.#change(
-          [],
-          keys.map(({ key }) => key),
-        );
+      const rows = this.#all<{ key: string }>('select key from entries where lease = ?', lease);
+      const keys = rows.map(({ key }) => key);
+      if (keys.length > 0) this.#change([], keys);
       this.#run('delete from leases where id = ?', lease);
     });
   }

@@ -82,8 +82,7 @@ class SqliteBackend implements ControlBackend {
       if (written !== undefined) await file.sync();
       return written;
     });
-    if (revision === undefined) return undefined;
-    this.#wake();
+    if (revision !== undefined) this.#wake();
     return revision;
   }
 
@@ -257,7 +256,7 @@ class SqliteBackend implements ControlBackend {
 
   #explain(error: unknown): DisgoverError {
     if (error instanceof DisgoverError) return error;
-    const { code = 'SQLITE_CANTOPEN', message } = error as Partial<SqliteError>;
+    const { code, message } = error as NodeJS.ErrnoException;
     const isOfFile = /^SQLITE_(?:CANTOPEN|NOTADB|CORRUPT|READONLY|PERM|AUTH)/.test(code || 'SQLITE_CANTOPEN');
     const reason = isFull(error) ? `the disk is full: free some space on it (${message})` : message;
     return new DisgoverError(
@@ -268,20 +267,12 @@ class SqliteBackend implements ControlBackend {
   }
 }
 
-interface SqliteError {
-  readonly code: string;
-  readonly message: string;
-}
-
-function isLocked(error: unknown): boolean {
-  return /^SQLITE_(?:BUSY|LOCKED)/.test((error as Partial<SqliteError>).code ?? '');
-}
+const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';
+const isLocked = (error: unknown): boolean => /^SQLITE_(?:BUSY|LOCKED)/.test(codeOf(error));
 
 /** SHMSIZE: there is no room for the index of the write-ahead log. ENOSPC and EDQUOT come from the flush. */
 function isFull(error: unknown): boolean {
-  return /^(?:SQLITE_FULL|SQLITE_IOERR_SHMSIZE|ENOSPC|EDQUOT)$/.test(
-    (error as Partial<SqliteError>).code ?? '',
-  );
+  return /^(?:SQLITE_FULL|SQLITE_IOERR_SHMSIZE|ENOSPC|EDQUOT)$/.test(codeOf(error));
 }
 
 /** Lets a watch continue after errors that can pass. @throws all other errors. */

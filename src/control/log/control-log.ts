@@ -60,8 +60,7 @@ export class ControlLog {
   readonly #backend: ControlBackend;
   readonly #node: ContactId;
   readonly #runtime: Runtime;
-  readonly #onFault: (error: DisgoverError) => void;
-  readonly #hooks: Pick<ControlLogOptions, 'settings' | 'check' | 'mayLead'>;
+  readonly #hooks: Omit<ControlLogOptions, 'node' | 'runtime'>;
   readonly #end = new AbortController();
   readonly #leaderLease: LeaderLease;
   readonly #follower: Follower;
@@ -79,12 +78,11 @@ export class ControlLog {
   /** Since when writes have failed. A full store still answers reads. */
   #failingSince: number | undefined;
 
-  private constructor(backend: ControlBackend, { node, runtime, onFault, ...hooks }: ControlLogOptions) {
+  private constructor(backend: ControlBackend, { node, runtime, ...hooks }: ControlLogOptions) {
     this.#backend = backend;
     this.#hooks = hooks;
     this.#node = node;
     this.#runtime = runtime ?? new SystemRuntime();
-    this.#onFault = onFault ?? (() => {});
     this.#leaderLease = new LeaderLease(backend, this.#runtime, node);
     this.#follower = new Follower(backend, this.#runtime, this.#end.signal, (cause) =>
       this.#reportError(cause),
@@ -114,11 +112,7 @@ export class ControlLog {
    * possible, but known entries can be read.
    */
   get state(): 'normal' | 'degraded' {
-    const since = Math.min(
-      this.#reachedAt,
-      this.#follower.ledAt,
-      this.#failingSince ?? Number.POSITIVE_INFINITY,
-    );
+    const since = Math.min(this.#reachedAt, this.#follower.ledAt, this.#failingSince ?? Infinity);
     return this.#runtime.now() - since < DEGRADED_MS ? 'normal' : 'degraded';
   }
 
@@ -204,9 +198,7 @@ export class ControlLog {
 
   /** Stores a decision of an operator for the leader, which writes it to the log. */
   async propose(verdict: Verdict): Promise<void> {
-    await this.#commit({
-      puts: [{ key: keys.verdict(verdict.node), value: JSON.stringify(verdict) }],
-    });
+    await this.#commit({ puts: [{ key: keys.verdict(verdict.node), value: JSON.stringify(verdict) }] });
   }
 
   async withdraw({ node }: Verdict): Promise<void> {
@@ -521,7 +513,7 @@ export class ControlLog {
     const isUsual = ['CONTROL_UNAVAILABLE', 'NOT_LEADER', 'CLOSED'].includes(error.fault);
     if (isUsual || error.message === this.#lastError) return;
     this.#lastError = error.message;
-    this.#onFault(error);
+    this.#hooks.onFault?.(error);
   }
 }
 

@@ -1,8 +1,8 @@
 // The entries of the log, and their validation.
 
 import { DisgoverError, shown, typeName } from '../../base/errors.js';
+import { utf8 } from '../../base/id/bytes.js';
 import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
-
 import { controlLimits } from '../limits.js';
 
 /** The common fields of all entries. */
@@ -137,7 +137,7 @@ export function encodeEntry(entry: LogEntry): string {
   const text = JSON.stringify(entry);
   const limit = entry.type === 'arrange' ? controlLimits.ordersBytes : controlLimits.entryBytes;
   // A UTF-16 unit takes at most three bytes in UTF-8, so short texts need not be encoded to measure them.
-  if (text.length * 3 > limit && new TextEncoder().encode(text).length > limit)
+  if (text.length * 3 > limit && utf8(text).length > limit)
     throw new DisgoverError('BAD_ENTRY', `an entry has at most ${limit} bytes`);
   return text;
 }

@@ -58,12 +58,6 @@ export class StateMachine implements ControlState {
   readonly orders = new Map<string, Arranged>();
   readonly arranged = new Map<string, number>();
 
-  static of(entries: Iterable<LogEntry>): StateMachine {
-    const state = new StateMachine();
-    for (const entry of entries) state.add(entry);
-    return state;
-  }
-
   /** Entries must come in the order of their numbers. Some may be missing after compaction. */
   add(entry: LogEntry): void {
     const { number, epoch, term, type } = entry;

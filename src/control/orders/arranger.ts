@@ -63,11 +63,8 @@ export class Arranger {
 
   #isAlive(): (member: number) => boolean {
     const { log, members } = this.#parts;
-    const here = new Set<string>(
-      members()
-        .filter(isLiving)
-        .map(({ id }) => id),
-    );
+    const living = members().filter(isLiving);
+    const here = new Set<string>(living.map(({ id }) => id));
     return (member) => here.has(log.decided.members.get(member)?.node ?? '');
   }
 }

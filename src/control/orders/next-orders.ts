@@ -21,13 +21,8 @@ export function nextOrders(
   const changed: Record<string, Arranged | null> = Object.fromEntries(
     current.map(({ name }) => [name, null]),
   );
-  for (const { name, members: inOrder, shards } of arrange(
-    current,
-    [...members.keys()],
-    sizes,
-    heralds,
-    lost,
-  )) {
+  const arranged = arrange(current, [...members.keys()], sizes, heralds, lost);
+  for (const { name, members: inOrder, shards } of arranged) {
     const before = orders.get(name);
     const herald = heraldOf(inOrder, before?.herald, isAlive);
     // A herald that has not heard of the change must not be accepted for a shard that has moved.

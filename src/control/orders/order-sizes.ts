@@ -23,12 +23,8 @@ export const orderRanges = { size: [1, 1_000], most: [1, MAX_ORDERS], shards: [1
 export function checkSizes(sizes: Partial<OrderSizes> = {}): void {
   checkOptionNames('controller: orders', sizes, Object.keys(orderRanges));
   for (const [name, [least, most]] of Object.entries(orderRanges)) {
-    const value: unknown = sizes[name as keyof OrderSizes];
-    if (
-      value === undefined ||
-      (Number.isInteger(value) && (value as number) >= least && (value as number) <= most)
-    )
-      continue;
+    const value = sizes[name as keyof OrderSizes];
+    if (value === undefined || (Number.isInteger(value) && value >= least && value <= most)) continue;
     throw new DisgoverError(
       'BAD_OPTION',
       `controller: orders.${name} must be an integer of ${least}..${most}, got ${shown(value)}`,

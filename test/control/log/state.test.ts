@@ -4,6 +4,12 @@ import type { Decision, LogEntry } from '../../../src/control/log/entry.js';
 import { type ControlState, isNeeded, StateMachine } from '../../../src/control/log/state.js';
 import { idOf } from '../../support/ids.js';
 
+function stateOf(entries: readonly LogEntry[]): StateMachine {
+  const state = new StateMachine();
+  for (const entry of entries) state.add(entry);
+  return state;
+}
+
 const member = fc.integer({ min: 1, max: 30 });
 const order = fc.record({
   members: fc.array(member),
@@ -50,7 +56,7 @@ const log = fc.array(decision, { maxLength: 30 }).map(logOf);
 
 describe('the fold of a log', () => {
   it('has the members that have joined and neither left nor been removed, and the last leader and epoch', () => {
-    const state = StateMachine.of(
+    const state = stateOf(
       logOf([
         { type: 'lead', node: idOf('a') },
         { type: 'join', node: idOf('x'), roles: ['host'] },
@@ -74,7 +80,7 @@ describe('the fold of a log', () => {
   });
 
   it('has the nodes that were denied and not admitted since', () => {
-    const state = StateMachine.of(
+    const state = stateOf(
       logOf([
         { type: 'deny', node: idOf('x') },
         { type: 'deny', node: idOf('y') },
@@ -87,9 +93,9 @@ describe('the fold of a log', () => {
   it('is the same whether it is made at once or in two parts', () => {
     fc.assert(
       fc.property(log, fc.nat(30), (entries, cut) => {
-        const state = StateMachine.of(entries.slice(0, cut));
+        const state = stateOf(entries.slice(0, cut));
         for (const entry of entries.slice(cut)) state.add(entry);
-        expect(shown(state)).to.deep.equal(shown(StateMachine.of(entries)));
+        expect(shown(state)).to.deep.equal(shown(stateOf(entries)));
       }),
     );
   });
@@ -99,12 +105,12 @@ describe('the fold of a log', () => {
       fc.property(log, fc.nat(30), fc.nat(30), (entries, length, keep) => {
         const known = entries.slice(0, Math.max(1, length));
         const later = entries.slice(known.length);
-        const state = StateMachine.of(known);
+        const state = stateOf(known);
         const gone = known.filter((entry) => entry.number <= state.last - keep && !isNeeded(entry, state));
         for (let steps = 0; steps <= gone.length; steps++) {
           const rest = known.filter((entry) => !gone.slice(0, steps).includes(entry));
-          expect(shown(StateMachine.of(rest))).to.deep.equal(shown(state));
-          expect(shown(StateMachine.of([...rest, ...later]))).to.deep.equal(shown(StateMachine.of(entries)));
+          expect(shown(stateOf(rest))).to.deep.equal(shown(state));
+          expect(shown(stateOf([...rest, ...later]))).to.deep.equal(shown(stateOf(entries)));
         }
       }),
     );
@@ -113,7 +119,7 @@ describe('the fold of a log', () => {
   it('needs no more entries than members, and those of the cluster, the leader and the last change', () => {
     fc.assert(
       fc.property(log, (entries) => {
-        const state = StateMachine.of(entries);
+        const state = stateOf(entries);
         const needed = entries.filter((entry) => isNeeded(entry, state));
         expect(needed.length).to.be.at.most(state.members.size + state.denied.size + state.arranged.size + 3);
       }),

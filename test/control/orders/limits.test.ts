@@ -22,7 +22,8 @@ describe('orders', () => {
     [10_000, { size: 1, most: 32, shards: 1_024 }],
   ] as const)
     it(`of ${members} members with ${JSON.stringify(sizes)} reach a member whole`, () => {
-      const state = StateMachine.of([{ ...stamp(1), type: 'found', cluster: '0123456789ab' }]);
+      const state = new StateMachine();
+      state.add({ ...stamp(1), type: 'found', cluster: '0123456789ab' });
       for (let i = 0; i < members; i++)
         state.add({ ...stamp(1_000_000 + i), type: 'join', node: idOf(`${i}`), roles: [] });
       const entry = { ...stamp(state.last + 1), ...nextOrders(state, () => true, sizes) } as LogEntry;
