@@ -21,16 +21,20 @@ import { Displacements } from './hosting/displacements.js';
 import { OwnRows } from './hosting/own-rows.js';
 import { checkJoin, type JoinOptions } from './join-options.js';
 import type { ClusterChange } from './list/changes.js';
-import type { WatchOptions } from './list/cluster-list.js';
-import { type ChangeFeed, ClusterList, type Page, type PageOptions } from './list/cluster-list.js';
+import {
+  type ChangeFeed,
+  ClusterList,
+  type Page,
+  type PageOptions,
+  type WatchOptions,
+} from './list/cluster-list.js';
 import type { Unhealthy } from './list/health-list.js';
 import { runOf } from './list/runs.js';
 import { ServiceList } from './list/service-list.js';
 import { Services } from './list/services.js';
 import { type Member, memberOf } from './member.js';
 import { startOf } from './twins/process.js';
-import type { Twin } from './twins/twins.js';
-import { whyOutside } from './twins/twins.js';
+import { type Twin, whyOutside } from './twins/twins.js';
 import { WantedRoles } from './wanted-roles.js';
 
 export type ClusterOptions = JoinOptions<Cluster>;
@@ -87,10 +91,7 @@ export class Cluster {
         this.#exchange.onDecided(ended);
         this.#admissions.onDecided();
       },
-      onRows: (changes, last) => {
-        this.#serviceList.change(changes, last);
-      },
-      onHealth: (service, number) => this.#serviceList.touch(service, number),
+      services: this.#serviceList,
       onListings: (id, listings) => {
         this.#ownRows?.listWaiting();
         this.#displacements?.onChange(id);
@@ -123,8 +124,8 @@ export class Cluster {
       whyOutside: () => whyOutside(this.#exchange.twins),
       forgetDecisions: () => directory.forget(CONTROL),
       retry: () => node.bootstrap.retry(),
-      meet: () => this.#exchange.antiEntropy.withAny(node.snapshot().nodes, undefined),
-      spare: (leader) => this.#exchange.antiEntropy.sources.spare(leader),
+      meet: () => this.#exchange.antiEntropy.withAny(node.snapshot().nodes),
+      spare: (leader) => this.#exchange.antiEntropy.spare(leader),
     });
     this.#exchange = new Exchange({
       gate: this.#admissions.gate,
@@ -304,7 +305,7 @@ export class Cluster {
 
   /** The number of contacts in `list`. */
   get size(): number {
-    return this.#list.directory.contactCount;
+    return this.#list.directory.visible.size;
   }
 
   /** The contact of an id in `list`. */
@@ -382,11 +383,7 @@ export class Cluster {
   async #takeOver(): Promise<void> {
     this.#list.onControl(this.control);
     const { members, antiEntropy } = this.#exchange;
-    const others = [...members.livingContacts()].filter(({ id }) => id !== members.me.contact.id);
-    const hasJoined = await antiEntropy.withAny(
-      others.map(({ contact }) => contact),
-      undefined,
-    );
+    const hasJoined = await antiEntropy.withAny(members.others().map(({ contact }) => contact));
     if (!this.#serviceList.isEnded) await this.#node.bootstrap.retry();
     await this.#ask(hasJoined);
   }

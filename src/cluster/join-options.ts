@@ -68,18 +68,9 @@ const STORE = ['load', 'save', 'delete'] satisfies (keyof DirectoryStore)[];
 
 /** @throws DisgoverError `ERR_BAD_OPTION`. */
 export function checkJoin(options: JoinOptions<never>): void {
-  const {
-    performs = [],
-    requires = [],
-    needs = [],
-    tags = {},
-    automatic = true,
-    requireControl = false,
-    probeMs,
-    compareMs,
-    store,
-    restore,
-  } = checkSignal('joinCluster', options, JOIN);
+  checkSignal('joinCluster', options, JOIN);
+  const { performs = [], requires = [], needs = [], tags = {}, store, restore } = options;
+  const { automatic = true, requireControl = false, probeMs, compareMs } = options;
   for (const [name, roles] of Object.entries({ performs, requires, needs })) {
     if (!Array.isArray(roles)) refuse(`${name} must be an array of texts`, roles);
     for (const role of roles)

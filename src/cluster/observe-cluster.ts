@@ -10,8 +10,7 @@ import { attach, mayKnowOnlySeed, meetNeighbours } from './attach.js';
 import { CONTROL } from './directory/control-origin.js';
 import { AntiEntropy } from './gossip/anti-entropy.js';
 import type { ClusterChange } from './list/changes.js';
-import type { WatchOptions } from './list/cluster-list.js';
-import { ClusterList } from './list/cluster-list.js';
+import { ClusterList, type WatchOptions } from './list/cluster-list.js';
 import type { Unhealthy } from './list/health-list.js';
 import type { Member } from './member.js';
 import { MemberList } from './members/member-list.js';
@@ -49,8 +48,7 @@ export class ClusterObserver implements Extension {
       members: { me: { contact: EncodedContact.from(node.contact) }, list: this.#members },
       directory: this.#list.directory,
       rules: this.#list.rules,
-      graces: this.#list.runs.graces,
-      onCompared: () => this.#list.runs.onCompared(),
+      runs: this.#list.runs,
       hear: (peer, items) => this.#learn(peer, items),
       onRemembered: () => {},
     });
@@ -116,10 +114,6 @@ export class ClusterObserver implements Extension {
     });
   }
 
-  #isKnown(origin: ContactId): boolean {
-    return origin === CONTROL || this.#members.get(origin) !== undefined;
-  }
-
   /** Applies claims and rows like a member, but does not spread them. */
   #learn(peer: ContactId, items: readonly Item[]): number {
     let news = 0;
@@ -133,8 +127,9 @@ export class ClusterObserver implements Extension {
       }
       if (item.type === 'grace') this.#list.runs.onGrace(item.grace);
       if (item.type === 'has') this.#antiEntropy.has(peer, item.position);
-      if (item.type === 'batch' && this.#isKnown(item.batch.origin)) {
+      if (item.type === 'batch') {
         const { origin, upTo, rows } = item.batch;
+        if (origin !== CONTROL && this.#members.get(origin) === undefined) continue;
         const outcome = this.#list.directory.apply(item.batch);
         if (outcome === 'missing') this.#antiEntropy.has(peer, { origin, number: upTo });
         if (outcome !== 'applied' && outcome !== 'collected') continue;

@@ -68,10 +68,10 @@ describe('OwnRows', () => {
     register('z');
     expect([data('x'), data('y'), data('z')]).to.deep.equal([2, undefined, undefined]);
     expect([...directory.digest]).to.deep.equal(emptyDigest);
-    expect([directory.positions('', 9), directory.batch(origin, 0, 9_999)]).to.deep.equal([[], undefined]);
+    expect([directory.positions('', 9), [...directory.batches(origin, 0, 9_999)]]).to.deep.equal([[], []]);
     own.release();
     expect(directory.positions('', 9)).to.have.length(1);
-    const table = directory.batch(origin, 1, 9_999);
+    const [table] = directory.batches(origin, 1, 9_999);
     expect([table?.part, table?.rows.map(({ id }) => id)]).to.deep.equal(['last', [idOf('x'), idOf('z')]]);
   });
 
@@ -85,7 +85,8 @@ describe('OwnRows', () => {
       own.draft();
       expect(directory.positions('', 9)).to.deep.equal([]);
       own.release();
-      const rows = directory.batch(origin, remembered, 9_999)?.rows ?? [];
+      const [batch] = directory.batches(origin, remembered, 9_999);
+      const rows = batch?.rows ?? [];
       expect(rows.filter(({ number }) => number > remembered)).to.have.length(3);
       expect(directory.positions('', 9)).to.have.length(1);
     });

@@ -140,7 +140,7 @@ for (const [name, arbiter] of Object.entries(shipped)) {
           cluster.settle();
           const [first, ...others] = cluster.members as [DirectoryMember, ...DirectoryMember[]];
           const registered = cluster.members.flatMap(({ registered }) => [...registered.keys()]);
-          expect(Array.from(first.directory.contacts(), ({ id }) => id).sort()).to.deep.equal(
+          expect(Array.from(first.directory.visible.all(), ({ id }) => id).sort()).to.deep.equal(
             [...new Set(registered)].sort(),
           );
           for (const other of others) {

@@ -71,7 +71,7 @@ export class DirectoryMember {
 
   /** All that can be read, as texts. */
   list(): readonly string[] {
-    return Array.from(this.directory.contacts(), ({ contact }) => JSON.stringify(contact)).sort();
+    return Array.from(this.directory.visible.all(), ({ contact }) => JSON.stringify(contact)).sort();
   }
 
   #tell(upTo: number, row: Row): void {

@@ -34,9 +34,7 @@ export class AdmissionFilter {
   holds(claim: Claim, from: ContactId): boolean {
     const { id } = claim.contact;
     const { gate, members } = this.#parts;
-    const known = members().list.get(id);
-    const isNew = !isLiving(known);
-    if (!isNew || hasEnded(claim) || gate.isAdmitted(id)) return false;
+    if (isLiving(members().list.get(id)) || hasEnded(claim) || gate.isAdmitted(id)) return false;
     if (this.#early.has(id) || this.#early.size < MAX_EARLY_CLAIMS) this.#early.set(id, { claim, from });
     return true;
   }
@@ -53,7 +51,7 @@ export class AdmissionFilter {
     }
     this.#alarm ??= alarms.after(TIMEOUT_MS, () => {
       this.#alarm = undefined;
-      for (const { id } of [...members().livingContacts()]) if (!gate.isAdmitted(id)) this.#end(id);
+      for (const { id } of members().others()) if (!gate.isAdmitted(id)) this.#end(id);
     });
   }
 

@@ -88,9 +88,8 @@ export class Admissions {
     const requireControl = parts.requireControl || authority?.isSelective === true;
     this.gate = new Gate({ own: contact.id, decisions, now, requireControl, isController, isLed });
     this.joinHandler = new JoinHandler({
-      ...{ host, decisions, authority, isLed, isSeed, gate: this.gate },
+      ...{ host, decisions, authority, isSeed, gate: this.gate, controllers: this.#controllers },
       contactOf: (member) => members().list.get(member)?.contact,
-      cause: () => this.#controllers.cause,
       isOutside: () => (this.#running?.joinRequester.standing ?? 'member') !== 'member',
       trust: (node) => this.#trust(node),
     });
@@ -104,7 +103,6 @@ export class Admissions {
       standing: this.#running?.joinRequester.standing ?? 'member',
       answer: this.#running?.joinRequester.answer,
       isController: authority !== undefined,
-      unused: this.#controllers.unusedCause(contact.id),
       isOpen: this.gate.isOpen,
       controllers: this.#controllers,
     });
@@ -267,7 +265,7 @@ export class Admissions {
       runtime: host().runtime,
       own: contact.id,
       isSelective: authority.isSelective === true,
-      living: () => members().livingContacts(),
+      others: () => members().others(),
       isSettled: () => decisions.system !== undefined || joinRequester.isAsking,
       meet: async () => {
         await retry();
@@ -313,12 +311,8 @@ export class Admissions {
   #isAhead(peer: ContactId, theirs: LogPosition | undefined, certificate: unknown): boolean {
     const { contact, decisions, isSeed } = this.#parts;
     const own = decisions.position;
-    if (
-      own === undefined ||
-      theirs === undefined ||
-      this.#controllers.deciding.some(({ id }) => id !== contact.id)
-    )
-      return false;
+    const hasLeader = this.#controllers.deciding.some(({ id }) => id !== contact.id);
+    if (own === undefined || theirs === undefined || hasLeader) return false;
     if (isCertified(decisions.system?.key, peer, certificate)) return true;
     return areRelated(own, theirs) && isLater(theirs, own) && (isSeed(peer) || this.gate.isAdmitted(peer));
   }

@@ -37,8 +37,6 @@ export interface ControlFacts {
   readonly standing: Standing['standing'];
   /** The last answer to this node's request for admission. */
   readonly answer: Contact | undefined;
-  /** Why this node's own controller is not used. */
-  readonly unused: string | undefined;
   readonly isController: boolean;
   readonly isOpen: boolean;
   readonly controllers: Controllers;
@@ -61,8 +59,8 @@ export function viewOf(facts: ControlFacts): ControlView {
     ...(member && { member }),
     members: decisions.size,
   };
-  if (known && controllers.isLed)
-    return { state: 'normal', ...(facts.unused && { cause: facts.unused }), ...known };
+  const unused = controllers.unusedCause(own);
+  if (known && controllers.isLed) return { state: 'normal', ...(unused && { cause: unused }), ...known };
   const otherwise =
     controllers.size === 0 ? NO_CONTROLLER : 'no controller has reached the store and leads yet';
   return { state: 'degraded', cause: controllers.cause ?? otherwise, ...known };

@@ -27,8 +27,8 @@ export interface FoundingParts {
   readonly own: ContactId;
   /** As `Authority.isSelective`. */
   readonly isSelective: boolean;
-  /** Contacts of the living members. */
-  readonly living: () => Iterable<EncodedContact>;
+  /** Contacts of the other living members. */
+  readonly others: () => readonly EncodedContact[];
   /** Whether a control plane exists: this node knows its decisions, or waits as its guest. */
   readonly isSettled: () => boolean;
   /** Dials the seeds again, and joins the members that have started there meanwhile. */
@@ -93,11 +93,9 @@ export class Founding {
 
   /** Whether another controller already has a control plane, or is founding one and has a lower id. */
   #isPreceded(): boolean {
-    const { own, living } = this.#parts;
-    for (const { id, contact } of living()) {
-      const isFounding = contact.control === FOUNDING;
-      if (id !== own && contact.control !== undefined && (!isFounding || id < own)) return true;
-    }
-    return false;
+    const { own, others } = this.#parts;
+    return others().some(({ id, contact: { control } }) =>
+      control === FOUNDING ? id < own : control !== undefined,
+    );
   }
 }

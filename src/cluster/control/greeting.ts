@@ -19,10 +19,8 @@ export interface Pass extends Lineage {
 export function greetingOf(pass?: Pass): Uint8Array {
   if (pass === undefined) return Uint8Array.of(VERSION);
   const flags = [pass.isController && CONTROLLER, pass.isLeaderless && LEADERLESS].filter(Boolean);
-  return Uint8Array.of(
-    VERSION,
-    ...utf8([`${pass.cluster}${pass.epoch}`, ...flags, ...pass.former].join(' ')),
-  );
+  const words = [`${pass.cluster}${pass.epoch}`, ...flags, ...pass.former];
+  return Uint8Array.of(VERSION, ...utf8(words.join(' ')));
 }
 
 export function passIn(greeting: Uint8Array | undefined): Pass | undefined {

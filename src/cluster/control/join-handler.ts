@@ -7,6 +7,7 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { itemBytes, readItems } from '../wire/codec.js';
 import type { Authority, JoinRequest } from './authority.js';
 import { isCertified } from './certificate.js';
+import type { Controllers } from './controllers.js';
 import { areRelated, type Decisions, positionIn } from './decisions.js';
 import type { Gate } from './gate.js';
 import { PendingJoins } from './pending-joins.js';
@@ -23,9 +24,7 @@ export interface JoinHandlerParts {
   readonly authority: Authority | undefined;
   /** The contact of a living member. */
   readonly contactOf: (member: ContactId) => EncodedContact | undefined;
-  readonly isLed: () => boolean;
-  /** Why a controller cannot decide. */
-  readonly cause: () => string | undefined;
+  readonly controllers: Pick<Controllers, 'isLed' | 'cause'>;
   /** Whether this node itself waits for admission, or is refused. */
   readonly isOutside: () => boolean;
   readonly isSeed: (node: ContactId) => boolean;
@@ -56,7 +55,7 @@ export class JoinHandler {
   }
 
   async #answer(ask: EncodedContact): Promise<EncodedContact> {
-    const { host, decisions, gate, authority, trust } = this.#parts;
+    const { host, decisions, gate, authority, controllers, trust } = this.#parts;
     let answer = await this.#decide(ask);
     if (answer.standing === 'guest' && this.#isNeededController(ask)) {
       trust(ask.id);
@@ -70,7 +69,7 @@ export class JoinHandler {
     return EncodedContact.from({
       ...answer,
       ahead: isAhead || undefined,
-      cause: answer.standing === 'guest' && answer.leader === undefined ? this.#parts.cause() : answer.cause,
+      cause: answer.standing === 'guest' && answer.leader === undefined ? controllers.cause : answer.cause,
       position: isMember ? decisions.position : undefined,
       certificate: authority?.certificate?.(),
     });
@@ -78,7 +77,7 @@ export class JoinHandler {
 
   /** If no controller can decide, the node waits as a guest. */
   async #decide(ask: EncodedContact): Promise<Contact> {
-    const { host, authority, decisions, contactOf, isLed } = this.#parts;
+    const { host, authority, decisions, contactOf, controllers } = this.#parts;
     const { id } = ask;
     const known = decisions.admitted(id);
     const decided =
@@ -87,7 +86,7 @@ export class JoinHandler {
         : ({ standing: 'member', member: known.member } as const);
     const { leader } = decisions.system ?? {};
     // The answer names the leader, so that the new member can fetch the rows elsewhere.
-    if (decided !== undefined) return { id, ...decided, leader: isLed() ? leader : undefined };
+    if (decided !== undefined) return { id, ...decided, leader: controllers.isLed ? leader : undefined };
     const contact = leader && leader !== host().contact.id ? contactOf(leader) : undefined;
     const answer = contact && (await askPeer(host(), contact.contact, ask, { timeoutMs: DECIDING_MS }));
     return answer ?? { id, standing: 'guest' };
@@ -95,10 +94,9 @@ export class JoinHandler {
 
   /** Without a leader, a member lets in a controller of its store, and a seed that can begin a new store. */
   #isNeededController({ id, contact: { certificate, isFounder } }: EncodedContact): boolean {
-    const { decisions, isLed, isSeed } = this.#parts;
-    return (
-      !isLed() && ((isFounder === true && isSeed(id)) || isCertified(decisions.system?.key, id, certificate))
-    );
+    const { decisions, controllers, isSeed } = this.#parts;
+    if (controllers.isLed) return false;
+    return (isFounder === true && isSeed(id)) || isCertified(decisions.system?.key, id, certificate);
   }
 }
 

@@ -168,12 +168,8 @@ export class JoinRequester {
         return answer;
       }
       if (answer.standing === 'member' && outranks(this.#lastDenial, answer)) throw new Error('outdated');
-      if (
-        best === undefined ||
-        outranks(answer, best) ||
-        (answer.standing === 'member' && !outranks(best, answer))
-      )
-        best = answer;
+      const isBetter = outranks(answer, best) || (answer.standing === 'member' && !outranks(best, answer));
+      if (best === undefined || isBetter) best = answer;
       throw new Error('no decision');
     });
     return Promise.any(answers).catch(() => best);

@@ -3,6 +3,7 @@
 import type { Contact } from '../../base/contracts/contact.js';
 import { bytesOfContactId, type ContactId, idOf } from '../../base/id/contact-id.js';
 import { keyOf } from '../../base/id/key.js';
+import { prefixOf } from '../../base/id/prefix.js';
 import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Row } from '../directory/batch.js';
@@ -63,8 +64,7 @@ export function orderContacts(fields: OrderFields): readonly EncodedContact[] {
 
 /** The shard that contains an id, if the key space has this many. */
 function shardOf(id: ContactId, shards: number): number {
-  const key = keyOf(bytesOfContactId(id));
-  const place = new DataView(key.buffer, key.byteOffset).getUint32(0);
+  const place = prefixOf(keyOf(bytesOfContactId(id)));
   return Math.floor((place / 2 ** 32) * shards) + 1;
 }
 

@@ -8,8 +8,7 @@ import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Batch, type Row, split } from './batch.js';
 import { CONTROL, UNCONFIRMED } from './control-origin.js';
-import type { Listing, MergeRules } from './merged-contacts.js';
-import { type Change, MergedContacts } from './merged-contacts.js';
+import { type Change, type Listing, MergedContacts, type MergeRules } from './merged-contacts.js';
 import { OriginRows } from './origin-rows.js';
 import type { DirectoryStore, StoredRow } from './store.js';
 import { WholeTables } from './whole-tables.js';
@@ -37,6 +36,10 @@ export interface DirectoryParts extends MergeRules {
  * is full.
  */
 export type Outcome = 'applied' | 'known' | 'missing' | 'collected' | 'full';
+
+type OriginView = Readonly<
+  Pick<OriginRows, 'get' | 'living' | 'size' | 'isHidden' | 'hasStates' | 'isEvicted'>
+>;
 
 export class Directory {
   readonly #parts: DirectoryParts;
@@ -110,11 +113,7 @@ export class Directory {
   }
 
   /** The rows of an origin. Only the directory changes them. */
-  origin(
-    id: ContactId,
-  ):
-    | Readonly<Pick<OriginRows, 'get' | 'living' | 'size' | 'isHidden' | 'hasStates' | 'isEvicted'>>
-    | undefined {
+  origin(id: ContactId): OriginView | undefined {
     return this.#origins.get(id);
   }
 
@@ -171,12 +170,6 @@ export class Directory {
   batches(origin: ContactId, after: number, budget: number): Iterable<Batch> {
     const known = this.#origins.get(origin);
     return known === undefined || known.upTo <= after ? [] : split(known.after(after), budget);
-  }
-
-  /** The first batch of `batches`. */
-  batch(origin: ContactId, after: number, budget: number): Batch | undefined {
-    for (const batch of this.batches(origin, after, budget)) return batch;
-    return undefined;
   }
 
   /** Call it when `isHidden` may have changed for a member. */
@@ -238,19 +231,9 @@ export class Directory {
     return this.find(contact.id)?.equals(contact) === true && !this.listings(contact.id).some(isInput);
   }
 
-  /** Number of visible contacts. */
-  get contactCount(): number {
-    return this.#merged.size;
-  }
-
-  /** All visible contacts. */
-  contacts(): Iterable<EncodedContact> {
-    return this.#merged.all();
-  }
-
-  /** Visible contacts with ids after `after` (compared as text), sorted by id. */
-  contactsAfter(after: string): Iterable<EncodedContact> {
-    return this.#merged.inOrder(after);
+  /** The contacts that readers see. */
+  get visible(): Pick<MergedContacts, 'size' | 'all' | 'inOrder'> {
+    return this.#merged;
   }
 
   /** All rows of an id, also those that readers do not see. */

@@ -21,9 +21,8 @@ export interface Tombstone {
 /** Members compare their tombstones by a hash for each of this many groups. */
 export const GROUPS = 256;
 
-interface Entry {
+interface Entry extends Cursor {
   readonly tombstone: Tombstone;
-  readonly hash: number;
   readonly group: number;
 }
 
@@ -80,7 +79,7 @@ export class Tombstones {
 
   /** Yields the tombstones in groups whose hashes differ, newest first. `before` ends the previous page. */
   *differing(hashes: Uint32Array, before: Cursor | undefined): Generator<Tombstone> {
-    const end = before && this.#indexOf({ tombstone: before, hash: before.hash });
+    const end = before && this.#indexOf(before);
     for (let index = (end ?? this.#oldestFirst.length) - 1; index >= 0; index--) {
       const { tombstone, group } = this.#oldestFirst[index] as Entry;
       if (hashes[group] !== this.hashes[group]) yield tombstone;
@@ -110,14 +109,8 @@ export class Tombstones {
     this.hashes[group] = (this.hashes[group] as number) ^ hash;
   }
 
-  #indexOf({
-    tombstone: { at },
-    hash,
-  }: {
-    readonly tombstone: { readonly at: number };
-    readonly hash: number;
-  }): number {
-    return firstIndex(this.#oldestFirst, (other) => (other.tombstone.at - at || other.hash - hash) >= 0);
+  #indexOf({ at, hash }: Cursor): number {
+    return firstIndex(this.#oldestFirst, (other) => (other.at - at || other.hash - hash) >= 0);
   }
 }
 
@@ -144,5 +137,5 @@ export function hashOf({ id, origin, stamp, at }: Tombstone, owner: string): Uin
 function entryOf(tombstone: Tombstone): Entry {
   const { buffer, byteOffset } = hashOf(tombstone, ownerOf(tombstone));
   const view = new DataView(buffer, byteOffset);
-  return { tombstone, hash: view.getUint32(0), group: view.getUint8(4) };
+  return { tombstone, at: tombstone.at, hash: view.getUint32(0), group: view.getUint8(4) };
 }

@@ -14,14 +14,14 @@ import { jittered, picked } from '../../base/runtime/random.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { CONTROL } from '../directory/control-origin.js';
 import type { Directory } from '../directory/directory.js';
-import type { Grace, Graces } from '../list/graces.js';
+import type { Grace } from '../list/graces.js';
 import type { RowRules } from '../list/row-rules.js';
-import { runOf } from '../list/runs.js';
+import { type Runs, runOf } from '../list/runs.js';
 import type { KnownMembers, Member } from '../members/member-list.js';
 import { ProbeOrder } from '../members/probe-order.js';
+import { isLiving } from '../members/state.js';
 import { DIGEST_BYTES, type Item, MessageBuilder, type Position, readItems } from '../wire/codec.js';
 import { Deliveries } from './deliveries.js';
-import { RowSources } from './row-sources.js';
 import { TombstoneSync } from './tombstone-sync.js';
 
 /** Time limit for one question of a comparison. */
@@ -32,6 +32,8 @@ const POSITIONS = 60;
 const DIGEST_GROUPS = 4;
 /** Number of nodes that are asked at the same time whether they are members. */
 const MAX_PARALLEL = 8;
+/** Number of members that a newcomer asks for rows before it asks the leader. */
+const BEFORE_LEADER = 3;
 /** Up to this many members, a comparison is cheap and does not wait for other ones. */
 export const SHORT_LIST = 16;
 
@@ -49,13 +51,11 @@ export interface AntiEntropyParts {
   readonly members: KnownMembers;
   readonly directory: Directory;
   readonly rules: RowRules;
-  readonly graces: Pick<Graces, 'get' | 'recent'>;
+  readonly runs: Pick<Runs, 'graces' | 'onCompared'>;
   /** Whether the peer is a guest, with which no lists are exchanged. */
   readonly isGuest?: (peer: ContactId) => boolean;
   /** Called when both sides know the same members. Resolves to false if a twin holds this node's id. */
   readonly place?: () => Promise<boolean>;
-  /** Called when this node has received everything that another member had. */
-  onCompared(): void;
   /** Applies claims and rows. Returns how many of them were new. */
   hear(peer: ContactId, items: readonly Item[]): number;
   /** Others have rows of this node with higher numbers than its own: they come from an earlier process. */
@@ -64,7 +64,6 @@ export interface AntiEntropyParts {
 
 export class AntiEntropy {
   readonly deliveries: Deliveries;
-  readonly sources: RowSources;
   readonly tombstones: TombstoneSync;
   /** Whether a comparison has succeeded. */
   hasCompared = false;
@@ -78,6 +77,8 @@ export class AntiEntropy {
   readonly #partners: ProbeOrder;
   /** Whether this node has once had the members and rows of another one. */
   #hasLists = false;
+  /** The leader, from `spare` until the rows have arrived. */
+  #spared: ContactId | undefined;
   #turn: Alarm | undefined;
 
   constructor(parts: AntiEntropyParts) {
@@ -86,8 +87,7 @@ export class AntiEntropy {
     this.#partners = new ProbeOrder(parts.host.runtime, () => ids().filter((id) => this.#isPartner(id)));
     const { alarms, host, members, directory, hear } = parts;
     this.tombstones = new TombstoneSync(host, parts.rules);
-    this.sources = new RowSources(host.runtime, members);
-    const onSent = (peer: ContactId, rows: number) => this.#count(peer, 'sent', rows);
+    const onSent = (peer: ContactId, rows: number) => this.count(peer, 'sent', rows);
     this.deliveries = new Deliveries({ alarms, host, members, directory, hear, onSent });
   }
 
@@ -103,6 +103,11 @@ export class AntiEntropy {
 
   stop(): void {
     this.#turn?.cancel();
+  }
+
+  /** Makes this newcomer ask the leader for rows last, because it is the busiest member. */
+  spare(leader: ContactId | undefined): void {
+    this.#spared = leader;
   }
 
   /** The next living member, in random rounds that include each of them once. */
@@ -148,18 +153,14 @@ export class AntiEntropy {
     }
   }
 
-  /** A member has sent news outside of an answer. */
-  heard(peer: ContactId, news: number): void {
-    this.#count(peer, 'received', news);
-  }
-
-  #count(peer: ContactId, way: keyof Compared, news: number): void {
+  /** Counts news that travels outside of an answer. */
+  count(peer: ContactId, way: keyof Compared, news: number): void {
     const rows = this.#rowCounts.get(peer);
     if (rows !== undefined) rows[way] += news;
   }
 
   /** Compares with any member among the nodes and peers. Resolves to false if there is none. */
-  async withAny(nodes: readonly Contact[], signal: AbortSignal | undefined): Promise<boolean> {
+  async withAny(nodes: readonly Contact[], signal?: AbortSignal): Promise<boolean> {
     const known = new Map([...this.#parts.host.peers(), ...nodes].map((contact) => [contact.id, contact]));
     const left = [...known.values()];
     while (left.length > 0) {
@@ -172,13 +173,14 @@ export class AntiEntropy {
 
   /** Like `withAny`, but waits for all comparisons that are under way. */
   async withSeveral(nodes: readonly Contact[]): Promise<void> {
-    await this.withAny(nodes, undefined);
+    await this.withAny(nodes);
     await Promise.all(this.#underWay.values());
   }
 
   /** The peer knows an origin up to a number. Asks it for rows that are missing here. */
   has(peer: ContactId, position: Position): void {
-    if (position.origin !== CONTROL && !this.sources.isAsked(peer)) return;
+    // The comparison brings these rows from other members.
+    if (position.origin !== CONTROL && peer === this.#spared && this.#unspared().length > 0) return;
     const [other] = this.#withoutOwn([position]);
     if (other !== undefined && other.number > this.#parts.directory.upTo(other.origin))
       this.deliveries.want(peer, other);
@@ -221,12 +223,8 @@ export class AntiEntropy {
   async #compare(contact: EncodedContact, isOptional: boolean): Promise<Compared | undefined> {
     const count = { sent: 0, received: 0 };
     try {
-      const answer = await this.#ask(
-        contact,
-        { type: 'digest', digest: this.#digest() },
-        count,
-        this.tombstones.digest(),
-      );
+      const question: Item = { type: 'digest', digest: this.#digest() };
+      const answer = await this.#ask(contact, question, count, this.tombstones.digest());
       const theirs = answer?.find((item) => item.type === 'digest');
       if (theirs === undefined || this.#parts.isGuest?.(contact.id)) return undefined;
       const isEqual = equalBytes(theirs.digest, this.#digest());
@@ -237,7 +235,7 @@ export class AntiEntropy {
       const tombstones = answer?.find((item) => item.type === 'tombstoneDigest');
       if (tombstones !== undefined) await this.tombstones.fetch(contact, tombstones.digest);
       this.hasCompared = true;
-      this.#parts.onCompared();
+      this.#parts.runs.onCompared();
       return count;
     } catch {
       // The prober will detect whether the member has ended.
@@ -261,7 +259,7 @@ export class AntiEntropy {
     if (wasWithheld) await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
     // Both sides now know the same members, including those that ended within the last day.
     directory.settle((origin) => members.list.get(origin) !== undefined);
-    if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.sources.hasAll();
+    if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.#spared = undefined;
     else await this.#turns.run('rows', () => this.#takeRows(contact, count));
     this.#hasLists = true;
     return true;
@@ -293,26 +291,34 @@ export class AntiEntropy {
 
   /** The grace times that run or have ended early. Two members with equal lists may differ in these. */
   #graces(): Item[] {
-    const { graces, members } = this.#parts;
+    const { runs, members } = this.#parts;
     // Each member waits for the rows of one that is back.
     const isBack = ({ id, incarnation }: Grace) => (members.list.get(id)?.incarnation ?? 0) > incarnation;
-    return graces
+    return runs.graces
       .recent()
       .flatMap((grace) => (grace.ms > 0 || !isBack(grace) ? { type: 'grace', grace } : []));
   }
 
   /** A member's grace time comes first, so that no message has the claim of its departure without it. */
   #itemsOf(claim: Member): Item[] {
-    const grace = this.#parts.graces.get(claim.contact.id);
+    const grace = this.#parts.runs.graces.get(claim.contact.id);
     const item: Item = { type: 'claim', claim };
     return grace?.incarnation === claim.incarnation ? [{ type: 'grace', grace }, item] : [item];
   }
 
   async #takeRows(contact: EncodedContact, count: Count): Promise<void> {
+    const { runtime } = this.#parts.host;
+    const sources = contact.id === this.#spared ? picked(runtime, this.#unspared(), BEFORE_LEADER) : [];
     // A source may fail because it is new itself or has ended.
-    for (const source of this.sources.before(contact)) await this.#compareRows(source, count).catch(() => {});
-    this.sources.hasAll();
+    for (const source of sources) await this.#compareRows(source, count).catch(() => {});
+    this.#spared = undefined;
     await this.#compareRows(contact, count);
+  }
+
+  #unspared(): readonly EncodedContact[] {
+    const { list, me } = this.#parts.members;
+    const living = [...list].filter(isLiving).map(({ contact }) => contact);
+    return living.filter(({ id }) => id !== me.contact.id && id !== this.#spared);
   }
 
   async #compareRows(contact: EncodedContact, count: Count): Promise<void> {

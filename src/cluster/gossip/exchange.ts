@@ -110,16 +110,13 @@ export class Exchange implements Extension {
       requestRows: (peer, node) => this.antiEntropy.deliveries.request(peer, node),
     });
     const hear = (peer: ContactId, bytes: Uint8Array) => void this.#learn(peer, readItems(bytes));
-    const isMember = (id: ContactId) => this.#isLiving(id);
-    const wake = () => this.#wake();
     const network = new SessionNetwork({
       host,
       hear,
-      isMember,
       claimOn: (id) => this.members.list.get(id),
       isKnown: (id) => this.#isKnown(id),
       isOutside: () => this.twins.isSecond,
-      wake,
+      wake: () => this.#wake(),
       onTurnedAway: parts.onTurnedAway,
       compareWith: (member) => this.#meetings.returned(member),
     });
@@ -158,9 +155,8 @@ export class Exchange implements Extension {
       members: this.members,
       directory,
       rules: list.rules,
-      graces: list.runs.graces,
+      runs: list.runs,
       isGuest: (peer) => parts.gate.isGuest(peer),
-      onCompared: () => list.runs.onCompared(),
       hear: (peer, items) => this.#learn(peer, items),
       onRemembered,
       place: () => this.twins.place(),
@@ -297,7 +293,7 @@ export class Exchange implements Extension {
     if (isRequest && items.some(({ type }) => type === 'recall'))
       return this.#answerRecall(peer, items, budget);
     if (!this.#mayRead(peer.id, items)) return isRequest ? this.#answerGuest(peer.id, items) : undefined;
-    this.antiEntropy.heard(peer.id, this.#learn(peer.id, items));
+    this.antiEntropy.count(peer.id, 'received', this.#learn(peer.id, items));
     // One question per message, so that a request costs its sender about as much as it costs this node.
     const question = isRequest ? items.findLast(isQuestion) : undefined;
     const answers = question === undefined ? [] : this.#answer(peer.id, question);
@@ -357,7 +353,7 @@ export class Exchange implements Extension {
   async #sendLastRows(): Promise<void> {
     const partner = this.antiEntropy.partner();
     if (partner === undefined) return;
-    const late = new Promise<void>((resolve) => void this.#alarms.after(LAST_ROWS_MS, resolve));
+    const late = this.#alarms.sleep(LAST_ROWS_MS);
     await Promise.race([this.antiEntropy.compareFully(partner), late]);
   }
 
@@ -463,9 +459,7 @@ export class Exchange implements Extension {
   #answerRecall(peer: Contact, items: readonly Item[], budget: number): Uint8Array | undefined {
     const { members } = this;
     if (!this.twins.isPlaced) return undefined;
-    const living = Array.from(members.livingContacts(), ({ id }) => id).filter(
-      (id) => id !== members.me.contact.id,
-    );
+    const living = members.others().map(({ id }) => id);
     // Stored decisions may be those of a cluster that this node has left.
     const isKnown = this.#isKnown(peer.id) && (living.length > 0 || members.list.get(peer.id) !== undefined);
     if (!isKnown) {
@@ -483,14 +477,9 @@ export class Exchange implements Extension {
 
   /** Whether a member of an earlier release has forwarded the rows of another agent without their states. */
   #lacksStates({ origin, upTo, hasStates: isWhole, isEvicted }: Batch): boolean {
+    if (isWhole || isEvicted) return false;
     const member = this.members.list.get(origin);
-    return (
-      !isWhole &&
-      !isEvicted &&
-      member !== this.members.me &&
-      hasStates(member) &&
-      upTo >= (runOf(member) ?? 0)
-    );
+    return member !== this.members.me && hasStates(member) && upTo >= (runOf(member) ?? 0);
   }
 
   #answer(peer: ContactId, item: Item): readonly (Item | Promise<Item>)[] {

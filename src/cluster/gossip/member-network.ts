@@ -8,6 +8,7 @@ import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Claim } from '../members/claim.js';
 import type { MemberNetwork } from '../members/network.js';
+import { isLiving } from '../members/state.js';
 import { itemBytes, MessageBuilder, readItems } from '../wire/codec.js';
 import { isOurs } from './recall.js';
 
@@ -15,7 +16,6 @@ export interface MemberNetworkParts {
   readonly host: NodeExtensionHost;
   /** Receives the bytes that a member has sent with an answer. */
   hear(peer: ContactId, bytes: Uint8Array): void;
-  isMember(id: ContactId): boolean;
   /** The claim about a member, also one that has ended. */
   claimOn(id: ContactId): Claim | undefined;
   /** Whether the node is or was a member of this cluster. */
@@ -32,6 +32,9 @@ export interface MemberNetworkParts {
 const REJOIN_MS = 10_000;
 
 const MAX_FAILURES = 64;
+
+/** The codes with which a member refuses this node because it is not a member. */
+const TURNED_AWAY: readonly ErrorCode[] = ['ERR_EPOCH_MISMATCH', 'ERR_GUEST', 'ERR_NOT_ADMITTED'];
 
 export class SessionNetwork implements MemberNetwork {
   /** Why the last pings of some members have failed. */
@@ -67,9 +70,10 @@ export class SessionNetwork implements MemberNetwork {
     };
     (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onAnswer, (error) => {
       if (error instanceof DisgoverError) this.failures.set(contact.id, error);
-      if (isTurnedAway(error)) this.#parts.onTurnedAway(error.code);
+      const code = error instanceof DisgoverError ? error.code : undefined;
+      if (code !== undefined && TURNED_AWAY.includes(code)) this.#parts.onTurnedAway(code);
       // This node cannot dial the member. The member counts as alive while it keeps a session open.
-      const isConnected = isCode(error, 'ERR_NO_TRANSPORT_FOR') && this.peers().includes(contact.id);
+      const isConnected = code === 'ERR_NO_TRANSPORT_FOR' && this.peers().includes(contact.id);
       if (isConnected) onEnd('answered');
       else onEnd(isRefused(error) ? 'refused' : 'silent');
     });
@@ -126,25 +130,12 @@ export class SessionNetwork implements MemberNetwork {
   }
 
   peers(): readonly ContactId[] {
-    const { host, isMember } = this.#parts;
-    return host
-      .peers()
-      .map(({ id }) => id)
-      .filter(isMember);
+    const { host, claimOn } = this.#parts;
+    const ids = host.peers().map(({ id }) => id);
+    return ids.filter((id) => isLiving(claimOn(id)));
   }
 
   compareWith(contact: EncodedContact): void {
     this.#parts.compareWith(contact);
   }
-}
-
-/** Whether the member refuses this node because it is not a member. */
-function isTurnedAway(error: unknown): error is DisgoverError {
-  return ['ERR_EPOCH_MISMATCH', 'ERR_GUEST', 'ERR_NOT_ADMITTED'].some((code) =>
-    isCode(error, code as ErrorCode),
-  );
-}
-
-function isCode(error: unknown, code: DisgoverError['code']): boolean {
-  return error instanceof DisgoverError && error.code === code;
 }

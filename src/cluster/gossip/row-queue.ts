@@ -3,7 +3,7 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { Directory } from '../directory/directory.js';
-import { type Gossip, isSpread } from '../members/retransmit.js';
+import { type Gossip, isSpread } from '../members/broadcast-queue.js';
 import type { MessageBuilder } from '../wire/codec.js';
 
 interface News extends Gossip {
@@ -68,7 +68,7 @@ export class RowQueue {
 
     for (const [origin, news] of [...this.#news]) {
       if (origin === peer || news.knownBy.has(peer)) continue;
-      const batch = directory.batch(origin, news.after, message.room);
+      const [batch] = directory.batches(origin, news.after, message.room);
       const isWhole = batch?.upTo === news.upTo && message.add({ type: 'batch', batch });
       if (!isWhole && !message.add({ type: 'has', position: { origin, number: news.upTo } })) return;
       news.sends++;

@@ -84,11 +84,7 @@ export class TombstoneSync {
     const { tombstones } = this.#rules;
     let before: Cursor | undefined;
     for (let count = 0; count < limits.rowTombstones && theirs !== tombstones.digest; ) {
-      const question = itemBytes({
-        type: 'tombstoneGroups',
-        hashes: tombstones.hashes,
-        ...(before && { before }),
-      });
+      const question = itemBytes({ type: 'tombstoneGroups', hashes: tombstones.hashes, before });
       const answer = await this.#host.ask(member.contact, question, { timeoutMs: ANSWER_MS });
       const page = readItems(answer ?? new Uint8Array()).filter((item) => item.type === 'tombstone');
       const last = page.at(-1);

@@ -79,10 +79,8 @@ export class OwnRows {
     if (!this.#isHeld || directory.upTo(origin) > 0) return;
     this.#draftRun ??= this.#run;
     this.#hasTable = true;
-    directory.draft(
-      origin,
-      this.#takeWaiting(directory.room).map((entry) => this.#numbered(entry)),
-    );
+    const rows = this.#takeWaiting(directory.room).map((entry) => this.#numbered(entry));
+    directory.draft(origin, rows);
   }
 
   /** Starts to write rows. Other members get all current registrations at once. */

@@ -24,6 +24,7 @@ import { graceOf } from './graces.js';
 import { HealthList } from './health-list.js';
 import { RowRules } from './row-rules.js';
 import { Runs } from './runs.js';
+import type { ServiceList } from './service-list.js';
 
 export interface PageOptions {
   /** The page begins with the first id after this one. By default it begins with the first of all. */
@@ -56,14 +57,15 @@ export interface ClusterListParts {
   readonly store?: DirectoryStore | undefined;
   /** The control plane has made a decision. `ended`: nodes that are no longer members. */
   readonly onDecided?: (ended: readonly ContactId[]) => void;
-  /** Contacts have changed, and the changes are in the feed. `last`: the number of the last one. */
-  readonly onRows?: (changes: readonly RowChange[], last: number) => void;
+  /** Gets the changes of contacts and of their health, once they are in the feed. */
+  readonly services?: Pick<ServiceList, 'change' | 'touch'>;
   /** A row of the id has changed, whether or not readers see it. */
   readonly onListings?: (id: ContactId, listings: readonly Listing[]) => void;
-  /** The health of an instance has changed, with the change `number`. */
-  readonly onHealth?: (service: string, number: number) => void;
   readonly onTombstone?: (id: ContactId) => void;
 }
+
+/** The fields of the control plane whose changes `watch` reports. */
+const REPORTED = ['state', 'cause', 'cluster', 'epoch', 'leader', 'member'] as const;
 
 export class ClusterList {
   readonly directory: Directory;
@@ -144,16 +146,15 @@ export class ClusterList {
   }
 
   contacts(): readonly Contact[] {
-    return [...this.directory.contacts()].map(({ contact }) => contact);
+    return [...this.directory.visible.all()].map(({ contact }) => contact);
   }
 
-  *eachAsJson(where?: (contact: Contact) => boolean): Generator<string, undefined> {
-    for (const encoded of this.directory.contacts()) {
+  *eachAsJson(where?: (contact: Contact) => boolean): Generator<string> {
+    for (const encoded of this.directory.visible.all()) {
       const isWanted = where === undefined || where(encoded.contact);
       if (where !== undefined) encoded.forgetParsed();
       yield isWanted ? jsonOf(encoded) : '';
     }
-    return undefined;
   }
 
   get(id: ContactId): Contact | undefined {
@@ -197,7 +198,7 @@ export class ClusterList {
     const contacts: Contact[] = [];
     let read = 0;
     let last: ContactId | undefined;
-    for (const encoded of this.directory.contactsAfter(after)) {
+    for (const encoded of this.directory.visible.inOrder(after)) {
       if (contacts.length === limit || read++ === limits.contactsReadForPage) return { contacts, next: last };
       last = encoded.id;
       const { contact } = encoded;
@@ -254,7 +255,7 @@ export class ClusterList {
       const change = this.#emit({ type: 'health', ...changed });
       if (before !== undefined) replaced.set(change, EncodedContact.from(before));
       for (const service of new Set([before?.service, changed.contact.service]))
-        if (typeof service === 'string') this.#parts.onHealth?.(service, change.number);
+        if (typeof service === 'string') this.#parts.services?.touch(service, change.number);
     }
     this.#parts.onListings?.(id, listings);
   }
@@ -292,15 +293,8 @@ export class ClusterList {
 
   /** Reports the control plane if it has changed. */
   onControl(control: ControlView): void {
-    const { state, cause, cluster, epoch, leader, member } = this.#control;
+    const isSame = REPORTED.every((name) => control[name] === this.#control[name]);
     this.#control = control;
-    const isSame =
-      state === control.state &&
-      cause === control.cause &&
-      cluster === control.cluster &&
-      epoch === control.epoch &&
-      leader === control.leader &&
-      member === control.member;
     if (!isSame) this.#emit({ type: 'control', control });
     this.#onOffice();
   }
@@ -312,7 +306,7 @@ export class ClusterList {
         if (before !== undefined) replaced.set(change, before);
       } else if (before !== undefined) this.#emit({ type: 'ended', contact: before.contact });
     }
-    this.#parts.onRows?.(changes, this.#feed.last);
+    this.#parts.services?.change(changes, this.#feed.last);
     // A parsed contact takes ten times the memory of its bytes, and few are read.
     for (const { contact } of changes) contact?.forgetParsed();
   }

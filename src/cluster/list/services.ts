@@ -156,10 +156,7 @@ export class Services {
     const { list } = this.#parts;
     const { feed, release } = list.feed(name);
     const reader = new Reader(feed, () => list.get(name), { signal }, release);
-    return reader as AsyncIterableIterator<object, undefined> as AsyncIterableIterator<
-      ServiceChange<Data>,
-      undefined
-    >;
+    return reader as Reader<object> as Reader<ServiceChange<Data>>;
   }
 
   /**

@@ -3,10 +3,19 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { type Claim, claimBytes } from './claim.js';
-import { type Gossip, isSpread } from './retransmit.js';
+import { NEIGHBOURS } from './neighbours.js';
 
 /** A message with less than this share of its room left counts as full. */
 const FULL_SHARE = 1 / 16;
+
+/** How far a claim or a row has spread. */
+export interface Gossip {
+  /** Whether this node is the source. */
+  readonly isOwn: boolean;
+  sends: number;
+  /** Members that have received or sent it. Bounded by the sends, or by the size of a small cluster. */
+  readonly knownBy: Set<ContactId>;
+}
 
 interface News extends Gossip {
   readonly claim: Claim;
@@ -120,4 +129,13 @@ export class BroadcastQueue {
     this.#news.delete(news.claim.contact.id);
     this.#sent(news.sends).delete(news);
   }
+}
+
+/**
+ * Whether the gossip needs no more sends: all other members know it, or it has reached the retransmit limit.
+ * In a small cluster, the source sends it to every member.
+ */
+export function isSpread({ sends, isOwn, knownBy }: Gossip, living: number): boolean {
+  const limit = 4 * Math.ceil(Math.log10(living + 1));
+  return knownBy.size >= living - 1 || (sends >= limit && !(isOwn && living <= NEIGHBOURS));
 }

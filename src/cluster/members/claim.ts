@@ -4,8 +4,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { hashOf, mixed } from './neighbours.js';
-import type { MemberState } from './state.js';
-import { hasEnded } from './state.js';
+import { hasEnded, type MemberState } from './state.js';
 
 export interface Claim {
   readonly contact: EncodedContact;

@@ -23,13 +23,13 @@ export interface Member extends Claim {
   readonly since: number;
 }
 
+/** A list without the methods that change its members. */
+export type MemberListView = Omit<MemberList, 'take' | 'reap' | 'remove'>;
+
 /** The member list that a member or an observer holds. */
 export interface KnownMembers {
   readonly me: Pick<Member, 'contact'>;
-  readonly list: Pick<
-    MemberList,
-    'get' | 'hashes' | 'differing' | 'standIn' | 'size' | typeof Symbol.iterator
-  >;
+  readonly list: MemberListView;
 }
 
 export class MemberList implements Iterable<Member> {

@@ -11,7 +11,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { BroadcastQueue } from './broadcast-queue.js';
 import { type Claim, claimBytes, joined, LONG_AGO } from './claim.js';
 import { LocalHealth } from './local-health.js';
-import { type Member, MemberList } from './member-list.js';
+import { type Member, MemberList, type MemberListView } from './member-list.js';
 import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';
 import type { MemberNetwork } from './network.js';
 import { ProbeOrder } from './probe-order.js';
@@ -78,13 +78,15 @@ export class Members {
       },
       onOver: (member) => this.#take({ ...member, state: 'dead', suspectedBy: [], endedAt: this.#seconds() }),
     });
-    this.#order = new ProbeOrder(runtime, () => this.#neighbours().map((member) => member.contact.id));
+    const isProbed = (id: ContactId) => isLiving(this.#list.get(id)) && this.#isNeighbour(id);
+    const ids = () => Array.from(this.#list, ({ contact }) => contact.id);
+    this.#order = new ProbeOrder(runtime, () => ids().filter(isProbed));
     this.#prober = new Prober({
       periodMs: parts.probeMs,
       alarms: this.#alarms,
       network,
       health: this.#health,
-      next: () => this.#contactOf(this.#order.next((id) => this.#isLiving(id) && this.#isNeighbour(id))),
+      next: () => this.#contactOf(this.#order.next(isProbed)),
       helpers: (count, id) => this.#helpers(count, id),
       onSilent: (id, isRefused) => this.#suspect(id, isRefused),
     });
@@ -93,10 +95,10 @@ export class Members {
   }
 
   start(): void {
-    this.#newUntil = this.#parts.runtime.now() + NEW_MS;
     const { probeMs, runtime } = this.#parts;
+    this.#newUntil = runtime.now() + NEW_MS;
     this.#prober.start(probeMs * randomFraction(runtime));
-    this.#alarms.after(RETRY_MS * randomFraction(this.#parts.runtime), () => this.#retry());
+    this.#alarms.after(RETRY_MS * randomFraction(runtime), () => this.#retry());
   }
 
   stop(): void {
@@ -166,15 +168,14 @@ export class Members {
     return this.#list.get(this.#id) as Member;
   }
 
-  get list(): Pick<
-    MemberList,
-    'get' | 'forgotten' | 'living' | 'size' | 'hashes' | 'differing' | 'standIn' | typeof Symbol.iterator
-  > {
+  get list(): MemberListView {
     return this.#list;
   }
 
-  *livingContacts(): Iterable<EncodedContact> {
-    for (const member of this.#list) if (isLiving(member)) yield member.contact;
+  /** The contacts of the other living members. */
+  others(): EncodedContact[] {
+    const living = [...this.#list].filter(isLiving).map(({ contact }) => contact);
+    return living.filter(({ id }) => id !== this.#id);
   }
 
   /** Whether most recent probes have failed in all ways. The fault is then probably on this side. */
@@ -339,16 +340,8 @@ export class Members {
     this.recall(1);
   }
 
-  #neighbours(): Member[] {
-    return [...this.#list].filter((one) => isLiving(one) && this.#isNeighbour(one.contact.id));
-  }
-
   #isNeighbour(id: ContactId): boolean {
     return id !== this.#id && areNeighbours(this.#hash, hashOf(id), this.#list.living);
-  }
-
-  #isLiving(id: ContactId): boolean {
-    return isLiving(this.#list.get(id));
   }
 
   #contactOf(id: ContactId | undefined): EncodedContact | undefined {

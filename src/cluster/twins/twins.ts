@@ -138,7 +138,7 @@ export class Twins {
 
   /** Call it with each claim about this id, before the members hear it. */
   heard(claim: Claim): void {
-    const { members, host, countAbove } = this.#parts;
+    const { members, host } = this.#parts;
     const { contact, incarnation } = claim;
     if (!this.isPlaced || !mayBeTwins(contact, this.#own)) return;
     if (isLiving(claim) && this.#now - this.#checkedAt >= POLL_MS) void this.#check(contact);
@@ -155,7 +155,7 @@ export class Twins {
     if (isRunning && !isDialable(contact)) this.#report(contact);
     // The rows of the later process have higher numbers, and would replace those of this one.
     const run = runOf(claim) ?? 0;
-    if (run >= (runOf(members.me) ?? 0)) countAbove(Math.max(run + ROWS_OF_TWIN, this.#newRun));
+    if (run >= (runOf(members.me) ?? 0)) this.#outnumber(run);
   }
 
   stop(): void {
@@ -170,8 +170,10 @@ export class Twins {
     return this.#parts.host.runtime.now();
   }
 
-  get #newRun(): number {
-    return Math.floor(wallClock(this.#parts.host.runtime)) * 1_000;
+  /** Counts this process's rows from above all that a twin writes in its run. */
+  #outnumber(run: number): void {
+    const { host, countAbove } = this.#parts;
+    countAbove(Math.max(run + ROWS_OF_TWIN, Math.floor(wallClock(host.runtime)) * 1_000));
   }
 
   async #place(): Promise<void> {
@@ -244,8 +246,7 @@ export class Twins {
   /** Whether the cluster has another living process of this id. `undefined` if there is no answer. */
   async #isTaken(): Promise<boolean | undefined> {
     const { members, host, compareWith } = this.#parts;
-    const others = [...members.livingContacts()].filter(({ id }) => id !== this.#own.id);
-    const [member] = picked(host.runtime, others, 1);
+    const [member] = picked(host.runtime, members.others(), 1);
     if (member === undefined) return false;
     this.#asked = member.id;
     const hasAnswered = await compareWith(member);
@@ -260,7 +261,7 @@ export class Twins {
   }
 
   #takeOver(why: string): void {
-    const { members, host, countAbove, onTakeOver } = this.#parts;
+    const { members, host, onTakeOver } = this.#parts;
     const first = addressOf(this.#other?.contact.contact as Contact);
     const text = `this process takes over the id ${this.#own.id}: the one at ${first} ${why}`;
     host.warn(new DisgoverError('KEY_USED_TWICE', text));
@@ -268,7 +269,7 @@ export class Twins {
     this.#standing = 'placed';
     this.#other = undefined;
     members.announce();
-    countAbove(Math.max(run + ROWS_OF_TWIN, this.#newRun));
+    this.#outnumber(run);
     onTakeOver();
   }
 }

@@ -5,6 +5,7 @@
 // kinds.
 
 import { Refusal } from '../../base/errors.js';
+import { joinBytes } from '../../base/id/bytes.js';
 import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { ByteReader } from '../../base/wire/byte-reader.js';
@@ -16,14 +17,7 @@ import type { Grace } from '../list/graces.js';
 import { type Claim, claimBytes, stateNumbers } from '../members/claim.js';
 import { hasEnded, type MemberState } from '../members/state.js';
 import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
-import {
-  readBatch,
-  readStates,
-  readTombstone,
-  writeBatch,
-  writeStates,
-  writeTombstone,
-} from './row-codec.js';
+import { readBatch, readStates, writeBatch, writeStates } from './row-codec.js';
 
 /** Tag of the cluster's data in messages. */
 export const TAG = 32;
@@ -75,7 +69,7 @@ export type Item =
   /** The digest of the sender's tombstones. A receiver with another digest asks with `tombstoneGroups`. */
   | { readonly type: 'tombstoneDigest'; readonly digest: number }
   /** Asks for the tombstones in groups whose hashes differ, as in `Tombstones.differing`. */
-  | { readonly type: 'tombstoneGroups'; readonly hashes: Uint32Array; readonly before?: Cursor };
+  | { readonly type: 'tombstoneGroups'; readonly hashes: Uint32Array; readonly before?: Cursor | undefined };
 
 /** `states` follows a batch with states, and `evicted` replaces a batch. Both are decoded as batches. */
 const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
@@ -128,17 +122,7 @@ export function itemBytes(item: Item): Uint8Array {
   if (batch?.isEvicted)
     return framed(kinds.evicted, () => writePosition({ origin: batch.origin, number: batch.upTo }));
   const bytes = framed(kinds[item.type], () => writeFields(item));
-  return batch?.hasStates ? joined([bytes, framed(kinds.states, () => writeStates(batch))]) : bytes;
-}
-
-function joined(items: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(items.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const item of items) {
-    bytes.set(item, at);
-    at += item.length;
-  }
-  return bytes;
+  return batch?.hasStates ? joinBytes([bytes, framed(kinds.states, () => writeStates(batch))]) : bytes;
 }
 
 function framed(kind: number, write: () => void): Uint8Array {
@@ -181,7 +165,7 @@ export class MessageBuilder {
   /** `undefined` if nothing was added. */
   get bytes(): Uint8Array | undefined {
     const items = this.#last === undefined ? this.#items : [...this.#items, this.#last];
-    return items.length === 0 ? undefined : joined(items);
+    return items.length === 0 ? undefined : joinBytes(items);
   }
 }
 
@@ -317,20 +301,13 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
       return { type: 'digest', digest: reader.raw(DIGEST_BYTES, 'digest') };
     case kinds.groups: {
       if (length === 0 || length > 4 * limits.memberGroups) throw new Refusal('BAD_FRAME', 'groups');
-      const hashes = Uint32Array.from({ length: Math.ceil(length / 4) }, () => reader.u32('hash'));
-      return { type: 'groups', hashes };
+      return { type: 'groups', hashes: Uint32Array.from(readRest(reader, () => reader.u32('hash'))) };
     }
     case kinds.positions: {
-      const after = reader.short('after');
+      const id = reader.short('after');
       const isLast = reader.u8('is last') === 1;
-      const positions: Position[] = [];
-      while (reader.at < length) positions.push(readPosition(reader));
-      return {
-        type: 'positions',
-        after: after.length === 0 ? '' : contactIdOfBytes(after),
-        isLast,
-        positions,
-      };
+      const positions = readRest(reader, readPosition);
+      return { type: 'positions', after: id.length === 0 ? '' : contactIdOfBytes(id), isLast, positions };
     }
     case kinds.want:
       return { type: 'want', position: readPosition(reader) };
@@ -340,33 +317,35 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
       return { type: 'probe', id: readId(reader) };
     case kinds.offer:
       return { type: 'offer', fingerprint: reader.u32('fingerprint') };
-    case kinds.wantClaims: {
-      const fingerprints = Array.from({ length: Math.ceil(length / 4) }, () => reader.u32('fingerprint'));
-      return { type: 'wantClaims', fingerprints };
-    }
+    case kinds.wantClaims:
+      return { type: 'wantClaims', fingerprints: readRest(reader, () => reader.u32('fingerprint')) };
     case kinds.recall:
       return { type: 'recall' };
-    case kinds.company: {
-      const ids: ContactId[] = [];
-      while (reader.at < length) ids.push(readId(reader));
-      return { type: 'company', ids };
-    }
+    case kinds.company:
+      return { type: 'company', ids: readRest(reader, readId) };
     case kinds.probed:
       return { type: 'probed', id: readId(reader), hasAnswered: reader.u8('answered') === 1 };
     case kinds.ask:
-      return { type: 'ask', contact: readContact(reader, reader.u16('contact')) };
+      return { type: 'ask', contact: readContact(reader) };
     case kinds.answer:
-      return { type: 'answer', contact: readContact(reader, reader.u16('contact')) };
+      return { type: 'answer', contact: readContact(reader) };
     default:
       return undefined;
   }
+}
+
+/** Reads values up to the end of the item. */
+function readRest<Value>(reader: ByteReader, read: (reader: ByteReader) => Value): Value[] {
+  const values: Value[] = [];
+  while (reader.at < reader.bytes.length) values.push(read(reader));
+  return values;
 }
 
 function readClaim(reader: ByteReader): Claim {
   const state = stateOfNumber.get(reader.u8('state'));
   if (state === undefined) throw new Refusal('BAD_FRAME', 'state');
   const incarnation = readNumber(reader, 6);
-  const contact = readContact(reader, reader.u16('contact'));
+  const contact = readContact(reader);
   const suspectedBy: ContactId[] = [];
   if (state === 'suspect') {
     const count = reader.u8('suspected by');
@@ -377,6 +356,24 @@ function readClaim(reader: ByteReader): Claim {
 }
 
 const EMPTY = new Uint8Array(0);
+
+function writeTombstone({ id, origin, stamp, at, proof }: Tombstone): void {
+  writeId(id);
+  writeId(origin);
+  writeNumber(stamp, 7);
+  writer.u32(at).long(proof?.bytes ?? EMPTY);
+}
+
+function readTombstone(reader: ByteReader): Tombstone {
+  const fields = {
+    id: readId(reader),
+    origin: readId(reader),
+    stamp: readNumber(reader, 7),
+    at: reader.u32('at'),
+  };
+  const length = reader.u16('proof');
+  return length === 0 ? fields : { ...fields, proof: readContact(reader, length) };
+}
 
 function writePosition({ origin, number }: Position): void {
   writeId(origin);

@@ -11,7 +11,8 @@ import { contactIn } from '../../base/wire/contact-interner.js';
 /** Holds the item that is being written. */
 export const writer = new ByteWriter();
 
-export function readContact(reader: ByteReader, length: number): EncodedContact {
+/** By default, the length comes first. */
+export function readContact(reader: ByteReader, length: number = reader.u16('contact')): EncodedContact {
   if (length > limits.contactBytes) throw new Refusal('CONTACT_TOO_LARGE', `${length} B`);
   const start = reader.at;
   reader.skip(length, 'contact');
@@ -43,21 +44,4 @@ export function readNumber(reader: ByteReader, bytes: number): number {
   for (let i = 0; i < bytes; i++) value = value * 256 + reader.u8('number');
   if (!Number.isSafeInteger(value)) throw new Refusal('BAD_FRAME', `a number of ${value}`);
   return value;
-}
-
-/** Seven bits per byte, the lowest first. The highest bit marks that more bytes follow. */
-export function writeDistance(value: number): void {
-  let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) writer.u8(128 + (rest % 128));
-  writer.u8(rest);
-}
-
-export function readDistance(reader: ByteReader): number {
-  let value = 0;
-  for (let factor = 1; ; factor *= 128) {
-    const byte = reader.u8('distance');
-    value += (byte % 128) * factor;
-    if (!Number.isSafeInteger(value)) throw new Refusal('BAD_FRAME', `a distance of ${value}`);
-    if (byte < 128) return value;
-  }
 }

@@ -1,4 +1,4 @@
-// Encodes and decodes batches, the states of their rows, and tombstones.
+// Encodes and decodes batches and the states of their rows.
 //
 // States are an item of their own behind the batch. A member that skips it still has a valid batch, in which
 // failing rows and standbys have ended.
@@ -9,17 +9,7 @@ import { bytesOfContactId } from '../../base/id/contact-id.js';
 import type { ByteReader } from '../../base/wire/byte-reader.js';
 import type { Batch, Row } from '../directory/batch.js';
 import { type Health, isWithheld, type RowState, unhealthy } from '../directory/row-state.js';
-import type { Tombstone } from '../directory/tombstones.js';
-import {
-  readContact,
-  readDistance,
-  readId,
-  readNumber,
-  writeDistance,
-  writeId,
-  writeNumber,
-  writer,
-} from './field-codec.js';
+import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
 
 // The wire format has the indexes in these lists.
 const parts: readonly Batch['part'][] = [undefined, 'more', 'last'];
@@ -90,7 +80,7 @@ export function readStates(reader: ByteReader, batch: Batch): Batch {
     const status = statuses[flags % statuses.length];
     const health = status && unhealthy(status, reasons.decode(reader.short('reason')));
     const state: RowState = { stamp, ...(health && { health }), ...(flags & STANDBY && { isStandby: true }) };
-    const contact = isWithheld(state) ? readContact(reader, reader.u16('contact')) : row.contact;
+    const contact = isWithheld(state) ? readContact(reader) : row.contact;
     if (contact?.id !== row.id) throw new Refusal('BAD_FRAME', 'a state without its contact');
     return { number: row.number, id: row.id, contact, state };
   });
@@ -100,20 +90,19 @@ export function readStates(reader: ByteReader, batch: Batch): Batch {
 /** Replaces invalid bytes. */
 const reasons = new TextDecoder();
 
-export function writeTombstone({ id, origin, stamp, at, proof }: Tombstone): void {
-  writeId(id);
-  writeId(origin);
-  writeNumber(stamp, 7);
-  writer.u32(at).long(proof?.bytes ?? new Uint8Array());
+/** Seven bits per byte, the lowest first. The highest bit marks that more bytes follow. */
+function writeDistance(value: number): void {
+  let rest = value;
+  for (; rest >= 128; rest = Math.floor(rest / 128)) writer.u8(128 + (rest % 128));
+  writer.u8(rest);
 }
 
-export function readTombstone(reader: ByteReader): Tombstone {
-  const fields = {
-    id: readId(reader),
-    origin: readId(reader),
-    stamp: readNumber(reader, 7),
-    at: reader.u32('at'),
-  };
-  const length = reader.u16('proof');
-  return length === 0 ? fields : { ...fields, proof: readContact(reader, length) };
+function readDistance(reader: ByteReader): number {
+  let value = 0;
+  for (let factor = 1; ; factor *= 128) {
+    const byte = reader.u8('distance');
+    value += (byte % 128) * factor;
+    if (!Number.isSafeInteger(value)) throw new Refusal('BAD_FRAME', `a distance of ${value}`);
+    if (byte < 128) return value;
+  }
 }

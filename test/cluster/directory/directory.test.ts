@@ -45,7 +45,7 @@ const changes = (after: number, rows: readonly Row[], origin = host): Batch => (
 });
 const read = (directory: Directory) =>
   Object.fromEntries(
-    Array.from(directory.contacts(), ({ contact }) => [
+    Array.from(directory.visible.all(), ({ contact }) => [
       Buffer.from(contact.id, 'base64').toString(),
       contact.data,
     ]),
@@ -95,11 +95,11 @@ describe('Directory', () => {
     const directory = directoryOf({ now: () => now });
     directory.apply(table([rowOf(1, 'x', 1), rowOf(2, 'y', 2)]));
     directory.apply(changes(2, [rowOf(3, 'x')]));
-    expect(directory.batch(host, 2, 4_000)).to.deep.equal(changes(2, [rowOf(3, 'x')]));
+    expect([...directory.batches(host, 2, 4_000)][0]).to.deep.equal(changes(2, [rowOf(3, 'x')]));
     now = limits.endedMs;
     directory.apply(changes(3, [rowOf(4, 'z', 3)]));
-    expect(directory.batch(host, 2, 4_000)?.part).to.equal('last');
-    expect(directory.batch(host, 3, 4_000)?.rows.map(({ number }) => number)).to.deep.equal([4]);
+    expect([...directory.batches(host, 2, 4_000)][0]?.part).to.equal('last');
+    expect([...directory.batches(host, 3, 4_000)][0]?.rows.map(({ number }) => number)).to.deep.equal([4]);
   });
 
   it("merges the rows of several origins for one id, in the order of the origins' ids", () => {
@@ -215,7 +215,8 @@ describe('the rows of ended runs', () => {
     expect([directory.origin(agent)?.size, directory.origin(program)?.size]).to.deep.equal([10, 0]);
 
     const copy = directoryOf({ isHidden: (origin) => hidden.has(origin) });
-    for (const origin of [agent, program, host]) copy.apply(directory.batch(origin, 0, 4_000) as Batch);
+    for (const origin of [agent, program, host])
+      copy.apply([...directory.batches(origin, 0, 4_000)][0] as Batch);
     expect(copy.digest, 'an evicted origin keeps its position').to.deep.equal(directory.digest);
 
     hidden.delete(program);
