@@ -439,19 +439,19 @@ describe('the known contacts', () => {
 
 /** Growth is a decision: raise a budget in the commit that needs it, and lower it when the folder shrinks. */
 const lineBudgets = {
-  agent: 15_400,
-  base: 6_550,
-  cli: 7_300,
-  client: 1_350,
-  cluster: 9_600,
-  control: 4_550,
-  dht: 15_600,
+  agent: 15_100,
+  base: 6_450,
+  cli: 7_200,
+  client: 1_300,
+  cluster: 9_400,
+  control: 4_500,
+  dht: 15_350,
   io: 550,
-  net: 3_600,
-  node: 1_200,
-  resolve: 1_550,
-  sources: 3_400,
-  testing: 7_100,
+  net: 3_550,
+  node: 1_150,
+  resolve: 1_500,
+  sources: 3_200,
+  testing: 6_800,
 };
 
 describe('the folders of src', () => {
