@@ -55,6 +55,31 @@ describe('the services of an agent’s configuration', () => {
   );
 
   it(
+    'follow the file also if the arbiter prefers their earlier data',
+    story(
+      async ({ a, b, c, sleep }) => {
+        const ports = async () => {
+          await sleep(1_000);
+          const { id, data } = b.cluster.services.find('db')[0];
+          return [data.port, (await c.node.find(id, { fresh: true })).data.port];
+        };
+        await reload(a, [db]);
+        await reload(a, [{ ...db, data: { port: 2 } }]);
+        expect(await ports()).to.deep.equal([2, 2]);
+        await a.stop();
+        await a.start({ services: [{ ...db, data: { port: 1 } }] });
+        expect(await ports()).to.deep.equal([1, 1]);
+      },
+      {
+        node: () => ({
+          arbiter: (a, b) => (a && (a.data?.port ?? 0) > (b.data?.port ?? 0) ? a : b),
+          arbiterDefaults: (contact) => contact,
+        }),
+      },
+    ),
+  );
+
+  it(
     'keep their maintenance through a change and a restart',
     story(async ({ a, sleep }) => {
       await reload(a, [db]);

@@ -161,7 +161,9 @@ export class Puts {
     // Clients repeat a registration to renew it. A new version each time would cause traffic to all members.
     const isRepeated =
       before?.digest === digest && (isStandby || !this.#rivals.winnerOver({ ...before, isStandby }));
-    const contact = before && isRepeated ? before.contact : this.#versionOf(given, before, isStandby);
+    // A standby and a table of the configuration replace the record, whatever the arbiter prefers.
+    const incumbent = isStandby || isDeclared ? undefined : before;
+    const contact = before && isRepeated ? before.contact : this.#versionOf(given, incumbent);
     if (before === undefined) this.#rivals.checkOwner(contact);
     const ended = isStandby ? [] : this.#rivals.of(contact);
     for (const rival of ended) this.#checkWins(contact, rival);
@@ -213,14 +215,10 @@ export class Puts {
   }
 
   /** The arbiter's choice between the client's contact and that of the record. */
-  #versionOf(
-    given: Given,
-    before: RegistrationRecord | undefined,
-    isStandby: boolean | undefined,
-  ): EncodedContact {
+  #versionOf(given: Given, before: RegistrationRecord | undefined): EncodedContact {
     const { host } = this.#parts.rows;
     const next = nextVersion(host, given);
-    if (before === undefined || isStandby) return next;
+    if (before === undefined) return next;
     // A put replaces this agent's part of a set, also if it has no set any more.
     if (host.isPart(next.contact) || host.isPart(before.contact.contact)) return next;
     const kept = this.#rivals.decide(before.contact, next);
