@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { built } from '../support/command.js';
+import { freePort } from '../support/free-port.js';
 import { endAll, runQuickly, startNodeQuickly, startQuickly } from '../support/quick-command.js';
 
 describe('disgover register --claim and find --watch', () => {
@@ -20,6 +21,12 @@ describe('disgover register --claim and find --watch', () => {
       expect((await command.ended).code).to.equal(0);
     }
     expect(await startQuickly('find', '--watch', ...target, '--json').firstLine).to.equal('null');
+  });
+
+  it('exit with 69 if no seed answers', async () => {
+    const target = ['--name', 'cart', '--seed', `tcp://127.0.0.1:${await freePort()}`];
+    const runs = [runQuickly('find', '--watch', ...target), runQuickly('register', '--claim', ...target)];
+    expect((await Promise.all(runs)).map(({ code }) => code)).to.deep.equal([69, 69]);
   });
 
   it('need a seed, which a plain register refuses', async () => {

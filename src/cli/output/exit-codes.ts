@@ -153,7 +153,15 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'FILE_UNWRITABLE',
     'NOT_ENOUGH_MEMORY',
   ],
-  timeout: ['TIMEOUT', 'LOOKUP_TIMEOUT', 'HANDSHAKE_TIMEOUT', 'BUSY', 'RATE_LIMITED', 'TOO_MANY_WATCHERS'],
+  timeout: [
+    'TIMEOUT',
+    'LOOKUP_TIMEOUT',
+    'HANDSHAKE_TIMEOUT',
+    'CLAIM_UNDECIDED',
+    'BUSY',
+    'RATE_LIMITED',
+    'TOO_MANY_WATCHERS',
+  ],
 };
 
 /** The exit codes that prove that a seed has answered. */

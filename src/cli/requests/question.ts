@@ -34,8 +34,13 @@ export function askOnlyNetwork<Answer>(
   flag: string,
   flags: AskFlags,
   context: Context,
-  network: Question<Answer>['network'],
+  run: Question<Answer>['network'],
 ): Promise<Answer> {
+  const network = async (node: Disgover, call: Call) => {
+    // Watches and claims wait for nodes. Any find rejects at once, with the errors of the seeds.
+    if (node.state !== 'joined') await node.find({ name: flag }, call);
+    return run(node, call);
+  };
   const agent = () => {
     throw new DisgoverError('BAD_OPTION', `${flag} needs a node and no agent: --seed tcp://HOST:PORT`);
   };
@@ -69,7 +74,10 @@ export async function askAgent<Answer>(
   } catch (error) {
     const isMeant = flags.agent || process.env.DISGOVER_AGENT;
     if (isMeant || !(error instanceof DisgoverError) || error.fault !== 'AGENT_NOT_RUNNING') throw error;
-    const detail = `start with "disgover agent", or name a node: --seed tcp://HOST:PORT`;
+    const advice = 'start with "disgover agent"';
+    // Other advice is about an agent that runs, such as one with HTTPS.
+    if (!error.message.includes(advice)) throw error;
+    const detail = `${advice}, or name a node: --seed tcp://HOST:PORT`;
     throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause: error.cause });
   }
 }
