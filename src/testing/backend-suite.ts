@@ -26,6 +26,8 @@ export function backendSuite(
   };
   registerSuite(runner, `${name}, as the contract of a back end has it`, groups, async (fact) => {
     const fixture = new Fixture(create);
-    await fact(fixture).finally(() => fixture.close());
+    // biome-ignore lint/style/noRestrictedGlobals: `node:test` cancels a test that has only unreferenced timers.
+    const keepAlive = setTimeout(() => {}, 60_000);
+    await fact(fixture).finally(() => fixture.close().finally(() => keepAlive.close()));
   });
 }

@@ -1,5 +1,7 @@
 // The latency models of the simulated network.
 
+import type { Runtime } from '../base/contracts/runtime.js';
+import { shown } from '../base/errors.js';
 import { badOption, checkFields, checkNumber, checkType } from './check.js';
 import {
   checkDistribution,
@@ -39,6 +41,19 @@ export function latencyOf(latency: Latency, seed: number): DrawLatency {
   if (latency.type === 'plane') return ofPlane(latency, seed);
   if (latency.type === 'regions') return ofRegions(latency, seed);
   return samplerOf(latency);
+}
+
+/** An invalid result of a function ends the run. A timer throws the error: a node would take it for a failed link. */
+export function guardLatency(latency: Latency, runtime: Runtime): Latency {
+  if (typeof latency !== 'function') return latency;
+  return (random, from, to) => {
+    const ms = latency(random, from, to);
+    if ((ms ?? -1) >= 0) return ms;
+    runtime.setTimer(0, () => {
+      throw badOption(`latency must return 0 or more milliseconds, got ${shown(ms)} from ${from} to ${to}`);
+    });
+    return 0;
+  };
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`. `where` names the option in the message. */

@@ -1,5 +1,6 @@
 // Starts and ends the faults of a scenario at their times.
 
+import { guardLatency } from '../latency.js';
 import type { ScenarioEvent } from './events.js';
 import type { Fault, Return } from './fault-types.js';
 import type { ScenarioNetwork } from './scenario-network.js';
@@ -50,9 +51,9 @@ const players: { readonly [Type in Fault['type']]: Player<Type> } = {
       network.loss = before;
     };
   },
-  latency: ({ latency }, { network }) => {
+  latency: ({ latency }, { network, runtime }) => {
     const before = network.latencyMs;
-    network.latencyMs = latency;
+    network.latencyMs = guardLatency(latency, runtime);
     return () => {
       network.latencyMs = before;
     };

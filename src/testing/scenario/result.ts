@@ -37,7 +37,7 @@ export interface ScenarioResult {
   readonly lookups: CostSummary & {
     /** Lookups that were not interrupted. */
     readonly count: number;
-    /** The share of lookups whose outcome is `right` or `absent`; 1 if there were no lookups. */
+    /** The share of lookups whose outcome is `right` or `absent`; 0 if all were interrupted, 1 if there were none. */
     readonly success: number;
     readonly outcomes: Readonly<Record<LookupOutcome, number>>;
     /**
@@ -83,6 +83,7 @@ export function resultOf({ name, seed }: ResolvedScenario, measured: Measured): 
   const { outcomes, failures, announces, announcesFailed } = workload;
   const { right, absent, wrong, missed, failed } = outcomes;
   const count = right + absent + wrong + missed + failed;
+  const success = count === 0 ? Number(outcomes.interrupted === 0) : (right + absent) / count;
   const all = nodes.network.counts;
   return {
     ...{ name, seed, traceHash: nodes.network.traceHash, virtualMs: measured.virtualMs },
@@ -96,7 +97,7 @@ export function resultOf({ name, seed }: ResolvedScenario, measured: Measured): 
       ...summarizeCosts(announces),
     },
     lookups: {
-      ...{ count, success: count === 0 ? 1 : (right + absent) / count, outcomes: { ...outcomes } },
+      ...{ count, success, outcomes: { ...outcomes } },
       hops: summarize(workload.hops),
       ...summarizeCosts(workload.finds),
       misses: summarizeCosts(workload.misses),

@@ -50,9 +50,12 @@ export async function runScenario(
   const resolved = resolveScenario(scenario);
   signal?.throwIfAborted();
   const runtime = new VirtualRuntime({ seed: resolved.seed });
+  // Bounded by the events.
+  const checks: Promise<void>[] = [];
   const onEvent = (event: ScenarioEvent) => {
     signal?.throwIfAborted();
-    resolved.check(nodes, event);
+    const checked: unknown = resolved.check(nodes, event);
+    if (checked instanceof Promise) checks.push(checked.catch(fail));
   };
   const nodes = new ScenarioNetwork(resolved, runtime, onEvent);
   const { promise: failed, reject: fail } = withResolvers<never>();
@@ -60,12 +63,16 @@ export async function runScenario(
   const stopListening = onAbort(signal, () => fail(signal?.reason));
   try {
     const task = () => Promise.race([play({ scenario: resolved, nodes, onEvent }, onProgress, fail), failed]);
-    const result = await runtime.run(task, { maxMs: MAX_RUN_MS }).finally(stopListening);
+    const result = await runtime.run(task, { maxMs: MAX_RUN_MS });
     await runtime.advance(SETTLED_MS);
+    // Virtual time has stopped, so a check that still sleeps would never end.
+    await Promise.race([failed, runtime.pendingTimers === 0 && Promise.all(checks)]);
     return { ...result, left: { timers: runtime.pendingTimers, openEnds: nodes.network.openEnds } };
   } catch (cause) {
     if (signal?.aborted && cause === signal.reason) throw cause;
     throw new ScenarioFailure(resolved, replayOf(scenario), nodes, cause);
+  } finally {
+    stopListening();
   }
 }
 

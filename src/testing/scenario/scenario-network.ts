@@ -15,7 +15,7 @@ import { type Key, keyOf } from '../../base/id/key.js';
 import { Identity } from '../../base/identity/identity.js';
 import { Disgover } from '../../node/disgover.js';
 import { badOption } from '../check.js';
-import type { Latency } from '../latency.js';
+import { guardLatency, type Latency } from '../latency.js';
 import { SimulatedNetwork } from '../network.js';
 import type { SeededRandom } from '../seeded-random.js';
 import type { VirtualRuntime } from '../virtual-runtime.js';
@@ -85,9 +85,9 @@ export class ScenarioNetwork {
   #formedMs: number | undefined;
 
   constructor(scenario: NetworkSettings, runtime: VirtualRuntime, onEvent: (event: ScenarioEvent) => void) {
-    const { latency: latencyMs, loss, seed } = scenario;
+    const { latency, loss, seed } = scenario;
     this.runtime = runtime;
-    this.network = new SimulatedNetwork(runtime, { latencyMs, loss });
+    this.network = new SimulatedNetwork(runtime, { latencyMs: guardLatency(latency, runtime), loss });
     this.chance = new RandomStreams(seed);
     this.#scenario = scenario;
     this.#onEvent = onEvent;

@@ -43,7 +43,7 @@ export interface Scenario {
   readonly options?: (node: StartingNode) => NodeOptions;
   /** Custom steps, each with its time. */
   readonly actions?: readonly Action[];
-  /** Called after each event. If it throws, the run rejects with a `ScenarioFailure`. */
+  /** Called after each event. If it throws or rejects, the run rejects with a `ScenarioFailure`. */
   readonly check?: (network: ScenarioNetwork, event: ScenarioEvent) => void;
 }
 

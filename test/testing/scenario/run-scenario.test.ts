@@ -66,6 +66,32 @@ describe('runScenario', () => {
     expect(result.network.all.frames).to.equal(result.network.formation.frames + result.network.load.frames);
   });
 
+  it('has no success if all lookups are interrupted', async () => {
+    const faults = [{ type: 'crash', atMs: 0, nodes: { share: 1 } }] as const;
+    const { lookups } = await runScenario({ nodes: 3, entities: 1, lookups: 2, faults });
+    expect(lookups).to.include({ count: 0, success: 0 });
+  });
+
+  it('fails if a latency function returns no duration', async () => {
+    for (const ms of [Number.NaN, undefined, -5]) {
+      const latency = () => ms as number;
+      for (const part of [{ latency }, { faults: [{ type: 'latency', atMs: 0, latency }] as const }]) {
+        const failure = await runScenario({ nodes: 3, entities: 1, ...part }).catch(String);
+        expect(failure).to.include('latency must return 0 or more');
+      }
+    }
+  });
+
+  it('fails if an asynchronous check rejects', async () => {
+    for (const at of ['formed', 'end']) {
+      const check: Scenario['check'] = async (_, { type }) => {
+        await new Promise((resolve) => setTimeout(resolve, 20));
+        if (type === at) throw new Error('too late');
+      };
+      expect(await runScenario({ nodes: 2, check }).catch(String)).to.match(/^ScenarioFailure.*too late/);
+    }
+  });
+
   it('counts the miss of an absent id as a success', async () => {
     const { lookups } = await runScenario({ ...calm, lookups: { count: 5, absent: 1 } });
     expect(lookups).to.deep.include({ count: 5, success: 1 });
