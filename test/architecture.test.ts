@@ -441,7 +441,7 @@ describe('the known contacts', () => {
 const lineBudgets = {
   agent: 15_100,
   base: 6_450,
-  cli: 7_200,
+  cli: 7_300,
   client: 1_300,
   cluster: 9_400,
   control: 4_500,

@@ -87,6 +87,18 @@ describe('disgover hops', () => {
     expect([readdirSync(folder).sort(), read('a.csv')]).to.deep.equal([['a.csv', 'mine.mjs'], 'mine']);
   });
 
+  it("names the arbiter's file, and quotes its whole error", async () => {
+    writeFileSync(path('mine.mjs'), 'export const arbiter = (_, candidate) => candidate.data.priority;');
+    const { stderr } = await run('hops', '--nodes', '3', '--lookups', '1', '--arbiter', path('mine.mjs'));
+    expect(stderr).to.match(/'priority'.*mine\.mjs/);
+  });
+
+  it('refuses a link to a missing file', async () => {
+    symlinkSync(path('missing.csv'), path('a.csv'));
+    const { stderr } = await run('hops', '--model', '--nodes', '5', '--csv', path('a.csv'));
+    expect(stderr).to.include('it is a broken link');
+  });
+
   const modules: [what: string, code: string, stderr: RegExp][] = [
     ['sets a timer', 'setInterval(() => {}, 1000);', /^1 of 1 cells/],
     // Node 24 and later print a warning of their own first.

@@ -1,6 +1,6 @@
 // Measures a cell in a new worker thread, so that no cell inherits anything from another.
 
-import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
+import { DisgoverError, detailOf, quote, quoteThrown } from '../../base/errors.js';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
 import { askThread } from '../thread.js';
 import type { CellRequest } from './hops-worker.js';
@@ -41,8 +41,9 @@ function explained(cause: unknown, { cell, arbiter }: CellRequest): unknown {
     const advice = `${arbiter ? 'check the arbiter for a leak, or ' : ''}use fewer --jobs or --nodes`;
     return new DisgoverError('NOT_ENOUGH_MEMORY', `${detail}: ${advice}`, { cause });
   }
-  if (arbiter === undefined || cause instanceof DisgoverError) return cause;
-  return new DisgoverError('ARBITER_THREW', `${quote(arbiter)}, outside a call: ${quoteThrown(cause)}`, {
-    cause,
-  });
+  if (arbiter === undefined) return cause;
+  const isInCall = cause instanceof DisgoverError;
+  if (isInCall && !['ARBITER_THREW', 'ARBITER_BAD_RESULT'].includes(cause.fault)) return cause;
+  const detail = isInCall ? detailOf(cause) : `outside a call: ${quoteThrown(cause)}`;
+  return new DisgoverError(isInCall ? cause.fault : 'ARBITER_THREW', `${detail}, in ${quote(arbiter, 256)}`);
 }

@@ -22,6 +22,10 @@ export type Table = readonly (readonly string[])[];
 
 const cellFields: readonly CellField[] = ['mode', ...parameterNames];
 
+/** Without `replicas` if it only repeats `k`. */
+const fieldsOf = (results: readonly HopsResult[]) =>
+  cellFields.filter((field) => field !== 'replicas' || results.some(({ cell }) => cell.replicas !== cell.k));
+
 /** The label of each figure, and the decimals of its mean and of its quantiles. */
 const formats: Readonly<Record<FigureName, readonly [string, number, number]>> = {
   hops: ['hops', 3, 0],
@@ -65,7 +69,7 @@ export function dimensionsOf(results: readonly HopsResult[]): CellField[] {
 }
 
 export function commonFieldsOf(results: readonly HopsResult[]): CellField[] {
-  return cellFields.filter((field) => new Set(results.map(({ cell }) => cell[field])).size === 1);
+  return fieldsOf(results).filter((field) => new Set(results.map(({ cell }) => cell[field])).size === 1);
 }
 
 /** Such as `1,000 nodes, k 20`. */
@@ -114,7 +118,7 @@ export function figuresTable({ figures, ideal }: HopsResult): Table {
 /** A row for each cell of a sweep. */
 export function overviewTable(results: readonly HopsResult[]): Table {
   const common = commonFieldsOf(results);
-  const dimensions = cellFields.filter((field) => !common.includes(field));
+  const dimensions = fieldsOf(results).filter((field) => !common.includes(field));
   const means = (['requests', 'dials', 'roundTrips'] as const).filter((name) =>
     results.some(({ figures }) => name in figures),
   );
@@ -144,7 +148,7 @@ export function glossaryOf(results: readonly HopsResult[]): Table {
   const has = (field: CellField, value: string) => results.some(({ cell }) => cell[field] === value);
   const { roundTripMs } = results[0] as HopsResult;
   const unit = roundTripMs === undefined ? '' : ` of ${Number(roundTripMs.toPrecision(4))} ms`;
-  const holders = results.some(({ cell }) => cell.replicas > 0) ? 'replicas closest' : 'k closest';
+  const holders = fieldsOf(results).includes('replicas') ? 'replicas closest' : 'k closest';
   const terms = [
     ['found', "a reply had the target's contact, or the asker had it; the costs are those of these lookups"],
     ['hops', 'the depth of that reply: 1 from a node that the asker knew, 0 if no reply was needed'],

@@ -4,10 +4,10 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import { MAX_ROUND_TRIP_MS, MAX_SITES } from '../../testing/hops/cells.js';
 import { medianOf } from '../../testing/hops/engine/latency.js';
 import { checkRoom, PAIR_BYTES } from './memory.js';
-import { isNumeric, type Row, readSheet } from './spreadsheet.js';
+import { isNumeric, type Row, readSheet, SPACED_CELL } from './spreadsheet.js';
 
 /** The milliseconds of each unit. */
-export const units = { s: 1_000, ms: 1, us: 0.001 };
+export const units = { s: 1_000, ms: 1, us: 0.001, ns: 0.000_001 };
 export type Unit = keyof typeof units;
 
 const MISSING = /^(?:|[-–—]|#?n\/?a|nan|null|-1(?:[.,]0+)?)$/i;
@@ -15,14 +15,23 @@ const EXPECTED = 'expected a square table of round trips, or a list with the hea
 const ENDS = [/^(?:source|src|origin|from(?![a-z]))/i, /^(?:dest|dst|target|to(?![a-z]))/i];
 /** The names of a list's column of round trips, the best first. */
 const VALUES = [/avg|average|mean/i, /median/i, /rtt|latency/i, /./];
+const TIME = /^(?!.*(?:dist|km|mile)).*(?:rtt|latency|ping|time|delay|round|avg|average|mean|median)/i;
+const UNIT = /(?:^|[\d\s_([/-])(?:(m|milli)|(u|µ|%B5|micro)|(n|nano))?s(?:ec(?:ond)?s?)?[)\]]?$/i;
 
 type Fail = (detail: string) => never;
-/** A cell in milliseconds, or `NaN` for a gap. */
-type Read = (row: Row, column: number) => number;
-type Sites = { names: string[]; given: number[][] };
+/** A cell in milliseconds, or `NaN` for a gap. `named` is the unit of the header. */
+type Read = (row: Row, column: number, named: Unit | undefined) => number;
+/** `label` is the header of the values. */
+type Sites = { names: string[]; given: number[][]; label: string };
 
 const isName = (cell = '') => !isNumeric(cell) && !MISSING.test(cell);
 const hasNumbers = ({ cells }: Row) => cells.some(isNumeric);
+
+/** The unit at the end of `900us`, `rtt_us`, `rttUs` or `rtt (s)`. */
+function unitOf(text: string): Unit | undefined {
+  const [found, milli, micro, nano] = UNIT.exec(text.replace(/(?<=[a-z])(?=[A-Z])/g, ' ')) ?? [];
+  return found ? (milli && 'ms') || (micro && 'us') || (nano && 'ns') || 's' : undefined;
+}
 
 /** `where` prefixes each message. @throws DisgoverError `ERR_BAD_MATRIX`, `ERR_NOT_ENOUGH_MEMORY`. */
 export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
@@ -31,22 +40,21 @@ export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
   };
   // The first bytes of a ZIP file (.xlsx, .ods), and of an .xls file.
   if (['80,75,3,4', '208,207,17,224'].includes(saved.subarray(0, 4).join())) fail('save the workbook as CSV');
-  const { rows, numberOf } = readSheet(saved);
-  const read: Read = ({ line, cells }, column) => {
+  const { rows, numberOf, separator, fault } = readSheet(saved);
+  const read: Read = ({ line, cells }, column, named) => {
     const cell = cells[column] ?? '';
-    const ms = (numberOf(cell) ?? Number.NaN) * (/ms$/i.test(cell) ? 1 : units[unit ?? 'ms']);
+    const ms = (numberOf(cell) ?? Number.NaN) * units[unitOf(cell.toLowerCase()) ?? unit ?? named ?? 'ms'];
     if (ms <= MAX_ROUND_TRIP_MS || MISSING.test(cell)) return ms;
     const advice = `write 0 to ${MAX_ROUND_TRIP_MS} ms with one decimal mark and no thousands separator, or set --latency-unit`;
     return fail(`line ${line}: ${quote(cell)} is not a round trip; ${advice}`);
   };
-  const { names, given } = listIn(rows, read, fail) ?? squareIn(rows, read, fail);
+  const { names, given, label } = listIn(rows, read, fail) ?? squareIn(rows, !separator, read, fail);
+  if (fault && names.some((name) => name.includes('\uFFFD'))) fail(fault);
   if (!given.some((row) => row.some((ms) => ms > 0))) fail('all round trips are 0 or missing');
 
   // Scripts fill the other triangle with zeros.
-  const opposite = (i: number, j: number) => (i === j ? 0 : (given[j]?.[i] as number));
-  const known = given.map((row, i) =>
-    row.map((ms, j) => ms || opposite(i, j) || (ms === 0 ? 0 : opposite(i, j))),
-  );
+  const opposite = (i: number, j: number) => (i === j ? 0 : given[j]?.[i] || Number.NaN);
+  const known = given.map((row, i) => row.map((ms, j) => ms || opposite(i, j)));
   let gaps = 0;
   const latency = known.map((row, i) => {
     const stops = [...row.keys()].filter((stop) => !Number.isNaN(row[stop]));
@@ -65,10 +73,13 @@ export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
     });
   });
   const pairs = (names.length * (names.length - 1)) / 2;
+  const named = unitOf(label);
   const warnings = [
+    label && !named && !TIME.test(label) && `the column ${quote(label)} is read as round trips`,
+    unit && named && unit !== named && `--latency-unit ${unit} overrides the unit of ${quote(label)}`,
     gaps > 0 &&
       `${gaps / 2} of ${pairs} pairs have no round trip, and take the fastest way through a third site`,
-    !unit &&
+    !(unit ?? named) &&
       medianOf(latency.flat()) < 1 &&
       'most values are below 1 and look like seconds: set --latency-unit s or ms',
   ];
@@ -88,6 +99,8 @@ function listIn(all: readonly Row[], read: Read, fail: Fail): Sites | undefined 
     (header?.cells ?? ['', '', 'avg']).flatMap((cell, i) => (name.test(cell) && !ends.includes(i) ? i : [])),
   );
   const [column] = columns.find(({ length }) => length === 1) ?? fail('name one column of round trips "avg"');
+  const label = header?.cells[column as number] ?? '';
+  const named = unitOf(label);
 
   // Bounded by MAX_SITES, and by the rows.
   const [sites, samples] = [new Map<string, number>(), new Map<number, number[]>()];
@@ -99,16 +112,16 @@ function listIn(all: readonly Row[], read: Read, fail: Fail): Sites | undefined 
     if (sites.size > MAX_SITES) fail(`line ${row.line}: there are more than ${MAX_SITES} sites`);
     const pair = from * MAX_SITES + to;
     if (!samples.has(pair)) samples.set(pair, []);
-    samples.get(pair)?.push(read(row, column as number));
+    samples.get(pair)?.push(read(row, column as number, named));
   }
   checkRoom(`the pairs of ${sites.size} sites`, sites.size ** 2 * PAIR_BYTES);
   const names = [...sites.keys()];
   const medianAt = (pair: number) =>
     samples.has(pair) ? medianOf(samples.get(pair) as number[]) : Number.NaN;
-  return { names, given: names.map((_, i) => names.map((_, j) => medianAt(i * MAX_SITES + j))) };
+  return { names, label, given: names.map((_, i) => names.map((_, j) => medianAt(i * MAX_SITES + j))) };
 }
 
-function squareIn(all: readonly Row[], read: Read, fail: Fail): Sites {
+function squareIn(all: readonly Row[], isSpaced: boolean, read: Read, fail: Fail): Sites {
   const { header, rows } = tableIn(all) ?? fail(`it has no numbers; ${EXPECTED}`);
   const sites = rows.length;
   if (sites > MAX_SITES) fail(`${sites} rows are more than ${MAX_SITES}; ${EXPECTED}`);
@@ -123,7 +136,11 @@ function squareIn(all: readonly Row[], read: Read, fail: Fail): Sites {
   const columns = hasNames && header ? columnsOf(header, rows, fail) : [...rows.keys()];
 
   checkRoom(`the pairs of ${sites} sites`, sites ** 2 * PAIR_BYTES);
-  const given = rows.map((row) => columns.map((column) => read(row, column + offset)));
+  const corner = header?.cells.slice(0, -sites).join(' ') ?? '';
+  const label = TIME.test(corner) ? corner : '';
+  const named = unitOf(label);
+  const placed = hasNames && isSpaced ? withGaps(rows, header) : rows;
+  const given = placed.map((row) => columns.map((column) => read(row, column + offset, named)));
   if (!hasNames && sites > 2 && [given[0], given.map(([first]) => first)].every(countsSites))
     fail('the first row and column may be the numbers of the sites: empty the corner, or add names');
   // Without names, a triangle with an empty diagonal would pass for a smaller matrix.
@@ -138,7 +155,29 @@ function squareIn(all: readonly Row[], read: Read, fail: Fail): Sites {
       given[i]?.every((ms, j, row) => j === i || (ms || given[j]?.[i] || ms) < (row[i] as number)),
   );
   if (odd) fail(`line ${odd.line}: the site is farther from itself than from all others; ${EXPECTED}`);
-  return { names: rows.map(({ cells }, i) => (hasNames ? `${cells[0]}` : `${i + 1}`)), given };
+  return { names: rows.map(({ cells }, i) => (hasNames ? `${cells[0]}` : `${i + 1}`)), given, label };
+}
+
+/** Blanks hide empty cells. The shape of an upper triangle shows them, or else the header above the values. */
+function withGaps(rows: readonly Row[], header: Row | undefined): readonly Row[] {
+  const steps = (by: number) => rows.every(({ cells }, i) => cells.length - by * i === rows[0]?.cells.length);
+  if (steps(1)) return rows;
+  const spansOf = (row?: Row) => [...(row?.text ?? '').matchAll(SPACED_CELL)];
+  const columnAt: number[] = [];
+  for (const [column, { index, 0: name }] of spansOf(header).slice(-rows.length).entries())
+    for (let i = 0; i < name.length; i++) columnAt[index + i] = column + 1;
+  const isUpper = steps(-1);
+  const placed = rows.map((row) => {
+    const cells = row.cells.slice(0, 1);
+    for (const [i, { index, 0: text }] of spansOf(row).slice(1, row.cells.length).entries()) {
+      const above = columnAt.slice(index, index + text.length).find(Boolean) ?? 0;
+      const column = isUpper ? rows.length + 2 - row.cells.length + i : above;
+      if (column < cells.length) return undefined;
+      cells[column] = row.cells[i + 1] as string;
+    }
+    return { ...row, cells };
+  });
+  return placed.every((row) => row !== undefined) ? placed : rows;
 }
 
 /** Whether the values after the corner count up from 0 or 1. */
@@ -159,7 +198,7 @@ function tableIn(all: readonly Row[]): { header: Row | undefined; rows: Row[] } 
     .slice(headerAt + 1)
     .filter((row) => hasNumbers(row) || header?.cells.includes(row.cells.find(Boolean) as string));
   const margin = rows.reduce((least, { cells }) => Math.min(least, cells.findIndex(Boolean)), Infinity);
-  return { header, rows: rows.map(({ line, cells }) => ({ line, cells: cells.slice(margin) })) };
+  return { header, rows: rows.map((row) => ({ ...row, cells: row.cells.slice(margin) })) };
 }
 
 /** Whether the first row numbers the columns from 0 or 1, as pandas does for a matrix without names. */

@@ -1,6 +1,6 @@
 // Checks the files of a sweep before it runs, and replaces them only when all new contents are complete.
 
-import { access, constants, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { access, constants, lstat, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { reasonOf } from '../../io/files/read-file.js';
@@ -23,6 +23,7 @@ export function checkWritable(path: string): Promise<string> {
   return writing(path, async () => {
     const status = await stat(path).catch(() => undefined);
     if (/^-?$|[/\\]$/.test(path) || status?.isFile() === false) throw unwritable(path, 'name a regular file');
+    if (!status && (await lstat(path).catch(() => false))) throw unwritable(path, 'it is a broken link');
     const real = status ? await realpath(path) : join(await realpath(dirname(path)), basename(path));
     if (status) await access(real, constants.W_OK);
     await writeFile(draftOf(real), '');

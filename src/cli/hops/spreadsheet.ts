@@ -1,5 +1,6 @@
 // Splits a table as spreadsheets and scripts save it, and reads its numbers in either notation.
 
+import { isUtf8 } from 'node:buffer';
 import { decodeText } from '../../io/files/decode-text.js';
 import { checkRoom } from './memory.js';
 
@@ -8,24 +9,30 @@ export interface Row {
   readonly line: number;
   /** Trimmed and without quotes. The last cell is not empty. */
   readonly cells: readonly string[];
+  readonly text: string;
 }
 
 export interface Sheet {
+  readonly separator: string | undefined;
+  readonly fault: string | undefined;
   /** Without empty rows and comments. */
   readonly rows: readonly Row[];
-  /** `undefined` if the cell is no number, or if its notation is in doubt. It may end in `ms`. */
+  /** `undefined` if the cell is no number, or if its notation is in doubt. It may end in a unit. */
   readonly numberOf: (cell: string) => number | undefined;
 }
 
 const SEPARATORS = ['\t', ';', '|', ','];
 /** The heap that a line and a cell take while a file is read, as measured. */
 const [LINE_BYTES, CELL_BYTES] = [400, 60];
-const NUMERIC = /^[-+−]?[.,]?\d[\d.,'’\s]*(?:e[-+]?\d+)?\s*(?:ms)?$/i;
+const NUMERIC = /^[-+−]?[.,]?\d[\d.,'’\s]*(?:[eE][-+]?\d+)?\s*(?:[mM][sS]|[uµμn]?s)?$/;
+export const SPACED_CELL = /(?:"[^"]*"|[^"\s]+|")+/g;
+/** What may be one character of UTF-8, in bytes read as Latin-1. */
+const SEQUENCE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
 
 /** Whether the cell is meant as a number. The pattern takes quadratic time in a long cell. */
 export const isNumeric = (cell: string): boolean => cell.length < 100 && NUMERIC.test(cell);
 
-/** Bytes of an old encoding can only be in names, so they are no error. @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY`. */
+/** @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY`. */
 export function readSheet(saved: Uint8Array): Sheet {
   const costs = new Uint16Array(256).fill(4);
   for (const mark of [...SEPARATORS, ' ']) costs[mark.charCodeAt(0)] = CELL_BYTES;
@@ -34,29 +41,39 @@ export function readSheet(saved: Uint8Array): Sheet {
     'the lines of --latency',
     saved.reduce((sum, byte) => sum + (costs[byte] as number), 0),
   );
-  const lines = decodeText(saved)
-    .text.split('\n')
+  const { text, fault } = decodeText(escaped(saved));
+  const lines = text
+    .split('\n')
     .map((text, i) => ({ text, line: i + 1 }))
     .filter(({ text }) => !/^\s*(?:$|# |"?sep=.)/.test(text));
   const unquoted = lines.map(({ text }) => text.replace(/"[^"]*"/g, '').trim());
   const isUsed = (mark: string) => 2 * unquoted.filter((text) => text.includes(mark)).length >= lines.length;
   const separator = SEPARATORS.find(isUsed);
-  const rows = lines.map(({ text, line }) => ({ line, cells: cellsOf(text, separator) }));
+  const rows = lines.map((row) => ({ ...row, cells: cellsOf(row.text, separator) }));
   const numbers = rows.flatMap(({ cells }) => cells.filter(isNumeric).map(bare));
-  return { rows: rows.filter(({ cells }) => cells.length > 0), numberOf: readerOf(numbers, separator) };
+  const numberOf = readerOf(numbers, separator);
+  return { rows: rows.filter(({ cells }) => cells.length > 0), numberOf, separator, fault };
+}
+
+/** Writes the bytes of an old encoding as `%f6`, so that names stay distinct. UTF-16 has zero bytes. */
+function escaped(saved: Uint8Array): string | Uint8Array {
+  if (isUtf8(saved) || saved.includes(0)) return saved;
+  const text = Buffer.from(saved).toString('latin1');
+  const decode = (bytes: Buffer) => (isUtf8(bytes) ? bytes.toString() : `%${bytes.toString('hex')}`);
+  return text.replace(SEQUENCE, (sequence) => decode(Buffer.from(sequence, 'latin1')));
 }
 
 /** Without a separator, blanks separate the cells. */
 function cellsOf(line: string, separator: string | undefined): string[] {
   const cell = separator
     ? new RegExp(`(?<=^|[${separator}])(?:"[^"]*"|[^"${separator}]+|")*`, 'g')
-    : /(?:"[^"]*"|[^"\s]+|")+/g;
+    : SPACED_CELL;
   const cells = (line.match(cell) ?? []).map((text) => text.replaceAll('"', '').trim());
   return cells.slice(0, cells.findLastIndex((text) => text !== '') + 1);
 }
 
 function bare(cell: string): string {
-  return cell.replace(/^\+|\s*ms$|['’\s](?=\d{3}\b)/gi, '');
+  return cell.replace(/^\+|\s*[muµn]?s$|['’\s](?=\d{3}\b)/gi, '');
 }
 
 /** `1,234` has two meanings. Other numbers of the file decide, or else its separator. */

@@ -88,7 +88,7 @@ function withDefaults(mode: HopsCell['mode'], values: Partial<HopsParameters>): 
   // The intervals come from the differences between networks. Two would give a t of 12.7.
   const [most, nodesInAll] = mode === 'model' ? [20, 300_000] : [5, 3_000];
   const { networks = Math.min(most, lookups, Math.max(3, Math.floor(nodesInAll / cell.nodes))) } = values;
-  return { ...cell, alpha, lookups, networks };
+  return { ...cell, replicas: cell.replicas || cell.k, alpha, lookups, networks };
 }
 
 function checkCell(cell: HopsCell, nameOf: NameOf): HopsCell {

@@ -8,7 +8,7 @@ export interface HopsParameters {
   readonly nodes: number;
   /** The size of a bucket. Default 20. */
   readonly k: number;
-  /** The number of holders. Default 0: as many as `k`. */
+  /** The number of holders. Default `k`, which 0 also means. */
   readonly replicas: number;
   /** The requests that a lookup has in flight. Default 3, or `k` if that is less. */
   readonly alpha: number;

@@ -30,6 +30,17 @@ describe('parseMatrix', () => {
     'commas between thousands': NAMED.replaceAll('1200', '"1,200"'),
     'commas in names': NAMED.replaceAll('us', '"Ashburn, US"'),
     'names in Windows-1252': Buffer.from(NAMED.replaceAll('eu', 'Zürich'), 'latin1'),
+    'an upper triangle with blanks': 'eu us ap\neu 0 80.5 1200\nus 0 150\nap 0',
+    'a lower triangle with blanks': 'eu us ap\neu 0\nus 80.5 0\nap 1200 150 0',
+    'gaps between aligned values':
+      '     eu    us    ap\neu       80.5  1200\nus 80.5         150\nap 1200   150',
+    'names that differ only in bytes of an old encoding': Buffer.from(
+      PAIRS.replaceAll('eu', 'ö').replaceAll('us', 'ä'),
+      'latin1',
+    ),
+    'the unit of a column': 'from,to,rtt_us\neu,us,80500\neu,ap,1200000\nus,ap,150000',
+    'the unit in the corner': 'rtt (s),eu,us,ap\neu,0,0.0805,1.2\nus,,0,0.15\nap,,,0',
+    'other units in cells': 'eu,us,80500us\neu,ap,1.2 s\nus,ap,150000µs',
     units: NAMED.replaceAll('150', '150 ms'),
     'a title, a note, and empty rows and columns': `Round trips,,,,,\n,,,,,\n${NAMED.replace(/.+/g, ',$&,')}Source: ping`,
     'an upper triangle': 'from/to,eu,us,ap\neu,,80.5,1200\nus,,,150\nap,,,',
@@ -59,6 +70,7 @@ describe('parseMatrix', () => {
   for (const saved of [
     'a,b,10\na,c,50\na,d,5\nb,d,90\nc,d,20',
     ',a,b,c,d\na,,10,50,5\nb,,,,90\nc,,,,20\nd',
+    '0 10 50 5\n10 0 0 90\n50 0 0 20\n5 90 20 0',
     '0 10 50 5\n10 0 -1 90\n50 NaN 0 20\n5 90 20 0',
   ]) {
     it(`fills the gap in ${JSON.stringify(saved)} through a third site, and warns`, () => {
@@ -76,6 +88,16 @@ describe('parseMatrix', () => {
   it('warns of values that look like seconds, unless the unit is stated', () => {
     expect(parse('a,b,0.25').warnings.join()).to.include('look like seconds');
     expect(parse('a,b,0.25', 'ms').warnings).to.be.empty;
+  });
+
+  it('warns of a column that names no time, and of a unit that the flag overrides', () => {
+    expect(parse('from,to,length\na,b,9').warnings.join()).to.include('"length" is read as round trips');
+    expect(parse('from,to,rtt_us\na,b,9', 'ms').warnings.join()).to.include('overrides');
+  });
+
+  it('refuses a name in invalid UTF-16', () => {
+    const saved = Buffer.from('\uFEFFa\uD800,a\uD801,5\na\uD800,b,5', 'utf16le');
+    expect(expectThrowsCode(() => parse(saved), 'ERR_BAD_MATRIX').message).to.include('save it as UTF-8');
   });
 
   it('refuses very long cells at once', () => {
@@ -104,6 +126,7 @@ describe('parseMatrix', () => {
     ['eu,us,80\nap,sa,90', 'no round trip joins "eu" and "ap"'],
     ['eu,us,80000', 'or set --latency-unit'],
     ['0,fast\n1,0', 'line 1: "fast" is not a round trip'],
+    ['0,22S\n1,0', '"22S" is not a round trip'],
     ['0,1\n-2,0', 'line 2: "-2" is not a round trip'],
     ['0,"1,200"\n5,0', '"1,200" is not a round trip'],
     ['0;1,5\n1.5;0', 'line 2: "1.5" is not a round trip'],

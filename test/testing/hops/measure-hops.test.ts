@@ -78,6 +78,11 @@ describe('measureHops', () => {
     expect(figures.requestsToEnd?.mean).to.be.at.least(small.k);
   });
 
+  it('reports k replicas by default', async () => {
+    const [result] = await measureHops({ model: true, nodes: 10, k: 4, lookups: 5 });
+    expect(result?.cell.replicas).to.equal(4);
+  });
+
   it('needs more hops with fewer replicas, as the model does', async () => {
     const hopsOf = async (options: object) => {
       const results = await measureHops({ ...small, ...options, replicas: [1, small.k] });

@@ -2,7 +2,7 @@
 
 import type { Logger } from '../../../base/contracts/logger.js';
 import type { Transport } from '../../../base/contracts/transport.js';
-import { DisgoverError } from '../../../base/errors.js';
+import { DisgoverError, quote } from '../../../base/errors.js';
 import { closestOf } from '../../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
 import { keyOf } from '../../../base/id/key.js';
@@ -154,7 +154,9 @@ export class SimulatedNodes {
   async #add(seeds?: readonly ScenarioNode[]): Promise<void> {
     const { node } = await this.scenario.add(undefined, seeds);
     // A node survives a faulty arbiter, but its figures would mislead.
-    node?.on('arbiterFault', ({ code, detail }) => this.#fail(new DisgoverError(code, detail)));
+    node?.on('arbiterFault', ({ code, detail, cause }) =>
+      this.#fail(new DisgoverError(code, cause instanceof Error ? quote(String(cause), 256) : detail)),
+    );
   }
 
   #transportOf({ index, transport }: StartingNode): StartingNode['transport'] {
