@@ -53,8 +53,11 @@ export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
   if (!given.some((row) => row.some((ms) => ms > 0))) fail('all round trips are 0 or missing');
 
   // Scripts fill the other triangle with zeros.
-  const opposite = (i: number, j: number) => (i === j ? 0 : given[j]?.[i] || Number.NaN);
-  const known = given.map((row, i) => row.map((ms, j) => ms || opposite(i, j)));
+  const opposite = (i: number, j: number) => (i === j ? 0 : (given[j]?.[i] as number));
+  const known = given.map((row, i) =>
+    row.map((ms, j) => ms || opposite(i, j) || (ms === 0 ? 0 : opposite(i, j))),
+  );
+  const zeros = known.reduce((sum, row, i) => sum + row.filter((ms, j) => ms === 0 && j > i).length, 0);
   let gaps = 0;
   const latency = known.map((row, i) => {
     const stops = [...row.keys()].filter((stop) => !Number.isNaN(row[stop]));
@@ -77,6 +80,7 @@ export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
   const warnings = [
     label && !named && !TIME.test(label) && `the column ${quote(label)} is read as round trips`,
     unit && named && unit !== named && `--latency-unit ${unit} overrides the unit of ${quote(label)}`,
+    zeros > 0 && `${zeros} of ${pairs} pairs count as 0 ms: write N/A for a gap`,
     gaps > 0 &&
       `${gaps / 2} of ${pairs} pairs have no round trip, and take the fastest way through a third site`,
     !(unit ?? named) &&

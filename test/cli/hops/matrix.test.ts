@@ -70,7 +70,6 @@ describe('parseMatrix', () => {
   for (const saved of [
     'a,b,10\na,c,50\na,d,5\nb,d,90\nc,d,20',
     ',a,b,c,d\na,,10,50,5\nb,,,,90\nc,,,,20\nd',
-    '0 10 50 5\n10 0 0 90\n50 0 0 20\n5 90 20 0',
     '0 10 50 5\n10 0 -1 90\n50 NaN 0 20\n5 90 20 0',
   ]) {
     it(`fills the gap in ${JSON.stringify(saved)} through a third site, and warns`, () => {
@@ -93,6 +92,12 @@ describe('parseMatrix', () => {
   it('warns of a column that names no time, and of a unit that the flag overrides', () => {
     expect(parse('from,to,length\na,b,9').warnings.join()).to.include('"length" is read as round trips');
     expect(parse('from,to,rtt_us\na,b,9', 'ms').warnings.join()).to.include('overrides');
+  });
+
+  it('keeps two sites 0 ms apart, with a warning', () => {
+    const { latency, warnings } = parse('0 0 50\n0 0 50\n50 50 0');
+    expect(latency[0]).to.deep.equal([0, 0, 50]);
+    expect(warnings.join()).to.include('1 of 3 pairs count as 0 ms');
   });
 
   it('refuses a name in invalid UTF-16', () => {
