@@ -16,7 +16,7 @@ describe('agents and programs under faults', function () {
     ...Array.from({ length: HISTORIES }, (_, i) => historyOf(first + i)),
     ...Array.from({ length: CONTROL_HISTORIES }, (_, i) => historyOf(first + i, 40, true)),
     // Rare cases: lost and restored stores; a node that is denied and approved again.
-    ...[147, 195, 1438].map((seed) => historyOf(seed, 40, true)),
+    ...[147, 195, 951, 1438, 1589].map((seed) => historyOf(seed, 40, true)),
   ]) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       if ((await run(history)) !== undefined) expect.fail(await explain(history));

@@ -61,6 +61,8 @@ export class Machine {
   /** The next process has this port, and the key with this number. */
   port = 7_000;
   key = 0;
+  /** The port of each machine, as the seeds of this process have it. */
+  seedPorts: readonly number[] = [];
   secret: Uint8Array | undefined;
   clockMs = 0;
   /** The grace time of the next process. */
@@ -107,6 +109,7 @@ export class Machine {
       onLog(this, message);
     };
     network.restart(host);
+    this.seedPorts = machines.map((other) => other.port);
     this.#process = new SimulatedProcess(this.#world.runtime, () => this.clockMs);
     const node = {
       transport: memory({ network, host, port }),

@@ -86,7 +86,8 @@ export class Admissions {
     const now = () => host().runtime.now();
     const isController = authority !== undefined;
     const requireControl = parts.requireControl || authority?.isSelective === true;
-    this.gate = new Gate({ own: contact.id, decisions, now, requireControl, isController, isLed });
+    const isRefused = () => this.#running?.joinRequester.standing === 'refused';
+    this.gate = new Gate({ own: contact.id, decisions, now, requireControl, isController, isLed, isRefused });
     this.joinHandler = new JoinHandler({
       ...{ host, decisions, authority, isSeed, gate: this.gate, controllers: this.#controllers },
       contactOf: (member) => members().list.get(member)?.contact,

@@ -23,6 +23,8 @@ export interface GateParts {
   readonly isController: boolean;
   /** Whether a living controller can decide. */
   readonly isLed: () => boolean;
+  /** Whether the leader has refused this node, whose decisions may still admit it. */
+  readonly isRefused: () => boolean;
 }
 
 export class Gate {
@@ -104,7 +106,7 @@ export class Gate {
   }
 
   get #hasPass(): boolean {
-    return this.hasCurrentDecisions && this.isAdmitted(this.#parts.own);
+    return this.hasCurrentDecisions && this.isAdmitted(this.#parts.own) && !this.#parts.isRefused();
   }
 
   /** Records the greeting of a session. */

@@ -65,6 +65,13 @@ function newDisk(scene: Scene, machine: Machine): void {
   scene.model.restore(machine.slot, []);
 }
 
+/** Members follow an unknown controller only at the address of a seed, so the operator gives it one. */
+function moveToSeed(controllers: readonly Machine[], members: readonly Machine[]): void {
+  const isSeed = ({ slot, port }: Machine) => members.some(({ seedPorts }) => seedPorts[slot] === port);
+  if (controllers.some(isSeed)) return;
+  for (const machine of controllers) machine.port = members[0]?.seedPorts[machine.slot] ?? machine.port;
+}
+
 /** Replaces the content of the store, while all run, or the controllers are off, or all are off. */
 async function replace(scene: Scene, choose: Choose, backup: ControlPlane['backup']): Promise<void> {
   const { controllers, decisions, movedAt } = planeOf(scene);
@@ -77,7 +84,13 @@ async function replace(scene: Scene, choose: Choose, backup: ControlPlane['backu
     scene.note(undefined, backup === undefined ? 'the store is lost' : 'the store is restored');
     for (const machine of scene.world.machines) movedAt.set(machine, scene.now);
     // A store in a file is lost with the data folder.
-    if (backup === undefined && off === controllers) for (const machine of off) newDisk(scene, machine);
+    if (backup === undefined && off === controllers) {
+      for (const machine of off) newDisk(scene, machine);
+      moveToSeed(
+        off,
+        scene.running.filter((other) => other !== stranger && isAdmitted(other)),
+      );
+    }
     controlStore.restore(backup?.content);
     decisions.restore(backup?.verdicts ?? new Map());
   });
