@@ -43,16 +43,20 @@ export function latencyOf(latency: Latency, seed: number): DrawLatency {
   return samplerOf(latency);
 }
 
-/** An invalid result of a function ends the run. A timer throws the error: a node would take it for a failed link. */
+/** An error or invalid result of a function ends the run. A timer throws the error: a node would take it for a failed link. */
 export function guardLatency(latency: Latency, runtime: Runtime): Latency {
   if (typeof latency !== 'function') return latency;
   return (random, from, to) => {
-    const ms = latency(random, from, to);
-    if ((ms ?? -1) >= 0) return ms;
-    runtime.setTimer(0, () => {
+    try {
+      const ms = latency(random, from, to);
+      if ((ms ?? -1) >= 0) return ms;
       throw badOption(`latency must return 0 or more milliseconds, got ${shown(ms)} from ${from} to ${to}`);
-    });
-    return 0;
+    } catch (error) {
+      runtime.setTimer(0, () => {
+        throw error;
+      });
+      return 0;
+    }
   };
 }
 

@@ -12,10 +12,19 @@ export type Unit = keyof typeof units;
 
 const MISSING = /^(?:|[-–—]|#?n\/?a|nan|null|-1(?:[.,]0+)?)$/i;
 const EXPECTED = 'expected a square table of round trips, or a list with the header source,destination,avg';
-const ENDS = [/^(?:source|src|origin|from(?![a-z]))/i, /^(?:dest|dst|target|to(?![a-z]))/i];
+/** The names of a list's columns of sites. `source` itself is better than `source_ip`. */
+const ENDS = [/^(?:source|src|origin|from(?![a-z]))/i, /^(?:destination|dest|dst|target|to(?![a-z]))/i];
+const TIME =
+  /^(?!.*(?:dist|km|mile|hop|loss|jitter)).*(?:rtt|latency|ping|time|delay|round|avg|average|mean|median)/i;
+/** An average of a time, or of nothing else: `avg_rtt` and `avg (ms)`, but not `avg_hops`. */
+const ofTime = (name: string) =>
+  new RegExp(`^(?=.*(?:${name})).*(?:rtt|latency|ping|time|delay)|^(?:${name})[\\W_]*(?:[mnu]?s\\W*)?$`, 'i');
+const AVERAGES = ['avg|average|mean', 'median'].map(ofTime);
+const PLAIN_RTT = /^(?!.*(?:min|max|dev)).*(?:rtt|latency)/i;
 /** The names of a list's column of round trips, the best first. */
-const VALUES = [/avg|average|mean/i, /median/i, /rtt|latency/i, /./];
-const TIME = /^(?!.*(?:dist|km|mile)).*(?:rtt|latency|ping|time|delay|round|avg|average|mean|median)/i;
+const VALUES = [...AVERAGES, PLAIN_RTT, /avg|average|mean/i, /median/i, /rtt|latency/i, /./];
+/** The end of `RTT (us)` and `RTT in us`, but not of `RTT (US)`. */
+const TITLE_UNIT = /(?:\bin |[([])(?!US)[^\s([]+$/;
 const UNIT = /(?:^|[\d\s_([/-])(?:(m|milli)|(u|µ|%B5|micro)|(n|nano))?s(?:ec(?:ond)?s?)?[)\]]?$/i;
 
 type Fail = (detail: string) => never;
@@ -41,7 +50,12 @@ export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
   // The first bytes of a ZIP file (.xlsx, .ods), and of an .xls file.
   if (['80,75,3,4', '208,207,17,224'].includes(saved.subarray(0, 4).join())) fail('save the workbook as CSV');
   const { rows, numberOf, separator, fault } = readSheet(saved);
-  const read: Read = ({ line, cells }, column, named) => {
+  const titled = rows
+    .slice(0, rows.findIndex(hasNumbers))
+    .map(({ cells }) => (separator && cells.filter(Boolean).length > 1 ? '' : cells.join(' ')))
+    .map((title) => (TITLE_UNIT.test(title) && TIME.test(title) ? unitOf(title) : undefined))
+    .find(Boolean);
+  const read: Read = ({ line, cells }, column, named = titled) => {
     const cell = cells[column] ?? '';
     const ms = (numberOf(cell) ?? Number.NaN) * units[unitOf(cell.toLowerCase()) ?? unit ?? named ?? 'ms'];
     if (ms <= MAX_ROUND_TRIP_MS || MISSING.test(cell)) return ms;
@@ -76,10 +90,10 @@ export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
     });
   });
   const pairs = (names.length * (names.length - 1)) / 2;
-  const named = unitOf(label);
+  const named = unitOf(label) ?? titled;
   const warnings = [
-    label && !named && !TIME.test(label) && `the column ${quote(label)} is read as round trips`,
-    unit && named && unit !== named && `--latency-unit ${unit} overrides the unit of ${quote(label)}`,
+    label && !unitOf(label) && !TIME.test(label) && `the column ${quote(label)} is read as round trips`,
+    unit && named && unit !== named && `--latency-unit ${unit} overrides the file's unit, ${named}`,
     zeros > 0 && `${zeros} of ${pairs} pairs count as 0 ms: write N/A for a gap`,
     gaps > 0 &&
       `${gaps / 2} of ${pairs} pairs have no round trip, and take the fastest way through a third site`,
@@ -92,7 +106,11 @@ export function parseMatrix(saved: Uint8Array, where: string, unit?: Unit) {
 
 /** A list has a header, or else two names and a number in each row. A repeated pair takes its median. */
 function listIn(all: readonly Row[], read: Read, fail: Fail): Sites | undefined {
-  const endsOf = ({ cells }: Row) => ENDS.map((name) => cells.findIndex((cell) => name.test(cell)));
+  const endsOf = ({ cells }: Row) =>
+    ENDS.map((name) => {
+      const sites = cells.filter((cell) => name.test(cell) && !/(?<!air)port$/i.test(cell));
+      return cells.indexOf((sites.find((cell) => !cell.replace(name, '')) ?? sites[0]) as string);
+    });
   const first = all.findIndex(hasNumbers);
   const header = all.slice(0, first).findLast((row) => !endsOf(row).includes(-1));
   const isPair = (row: Row) =>
@@ -109,6 +127,8 @@ function listIn(all: readonly Row[], read: Read, fail: Fail): Sites | undefined 
   // Bounded by MAX_SITES, and by the rows.
   const [sites, samples] = [new Map<string, number>(), new Map<number, number[]>()];
   for (const row of all.slice(first).filter(hasNumbers)) {
+    if (header && row.cells.length > header.cells.length)
+      fail(`line ${row.line}: it has ${row.cells.length} cells, but the header has ${header.cells.length}`);
     const [from, to] = ends.map((end) => {
       const name = row.cells[end] || fail(`line ${row.line}: a site is missing`);
       return sites.get(name) ?? sites.set(name, sites.size).size - 1;

@@ -1,8 +1,9 @@
 // Starts and ends the faults of a scenario at their times.
 
 import { guardLatency } from '../latency.js';
+import { remembered } from '../remembered.js';
 import type { ScenarioEvent } from './events.js';
-import type { Fault, Return } from './fault-types.js';
+import type { Fault } from './fault-types.js';
 import type { ScenarioNetwork } from './scenario-network.js';
 import type { ScenarioNode } from './scenario-node.js';
 
@@ -10,7 +11,14 @@ type Of<Type extends Fault['type']> = Extract<Fault, { readonly type: Type }>;
 
 /** Ends a fault. */
 type End = () => void | Promise<void>;
-type Player<Type extends Fault['type']> = (fault: Of<Type>, nodes: ScenarioNetwork) => End | Promise<End>;
+type Player<Type extends Fault['type']> = (
+  fault: Of<Type>,
+  nodes: ScenarioNetwork,
+  active: Active,
+) => End | Promise<End>;
+
+/** The faults in force for a subject, such as `down node-1`. Bounded by the scenario's nodes and faults. */
+type Active = (subject: string) => Set<object>;
 
 const nothing: End = () => {};
 const names = (nodes: readonly ScenarioNode[]) => nodes.map(({ name }) => name);
@@ -27,64 +35,82 @@ const players: { readonly [Type in Fault['type']]: Player<Type> } = {
     network.heal();
     return nothing;
   },
-  crash: (fault, nodes) => go(chosen(fault, nodes), (node) => nodes.crash(node), fault, nodes),
-  leave: (fault, nodes) => go(chosen(fault, nodes), (node) => nodes.leave(node), fault, nodes),
-  restart: async (fault, nodes) => {
-    await Promise.all(chosen(fault, nodes).map((node) => nodes.start(node, fault)));
+  crash: go,
+  leave: go,
+  restart: async (fault, nodes, active) => {
+    const back = chosen(fault, nodes);
+    for (const { name } of back) active(`down ${name}`).clear();
+    await Promise.all(back.map((node) => nodes.start(node, fault)));
     return nothing;
   },
-  freeze: (fault, nodes) => {
-    const frozen = chosen(fault, nodes);
-    for (const { name } of frozen) nodes.network.freeze(name);
+  freeze: (fault, nodes, active) => {
+    const frozen = names(chosen(fault, nodes));
+    for (const name of frozen) active(`frozen ${name}`).add(fault);
+    for (const name of frozen) nodes.network.freeze(name);
     return () => {
-      for (const { name } of frozen) nodes.network.thaw(name);
+      for (const name of frozen) if (release(active(`frozen ${name}`), fault)) nodes.network.thaw(name);
     };
   },
-  thaw: (fault, nodes) => {
-    for (const { name } of chosen(fault, nodes)) nodes.network.thaw(name);
+  thaw: (fault, nodes, active) => {
+    for (const { name } of chosen(fault, nodes)) {
+      active(`frozen ${name}`).clear();
+      nodes.network.thaw(name);
+    }
     return nothing;
   },
-  loss: ({ share }, { network }) => {
-    const before = network.loss;
-    network.loss = share;
-    return () => {
-      network.loss = before;
-    };
-  },
-  latency: ({ latency }, { network, runtime }) => {
-    const before = network.latencyMs;
-    network.latencyMs = guardLatency(latency, runtime);
-    return () => {
-      network.latencyMs = before;
-    };
-  },
+  loss: ({ share }, { network }, active) => replace(network, 'loss', share, active),
+  latency: ({ latency }, { network, runtime }, active) =>
+    replace(network, 'latencyMs', guardLatency(latency, runtime), active),
 };
 
-/** Resolves when the fault has started, or when it has ended if it has `forMs`. */
-export async function playFault(
-  fault: Fault,
+/** Each promise resolves when its fault has started, or when it has ended if it has `forMs`. */
+export function playFaults(
+  faults: readonly Fault[],
   nodes: ScenarioNetwork,
   onEvent: (event: ScenarioEvent) => void,
-): Promise<void> {
-  await nodes.sleep(fault.atMs - nodes.elapsedMs);
-  const player = players[fault.type] as (fault: Fault, nodes: ScenarioNetwork) => End | Promise<End>;
-  const end = await player(fault, nodes);
-  onEvent({ type: 'fault', fault });
-  const { forMs } = fault as { readonly forMs?: number };
-  if (forMs === undefined) return;
-  await nodes.sleep(fault.atMs + forMs - nodes.elapsedMs);
-  await end();
-  onEvent({ type: 'faultEnded', fault });
+): Promise<void>[] {
+  const active: Active = remembered(() => new Set());
+  return faults.map(async (fault) => {
+    await nodes.sleep(fault.atMs - nodes.elapsedMs);
+    const end = await (players[fault.type] as Player<Fault['type']>)(fault, nodes, active);
+    onEvent({ type: 'fault', fault });
+    const { forMs } = fault as { readonly forMs?: number };
+    if (forMs === undefined) return;
+    await nodes.sleep(fault.atMs + forMs - nodes.elapsedMs);
+    await end();
+    onEvent({ type: 'faultEnded', fault });
+  });
 }
 
-async function go(
-  gone: readonly ScenarioNode[],
-  leave: (node: ScenarioNode) => Promise<void>,
-  how: Return,
-  nodes: ScenarioNetwork,
-): Promise<End> {
-  await Promise.all(gone.map(leave));
+async function go(fault: Of<'crash' | 'leave'>, nodes: ScenarioNetwork, active: Active): Promise<End> {
+  const gone = chosen(fault, nodes);
+  for (const { name, isUp } of gone) {
+    // Churn or an action may have restarted it.
+    if (isUp) active(`down ${name}`).clear();
+    active(`down ${name}`).add(fault);
+  }
+  await Promise.all(gone.map((node) => nodes[fault.type](node)));
   return async () => {
-    await Promise.all(gone.map((node) => nodes.start(node, how)));
+    const back = gone.filter(({ name }) => release(active(`down ${name}`), fault));
+    await Promise.all(back.map((node) => nodes.start(node, fault)));
+  };
+}
+
+/** Removes the fault, and returns whether no other is left. */
+function release(faults: Set<object>, fault: Fault): boolean {
+  faults.delete(fault);
+  return faults.size === 0;
+}
+
+/** The newest setting applies. The oldest is the one from before the faults. */
+function replace<T extends object>(target: T, key: keyof T, value: unknown, active: Active): End {
+  const [settings, own] = [active(String(key)), { [key]: value }];
+  if (settings.size === 0) settings.add({ [key]: target[key] });
+  settings.add(own);
+  Object.assign(target, own);
+  return () => {
+    settings.delete(own);
+    Object.assign(target, ...settings);
+    if (settings.size === 1) settings.clear();
   };
 }

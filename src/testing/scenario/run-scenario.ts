@@ -6,7 +6,7 @@ import { MAX_RUN_MS } from '../check.js';
 import { VirtualRuntime } from '../virtual-runtime.js';
 import { startChurn } from './churn.js';
 import type { ScenarioEvent } from './events.js';
-import { playFault } from './faults.js';
+import { playFaults } from './faults.js';
 import { replayOf, resolveScenario } from './resolve-scenario.js';
 import { resultOf, type ScenarioResult, tableSizes } from './result.js';
 import type { Action, Entities, Scenario } from './scenario.js';
@@ -54,8 +54,14 @@ export async function runScenario(
   const checks: Promise<void>[] = [];
   const onEvent = (event: ScenarioEvent) => {
     signal?.throwIfAborted();
-    const checked: unknown = resolved.check(nodes, event);
-    if (checked instanceof Promise) checks.push(checked.catch(fail));
+    try {
+      const checked: unknown = resolved.check(nodes, event);
+      if (checked instanceof Promise) checks.push(checked.catch(fail));
+    } catch (error) {
+      // The caller may take the error for a failure of its own step, and go on.
+      fail(error);
+      throw error;
+    }
   };
   const nodes = new ScenarioNetwork(resolved, runtime, onEvent);
   const { promise: failed, reject: fail } = withResolvers<never>();
@@ -65,8 +71,9 @@ export async function runScenario(
     const task = () => Promise.race([play({ scenario: resolved, nodes, onEvent }, onProgress, fail), failed]);
     const result = await runtime.run(task, { maxMs: MAX_RUN_MS });
     await runtime.advance(SETTLED_MS);
-    // Virtual time has stopped, so a check that still sleeps would never end.
-    await Promise.race([failed, runtime.pendingTimers === 0 && Promise.all(checks)]);
+    const checked = Promise.race([failed, Promise.all(checks)]);
+    // A check that still sleeps needs virtual time to go on.
+    await (runtime.pendingTimers > 0 ? runtime.run(checked, { maxMs: MAX_RUN_MS }) : checked);
     return { ...result, left: { timers: runtime.pendingTimers, openEnds: nodes.network.openEnds } };
   } catch (cause) {
     if (signal?.aborted && cause === signal.reason) throw cause;
@@ -135,7 +142,7 @@ async function play(
   await Promise.all([
     work(),
     nodes.sleep(durationMs),
-    ...faults.map((fault) => playFault(fault, nodes, onEvent)),
+    ...playFaults(faults, nodes, onEvent),
     ...actions.map(act),
   ]);
   stopChurn?.();

@@ -19,6 +19,13 @@ const timeOf = (outcomes: readonly Outcome[]) => mean(foundOf(outcomes).map(({ r
 const successOf = (outcomes: readonly Outcome[]) => foundOf(outcomes).length / outcomes.length;
 
 describe('the model', () => {
+  it('counts the bytes of a find among the bytes to the end', () => {
+    for (const replicas of [1, 8]) {
+      const outcomes = run({ target: 'entity', nodes: 200, k: 8, replicas, lookups: 60, seed: 1 });
+      for (const { bytes, bytesToEnd } of outcomes) expect(bytesToEnd).to.be.at.least(bytes as number);
+    }
+  });
+
   // The figures are from independent calculations. A mean of 1,000 lookups in 5 networks has a standard error
   // of about 0.02 hops and 0.05 requests. The tests allow three standard errors.
   context('when a node is looked for among 1,000, k 20, alpha 3', () => {

@@ -92,6 +92,57 @@ describe('runScenario', () => {
     }
   });
 
+  it('fails if a check throws at a registration, or long after the end', async () => {
+    const cause = new Error('no');
+    const atOnce: Scenario['check'] = (_, { type }) => {
+      if (type === 'registered') throw cause;
+    };
+    const late: Scenario['check'] = async (network, { type }) => {
+      if (type === 'end') await network.sleep(30_000).then(() => Promise.reject(cause));
+    };
+    for (const check of [atOnce, late])
+      expect(await failureOf({ nodes: 3, entities: 1, check })).to.include({ cause });
+  });
+
+  it('leaves no timer of a check that sleeps', async () => {
+    const { left } = await runScenario({ nodes: 2, check: (network) => network.sleep(30_000) });
+    expect(left.timers).to.equal(0);
+  });
+
+  it('fails if a latency function throws', async () => {
+    const failure = await failureOf({ nodes: 2, latency: () => expect.fail('no such host') });
+    expect(failure.message).to.include('no such host');
+  });
+
+  for (const type of ['crash', 'leave', 'freeze'] as const) {
+    it(`does not end a long ${type} with a short one`, async () => {
+      const answers: boolean[] = [];
+      const run = async (network: ScenarioNetwork) => {
+        const trace = await network
+          .get(0)
+          .node?.trace(network.get(1).id)
+          .catch(() => {});
+        answers.push(trace?.found !== undefined);
+      };
+      const faults = [60_000, 100].map((forMs, i) => ({ type, atMs: 100 * i, forMs, nodes: [1] }));
+      await runScenario({
+        ...calm,
+        nodes: 2,
+        faults,
+        actions: [9_000, 200_000].map((atMs) => ({ atMs, run })),
+      });
+      expect(answers).to.deep.equal([false, true]);
+    });
+  }
+
+  it('keeps the newest of overlapping losses, and then restores its own', async () => {
+    const seen: number[] = [];
+    const faults = [0.1, 0.2].map((share, i) => ({ type: 'loss' as const, share, atMs: 50 * i, forMs: 100 }));
+    const run = ({ network }: ScenarioNetwork) => void seen.push(network.loss);
+    await runScenario({ nodes: 1, faults, actions: [25, 75, 125, 175].map((atMs) => ({ atMs, run })) });
+    expect(seen).to.deep.equal([0.1, 0.2, 0.2, 0]);
+  });
+
   it('counts the miss of an absent id as a success', async () => {
     const { lookups } = await runScenario({ ...calm, lookups: { count: 5, absent: 1 } });
     expect(lookups).to.deep.include({ count: 5, success: 1 });

@@ -61,14 +61,14 @@ export class Network {
 
   /** As `find`, but the lookup goes on until the k closest nodes have answered. */
   lookUp(): Outcome {
-    const { outcome, lookup, asker, point, time } = this.#run(false);
+    const { outcome, lookup, asker, point, time, bytes } = this.#run(false);
     const reached = new Set(lookup.closest.map(({ contact }) => indexOf(contact)));
     const isAlive = (index: number) => index !== asker && this.#isDead[index] === 0;
     const closest = this.#nodes.closest(point, holdersOf(this.#cell), isAlive);
     return {
       ...outcome,
       requestsToEnd: lookup.requests,
-      bytesToEnd: this.#bytesOf(lookup.requests, lookup.answers),
+      bytesToEnd: bytes,
       roundTripsToEnd: time,
       recall: closest.filter((index) => reached.has(index)).length / closest.length,
     };
@@ -76,7 +76,7 @@ export class Network {
 
   #run(endsWhenFound: boolean) {
     const { target, late, rounds, tellKnown } = this.#cell;
-    const [nodes, { exact }] = [this.#nodes, this.#bytes];
+    const [nodes, { exact, reply }] = [this.#nodes, this.#bytes];
     const asker = this.#anyHonest();
     const node = target === 'node' ? this.#anyHonest(asker) : undefined;
     const point = node === undefined ? randomPoint(this.#random) : nodes.pointOf(node);
@@ -91,6 +91,8 @@ export class Network {
     const lie = liesOf(this.#cell, point, { nodes, contactOf, isAdversary });
     const start = this.#nearest(asker, point, true).map(contactOf);
     const lookup = this.#newLookup(keyOfPoint(point));
+    // What the replies of holders differ by from those of other nodes.
+    let extraBytes = 0;
     lookup.hear(start);
     let find = hasTarget(asker, start) ? LOCAL : undefined;
     const time = drive(lookup, {
@@ -104,24 +106,25 @@ export class Network {
       late: late || Number.POSITIVE_INFINITY,
       rounds,
       onAnswer: ({ contact, depth, exactWillDo }, named, roundTrips) => {
-        if (find !== undefined || this.#lies(indexOf(contact)) || !hasTarget(indexOf(contact), named)) return;
+        if (this.#lies(indexOf(contact)) || !hasTarget(indexOf(contact), named)) return;
         const { requests, answers } = lookup;
         // A node that was asked for the contact alone names no other nodes.
-        const bytes =
-          this.#bytesOf(requests, answers + Number(!exactWillDo)) + (node === undefined ? exact : 0);
-        find = { hops: depth, requests, bytes, roundTrips };
+        extraBytes += (node === undefined ? exact : 0) - (exactWillDo ? reply : 0);
+        const bytes = this.#bytesOf(requests, answers + 1) + extraBytes;
+        find ??= { hops: depth, requests, bytes, roundTrips };
       },
       isEnough: () => endsWhenFound && find !== undefined,
     });
     const { requests, answers } = lookup;
-    const cost = find ?? { requests, bytes: this.#bytesOf(requests, answers), roundTrips: time };
+    const bytes = this.#bytesOf(requests, answers) + extraBytes;
+    const cost = find ?? { requests, bytes, roundTrips: time };
     const outcome: Outcome = {
       target,
       found: find !== undefined,
       table: this.#tables.sizeOf(asker),
       ...cost,
     };
-    return { outcome, lookup, asker, point, time };
+    return { outcome, lookup, asker, point, time, bytes };
   }
 
   #newLookup(key: Key): LookupMachine & Pick<Lookup, 'hear'> {
