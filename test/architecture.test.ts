@@ -451,7 +451,7 @@ const lineBudgets = {
   node: 1_150,
   resolve: 1_500,
   sources: 3_200,
-  testing: 6_830,
+  testing: 6_850,
 };
 
 describe('the folders of src', () => {

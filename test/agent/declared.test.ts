@@ -12,6 +12,7 @@ const listed = ({ cluster }: Machine) =>
     .list()
     .map(({ data }) => Object.values(data as object).join(':'))
     .sort();
+const portOf = (contact: unknown) => Object(contact).data?.port ?? 0;
 const reload = ({ agent }: Machine, services?: readonly DeclaredService[]) =>
   agent.reload({ node: { transport: [] }, http: { host: '', port: 0 }, ...(services && { services }) });
 
@@ -60,8 +61,8 @@ describe('the services of an agent’s configuration', () => {
       async ({ a, b, c, sleep }) => {
         const ports = async () => {
           await sleep(1_000);
-          const { id, data } = b.cluster.services.find('db')[0];
-          return [data.port, (await c.node.find(id, { fresh: true })).data.port];
+          const [instance] = b.cluster.services.find('db');
+          return [instance, await c.node.find(instance?.id ?? '', { fresh: true })].map(portOf);
         };
         await reload(a, [db]);
         await reload(a, [{ ...db, data: { port: 2 } }]);
@@ -72,7 +73,7 @@ describe('the services of an agent’s configuration', () => {
       },
       {
         node: () => ({
-          arbiter: (a, b) => (a && (a.data?.port ?? 0) > (b.data?.port ?? 0) ? a : b),
+          arbiter: (a, b) => (a && portOf(a) > portOf(b) ? a : b),
           arbiterDefaults: (contact) => contact,
         }),
       },
