@@ -480,3 +480,21 @@ describe('an agent with a grace time', () => {
     );
   });
 });
+
+describe('a member’s watch of an id', () => {
+  it(
+    'keeps the entry of a stopped agent until its grace time is over',
+    withGrace(async ({ a, b, sleep }) => {
+      const seen: unknown[] = [];
+      void (async () => {
+        for await (const contact of b.node.watch({ name: 'db' })) seen.push(contact?.data);
+      })();
+      await sleep(1_000);
+      await a.stop('close', { graceMs: GRACE_MS });
+      await sleep(GRACE_MS - 5_000);
+      expect(seen).to.deep.equal([db.data]);
+      await sleep(10_000);
+      expect(seen).to.deep.equal([db.data, undefined]);
+    }),
+  );
+});

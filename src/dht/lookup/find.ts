@@ -51,7 +51,7 @@ export class Finder {
     return this.#searches.size;
   }
 
-  async find(id: ContactId, options: FindOptions = {}): Promise<EncodedContact | undefined> {
+  async find(id: ContactId, options: Asked = {}): Promise<EncodedContact | undefined> {
     const { extensions, watches, unreachable } = this.#parts;
     if (!extensions.isEmpty) return this.#findListed(id, options);
     const { fresh, alive, agree = 1, maxAgeMs = limits.cacheMs } = options;
@@ -67,7 +67,7 @@ export class Finder {
   }
 
   /** Finds with extensions. Their contact beats the cache; the arbiter compares it with a search's result. */
-  async #findListed(id: ContactId, options: FindOptions): Promise<EncodedContact | undefined> {
+  async #findListed(id: ContactId, options: Asked): Promise<EncodedContact | undefined> {
     options.signal?.throwIfAborted();
     const { fresh = false, agree = 1 } = options;
     const { contacts, arbitration, extensions } = this.#parts;

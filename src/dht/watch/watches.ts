@@ -163,7 +163,7 @@ export class Watches {
     try {
       const isEnough = await this.#areHoldersEnough();
       const asked = { fresh: true, alive: true, agree: HOLDERS, signal, ...(isEnough && { onAnswer }) };
-      const contact = (await finder.valueOf(id, asked))?.contact;
+      const contact = await finder.find(id, asked);
       signal.throwIfAborted();
       if (contact === undefined) contacts.doubt(id);
       this.#show(watch, {
