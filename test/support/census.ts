@@ -24,7 +24,8 @@ export async function withCensus(
         const collection = Reflect.construct(target, args, newTarget) as Collection;
         const [, , ...frames] = new Error().stack?.split('\n') ?? [];
         const line = ENGINE.exec(frames.find((frame) => !MAP_CLASSES.test(frame)) ?? '')?.[1];
-        if (line !== undefined) made.push({ line, collection: new WeakRef(collection) });
+        const kind = frames.some((frame) => frame.includes('latest-map.ts')) ? ' (LatestMap)' : '';
+        if (line !== undefined) made.push({ line: line + kind, collection: new WeakRef(collection) });
         return collection;
       },
     });
