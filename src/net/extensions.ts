@@ -78,6 +78,10 @@ export class Extensions {
     return this.#ask('latest', id) ?? this.find(id);
   }
 
+  withheld(id: ContactId): EncodedContact | undefined {
+    return this.#ask('withheld', id);
+  }
+
   /** Whether the extensions check the results of `find` themselves, so the node need not (see `vet`). */
   get areVetted(): boolean {
     return this.#attached.every(({ find, vet }) => find === undefined || typeof vet === 'function');
@@ -96,9 +100,9 @@ export class Extensions {
     return this.#attached.some((extension) => this.#guard(extension.tag, () => extension.covers?.(node)));
   }
 
-  #ask(method: 'find' | 'latest', id: ContactId): EncodedContact | undefined {
+  #ask(method: 'find' | 'latest' | 'withheld', id: ContactId): EncodedContact | undefined {
     for (const extension of this.#attached) {
-      // Check the type, because an older extension may have an unrelated field named `latest`.
+      // Check the type, because an older extension may have an unrelated field of that name.
       if (typeof extension[method] !== 'function') continue;
       const contact = this.#guard(extension.tag, () => extension[method]?.(id));
       const encoded = contact === undefined ? undefined : EncodedContact.encode(contact);

@@ -65,6 +65,8 @@ export interface Extension {
   find?(id: ContactId): Contact | undefined;
   /** The newest known version of an id, even if `find` omits it. `node.register` creates a newer one. */
   latest?(id: ContactId): Contact | undefined;
+  /** The contact of an id that a living host has, even if `find` omits it. No claim wins that id. */
+  withheld?(id: ContactId): Contact | undefined;
   /**
    * Checks whether a copy from a holder or from the cache is stale. If you define it, the node accepts the
    * results of your `find` unchecked, so check them yourself with `host.refusalOf`.

@@ -255,6 +255,10 @@ export class Exchange implements Extension {
     return this.#list.latest(id);
   }
 
+  withheld(id: ContactId): Contact | undefined {
+    return this.#list.health.get(id)?.contact;
+  }
+
   vet(copy: Contact): Staleness | undefined {
     const encoded = EncodedContact.from(copy);
     const staleness = this.#list.vet(encoded, !this.#isQuiet);

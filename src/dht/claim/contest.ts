@@ -17,7 +17,7 @@ import { RESERVED_MS } from './reservations.js';
 export interface ContestParts
   extends Pick<NodeParts, 'options' | 'alarms' | 'arbitration' | 'finder' | 'outOfReach'> {
   readonly roundTrip: { readonly deadlineMs: number };
-  readonly extensions: Pick<Extensions, 'find'>;
+  readonly extensions: Pick<Extensions, 'find' | 'withheld'>;
   readonly claims: { readonly ballots: Ballots; readonly ownerships: Pick<Ownerships, 'checkKey'> };
 }
 
@@ -75,7 +75,7 @@ export class Contest {
   async #round(isDivided: boolean, signal: Abortable): Promise<Decision | number> {
     const { extensions, claims } = this.#parts;
     const askedAt = this.#now;
-    const listed = extensions.find(this.#given.id);
+    const listed = extensions.find(this.#given.id) ?? extensions.withheld(this.#given.id);
     const mayHaveHost = this.#stamp > 0 || this.#splits > SPLITS_WITHOUT_FIND || isDivided || listed;
     const value = mayHaveHost ? await this.#find(signal) : undefined;
     if (value !== undefined && value.silence !== 'all') return value.contact;

@@ -6,11 +6,13 @@ import { keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { Reserve, Vote } from '../../base/wire/messages.js';
+import type { Extensions } from '../../net/extensions.js';
 import type { Session } from '../../net/session/session.js';
 import type { NodeParts } from '../parts.js';
 
 export interface ReservationsParts extends Pick<NodeParts, 'options' | 'self' | 'contacts' | 'routing'> {
   readonly claims: { isClaiming(id: ContactId): boolean };
+  readonly extensions: Pick<Extensions, 'withheld'>;
 }
 
 interface Reservation {
@@ -43,12 +45,12 @@ export class Reservations {
 
   /** Reserves the id for the session's peer, if it is free. Without a session, this node asks for itself. */
   vote({ id, closer, deadStamp }: Reserve, session?: Session): Vote {
-    const { contacts, routing } = this.#parts;
+    const { contacts, routing, extensions } = this.#parts;
     // `copiesOf` lacks those of hosts that a cluster takes for dead, which may be sooner than the claimant does.
     const copies = [...contacts.copiesOf(id), ...contacts.held.of(id)];
     const stamp = copies.reduce((latest, copy) => Math.max(latest, copy.stamp), -1);
-    // Our own registration lives, whatever its stamp.
-    const isTaken = (stamp >= 0 && Math.max(stamp, 1) > deadStamp) || contacts.registrations.has(id);
+    const hasLivingHost = contacts.registrations.has(id) || extensions.withheld(id) !== undefined;
+    const isTaken = hasLivingHost || (stamp >= 0 && Math.max(stamp, 1) > deadStamp);
     if (deadStamp > 0) this.#dropOld(id);
     const key = keyOfId(id);
     const mayLack = session !== undefined && contacts.held.mayHaveEvicted(key);
