@@ -44,6 +44,7 @@ describe('the resolver', () => {
   let ends: (() => unknown)[];
   /** How many requests the servers of `dropping` have read. */
   let dropped: number;
+  let instances: number;
 
   beforeEach(async () => {
     agent = await startBeside(undefined);
@@ -51,6 +52,7 @@ describe('the resolver', () => {
     names = resolver(agent.cluster, { runtime: withoutChance });
     ends = [];
     dropped = 0;
+    instances = 0;
   });
   afterEach(async () => {
     names.close();
@@ -58,8 +60,9 @@ describe('the resolver', () => {
     await agent.close();
   });
 
+  /** The turns of an instance depend on its id, so the ids are the same in each run. */
   const register = (name: string, data: object) =>
-    agent.cluster.services.register(name, { data: { host, ...data } });
+    agent.cluster.services.register(name, { id: Uint8Array.of(++instances), data: { host, ...data } });
 
   async function listen(server: Server): Promise<number> {
     server.on('connection', (socket: Socket) => ends.push(() => socket.destroy()));
