@@ -115,7 +115,8 @@ export async function start(
   child.stderr.on('data', note);
   const closed = once(child, 'close').catch(note);
   const stop = async () => {
-    child.kill('SIGKILL');
+    // Right after a failed spawn, Node.js 20 would send the signal to the whole process group.
+    if (child.pid !== undefined) child.kill('SIGKILL');
     await closed;
   };
   for (let waitedMs = 0; waitedMs < START_MS; waitedMs += STEP_MS) {
