@@ -2,6 +2,7 @@
 
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../../src/cluster/index.js';
 import { historyOf } from '../../test/histories/history.js';
 import { Machine } from '../../test/histories/machine.js';
@@ -30,6 +31,10 @@ export class RealScene extends Scene {
 
   override get now(): number {
     return performance.now();
+  }
+
+  override sleep(ms: number): Promise<void> {
+    return sleep(ms);
   }
 
   override get running(): RealMachine[] {

@@ -132,6 +132,10 @@ export class Scene {
     return this.world.runtime.now();
   }
 
+  sleep(ms: number): Promise<void> {
+    return this.world.runtime.sleep(ms);
+  }
+
   /** The time in the story. */
   get seconds(): string {
     return ((this.now - this.#startedAt) / 1_000).toFixed(3);

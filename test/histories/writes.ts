@@ -235,7 +235,7 @@ export const writes = {
       else one.isStateUnsure ||= answer.mayCount;
     }
     if (agent === undefined) return;
-    await scene.world.runtime.sleep(20_000);
+    await scene.sleep(20_000);
     await put(scene, sent, entry);
   },
 
