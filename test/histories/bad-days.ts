@@ -1,5 +1,5 @@
-// Steps in which an agent misses a secret, loses its disk, or all lose power. Each begins after a calm time, so
-// that only one outcome is right. Histories with a control plane have steps of their own for such days.
+// Steps in which an agent misses a secret, loses its key or its disk, or all lose power. Each begins after a
+// calm time, so that only one outcome is right. Histories with a control plane have their own steps for this.
 
 import assert from 'node:assert/strict';
 import { idOf } from '../../src/index.js';
@@ -34,12 +34,31 @@ async function missSecret(scene: Scene, machine: Machine, choose: Choose): Promi
   await start(scene, machine);
 }
 
-async function loseDisk(scene: Scene, machine: Machine, choose: Choose, value: number): Promise<void> {
-  const { world, model } = scene;
+/** Resolves to `undefined` unless the put has made a plain registration that all have seen. */
+async function putAt(scene: Scene, machine: Machine, value: number) {
   await writes.put(scene, (items) => (items.includes(machine as never) ? machine : items[0]) as never, value);
   const sent = scene.sent.find(({ entry }) => entry.value === value);
-  await world.runtime.sleep(2_000);
-  if (sent === undefined || scene.isSet || !model.exists(sent.entry)) return;
+  await scene.sleep(2_000);
+  return sent !== undefined && !scene.isSet && scene.model.exists(sent.entry) ? sent : undefined;
+}
+
+async function loseKey(scene: Scene, machine: Machine, choose: Choose, value: number): Promise<void> {
+  const sent = await putAt(scene, machine, value);
+  if (sent === undefined) return;
+  const lists = ({ cluster }: Machine) =>
+    (cluster.get(idOf(sent.name))?.data as Data | undefined)?.port === value;
+  for (const { slot } of scene.agents.filter(lists)) scene.model.see(slot, value);
+  await stop(scene, machine, choose);
+  await writes.delete(scene, preferring(choose, choose(scene.agents), sent.name));
+  await start(scene, machine, preferring(choose, 'a new key'));
+  await scene.sleep(CALM_MS);
+  assert(!lists(machine) || sent.entry.tombstoneAt.size === 0, 'a new key has undone a delete');
+}
+
+async function loseDisk(scene: Scene, machine: Machine, choose: Choose, value: number): Promise<void> {
+  const { world } = scene;
+  const sent = await putAt(scene, machine, value);
+  if (sent === undefined) return;
   const { key } = machine;
   faults.backup(scene);
   await stop(scene, machine, choose);
@@ -81,5 +100,5 @@ export const badDay: Action = async (scene, choose, value) => {
   await faults.heal(scene);
   for (const machine of scene.world.machines) if (!machine.isUp) await start(scene, machine);
   await scene.world.runtime.sleep(CALM_MS);
-  await choose([missSecret, loseDisk, losePower])(scene, choose(scene.agents), choose, value);
+  await choose([missSecret, loseKey, loseDisk, losePower])(scene, choose(scene.agents), choose, value);
 };
