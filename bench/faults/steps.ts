@@ -1,5 +1,6 @@
 // The steps of a run: the writes of the random histories, and faults of real processes.
 
+import { beginOutage } from '../../test/histories/faults.js';
 import { type Choose, names } from '../../test/histories/history.js';
 import { writes } from '../../test/histories/writes.js';
 import type { Firewall } from './firewall.js';
@@ -58,7 +59,7 @@ function start({ scene, choose }: Step): void {
 
 function pause(step: Step): void {
   const machine = victim(step);
-  if (machine !== undefined) step.scene.repairs.push(machine.pause());
+  if (machine !== undefined) step.scene.repairs.push(beginOutage(step.scene, machine, true), machine.pause());
 }
 
 function partition({ scene, firewall, choose }: Step): void {

@@ -78,7 +78,7 @@ async function heal(scene: Scene): Promise<void> {
 }
 
 /** Returns the function that ends it. */
-function beginOutage(scene: Scene, { slot }: Machine, isPause: boolean): () => void {
+export function beginOutage(scene: Scene, { slot }: Machine, isPause: boolean): () => void {
   const outage = { slot, isPause, from: scene.now, to: Number.POSITIVE_INFINITY };
   scene.outages.push(outage);
   return () => {
