@@ -65,7 +65,9 @@ export function resolveKubernetesOptions(source: string | KubernetesOptions): Re
   const labelSelector = selector ?? `kubernetes.io/service-name=${service}`;
   const title =
     service === undefined ? `k8s ${namespace}?selector=${selector}` : `k8s ${namespace}/${service}`;
-  return { ...given, silenceMs, labelSelector, title };
+  // A spread of `given` would lose inherited options.
+  const optional = { port, server, kubeconfig, context, scheme };
+  return { namespace, notReady, silenceMs, labelSelector, title, ...optional } as ResolvedKubernetesOptions;
 }
 
 function optionsOf(text: string): KubernetesOptions {

@@ -51,7 +51,7 @@ export function resolveSerfOptions(source: string | SerfOptions): ResolvedSerfOp
     throw new DisgoverError('BAD_SOURCE', 'serf: tags must be an object of strings');
   checkInteger('serf: port', port, 1, 65_535);
   checkScheme('serf', scheme);
-  return { ...given, host, port, portTag, tags };
+  return { host, port, portTag, tags, authKey, nodePort, scheme } as ResolvedSerfOptions;
 }
 
 function optionsOf(text: string): SerfOptions {

@@ -287,6 +287,14 @@ describe('kubernetes', () => {
   }
 });
 
+describe('the options of kubernetes', () => {
+  it('may be inherited', () => {
+    const defaults = { namespace: 'prod', port: 6_742, notReady: true, kubeconfig: 'config', context: 'a' };
+    const options = Object.assign(Object.create(defaults), { service: 'web' });
+    expect(resolveKubernetesOptions(options)).to.include(defaults);
+  });
+});
+
 describe('accessTo', () => {
   let folder: string;
   const inCluster = { KUBERNETES_SERVICE_HOST: '127.0.0.1', KUBERNETES_SERVICE_PORT: '6443' };

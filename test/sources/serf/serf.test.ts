@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import type { ErrorCode } from '../../../src/base/errors.js';
 import { serf } from '../../../src/sources/serf/index.js';
 import { decodeStream, encode } from '../../../src/sources/serf/msgpack.js';
+import { resolveSerfOptions } from '../../../src/sources/serf/options.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { Reading } from '../../support/sources.js';
 
@@ -174,6 +175,13 @@ describe('serf', () => {
       expect(message).not.to.contain('secret');
     });
   }
+});
+
+describe('the options of serf', () => {
+  it('may be inherited', () => {
+    const defaults = { authKey: 'k', nodePort: 6_742, scheme: 'ws' };
+    expect(resolveSerfOptions(Object.create(defaults))).to.include(defaults);
+  });
 });
 
 describe('MessagePack for Serf', () => {
