@@ -2,11 +2,10 @@ import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
 import { signed } from '../../arbiters/signed.js';
 import { observeCluster } from '../../src/cluster/index.js';
-import { Disgover, idOf } from '../../src/index.js';
-import { memory } from '../../transports/memory/index.js';
-import { identityOf, type Machine, type World } from '../histories/machine.js';
+import { idOf } from '../../src/index.js';
+import { identityOf, type Machine } from '../histories/machine.js';
 import { dnsOf } from '../support/responders.js';
-import { outcome, put, remove, type Story, story } from '../support/simulated-agents.js';
+import { outcome, plainNode, put, remove, type Story, story } from '../support/simulated-agents.js';
 import { sized } from '../support/size.js';
 
 const GRACE_MS = 30_000;
@@ -36,12 +35,6 @@ function endsAt(...machines: readonly Machine[]): () => number {
   return () =>
     feeds.flatMap(({ changes, from }) => changes.after(from) ?? []).filter(({ type }) => type === 'ended')
       .length;
-}
-
-/** A node of the library that is no member. */
-function plainNode({ network, runtime }: World, { host, port }: Machine): Promise<Disgover> {
-  const transport = memory({ network, host: '127.1.2.1', port: 7_000 });
-  return Disgover.start({ transport, runtime, seeds: [`memory://${host}:${port}`] });
 }
 
 describe('an agent with a grace time', () => {

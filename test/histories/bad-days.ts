@@ -22,7 +22,7 @@ async function missSecret(scene: Scene, machine: Machine, choose: Choose): Promi
   machine.secret = new Uint8Array(32);
   await start(scene, machine);
   scene.note(machine, 'has another secret than the others');
-  await scene.world.runtime.sleep(CALM_MS);
+  await scene.sleep(CALM_MS);
   assert(machine.agent.whyNotReady()?.message.includes('BAD_SECRET'), 'a refused agent is ready');
   for (const other of scene.agents)
     assert(
@@ -88,7 +88,7 @@ async function losePower(scene: Scene, missing: Machine, choose: Choose): Promis
   const { id } = missing.node;
   for (const machine of scene.running) await stop(scene, machine, preferring(choose, 'power cut'));
   await Promise.all(scene.agentMachines.flatMap((one) => (one === missing ? [] : start(scene, one))));
-  await scene.world.runtime.sleep(CALM_MS);
+  await scene.sleep(CALM_MS);
   for (const { slot, cluster } of scene.running)
     assert(
       cluster.members().some((member) => member.id === id),
@@ -99,6 +99,6 @@ async function losePower(scene: Scene, missing: Machine, choose: Choose): Promis
 export const badDay: Action = async (scene, choose, value) => {
   await faults.heal(scene);
   for (const machine of scene.world.machines) if (!machine.isUp) await start(scene, machine);
-  await scene.world.runtime.sleep(CALM_MS);
+  await scene.sleep(CALM_MS);
   await choose([missSecret, loseKey, loseDisk, losePower])(scene, choose(scene.agents), choose, value);
 };

@@ -74,7 +74,7 @@ async function heal(scene: Scene): Promise<void> {
     if (machine.disk.fault !== undefined) scene.heardAt.set(machine, scene.now + 2_000);
     machine.disk.fault = undefined;
   }
-  await scene.world.runtime.sleep(50);
+  await scene.sleep(50);
 }
 
 /** Returns the function that ends it. */
@@ -101,7 +101,7 @@ export const faults = {
     const machine = choose(scene.running);
     if (machine === undefined) return;
     await stop(scene, machine, choose);
-    await scene.world.runtime.sleep(choose([50, 500, 5_000]));
+    await scene.sleep(choose([50, 500, 5_000]));
     await start(scene, machine, choose);
   },
 
@@ -141,7 +141,7 @@ export const faults = {
     );
     scene.repairs.push(machine.pause(), beginOutage(scene, machine, true));
     if (!sent) return;
-    await scene.world.runtime.sleep(20_000);
+    await scene.sleep(20_000);
     await heal(scene);
     await renew(scene, sent);
   },
@@ -170,7 +170,7 @@ export const faults = {
     const clone = machine.clone();
     scene.note(machine, 'is cloned');
     await clone.start();
-    await scene.world.runtime.sleep(choose([50, 3_000, 20_000]));
+    await scene.sleep(choose([50, 3_000, 20_000]));
     assert(clone.agent.whyNotReady() !== undefined, `the clone of ${machine.slot} is ready`);
     assert(machine.cluster.twin?.isFirst !== false, `${machine.slot} has given way to its clone`);
     await clone.stop(choose(['close', 'kill'] as const));

@@ -47,7 +47,7 @@ async function watch(scene: Scene, machine: Machine): Promise<void> {
 export async function checkStep(scene: Scene): Promise<void> {
   const { model, running } = scene;
   for (const machine of running) if (!watched.has(machine.cluster)) void watch(scene, machine);
-  await scene.world.runtime.sleep(0);
+  await scene.sleep(0);
   // A query makes the DNS server follow the changes, instead of reading the whole list at the end.
   for (const { agent } of scene.agents) await dnsOf(agent)('web.service.disgover', 'A');
   for (const { slot, cluster, node } of running) {

@@ -144,7 +144,7 @@ export class KubeApiserver {
   async stop(): Promise<void> {
     this.#relay.close();
     this.drop();
-    this.#process.kill('SIGKILL');
+    if (this.#process.pid !== undefined) this.#process.kill('SIGKILL');
     await this.#closed;
     await this.#etcd.close();
   }

@@ -1,7 +1,8 @@
 // Real agents in virtual time, for tests that tell one story.
 
 import type { AgentOptions } from '../../src/agent/index.js';
-import type { DisgoverOptions } from '../../src/index.js';
+import { Disgover, type DisgoverOptions } from '../../src/index.js';
+import { memory } from '../../transports/memory/index.js';
 import { type Machine, World } from '../histories/machine.js';
 
 export interface Story {
@@ -17,6 +18,12 @@ export interface Story {
 interface StoryOptions {
   readonly node?: (slot: number) => Partial<DisgoverOptions>;
   readonly agent?: Partial<AgentOptions>;
+}
+
+/** A node of the library that is no member. */
+export function plainNode({ network, runtime }: World, { host, port }: Machine): Promise<Disgover> {
+  const transport = memory({ network, host: '127.1.2.1', port: 7_000 });
+  return Disgover.start({ transport, runtime, seeds: [`memory://${host}:${port}`] });
 }
 
 /** A test with three agents that know each other. */

@@ -1,10 +1,9 @@
 import { expect } from 'chai';
-import { Disgover } from '../../../src/index.js';
-import { memory } from '../../../transports/memory/index.js';
-import { put, type Story, story } from '../../support/simulated-agents.js';
+import { plainNode, put, type Story, story } from '../../support/simulated-agents.js';
 
 const PORT = '127.0.0.1:5432';
 const data = { port: 5432 };
+const entry = { data, check: { tcp: PORT, interval: 1 } };
 const claimed = { name: 'db', data: { port: 1 } };
 
 const troubles = {
@@ -23,7 +22,7 @@ for (const [trouble, { begin, end }] of Object.entries(troubles))
     /** The entry is in trouble during `tell`, and must be listed again afterwards. */
     const during = (tell: (told: Story) => Promise<void>) =>
       story(async (told) => {
-        await put(told.a, 'db', { data, check: { tcp: PORT, interval: 1 } });
+        await put(told.a, 'db', entry);
         await begin(told);
         await told.sleep(3_000);
         expect(await told.agreed('db')).to.equal(undefined);
@@ -43,12 +42,23 @@ for (const [trouble, { begin, end }] of Object.entries(troubles))
 
     it(
       'stays undecided at a node that is no member',
-      during(async ({ world: { network, runtime }, b }) => {
-        const transport = memory({ network, host: '127.1.2.1', port: 7_000 });
-        const node = await Disgover.start({ transport, runtime, seeds: [`memory://${b.host}:${b.port}`] });
+      during(async ({ world, b }) => {
+        const node = await plainNode(world, b);
         const outcome = await node.claim(claimed).catch(({ code }) => code);
         await node.close();
         expect(outcome).to.equal('ERR_CLAIM_UNDECIDED');
+      }),
+    );
+
+    it(
+      'wins once the agent is dead',
+      story(async (told) => {
+        await put(told.a, 'db', entry);
+        await begin(told);
+        await told.sleep(3_000);
+        await told.a.stop('kill');
+        await told.sleep(15_000);
+        expect((await told.b.node.claim(claimed)).isMine).to.equal(true);
       }),
     );
   });

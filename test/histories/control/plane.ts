@@ -102,7 +102,7 @@ export class ControlPlane {
     void this.#follow(machine, machine.cluster);
     const [first] = this.controllers;
     if (this.options.joins === 'rule' || first === undefined || first === machine) return;
-    await this.#scene.world.runtime.sleep(100);
+    await this.#scene.sleep(100);
     await first.agent.controller?.approve(id);
     this.decisions.decide(id, 'approved', true);
   }
@@ -114,7 +114,7 @@ export class ControlPlane {
     if (!this.#names.has(id)) this.decisions.arrive(id);
     this.#names.set(id, `#${machine.slot}${"'".repeat(machine.key)}`);
     this.refused.delete(machine);
-    const isLate = scene.world.runtime.sleep(START_MS).then(() => true);
+    const isLate = scene.sleep(START_MS).then(() => true);
     try {
       const hangs = await Promise.race([machine.start(), isLate]);
       assert(!hangs, `the start of ${machine.slot} does not end within ${START_MS} ms`);

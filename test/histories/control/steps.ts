@@ -51,7 +51,7 @@ async function whileOff(scene: Scene, choose: Choose, machines: readonly Machine
   for (const machine of machines) await stop(scene, machine, choose);
   act();
   for (let off = machines; off.length > 0; ) {
-    await scene.world.runtime.sleep(choose([50, 50, 2_000, 15_000]));
+    await scene.sleep(choose([50, 50, 2_000, 15_000]));
     const machine = choose(off);
     off = off.filter((other) => other !== machine);
     await start(scene, machine);
@@ -158,7 +158,7 @@ export const controlSteps = {
   async wait(scene, choose) {
     const ms = choose(WAITS_MS);
     scene.note(undefined, `${ms / 1_000} s pass`);
-    await scene.world.runtime.sleep(ms);
+    await scene.sleep(ms);
   },
 } satisfies Record<string, Action>;
 
