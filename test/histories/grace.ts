@@ -1,5 +1,5 @@
 // The step in which an agent stops with a grace time. Where no fault is in the way, its entries must stay
-// listed without a gap until it is back, or until the time is over.
+// listed without a gap until it is back, or until the time is over, and no claim may win them.
 
 import assert from 'node:assert/strict';
 import type { Contact } from '../../src/index.js';
@@ -65,7 +65,13 @@ export async function grace(scene: Scene, choose: Choose, value: number): Promis
     await world.runtime.sleep(MARGIN_MS);
     return checkKept();
   }
-  await world.runtime.sleep(endsAt - MARGIN_MS - scene.now);
+  const timeoutMs = Math.max(1, Math.floor(endsAt - MARGIN_MS - scene.now));
+  const claims = kept.map(({ id }) => scene.agents[0]?.node.claim({ id }, { timeoutMs }).catch(() => {}));
+  const [outcomes] = await Promise.all([Promise.all(claims), world.runtime.sleep(timeoutMs)]);
+  assert(
+    !outcomes.some((one) => one?.isMine),
+    `a claim has won an entry of ${machine.slot} in its grace time`,
+  );
   checkKept();
   await world.runtime.sleep(2 * MARGIN_MS);
   for (const contact of kept)

@@ -256,7 +256,7 @@ export class Exchange implements Extension {
   }
 
   withheld(id: ContactId): Contact | undefined {
-    return this.#list.health.get(id)?.contact;
+    return this.#list.withheld(id);
   }
 
   vet(copy: Contact): Staleness | undefined {

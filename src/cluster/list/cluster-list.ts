@@ -181,6 +181,13 @@ export class ClusterList {
     return latest;
   }
 
+  /** An entry whose host may not confirm it, and keeps its id: it is unhealthy, or in a grace time. */
+  withheld(id: ContactId): Contact | undefined {
+    const isKept = ({ origin, status }: Listing) =>
+      status !== 'deleted' && status !== 'refused' && this.runs.isKept(origin);
+    return this.health.get(id)?.contact ?? this.directory.listings(id).find(isKept)?.contact.contact;
+  }
+
   /** Checks a DHT replica against the list. `isCurrent`: the list should be complete. */
   vet(copy: EncodedContact, isCurrent: boolean): Staleness | undefined {
     const { directory, runs } = this;

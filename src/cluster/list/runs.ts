@@ -69,6 +69,11 @@ export class Runs {
     return this.#living(origin) === undefined || this.#restarted.has(origin);
   }
 
+  /** Whether a grace time keeps the rows of the origin. */
+  isKept(origin: ContactId): boolean {
+    return this.#kept.has(origin);
+  }
+
   /** When the rows of a member that has left end, in milliseconds since the Unix epoch. */
   graceEndOf(member: Member): number | undefined {
     const { id } = member.contact;

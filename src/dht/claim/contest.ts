@@ -75,7 +75,8 @@ export class Contest {
   async #round(isDivided: boolean, signal: Abortable): Promise<Decision | number> {
     const { extensions, claims } = this.#parts;
     const askedAt = this.#now;
-    const listed = extensions.find(this.#given.id) ?? extensions.withheld(this.#given.id);
+    const withheld = extensions.withheld(this.#given.id);
+    const listed = extensions.find(this.#given.id) ?? withheld;
     const mayHaveHost = this.#stamp > 0 || this.#splits > SPLITS_WITHOUT_FIND || isDivided || listed;
     const value = mayHaveHost ? await this.#find(signal) : undefined;
     if (value !== undefined && value.silence !== 'all') return value.contact;
@@ -83,8 +84,8 @@ export class Contest {
     const deadAt = this.#since + this.#deadAfterMs;
     if (askedAt < deadAt - SILENT_MS || this.#now < deadAt)
       return (value ?? listed) ? this.#untilNextLook() : this.#ballot(0, signal);
-    // Only the cluster knows this host.
-    if (listed && !value) return listed;
+    // Only the cluster knows this host, or why it is silent.
+    if (listed && (withheld || !value)) return listed;
     if (value) claims.ownerships.checkKey(this.#given, value.contact);
     return this.#ballot(this.#stamp, signal);
   }

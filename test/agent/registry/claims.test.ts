@@ -15,6 +15,14 @@ const troubles = {
     begin: ({ world }: Story) => world.failing.add(PORT),
     end: ({ world }: Story) => world.failing.clear(),
   },
+  'is in a grace time': {
+    begin: ({ a }: Story) => a.stop('close', { graceMs: 60_000 }),
+    end: ({ a }: Story) => a.start(),
+  },
+  'is in the grace time of an agent in maintenance': {
+    begin: ({ a }: Story) => a.ask('PUT', '/v1/maintenance').then(() => a.stop('close', { graceMs: 60_000 })),
+    end: ({ a }: Story) => a.start().then(() => a.ask('DELETE', '/v1/maintenance')),
+  },
 };
 
 for (const [trouble, { begin, end }] of Object.entries(troubles))
@@ -25,7 +33,7 @@ for (const [trouble, { begin, end }] of Object.entries(troubles))
         await put(told.a, 'db', entry);
         await begin(told);
         await told.sleep(3_000);
-        expect(await told.agreed('db')).to.equal(undefined);
+        expect(await told.agreed('db')).to.eql(trouble === 'is in a grace time' ? data : undefined);
         await tell(told);
         await end(told);
         await told.sleep(5_000);
@@ -57,7 +65,7 @@ for (const [trouble, { begin, end }] of Object.entries(troubles))
         await begin(told);
         await told.sleep(3_000);
         await told.a.stop('kill');
-        await told.sleep(15_000);
+        await told.sleep(60_000);
         expect((await told.b.node.claim(claimed)).isMine).to.equal(true);
       }),
     );
