@@ -8,6 +8,7 @@ import type { Database } from 'libsql';
 import type { Logger } from '../../base/contracts/logger.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote } from '../../base/errors.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { loadSqlite } from '../../control/backends/load-sqlite.js';
 import { reasonOf } from '../../io/files/read-file.js';
@@ -31,7 +32,7 @@ export async function openDatabase(folder: string, runtime: Runtime, log: Logger
   });
   const database = open(Sqlite, path, folder);
   const aside = `${path}.damaged-${Math.floor(wallClock(runtime))}`;
-  if (database !== undefined) return withoutDamagedRows(database, folder, aside, log);
+  if (database !== undefined) return withoutDamagedRows(database, folder, aside, runtime, log);
   for (const end of ['', '-wal']) if (existsSync(path + end)) await rename(path + end, aside + end);
   const message = `${quote(path)} was damaged: moved aside to ${quote(aside)}, and replaced by an empty file`;
   log.warn({ code: 'ERR_STORAGE_RECOVERED' }, `STORAGE_RECOVERED: ${message}`);
@@ -39,9 +40,15 @@ export async function openDatabase(folder: string, runtime: Runtime, log: Logger
 }
 
 /** Keeps a copy of the file as it was. */
-function withoutDamagedRows(database: Database, folder: string, aside: string, log: Logger): Database {
+async function withoutDamagedRows(
+  database: Database,
+  folder: string,
+  aside: string,
+  runtime: Runtime,
+  log: Logger,
+): Promise<Database> {
   try {
-    const rows = damagedRows(database);
+    const rows = await damagedRows(database, () => sleep(runtime, 0));
     if (rows.length === 0) return database;
     // Closing a second descriptor of the file would release its lock, so SQLite makes the copy.
     database.prepare('VACUUM INTO ?').run(aside);

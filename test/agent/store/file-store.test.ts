@@ -72,6 +72,19 @@ describe('FileStore', () => {
         expect(readdirSync(folder).filter((file) => file.includes('damaged'))).to.have.length(1);
       }));
 
+  it('finds a damaged row behind 10,000 sound ones', () =>
+    withDataFolder(async (folder) => {
+      const before = await openStore(folder);
+      const lamps = Array.from({ length: 10_000 }, (_, i) => recordOf(`lamp ${i}`));
+      await Promise.all([...lamps, printer].map((record) => keep(before, record)));
+      await before.close();
+      const path = join(folder, FILE);
+      writeFileSync(path, readFileSync(path, 'latin1').replaceAll('no paper', 'no\xffpaper'), 'latin1');
+      const after = await openStore(folder);
+      expect(registrations(after)).to.have.length(lamps.length);
+      await after.close();
+    }));
+
   it('keeps the maintenance of the agent although its reason is damaged', () =>
     withDataFolder(async (folder) => {
       const before = await openStore(folder);
