@@ -13,7 +13,7 @@ import { measureWatch } from './agent/watch.js';
 import { WORK_NAMES } from './agent/work.js';
 import { measureWrites } from './agent/writes.js';
 import { measureZones } from './agent/zones.js';
-import { choices, file, type Given, integer, seed } from './lib/parameters.js';
+import { choices, file, type Given, integer, seed, text } from './lib/parameters.js';
 import { record } from './lib/results.js';
 
 const names = [
@@ -53,6 +53,7 @@ export const flags = {
   ),
   services: integer(1, 100, 'of consul and growth: services that share the instances', 100),
   clients: integer(1, 64, 'of consul and growth: requests at a time', 8),
+  released: text('of consul: a built clone of an earlier release, whose agent takes the place of Consul'),
   json: file('where the figures are written'),
 };
 

@@ -1,4 +1,5 @@
-// The processor time of two servers for the same work: an agent beside Consul, or beside a smaller agent.
+// The processor time of two servers for the same work: an agent beside Consul, a smaller agent, or an
+// agent of an earlier release.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +9,8 @@ import { startConsul } from '../lib/consul.js';
 import { digits, printTable } from '../lib/report.js';
 import { median } from '../lib/stats.js';
 import type { Figure } from '../processes/figures.js';
-import { AgentProcess } from './agent-process.js';
+import { mainOf, packagesOf } from '../upgrade/released.js';
+import { AgentProcess, type Launch } from './agent-process.js';
 import { Catalog, type Size } from './catalog.js';
 import { gate } from './gates.js';
 import { type Work, type WorkName, works } from './work.js';
@@ -23,6 +25,7 @@ const GATES: Partial<Record<WorkName, number>> = {
   register: 0.4,
   check: 1,
 };
+const RELEASED_GATES = Object.fromEntries(Object.keys(GATES).map((name) => [name, 1.1]));
 const GROWTH = 10;
 const GROWTH_GATES: Partial<Record<WorkName, number>> = { instance: 1.5, renew: 1.5, register: 1.5 };
 /** A warm-up ends after this time, or when the server has used this much processor time. */
@@ -33,9 +36,11 @@ const IDLE = { ms: 100, cpuMs: 2, tries: 20 };
 interface Given extends Size {
   readonly work: readonly WorkName[];
   readonly runs: number;
+  readonly released?: string | undefined;
 }
 
 export function measureBesideConsul(given: Given) {
+  if (given.released !== undefined) return measureBesideRelease(given, packagesOf(given.released, '').old);
   return withServers(async ({ folder, agentOf, catalogOf, ends }) => {
     const consul = await startConsul(join(folder, 'consul'));
     if (consul === undefined) return undefined;
@@ -50,6 +55,18 @@ export function measureBesideConsul(given: Given) {
       micros,
       figures: gate(`consul / beside Consul, ${digits(given.instances, 0)} instances`, ratios),
     };
+  });
+}
+
+function measureBesideRelease(given: Given, folder: string) {
+  return withServers(async ({ agentOf, catalogOf }) => {
+    const [agent, released] = [await agentOf('agent'), await agentOf('released', { main: mainOf(folder) })];
+    const catalogs = {
+      disgover: await catalogOf(agent.http, () => agent.cpuMs, given),
+      released: await catalogOf(released.http, () => released.cpuMs, given),
+    };
+    const { micros, ratios } = await compare(catalogs, RELEASED_GATES, given);
+    return { micros, figures: gate('consul / beside an earlier release', ratios) };
   });
 }
 
@@ -73,8 +90,8 @@ class Servers {
   readonly folder = mkdtempSync(join(tmpdir(), 'disgover-costs-'));
   readonly ends: (() => unknown)[] = [() => rmSync(this.folder, { recursive: true })];
 
-  readonly agentOf = async (name: string): Promise<AgentProcess> => {
-    const agent = await AgentProcess.start('--data', join(this.folder, name));
+  readonly agentOf = async (name: string, launch: Launch = {}): Promise<AgentProcess> => {
+    const agent = await AgentProcess.launch(launch, ['--data', join(this.folder, name)]);
     this.ends.push(() => agent.end());
     return agent;
   };
