@@ -93,6 +93,39 @@ describe('the services of an agent’s configuration', () => {
   );
 
   it(
+    'keep a check that a client has added, and lose one that the file drops',
+    story(async ({ a }) => {
+      const checkIds = async () => Object.keys((await a.ask('GET', '/v1/agent/checks')).json);
+      await reload(a, [web]);
+      await a.ask('PUT', '/v1/agent/check/register', { Name: 'added', ServiceID: 'web', TTL: '60s' });
+      await reload(a, [web]);
+      await a.stop();
+      await a.start({ services: [web] });
+      expect(await checkIds()).to.have.members(['service:web', 'added']);
+      await reload(a, [{ ...web, checks: [] }]);
+      expect(await checkIds()).to.deep.equal(['added']);
+      expect(listed(a)).to.deep.equal([]);
+    }),
+  );
+
+  for (const hostStarts of ['first', 'last'])
+    it(
+      `return after a delete while their agent was off, if it starts ${hostStarts}`,
+      story(async ({ a, b, c, sleep }) => {
+        await reload(a, [db]);
+        await sleep(1_000);
+        const path = `/v1/contacts/${encodeURIComponent(b.cluster.list()[0]?.id ?? '')}`;
+        await a.stop('close');
+        expect((await b.ask('DELETE', path)).status).to.equal(204);
+        for (const machine of [b, c]) await machine.stop('close');
+        for (const machine of hostStarts === 'first' ? [a, b] : [b, a])
+          await machine.start({ services: machine === a ? [db] : [] });
+        await sleep(45_000);
+        expect(listed(b)).to.deep.equal(['db-1:5432']);
+      }),
+    );
+
+  it(
     'are registered when a full disk has room again',
     story(async ({ a, sleep }) => {
       a.disk.fault = 'full';

@@ -88,6 +88,22 @@ describe('a maintenance', () => {
   );
 
   it(
+    'follows a move, unlike that of the whole agent with the same reason',
+    story(async ({ a, b, sleep, agreed }) => {
+      const names = ['before', 'after', 'ended', 'never'];
+      for (const name of names) await put(a, name, { data: 1 });
+      for (const name of ['before', 'ended']) await drain(a, name);
+      await a.ask('PUT', '/v1/maintenance');
+      await drain(a, 'after');
+      await drain(a, 'ended', 'DELETE');
+      await sleep(1_000);
+      for (const name of names) await put(b, name, { data: 1 });
+      await sleep(1_000);
+      expect(await Promise.all(names.map(agreed))).to.deep.equal([undefined, undefined, 1, 1]);
+    }),
+  );
+
+  it(
     'takes a lapsed registration along when it ends, and ends with a release',
     story(async ({ a, sleep }) => {
       const [, handle] = [await put(a, 'pay', body), handleOf(await put(a, 'other', body))];

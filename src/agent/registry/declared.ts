@@ -59,6 +59,7 @@ export class Declared {
   #last: Promise<unknown> = Promise.resolve();
   /** They are repeated when the store works again. Bounded by the services of two lists. */
   #failed: readonly Write[] = [];
+  #isFirst = true;
 
   constructor(parts: Pick<AgentParts, 'node' | 'registry' | 'log' | 'store'>) {
     this.#parts = parts;
@@ -93,12 +94,15 @@ export class Declared {
     const ended = [...registry.records()].filter((one) => one.isDeclared && !ids.has(one.contact.id));
     const changed = wanted.filter(({ contact, checks }) => {
       const record = registry.record(contact.id);
+      const own = record?.checks
+        ?.map(({ check }) => check)
+        .filter(({ id }) => record.declaredChecks?.includes(id));
       const isSame =
-        record?.isDeclared &&
-        record.digest === digestOf(contact) &&
-        isDeepStrictEqual(record.checks?.map(({ check }) => check) ?? [], checks);
-      return !isSame;
+        record?.isDeclared && record.digest === digestOf(contact) && isDeepStrictEqual(own ?? [], checks);
+      // The first list is put whole, to outrank the deletes that the agent has missed while it was off.
+      return !isSame || this.#isFirst;
     });
+    this.#isFirst = false;
     return [
       ...ended.map(({ contact: { id } }) => this.#yielding(id, (options) => registry.release(id, options))),
       ...changed.map(({ contact, checks }) =>

@@ -152,7 +152,8 @@ export class Puts {
     const before = this.#preconditions.check(id, options, !standby);
     const notReady = options.handle !== undefined && before === undefined && options.whyNotReady?.();
     if (notReady) throw notReady;
-    const others = options.keepsOtherChecks ? othersOf(before, checked) : undefined;
+    const replaced = isDeclared ? before?.declaredChecks : undefined;
+    const others = options.keepsOtherChecks || replaced ? othersOf(before, checked, replaced) : undefined;
     const isStandby = standby || undefined;
     const isNew = this.#rivals.current(id, before) === undefined;
     const digest = digestOf(given);
@@ -179,7 +180,8 @@ export class Puts {
     const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
     const filled = same?.filled ?? filledFields(given, contact);
     const isOfConsul = hasConsulId(given, this.#parts.rows.host.contact.id) || undefined;
-    const terms = { contact, stamp, handle, digest, filled, isStandby, isOfConsul, isDeclared, ttl };
+    const declared = isDeclared && { isDeclared, declaredChecks: checked.checks.map((check) => check.id) };
+    const terms = { contact, stamp, handle, digest, filled, isStandby, isOfConsul, ttl, ...declared };
     const maintenance =
       options.maintenance ?? (before ? undefined : this.#rivals.maintenanceOf(given, ended));
     const answer = contact.contact;
@@ -245,8 +247,12 @@ export class Puts {
 }
 
 /** The checks of the record that those of a put do not replace. @throws DisgoverError `ERR_BAD_CHECK`. */
-function othersOf(record: RegistrationRecord | undefined, { checks }: Checked): CheckChange['others'] {
-  const ids = checks.map(({ id }) => id);
+function othersOf(
+  record: RegistrationRecord | undefined,
+  { checks }: Checked,
+  replaced: RegistrationRecord['declaredChecks'] = [],
+): CheckChange['others'] {
+  const ids = checks.map(({ id }) => id).concat(replaced);
   const others = record ? checksWithout(record, ids) : [];
   checkCount(others.length + checks.length);
   return others;

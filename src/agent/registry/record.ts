@@ -38,6 +38,8 @@ export interface Terms {
   readonly isOfConsul?: boolean | undefined;
   /** It comes from the agent's configuration, and ends when that lacks it. */
   readonly isDeclared?: boolean | undefined;
+  /** The ids of the checks that come from there, too. Clients may add others. */
+  readonly declaredChecks?: readonly (string | undefined)[] | undefined;
   /** Length of the lease in seconds. */
   readonly ttl?: number | undefined;
 }
@@ -217,6 +219,7 @@ export function describeHealth(health: Health | undefined): string {
 export function rowStateOf(record: RegistrationRecord, ofAgent?: Health): RowState {
   const { stamp, isStandby } = record;
   const health = healthOf(record, ofAgent);
+  if (record.maintenance) return { stamp, health, isStandby, isDrained: true };
   return health || isStandby ? { stamp, health, isStandby } : { stamp };
 }
 

@@ -251,7 +251,9 @@ export class Records {
     else this.#records.set(id, record);
     if (!this.#isClosed) this.#timers.apply(id, next);
     if (record?.checks !== before?.checks) this.#checkIndex.update(id, before?.checks, record?.checks);
-    const isSame = isSameHealth(this.healthOf(record), this.healthOf(before));
+    const isSame =
+      isSameHealth(this.healthOf(record), this.healthOf(before)) &&
+      isSameHealth(record?.maintenance, before?.maintenance);
     const isSameRow = isSame && record?.contact === before?.contact && record?.stamp === before?.stamp;
     if (record && !isSameHealth(loggedHealth(record), loggedHealth(before))) this.#logHealth(record);
     if (!isSameRow) this.#setRow(id, record, cause);

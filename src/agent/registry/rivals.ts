@@ -103,9 +103,9 @@ export class Rivals {
     return ended.find((row) => {
       const { status, reason } = row.state?.health ?? {};
       const ofAgent = this.#rows.members.get(row.origin)?.contact.contact.maintenance;
-      return (
-        status === 'maintenance' && reason !== ofAgent && reason !== REPORTED_FAILURE && repeats(given, row)
-      );
+      // In a row that has come from or through 0.3.0, only the reason tells whose maintenance it is.
+      const isOwn = row.state?.isDrained || (reason !== ofAgent && reason !== REPORTED_FAILURE);
+      return status === 'maintenance' && isOwn && repeats(given, row);
     })?.state?.health;
   }
 

@@ -15,6 +15,8 @@ export interface RowState {
   readonly health?: Health | undefined;
   /** The row counts only while no other row of its id does, apart from other standbys. */
   readonly isStandby?: boolean | undefined;
+  /** The entry has a maintenance of its own, whether or not its agent has one. Absent in 0.3.0. */
+  readonly isDrained?: boolean | undefined;
 }
 
 /** Truncates the reason to one line of the length that messages allow. */

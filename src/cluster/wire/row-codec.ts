@@ -18,6 +18,7 @@ const statuses: readonly (Health['status'] | undefined)[] = [undefined, 'warning
 // The flags of a state. Their lowest two bits are the status.
 const HAS_STATE = 4;
 const STANDBY = 8;
+const DRAINED = 16;
 
 export function writeBatch({ origin, after, upTo, rows, part }: Batch): void {
   writeId(origin);
@@ -63,8 +64,9 @@ export function writeStates({ rows }: Batch): void {
       writer.u8(0);
       continue;
     }
-    const { stamp, health, isStandby } = state;
-    writer.u8(HAS_STATE | (isStandby ? STANDBY : 0) | statuses.indexOf(health?.status));
+    const { stamp, health, isStandby, isDrained } = state;
+    const flags = HAS_STATE | (isStandby ? STANDBY : 0) | (isDrained ? DRAINED : 0);
+    writer.u8(flags | statuses.indexOf(health?.status));
     writeNumber(stamp, 7);
     if (health !== undefined) writer.short(utf8(health.reason));
     if (isWithheld(state)) writer.long(contact.bytes);
@@ -79,7 +81,12 @@ export function readStates(reader: ByteReader, batch: Batch): Batch {
     const stamp = readNumber(reader, 7);
     const status = statuses[flags % statuses.length];
     const health = status && unhealthy(status, reasons.decode(reader.short('reason')));
-    const state: RowState = { stamp, ...(health && { health }), ...(flags & STANDBY && { isStandby: true }) };
+    const state: RowState = {
+      stamp,
+      ...(health && { health }),
+      ...(flags & STANDBY && { isStandby: true }),
+      ...(flags & DRAINED && { isDrained: true }),
+    };
     const contact = isWithheld(state) ? readContact(reader) : row.contact;
     if (contact?.id !== row.id) throw new Refusal('BAD_FRAME', 'a state without its contact');
     return { number: row.number, id: row.id, contact, state };
