@@ -111,7 +111,7 @@ describe('the documents', () => {
 
   it('have an arbiter that keeps all laws', async () => {
     const arbiter = program('docs/ARBITERS.md', 'priorityOf');
-    const check = program('docs/TESTING.md', 'assertArbiter').replace(
+    const check = program('docs/ARBITERS.md', 'assertArbiter').replace(
       /^import .* from '\.\/mine\.mjs';$/m,
       '',
     );
@@ -131,12 +131,13 @@ describe('the documents', () => {
   });
 
   it('show the real report for an arbiter that breaks a law', async () => {
-    const arbiter = program('docs/TESTING.md', 'export const arbiter');
-    const [, samples] = /^```json\n(.*)\n```$/m.exec(readInRoot('docs/TESTING.md')) ?? [];
+    const arbiter = program('docs/ARBITERS.md', 'incumbent && priorityOf');
+    const [, samples] = /^```json\n(.*)\n```$/m.exec(readInRoot('docs/ARBITERS.md')) ?? [];
     const rest = `import { checkArbiter } from 'disgover/testing';
       const { name, ...sample } = ${samples};
       console.log(checkArbiter(arbiter, { samples: [sample] }).text);`;
-    const [, shown] = /--samples contacts\.json\n(.*?)\n```/s.exec(readInRoot('docs/TESTING.md')) ?? [];
+    const [, shown] =
+      /mine\.mjs --samples contacts\.json\n(.*?)\n```/s.exec(readInRoot('docs/ARBITERS.md')) ?? [];
     expect((await linesOf(inline(`${arbiter}\n${rest}`))).join('\n')).to.equal(shown);
   });
 
