@@ -102,7 +102,8 @@ describe('closing a node on TCP', () => {
   it('leaves no more than 1 KiB of heap for each of 300 starts and closes', async () => {
     const program = fileURLToPath(new URL('../support/starts-and-closes.ts', import.meta.url));
     const child = fork(await bundled(program), {
-      execArgv: ['--expose-gc'],
+      // Optimized code would add 200 to 350 KB, and flushed bytecode would hide a leak.
+      execArgv: ['--expose-gc', '--max-opt=0', '--no-flush-bytecode'],
       // Another process transforms the sources another way: their coverage cannot be added up.
       env: { ...process.env, NODE_V8_COVERAGE: '' },
     });
