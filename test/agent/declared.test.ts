@@ -108,6 +108,47 @@ describe('the services of an agent’s configuration', () => {
     }),
   );
 
+  it(
+    'keep an added check, and lose those of a client that took them over',
+    story(async ({ a }) => {
+      await reload(a, [web]);
+      await a.ask('PUT', '/v1/agent/check/register', { Name: 'added', ServiceID: 'web', TTL: '60s' });
+      await a.ask('PUT', '/v1/agent/service/register', {
+        Name: 'web',
+        Check: { CheckID: 'own', TTL: '60s' },
+      });
+      await reload(a, [{ ...web, checks: [] }]);
+      expect((await a.ask('GET', '/v1/agent/checks')).json).to.have.keys('added');
+    }),
+  );
+
+  it(
+    'fail their TTL check on time, however often the file changes',
+    story(async ({ a, sleep }) => {
+      for (let port = 1; port <= 4; port++) {
+        await reload(a, [{ name: 'web', data: { port }, checks: [{ ttl: 10, status: 'passing' }] }]);
+        await sleep(3_000);
+      }
+      expect(listed(a)).to.deep.equal([]);
+    }),
+  );
+
+  it(
+    'get the whole time of `endAfterCritical` at a start',
+    story(async ({ a, sleep }) => {
+      const services = [{ ...web, checks: [{ ttl: 10, endAfterCritical: 60 }] }];
+      const checks = async () => (await a.ask('GET', '/v1/agent/checks')).json;
+      await reload(a, services);
+      await a.stop('close');
+      await sleep(50_000);
+      await a.start({ services });
+      await sleep(50_000);
+      expect(await checks()).to.have.keys('service:web');
+      await sleep(15_000);
+      expect(await checks()).to.deep.equal({});
+    }),
+  );
+
   for (const hostStarts of ['first', 'last'])
     it(
       `return after a delete while their agent was off, if it starts ${hostStarts}`,

@@ -180,7 +180,7 @@ export class Puts {
     const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
     const filled = same?.filled ?? filledFields(given, contact);
     const isOfConsul = hasConsulId(given, this.#parts.rows.host.contact.id) || undefined;
-    const declared = isDeclared && { isDeclared, declaredChecks: checked.checks.map((check) => check.id) };
+    const declared = declaredTerms(isDeclared, before, { ...checked, others });
     const terms = { contact, stamp, handle, digest, filled, isStandby, isOfConsul, ttl, ...declared };
     const maintenance =
       options.maintenance ?? (before ? undefined : this.#rivals.maintenanceOf(given, ended));
@@ -256,6 +256,17 @@ function othersOf(
   const others = record ? checksWithout(record, ids) : [];
   checkCount(others.length + checks.length);
   return others;
+}
+
+/** A client that takes a declared service over has it only until the next reload, so the list goes on. */
+function declaredTerms(
+  isDeclared: boolean | undefined,
+  before: RegistrationRecord | undefined,
+  { checks, others = [] }: CheckChange,
+): Pick<RegistrationRecord, 'isDeclared' | 'declaredChecks'> | undefined {
+  if (!isDeclared && before?.declaredChecks === undefined) return undefined;
+  const kept = others.map(({ check }) => check).filter(({ id }) => before?.declaredChecks?.includes(id));
+  return { isDeclared, declaredChecks: [...kept, ...checks].map(({ id }) => id) };
 }
 
 function conflictWith(kept: Contact): DisgoverError {

@@ -38,7 +38,7 @@ export interface Terms {
   readonly isOfConsul?: boolean | undefined;
   /** It comes from the agent's configuration, and ends when that lacks it. */
   readonly isDeclared?: boolean | undefined;
-  /** The ids of the checks that come from there, too. Clients may add others. */
+  /** The ids of the checks that the configuration replaces: all but those that clients have added singly. */
   readonly declaredChecks?: readonly (string | undefined)[] | undefined;
   /** Length of the lease in seconds. */
   readonly ttl?: number | undefined;
@@ -229,7 +229,7 @@ function put(
   now: number,
 ): Transition {
   const { terms } = event;
-  const { checks, checkMs } = changedChecks(before, event, now, event.isHeartbeat);
+  const { checks, checkMs } = changedChecks(before, event, now, event.isHeartbeat, terms.isDeclared);
   const maintenance = before?.maintenance ?? event.maintenance;
   const hasFailed = checks ? undefined : before?.hasFailed;
   const next = renewed(maintenance || hasFailed ? { ...terms, maintenance, hasFailed } : terms, checks, now);
@@ -263,6 +263,7 @@ function changedChecks(
   { checks: given, others = [], remote, results }: CheckChange,
   now: number,
   isHeartbeat = false,
+  isDeclared = false,
 ): Pick<RegistrationRecord, 'checks'> & Pick<Effects, 'checkMs'> {
   const states = given.map((check) => {
     const kept = keptState(before, check);
@@ -279,6 +280,8 @@ function changedChecks(
     }
     const isUnchanged = kept.remote === remote && isDeepStrictEqual(kept.check, check);
     const state = isUnchanged ? kept : withResult({ ...kept, check, remote }, kept.result, now);
+    // The configuration is no sign of life. But it would put an ended record back, so that time begins again.
+    if (isDeclared) return postponed(isUnchanged ? state : extended(state, now), Infinity, now);
     return isHeartbeat ? passed(state, now) : extended(state, now);
   });
   // A spread would reserve room for 17 checks in each record.
