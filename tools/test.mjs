@@ -23,7 +23,9 @@ const files = readdirSync(join(root, 'test'), { recursive: true })
   .filter((file) => file.endsWith('.test.ts') && !file.startsWith('test/package/'))
   .sort();
 const waiting = realTime.flatMap((folder) => files.filter((file) => file.startsWith(`test/${folder}/`)));
-const computing = files.filter((file) => !waiting.includes(file));
+/** It takes minutes at full size. If it began late, it would leave a core idle. */
+const longest = 'test/scenarios/reunion.test.ts';
+const computing = [longest, ...files.filter((file) => file !== longest && !waiting.includes(file))];
 
 const folder = mkdtempSync(join(tmpdir(), 'disgover-test-'));
 const children = [];

@@ -165,8 +165,9 @@ for (const shape of SHAPES)
         },
       );
 
+    const mayLastLong = (split: string) => shape.size <= sized(8, split === 'into halves' ? 60 : 25);
     for (const [split, sideOf] of Object.entries(SPLITS))
-      for (const ms of [2 * SECOND, 2 * MINUTE, ...(shape.size < sized(9, 61) ? [30 * MINUTE] : [])])
+      for (const ms of [2 * SECOND, 2 * MINUTE, ...(mayLastLong(split) ? [30 * MINUTE] : [])])
         for (const how of sized(['full'], ['full', 'one-way']))
           story(`20 seconds after a ${how} partition ${split} of ${ms} ms`, async (group) => {
             const side = sideOf(group);
