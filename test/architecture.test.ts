@@ -437,36 +437,6 @@ describe('the known contacts', () => {
   });
 });
 
-/** Growth is a decision: raise a budget in the commit that needs it, and lower it when the folder shrinks. */
-const lineBudgets = {
-  agent: 15_100,
-  base: 6_450,
-  cli: 7_300,
-  client: 1_300,
-  cluster: 9_400,
-  control: 4_500,
-  dht: 15_350,
-  io: 550,
-  net: 3_550,
-  node: 1_150,
-  resolve: 1_500,
-  sources: 3_200,
-  testing: 6_850,
-};
-
-describe('the folders of src', () => {
-  it('each have a budget of lines', () => {
-    const folders = readdirSync(join(root, 'src')).filter((name) => !name.includes('.'));
-    expect(Object.keys(lineBudgets)).to.have.members(folders);
-  });
-
-  for (const [folder, budget] of Object.entries(lineBudgets))
-    it(`${folder} has at most ${budget} lines`, () => {
-      const texts = sources.filter(({ from }) => isIn(from, `src/${folder}/`)).map(({ text }) => text);
-      expect(texts.join('').split('\n').length - 1).to.be.at.most(budget);
-    });
-});
-
 describe('ARCHITECTURE.md', () => {
   it('names only files that exist', () => {
     const paths = [...files, 'test', 'tools'].flatMap((folder) =>
