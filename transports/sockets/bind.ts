@@ -11,6 +11,7 @@ export function bind(
     server.once('listening', resolve);
     // Never removed: a server also emits `error` when it runs out of file descriptors.
     server.on('error', (cause) => reject(listenError(cause, endpoint(host, port))));
-    server.listen({ host, port });
+    // Without `exclusive`, the workers of `node:cluster` would share one port, even if it is 0.
+    server.listen({ host, port, exclusive: true });
   });
 }

@@ -45,7 +45,8 @@ export interface WsOptions {
   /**
    * An existing `node:http` or `node:https` server that also accepts links at `path`. Its owner sets its
    * address and timeouts, and closes it. When the node starts, the server must be listening or be binding to
-   * an IP address. Otherwise the start rejects with `ERR_BAD_OPTION`.
+   * an IP address. Otherwise the start rejects with `ERR_BAD_OPTION`. In a worker of `node:cluster`, it must
+   * listen with `exclusive: true`, since a port that the workers share does not lead to this node.
    */
   readonly server?: SharedServer;
   /**

@@ -90,7 +90,8 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
   server.on('connect', (_incoming, socket) =>
     refuse(socket as Socket, new Refusal('METHOD_NOT_ALLOWED', 'CONNECT: the agent is not a proxy')),
   );
-  await once(server.listen(port, host, BACKLOG), 'listening').catch((cause) => {
+  // Without `exclusive`, agents in workers of `node:cluster` would get each other's requests.
+  await once(server.listen({ host, port, backlog: BACKLOG, exclusive: true }), 'listening').catch((cause) => {
     throw listenError(cause, `http://${endpoint(host, port)}`);
   });
   // Without a listener, a failed accept would end the process.

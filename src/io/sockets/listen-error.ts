@@ -1,5 +1,6 @@
 // Explains why a server cannot listen at an address.
 
+import cluster from 'node:cluster';
 import { DisgoverError } from '../../base/errors.js';
 
 const reasons: Readonly<Record<string, string>> = {
@@ -8,9 +9,15 @@ const reasons: Readonly<Record<string, string>> = {
   EACCES: 'permission denied: ports below 1024 need root',
 };
 
+const IN_USE_IN_WORKER =
+  'another worker or program listens there. Workers of node:cluster or pm2 cannot share this port: ' +
+  'use port 0, or name another port in each worker';
+
 /** Returns `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_NOT_AVAILABLE`. `address` is for the message. */
 export function listenError(cause: NodeJS.ErrnoException, address: string): DisgoverError {
   const { code = cause.message } = cause;
-  const fault = code === 'EADDRINUSE' ? 'ADDRESS_IN_USE' : 'ADDRESS_NOT_AVAILABLE';
-  return new DisgoverError(fault, `${address}: ${reasons[code] ?? code}`, { cause });
+  const isInUse = code === 'EADDRINUSE';
+  const fault = isInUse ? 'ADDRESS_IN_USE' : 'ADDRESS_NOT_AVAILABLE';
+  const reason = isInUse && cluster.isWorker ? IN_USE_IN_WORKER : (reasons[code] ?? code);
+  return new DisgoverError(fault, `${address}: ${reason}`, { cause });
 }

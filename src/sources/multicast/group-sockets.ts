@@ -171,7 +171,8 @@ function isSame(a: Interface, b: Interface): boolean {
 }
 
 async function bound(socket: Socket, port: number, address?: string): Promise<void> {
-  socket.bind({ port, ...(address !== undefined && { address }) });
+  // Without `exclusive`, the workers of `node:cluster` would share one socket, and only one would get a packet.
+  socket.bind({ port, exclusive: true, ...(address !== undefined && { address }) });
   await once(socket, 'listening');
 }
 
