@@ -6,7 +6,7 @@ import { explain, run } from './run.js';
 /** A history takes about a second. `npm run bench -- histories --plain` runs thousands. */
 const HISTORIES = 30;
 /** Histories with rare cases: sweeps of sets, relays that host the id, bridges that know only one side, races. */
-const RARE = [58, 253, 350, 400, 1070, 1950, 20260398];
+const RARE = [58, 253, 350, 400, 1070, 1950, 880275, 20260398];
 
 describe('plain nodes under faults', function () {
   this.timeout(600_000);

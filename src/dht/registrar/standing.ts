@@ -82,6 +82,32 @@ export class Standing {
     return review;
   }
 
+  /**
+   * The review at the end of a `register`, or `undefined` if none is needed. `replaced` is the version that the
+   * call has replaced.
+   */
+  reviewChange(id: ContactId, replaced: EncodedContact | undefined): Promise<boolean> | undefined {
+    const isStale = () => replaced !== undefined && this.#hasOldPart(replaced);
+    if (!this.needsReview(id) && !isStale()) return undefined;
+    return this.review(id).then(async (isOutranked) => {
+      // A former holder gets no announces, so its merge may still have our old part. With `fresh` it asks us.
+      if (isStale()) await this.#parts.finder.valueOf(id, { fresh: true }).catch(() => {});
+      return isOutranked;
+    });
+  }
+
+  /** Whether the set, as last found, has members of the old part that our registration lacks. */
+  #hasOldPart(old: EncodedContact): boolean {
+    const { contacts, arbitration } = this.#parts;
+    const includesOld = (set: EncodedContact | undefined) =>
+      set !== undefined && arbitration.decide(set, old) === set;
+    return (
+      arbitration.isPart(old) &&
+      includesOld(contacts.registered(old.id)) &&
+      !includesOld(contacts.registrations.own(old.id))
+    );
+  }
+
   /** Learns the best contact that holders have, as an announce does. Its host is not asked. Never rejects. */
   async survey(id: ContactId): Promise<void> {
     const release = await this.#slots.acquire(new AbortScope());

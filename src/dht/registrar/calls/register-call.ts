@@ -43,8 +43,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
   /** The version that was announced last. */
   #announced: EncodedContact | undefined;
   #attempts = 0;
-  /** Whether the id was not registered before this call. */
-  #isNew = false;
+  /** The registration before this call, if there was one. */
+  #replaced: EncodedContact | undefined;
   /** Set once the call has asked whether its rival still counts. */
   #isReviewed = false;
   #isRivalConfirmed = false;
@@ -86,9 +86,10 @@ export class RegisterCall extends Call<Contact> implements Registering {
     if (announced === undefined) return this.#announceFirst();
     const next = this.#isLatest && this.#attempts < ATTEMPTS ? this.#versionAfter(announced) : undefined;
     if (next !== undefined) return this.#announce(next);
-    if (this.#isReviewed || !standing.needsReview(announced.id)) return this.#currentContact(announced);
+    const review = this.#isReviewed ? undefined : standing.reviewChange(announced.id, this.#replaced);
+    if (review === undefined) return this.#currentContact(announced);
     this.#isReviewed = true;
-    void standing.review(announced.id).then((isConfirmed) => {
+    void review.then((isConfirmed) => {
       this.#isRivalConfirmed = isConfirmed;
       this.onDone();
     });
@@ -109,7 +110,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
     if (overlap === undefined) return;
     overlap.isTentative &&= hasFailed;
     const haveAllFailed = overlap.isTentative && overlap.calls === 1;
-    if (haveAllFailed || (hasFailed && this.#isNew && this.#isLatest)) this.#rollBack(overlap.id);
+    if (haveAllFailed || (hasFailed && this.#replaced === undefined && this.#isLatest))
+      this.#rollBack(overlap.id);
     this.parts.overlaps.end(overlap);
     this.parts.standing.onRanked(overlap.id, this.#isReviewed && this.#isRivalConfirmed && !hasFailed);
   }
@@ -125,8 +127,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const { id } = overlap;
     const first = builder.nextOf(contacts.latest(id), this.given);
     if (overlap.decidedBy > this.#number) return this.#currentContact(first);
-    this.#isNew = !contacts.registrations.has(id);
-    overlap.isTentative ||= this.#isNew;
+    this.#replaced = contacts.registrations.own(id);
+    overlap.isTentative ||= this.#replaced === undefined;
     overlap.decidedBy = this.#number;
     return this.#announce(first);
   }
