@@ -28,6 +28,16 @@ export function givenId(contact: GivenContact): unknown {
   return id?.value ?? undefined;
 }
 
+/**
+ * Refuses a name that is no id. `register` takes such a name for plain data and makes up an id, with which every
+ * claim would win. @throws DisgoverError `ERR_BAD_ID`, and as `givenId`.
+ */
+export function checkName(contact: unknown): void {
+  const given = checkObject(contact);
+  const name = Object.getOwnPropertyDescriptor(given, 'name');
+  if (givenId(given) === undefined && name !== undefined && name.get === undefined) idOf(name.value);
+}
+
 /** If the contact has no id, replaces its `name` with the id of that name. @throws `ERR_BAD_ID`. */
 export function withId(contact: unknown): unknown {
   const name = nameIn(contact);

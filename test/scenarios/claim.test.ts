@@ -357,6 +357,16 @@ describe('claim', () => {
       5,
     ));
 
+  it('refuses a name that `find` refuses', () =>
+    world(
+      {},
+      async (nodes) => {
+        for (const bad of [42, '', undefined, null, 'x'.repeat(300), '\ud800'] as string[])
+          await expectCode(nodes.any().claim({ name: bad }), 'ERR_BAD_ID');
+      },
+      3,
+    ));
+
   it('refuses the id of a set', () =>
     world(gSet({ path: 'of', leases: true }), async (nodes) => {
       const [member, host] = nodes.some(2) as [Disgover, Disgover];
