@@ -13,7 +13,7 @@ import { Confirmer } from '../../src/dht/confirm/confirmer.js';
 import { HostChecks, type HostChecksParts } from '../../src/dht/confirm/host-checks.js';
 import { Arbitration } from '../../src/dht/contacts/arbitrate.js';
 import { Contacts } from '../../src/dht/contacts/contacts.js';
-import type { Copy } from '../../src/dht/contacts/copy.js';
+import type { Copy, HostCopy } from '../../src/dht/contacts/copy.js';
 import type { HostAnswer } from '../../src/net/rpc/handlers/ping.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from './contacts.js';
@@ -115,8 +115,9 @@ export class AskedHosts {
   }
 
   /** A copy whose host spoke `ageMs` ago. */
-  copy(contact: EncodedContact, ageMs = 60_000, fields: Partial<Copy> = {}): Copy {
-    return { contact, until: this.now + 600_000, seenAt: this.now - ageMs, stamp: 0, ...fields };
+  copy(contact: EncodedContact, ageMs = 60_000, fields: Partial<Copy> = {}): HostCopy {
+    const seen = { status: 'confirmed', seenAt: this.now - ageMs };
+    return { contact, until: this.now + 600_000, ...seen, stamp: 0, ...fields } as HostCopy;
   }
 
   async #ping(node: EncodedContact | readonly TransportInfo[], ping: Asked) {

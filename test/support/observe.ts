@@ -4,7 +4,7 @@ import type { Refusal } from '../../src/base/errors.js';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Contacts } from '../../src/dht/contacts/contacts.js';
-import { type Copy, hearsay } from '../../src/dht/contacts/copy.js';
+import { asConfirmed, type Copy, hearsay } from '../../src/dht/contacts/copy.js';
 import type { Sender } from '../../src/dht/contacts/rights.js';
 
 export type Observation =
@@ -33,7 +33,7 @@ export function observe(
       return void contacts.release(contact.id, how.withdrawal ?? contact);
     case 'found':
     case 'handedOver': {
-      const copy = { contact, until: now + how.ttlMs, seenAt: now, stamp: 0, host: how.host };
+      const copy = asConfirmed(hearsay(contact, now + how.ttlMs, { stamp: 0, host: how.host }), now);
       return void (how.type === 'found' ? contacts.found(copy) : contacts.replicas.handedOver(copy));
     }
     case 'pinged':

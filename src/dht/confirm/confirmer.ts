@@ -5,7 +5,7 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
 import { RateLimit } from '../../base/runtime/rate-limit.js';
 import type { Wanted } from '../../base/wire/messages.js';
-import { type Copy, isYoung, NEVER, type Word } from '../contacts/copy.js';
+import { type Copy, type HostCopy, isYoung, type Word } from '../contacts/copy.js';
 import type { Values } from '../contacts/values.js';
 import type { HostChecks } from './host-checks.js';
 
@@ -52,7 +52,7 @@ export class Confirmer {
     const unreached: Copy[] = [];
     const open = new Map<Copy, Promise<void>>();
     const maxAgeMs = needs.isWatched ? Infinity : needs.maxAgeMs;
-    const ask = (copy: Copy) => {
+    const ask = (copy: HostCopy) => {
       const word = hostChecks.askWithin(copy, deadline - options.runtime.now(), maxAgeMs);
       const handled = word.then((answer) => onWord(copy, answer));
       open.set(copy, handled);
@@ -61,8 +61,12 @@ export class Confirmer {
       open.delete(copy);
       living.delete(copy);
       if (word.type === 'confirmed') living.add(word.copy);
-      else if (copy.seenAt !== NEVER && word.type === 'trusted') living.add(copy);
-      else if (copy.seenAt !== NEVER && word.type === 'silent' && !(word.isRefused && needs.dropsRefused))
+      else if (copy.status !== 'unconfirmed' && word.type === 'trusted') living.add(copy);
+      else if (
+        copy.status !== 'unconfirmed' &&
+        word.type === 'silent' &&
+        !(word.isRefused && needs.dropsRefused)
+      )
         silent.push(copy);
       if (word.type !== 'confirmed' && word.type !== 'denied') unreached.push(copy);
       const better = 'better' in word ? word.better : undefined;
@@ -71,7 +75,7 @@ export class Confirmer {
       living.add(better);
       ask(better);
     };
-    for (const copy of copies) if (!isYoung(copy, since)) ask(copy);
+    for (const copy of copies) if (!copy.isMerge && !isYoung(copy, since)) ask(copy);
     while (open.size > 0) {
       const value = values.of([...living]) as Copy;
       if (!value.isMerge && !open.has(value)) break;
@@ -83,7 +87,7 @@ export class Confirmer {
       return silent.length === 0 ? undefined : values.among([], [...known, ...silent], needs.alive);
     const value = values.among(known, silent, needs.alive) as Copy;
     // Other nodes may reach a better host, so the answer says that there is one.
-    const best = values.isSet(value) || value.silence === 'all' ? value : values.of([value, ...unreached]);
-    return best?.contact.equals(value.contact) || best?.isMerge ? value : { ...value, silence: 'some' };
+    const best = values.isSet(value) || value.silent === 'host' ? value : values.of([value, ...unreached]);
+    return best?.contact.equals(value.contact) || best?.isMerge ? value : { ...value, silent: 'winner' };
   }
 }

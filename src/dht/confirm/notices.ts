@@ -3,7 +3,7 @@
 
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
-import { type Copy, hostKeyOf } from '../contacts/copy.js';
+import { type HostCopy, hostKeyOf } from '../contacts/copy.js';
 import type { HostChecks } from './host-checks.js';
 
 export interface NoticesParts {
@@ -28,7 +28,7 @@ export class Notices {
     return this.#running.size;
   }
 
-  async tell(loser: Copy, afterMs = 0): Promise<void> {
+  async tell(loser: HostCopy, afterMs = 0): Promise<void> {
     const key = `${loser.contact.id} ${hostKeyOf(loser.contact, loser.host)}`;
     if (this.#running.has(key) || this.#running.size >= limits.noticesAtOnce) return;
     this.#running.add(key);

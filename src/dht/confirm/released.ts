@@ -9,7 +9,7 @@ import type { CopyFacts, Nodes } from '../../base/wire/messages.js';
 import type { NodesQuery, RequestOptions, RpcClient } from '../../net/rpc/client.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
-import { type Copy, hearsay, NEVER, type Word } from '../contacts/copy.js';
+import { asMerge, type Copy, type HostCopy, hearsay, type Word } from '../contacts/copy.js';
 
 type Arbiter = Pick<Arbitration, 'mayMerge' | 'merges' | 'keeps'>;
 
@@ -26,17 +26,19 @@ export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbi
  */
 export function orMerge(copy: Copy, value: Copy | undefined, arbiter: Arbiter): Copy | undefined {
   const isUnclear = arbiter.mayMerge && (value === undefined || arbiter.keeps(copy.contact, value.contact));
-  return isUnclear ? { ...copy, isMerge: true, silence: 'all' } : value;
+  return isUnclear ? { ...asMerge(copy), silent: 'host' } : value;
 }
 
 /** The host of `asked` has answered with another contact: a merge, its next version, or one that outranks it. */
-export function wordOfReleased(asked: Copy, seen: Copy, contact: EncodedContact, arbiter: Arbiter): Word {
-  if (arbiter.merges(contact) && asked.seenAt !== NEVER) return { type: 'confirmed', copy: seen };
+export function wordOfReleased(asked: Copy, seen: HostCopy, contact: EncodedContact, arbiter: Arbiter): Word {
+  if (arbiter.merges(contact) && asked.status !== 'unconfirmed') return { type: 'confirmed', copy: seen };
   // A relay may have asked another of its hosts.
   if (haveSameAddresses(contact, asked.contact) && !isRelayedOnly(contact))
     return { type: 'confirmed', copy: { ...seen, contact } };
   const better = hearsay(contact, asked.until);
-  return asked.seenAt === NEVER ? { type: 'denied', better } : { type: 'confirmed', copy: seen, better };
+  return asked.status === 'unconfirmed'
+    ? { type: 'denied', better }
+    : { type: 'confirmed', copy: seen, better };
 }
 
 export interface LiftWithdrawalsParts {

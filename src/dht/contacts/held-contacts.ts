@@ -9,10 +9,11 @@ import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { keptCopyOf } from '../../base/wire/slab.js';
 import type { Copy } from './copy.js';
+import { type HostCopy, isHostCopy } from './copy.js';
 import { Tombstones } from './tombstones.js';
 
 /** A copy in little memory. An `EncodedContact` takes twice as much, and twelve times when parsed. */
-interface Held extends Pick<Copy, 'until' | 'seenAt' | 'stamp' | 'host'> {
+interface Held extends Pick<Copy, 'until' | 'status' | 'seenAt' | 'stamp' | 'host'> {
   readonly bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
   readonly isMerge: boolean | undefined;
@@ -71,8 +72,8 @@ export class HeldContacts {
     const now = this.#now();
     const copies: Copy[] = [];
     for (let held = this.#held.get(id); held !== undefined; held = held.next)
-      if (held.until > now) copies.push(copyOf(held));
-    return copies.some(isHosted) ? copies : [];
+      if (held.until > now) copies.push(copyOf(held, now));
+    return copies.some(isHostCopy) ? copies : [];
   }
 
   has(contact: EncodedContact): boolean {
@@ -92,7 +93,7 @@ export class HeldContacts {
 
   /** Replaces the copies of the id. A merge ends with the last of the others. */
   set(id: ContactId, copies: readonly Copy[]): void {
-    const hosted = copies.find(isHosted);
+    const hosted = copies.find(isHostCopy);
     if (hosted === undefined) return this.delete(id);
     if (this.#wouldBeEvicted(hosted.contact)) return;
     const first = this.#held.get(id);
@@ -101,10 +102,10 @@ export class HeldContacts {
     for (let held = first; held !== undefined; held = held.next) kept.push(held.bytes);
     this.#count(first, -1);
     let next: Held | undefined;
-    for (const { contact, until, seenAt, stamp, host, isMerge } of copies.toReversed()) {
+    for (const { contact, until, status, seenAt, stamp, host, isMerge } of copies.toReversed()) {
       const bytes = kept.includes(contact.bytes) ? contact.bytes : keptCopyOf(contact.bytes);
       const { lifetimeSeconds } = contact;
-      next = { bytes, lifetimeSeconds, until, seenAt, stamp, host, isMerge, distance, next };
+      next = { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, isMerge, distance, next };
     }
     this.#held.set(id, next as Held);
     this.#count(next, 1);
@@ -183,12 +184,13 @@ export class HeldContacts {
   }
 }
 
-function isHosted({ isMerge }: Copy): boolean {
-  return !isMerge;
-}
-
-function copyOf({ bytes, lifetimeSeconds, until, seenAt, stamp, host, isMerge }: Held): Copy {
+/** No host can confirm a stored merge. This holder vouches for it itself, so it has no age. */
+function copyOf(
+  { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, isMerge }: Held,
+  now: number,
+): Copy {
   const contact = EncodedContact.ofBytes(bytes);
   contact.lifetimeSeconds = lifetimeSeconds;
-  return { contact, until, seenAt, stamp, host, isMerge };
+  if (isMerge) return { contact, until, status: 'confirmed', seenAt: now, stamp, isMerge };
+  return { contact, until, status, seenAt, stamp, host } as HostCopy;
 }

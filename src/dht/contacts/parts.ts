@@ -9,7 +9,7 @@ import type { Admission } from './admission.js';
 import type { Arbitration } from './arbitrate.js';
 import type { Conflict, Equivocation } from './conflict.js';
 import type { ContactCache } from './contact-cache.js';
-import type { Copy } from './copy.js';
+import type { HostCopy } from './copy.js';
 import type { DeadHosts } from './dead-hosts.js';
 import type { HeldContacts } from './held-contacts.js';
 import type { LocalRegistrations } from './local-registrations.js';
@@ -38,7 +38,7 @@ export interface ContactsParts {
     readonly standing: { onRanked(id: ContactId, isConfirmed: boolean): void };
   };
   /** Tells the host of a copy that it is outranked. */
-  readonly notices: { tell(loser: Copy, afterMs?: number): void };
+  readonly notices: { tell(loser: HostCopy, afterMs?: number): void };
   readonly alarms?: { readonly isCatchingUp: boolean };
   readonly routing?: { isAmongClosest(key: Key, count: number): boolean };
 }

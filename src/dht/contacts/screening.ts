@@ -9,7 +9,7 @@ import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Circumstances } from './admission.js';
 import { reportConflict } from './conflict.js';
-import { type Copy, lifetimeMsOf, NEVER } from './copy.js';
+import { asUnconfirmed, type Copy, lifetimeMsOf } from './copy.js';
 import type { ContactStores, ContactsParts } from './parts.js';
 
 /** `known` counts only if this node has no version of the id. */
@@ -75,11 +75,11 @@ export class Screening {
       arbitration.isPart(contact);
     const vetted = copies.flatMap((copy) => {
       const staleness = isListed(copy) ? 'ended' : this.staleness(copy);
-      return staleness === 'ended' ? [] : staleness === 'doubtful' ? { ...copy, seenAt: NEVER } : copy;
+      return staleness === 'ended' ? [] : staleness === 'doubtful' ? asUnconfirmed(copy) : copy;
     });
     const contact = vetted.length < copies.length ? extensions?.find(id) : undefined;
     if (contact === undefined || vetted.some((copy) => copy.contact.equals(contact))) return vetted;
-    return [...vetted, { contact, until: now + limits.cacheMs, seenAt: now, stamp: 0 }];
+    return [...vetted, { contact, until: now + limits.cacheMs, status: 'confirmed', seenAt: now, stamp: 0 }];
   }
 
   /** The version that shows the owner of an id. It does so even if it has ended. */

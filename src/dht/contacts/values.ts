@@ -5,7 +5,7 @@ import { compareText } from '../../base/arbiter/text.js';
 import { binaryText } from '../../base/id/bytes.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Arbitration } from './arbitrate.js';
-import { type Copy, isSameHost } from './copy.js';
+import { type Copy, isSameHost, weakestOf } from './copy.js';
 
 export interface ValuesParts {
   readonly arbitration: Pick<Arbitration, 'decide' | 'isPart' | 'isSet'>;
@@ -42,10 +42,10 @@ export class Values {
       contact,
       // A set with leases changes when its first part ends. Another set lasts as long as its last copy.
       until: isPart ? Math.min(...untils) : Math.max(...untils),
-      seenAt: Math.min(...copies.map(({ seenAt }) => seenAt)),
+      ...weakestOf(copies),
       stamp: 0,
       isMerge: true,
-      silence: copies.some(({ silence = 'none' }) => silence !== 'none') ? 'some' : 'none',
+      silent: copies.some(({ silent }) => silent !== undefined) ? 'parts' : undefined,
     };
   }
 
@@ -55,10 +55,10 @@ export class Values {
     if (all === undefined || silent.length === 0) return all;
     // In a signed group only the owner's latest version counts.
     const isOwned = this.#parts.admission?.hasOwners === true;
-    if (living.length === 0 || (isOwned && silent.includes(all))) return { ...all, silence: 'all' };
+    if (living.length === 0 || (isOwned && silent.includes(all))) return { ...all, silent: 'host' };
     if (alive || !this.#parts.arbitration.isPart(all.contact)) return this.of(living);
     // A silent host's part counts until its lease ends. Its age says nothing about the others.
-    return { ...all, seenAt: (this.of(living) as Copy).seenAt, silence: 'some' };
+    return { ...all, ...weakestOf(living), silent: 'parts' };
   }
 
   /** Leaves out the versions that their hosts have replaced. A signed `seq` outranks a holder's stamp. */

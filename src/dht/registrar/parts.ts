@@ -1,6 +1,6 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Copy } from '../contacts/copy.js';
+import type { HostCopy } from '../contacts/copy.js';
 import type { NodeParts } from '../parts.js';
 import type { Bridges } from '../relay/bridges.js';
 
@@ -8,7 +8,7 @@ import type { Bridges } from '../relay/bridges.js';
 export interface RegistrarParts extends NodeParts {
   readonly bridges: Bridges;
   readonly selfLookup: { hurry(): Promise<void> };
-  readonly notices: { tell(rival: Copy): void };
+  readonly notices: { tell(rival: HostCopy): void };
   readonly claims?: {
     isClaiming(id: ContactId): boolean;
     readonly ownerships: { votersOf(id: ContactId): readonly EncodedContact[] | undefined };

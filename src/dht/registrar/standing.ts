@@ -7,7 +7,7 @@ import { AbortScope } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { type Copy, NEVER } from '../contacts/copy.js';
+import { type Copy, type HostCopy, isConfirmedSince } from '../contacts/copy.js';
 import type { RegistrarParts } from './parts.js';
 
 export interface StandingParts
@@ -16,7 +16,7 @@ export interface StandingParts
   /** Whether a call of `register` runs for the id. It may still win, and reviews the id when it ends. */
   readonly isRegistering: (id: ContactId) => boolean;
   /** A better contact does not count, because its host is silent. That host may come back. */
-  readonly onSilentRival: (rival: Copy) => void;
+  readonly onSilentRival: (rival: HostCopy) => void;
 }
 
 /** Several holders send a notice of one winner within this time. */
@@ -51,11 +51,12 @@ export class Standing {
   onAsked(id: ContactId, isNotice: boolean): void {
     const { options, isRegistering } = this.#parts;
     const since = options.runtime.now() - (isNotice ? NOTICED_MS : limits.cacheMs);
-    if ((this.winnerOver(id)?.seenAt ?? since) < since && !isRegistering(id)) void this.review(id);
+    const winner = this.winnerOver(id);
+    if (winner !== undefined && !isConfirmedSince(winner, since) && !isRegistering(id)) void this.review(id);
   }
 
   /** The contact of another host that beats our registration, as far as this node has heard. */
-  winnerOver(id: ContactId): Copy | undefined {
+  winnerOver(id: ContactId): HostCopy | undefined {
     const rival = this.#parts.contacts.rivalOf(id);
     return rival?.isMerge ? undefined : rival;
   }
@@ -71,7 +72,7 @@ export class Standing {
     const { contacts, arbitration } = this.#parts;
     // A part that this node has just begun to hold clears the cache.
     const cached = contacts.cache.get(id);
-    const other = cached?.seenAt === NEVER ? cached : contacts.held.of(id)[0];
+    const other = cached?.status === 'unconfirmed' ? cached : contacts.held.of(id)[0];
     return this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isPart(other.contact));
   }
 

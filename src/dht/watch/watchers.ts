@@ -9,11 +9,11 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { idsInPart } from '../../base/wire/frames.js';
-import type { Exact, News, Poll, Silence } from '../../base/wire/messages.js';
+import type { Exact, News, Poll } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 import type { Confirmer } from '../confirm/confirmer.js';
 import type { HostChecks } from '../confirm/host-checks.js';
-import { type Copy, hostKeyOf, isYoung } from '../contacts/copy.js';
+import { type HostCopy, hostKeyOf, isHostCopy, isYoung } from '../contacts/copy.js';
 import type { NodeParts } from '../parts.js';
 
 export interface WatchersParts extends Pick<NodeParts, 'options' | 'alarms' | 'contacts' | 'routing'> {
@@ -90,7 +90,7 @@ export class Watchers {
     watcher.ids.add(id);
     watched.watchers.add(watcher);
     void Promise.resolve(answer).then((exact) =>
-      this.#compare(id, watched, textOf(exact?.contact, exact?.facts.silence)),
+      this.#compare(id, watched, textOf(exact?.contact, exact?.facts.silence === 'all')),
     );
     void this.#run();
     return watcher.lease;
@@ -147,7 +147,7 @@ export class Watchers {
   async #checkAll(): Promise<void> {
     const { options, contacts, hostChecks, confirmer, routing } = this.#parts;
     const hosts = new Map<string, Promise<boolean>>();
-    const isThere = (copy: Copy) => {
+    const isThere = (copy: HostCopy) => {
       const key = copy.host ?? hostKeyOf(copy.contact);
       const answer =
         hosts.get(key) ??
@@ -159,14 +159,15 @@ export class Watchers {
       // Nobody holds the id of a node. The node answers for it, and its neighbours know when it is back.
       const isNode = watched.told === '' && routing.get(id) !== undefined;
       if (isNode || routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
-      const held = contacts.held.of(id).filter(({ isMerge }) => !isMerge);
+      const held = contacts.held.of(id).filter(isHostCopy);
       const isSteady = !(await Promise.all(held.map(isThere))).includes(false);
       // This node may have missed a withdrawal. The host's answer updates the store.
       const since = options.runtime.now() - limits.cacheMs;
       for (const copy of isSteady ? held : []) if (!isYoung(copy, since)) void hostChecks.ask(copy);
       const needs = { maxAgeMs: isSteady ? limits.republishMs : 0, waitMs: WAIT_MS, alive: true };
       const value = await confirmer.valueOf(contacts.copiesOf(id), needs);
-      if (watched.told !== undefined) this.#compare(id, watched, textOf(value?.contact, value?.silence));
+      if (watched.told !== undefined)
+        this.#compare(id, watched, textOf(value?.contact, value?.silent === 'host'));
     };
     await Promise.all([...this.#watched].map(check));
   }
@@ -201,6 +202,6 @@ export class Watchers {
 }
 
 /** Equal for equal values of a watch. A contact without a living host counts as none. */
-export function textOf(contact: EncodedContact | undefined, silence?: Silence): string {
-  return contact === undefined || silence === 'all' ? '' : binaryText(contact.bytes);
+export function textOf(contact: EncodedContact | undefined, isHostSilent = false): string {
+  return contact === undefined || isHostSilent ? '' : binaryText(contact.bytes);
 }

@@ -196,7 +196,9 @@ export class Watches {
     const chosen = answers
       .filter(
         ({ peer, nodes }) =>
-          peer.isHolder && nodes.lease && textOf(nodes.exact?.contact, nodes.copy?.silence) === value,
+          peer.isHolder &&
+          nodes.lease &&
+          textOf(nodes.exact?.contact, nodes.copy?.silence === 'all') === value,
       )
       .sort((a, b) => Number(!listenerOf(a)) - Number(!listenerOf(b)))
       .slice(0, HOLDERS);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import type { Needs } from '../../../src/dht/confirm/confirmer.js';
-import { type Copy, NEVER } from '../../../src/dht/contacts/copy.js';
+import { asUnconfirmed, type Copy } from '../../../src/dht/contacts/copy.js';
 import { AskedHosts, hostedAt, isLeased, union, wordOn } from '../../support/asked-hosts.js';
 
 const usual = { maxAgeMs: 30_000, waitMs: 500, alive: false };
@@ -38,20 +38,20 @@ describe('Confirmer', () => {
 
   it('returns the best copy, marked, if all hosts are silent', async () => {
     const world = new AskedHosts();
-    expect(await confirm(world, both(world))).to.include({ contact: primary, silence: 'all' });
+    expect(await confirm(world, both(world))).to.include({ contact: primary, silent: 'host' });
   });
 
   it('takes a refused connection as silence, or as a denial if asked to', async () => {
     const world = new AskedHosts();
     world.answers.set('primary', new DisgoverError('DIAL_FAILED', 'refused'));
-    expect((await confirm(world, [world.copy(primary)]))?.silence).to.equal('all');
+    expect((await confirm(world, [world.copy(primary)]))?.silent).to.equal('host');
     expect(await confirm(world, [world.copy(primary)], { dropsRefused: true })).to.equal(undefined);
   });
 
   it('never returns a contact that only a third node has named', async () => {
     for (const canDial of [true, false]) {
       const world = Object.assign(new AskedHosts(), { canDial });
-      const named = world.copy(primary, 0, { seenAt: NEVER });
+      const named = asUnconfirmed(world.copy(primary));
       expect(await confirm(world, [named], { maxAgeMs: Infinity })).to.equal(undefined);
     }
   });

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { SILENT } from '../../../src/dht/confirm/questions.js';
-import type { Copy } from '../../../src/dht/contacts/copy.js';
+import type { HostCopy } from '../../../src/dht/contacts/copy.js';
 import { AskedHosts, hostedAt, wordOn } from '../../support/asked-hosts.js';
 import { encodedNodeOf } from '../../support/contacts.js';
 
 const thing = hostedAt('host');
 const things = (world: AskedHosts, count: number) =>
   Array.from({ length: count }, (_, i) => world.copy(hostedAt('host', {}, `thing-${i}`)));
-const askAll = (world: AskedHosts, copies: readonly Copy[]) =>
+const askAll = (world: AskedHosts, copies: readonly HostCopy[]) =>
   Promise.all(copies.map((copy) => world.hostChecks.ask(copy)));
 const askWithin = (world: AskedHosts, contact = thing, maxAgeMs = 30_000) =>
   world.runtime.run(world.hostChecks.askWithin(world.copy(contact), 5_000, maxAgeMs));
@@ -88,7 +88,7 @@ describe('HostChecks', () => {
       await world.runtime.advance(1_000);
       return world.contacts.held
         .of(thing.id)
-        .map(({ contact, seenAt }) => [contact.contact.clock, seenAt - askedAt]);
+        .map(({ contact, seenAt }) => [contact.contact.clock, Number(seenAt) - askedAt]);
     };
 
     it('counts the age of the copy from the question', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { type Copy, NEVER } from '../../../src/dht/contacts/copy.js';
+import type { Copy } from '../../../src/dht/contacts/copy.js';
 import type { HostAnswer } from '../../../src/net/rpc/handlers/ping.js';
 import { AskedHosts, hostedAt, relayedBy, wordOn } from '../../support/asked-hosts.js';
 import { idOf } from '../../support/ids.js';
@@ -13,7 +13,7 @@ async function read(answer: HostAnswer, asked: Partial<Copy> = {}, world = new A
   world.answers.set('host', answer).set('relay', answer);
   const word = await world.runtime.run(world.hostChecks.ask(world.copy(thing, 60_000, asked)));
   const named = 'better' in word ? word.better : undefined;
-  if (named !== undefined) expect(named.seenAt, 'a named contact is unconfirmed').to.equal(NEVER);
+  if (named !== undefined) expect(named.status).to.equal('unconfirmed');
   return [word.type, 'copy' in word && word.copy.contact, named?.contact].filter(Boolean);
 }
 
@@ -67,7 +67,7 @@ describe('askAbout', () => {
     });
 
     it('does not confirm in that way a copy that the host has never announced', async () => {
-      expect(await read({ contact: better }, { seenAt: NEVER })).to.deep.equal(['denied', better]);
+      expect(await read({ contact: better }, { status: 'unconfirmed' })).to.deep.equal(['denied', better]);
     });
   });
 

@@ -9,7 +9,10 @@ function setUp() {
   const clock = { now: 1_000_000 };
   const cache = new ContactCache(() => clock.now);
   const set = (contact: EncodedContact, ttlMs: number) =>
-    cache.set({ contact, until: clock.now + ttlMs, seenAt: clock.now, stamp: 0 }, limits.cacheMs);
+    cache.set(
+      { contact, until: clock.now + ttlMs, status: 'confirmed' as const, seenAt: clock.now, stamp: 0 },
+      limits.cacheMs,
+    );
   return { clock, cache, set };
 }
 

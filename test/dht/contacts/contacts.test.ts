@@ -525,7 +525,7 @@ describe('Contacts', () => {
       it(`counts after an announce of the ${what} version only once its host has confirmed it`, () => {
         const node = withdrawn();
         node.announce(version(clock));
-        expect(node.contacts.held.of(id).map(({ seenAt }) => seenAt)).to.deep.equal([-Infinity]);
+        expect(node.contacts.held.of(id).map(({ status }) => status)).to.deep.equal(['unconfirmed']);
       });
     }
 

@@ -3,7 +3,7 @@ import type { ContactId } from '../../../src/base/id/contact-id.js';
 import { compareDistance } from '../../../src/base/id/distance.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import type { Copy } from '../../../src/dht/contacts/copy.js';
+import type { HostCopy } from '../../../src/dht/contacts/copy.js';
 import { HeldContacts } from '../../../src/dht/contacts/held-contacts.js';
 import { contactOfLength, encodedOf } from '../../support/contacts.js';
 import { idOf, keyOfName } from '../../support/ids.js';
@@ -14,8 +14,8 @@ class Holder {
   now = 0;
   readonly held = new HeldContacts(own, () => this.now);
 
-  copy(contact: EncodedContact, ttlMs: number = HOUR): Copy {
-    return { contact, until: this.now + ttlMs, seenAt: this.now, stamp: 0 };
+  copy(contact: EncodedContact, ttlMs: number = HOUR): HostCopy {
+    return { contact, until: this.now + ttlMs, status: 'confirmed' as const, seenAt: this.now, stamp: 0 };
   }
 
   announce(contact: EncodedContact): void {
@@ -66,7 +66,7 @@ describe('HeldContacts', () => {
 
     it('keeps the copy of each with its age, its stamp and its host', () => {
       const holder = new Holder();
-      const facts = { seenAt: -5, stamp: 7, host: idOf('host') };
+      const facts = { status: 'confirmed' as const, seenAt: -5, stamp: 7, host: idOf('host') };
       holder.held.set(id, [holder.copy(contact), { ...holder.copy(other), ...facts }]);
       expect([dataIn(holder), holder.held.size]).to.deep.equal([[1, 2], 2]);
       expect(holder.held.of(id)[1]).to.include(facts);
@@ -83,7 +83,7 @@ describe('HeldContacts', () => {
 
     it('keeps their merge until the last copy ends', () => {
       const holder = new Holder();
-      const merge = { ...holder.copy(merged, Infinity), isMerge: true };
+      const merge = { ...holder.copy(merged, Infinity), isMerge: true as const, host: undefined };
       holder.held.set(id, [merge, holder.copy(contact, 1_000), holder.copy(other, 2_000)]);
       holder.now = 1_999;
       expect(dataIn(holder)).to.deep.equal([3, 2]);

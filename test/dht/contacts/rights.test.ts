@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Copy } from '../../../src/dht/contacts/copy.js';
+import { asMerge, type Copy } from '../../../src/dht/contacts/copy.js';
 import { mayReplace, type Sender } from '../../../src/dht/contacts/rights.js';
 import { hostedAt, relayedBy } from '../../support/asked-hosts.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
@@ -8,7 +8,14 @@ import { idOf } from '../../support/ids.js';
 const host = encodedNodeOf('host');
 const relay = encodedNodeOf('relay');
 const successor = encodedOf('successor', { transport: host.contact.transport });
-const direct: Copy = { contact: hostedAt('host'), until: 1, seenAt: 0, stamp: 0, host: host.id };
+const direct: Copy = {
+  contact: hostedAt('host'),
+  until: 1,
+  status: 'confirmed' as const,
+  seenAt: 0,
+  stamp: 0,
+  host: host.id,
+};
 const relayed: Copy = { ...direct, contact: relayedBy('relay') };
 const changed = relayedBy('relay', { clock: 1 });
 
@@ -23,12 +30,7 @@ describe('mayReplace', () => {
     ['its relay, for another host', false, relayed, { from: relay, host: idOf('other') }],
     ['a relay that it does not name', false, relayed, { from: encodedNodeOf('other'), host: host.id }],
     ['another node behind its relay', false, relayed, { from: encodedOf('other') }],
-    [
-      'any node, if it is a merge',
-      false,
-      { ...direct, isMerge: true },
-      { from: host, isAddressProved: true },
-    ],
+    ['any node, if it is a merge', false, asMerge(direct), { from: host, isAddressProved: true }],
   ];
   for (const [who, isAllowed, copy, sender] of cases)
     it(`${isAllowed ? 'lets a copy be ended by' : 'keeps a copy against'} ${who}`, () => {

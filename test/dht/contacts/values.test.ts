@@ -7,13 +7,15 @@ import { AskedHosts, hostedAt, isLeased, union } from '../../support/asked-hosts
 
 const valuesBy = (arbiter?: ArbiterFunction, isPart?: typeof isLeased) =>
   new AskedHosts(arbiter, isPart).contacts.values;
-const copyAt = (host: string, fields: Record<string, unknown>, facts: Partial<Copy> = {}): Copy => ({
-  contact: hostedAt(host, fields),
-  until: 1_000,
-  seenAt: 0,
-  stamp: 0,
-  ...facts,
-});
+const copyAt = (host: string, fields: Record<string, unknown>, facts: Partial<Copy> = {}): Copy =>
+  ({
+    contact: hostedAt(host, fields),
+    until: 1_000,
+    status: 'confirmed' as const,
+    seenAt: 0,
+    stamp: 0,
+    ...facts,
+  }) as Copy;
 const [low, middle, high] = [1, 2, 3].map((clock) => copyAt(`host-${clock}`, { clock })) as [
   Copy,
   Copy,
@@ -81,7 +83,7 @@ describe('Values', () => {
     });
 
     it('returns the best copy, marked, if all are silent', () => {
-      expect(valuesBy().among([], [low, high], false)).to.deep.equal({ ...high, silence: 'all' });
+      expect(valuesBy().among([], [low, high], false)).to.deep.equal({ ...high, silent: 'host' });
     });
 
     it('does not fall back to an earlier version of a signed id', () => {
@@ -89,13 +91,13 @@ describe('Values', () => {
         arbitration: new AskedHosts().arbitration,
         admission: { hasOwners: true },
       });
-      expect(values.among([low], [high], false)).to.deep.equal({ ...high, silence: 'all' });
+      expect(values.among([low], [high], false)).to.deep.equal({ ...high, silent: 'host' });
     });
 
     it('keeps their parts in a set, unless only living hosts are wanted', () => {
       const values = valuesBy(union, isLeased);
       const set = values.among([a], [b], false);
-      expect([set?.contact.contact.data, set?.silence, set?.seenAt]).to.deep.equal([['a', 'b'], 'some', 20]);
+      expect([set?.contact.contact.data, set?.silent, set?.seenAt]).to.deep.equal([['a', 'b'], 'parts', 20]);
       expect(values.among([a], [b], true)).to.equal(a);
     });
   });

@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import { ANY_COPY, type Wanted } from '../../../src/base/wire/messages.js';
-import { NEVER } from '../../../src/dht/contacts/copy.js';
+import { type HostCopy, UNCONFIRMED } from '../../../src/dht/contacts/copy.js';
 import { Holder, type HolderParts } from '../../../src/dht/holder/holder.js';
 import { AskedHosts, hostedAt, wordOn } from '../../support/asked-hosts.js';
 
 const thing = hostedAt('host');
 const usual = { maxAgeMs: 30_000, waitMs: 250, alive: false };
 
-function holding(ageMs = 60_000) {
+function holding(fields: Partial<HostCopy> = {}) {
   const world = new AskedHosts();
-  world.contacts.held.set(thing.id, [world.copy(thing, ageMs)]);
+  world.contacts.held.set(thing.id, [world.copy(thing, 60_000, fields)]);
   const holder = new Holder({ ...world, options: { runtime: world.runtime } } as unknown as HolderParts);
   const exact = (wanted: Wanted = usual) =>
     world.runtime.run(Promise.resolve(holder.exact(thing.id, wanted)));
@@ -35,7 +35,13 @@ describe('Holder.exact', () => {
   });
 
   it('gives the lifetime 0 to a copy that its host has never confirmed', async () => {
-    for (const wanted of [usual, ANY_COPY]) expect((await holding(-NEVER).exact(wanted))?.ttlMs).to.equal(0);
+    for (const wanted of [usual, ANY_COPY])
+      expect((await holding(UNCONFIRMED).exact(wanted))?.ttlMs).to.equal(0);
+  });
+
+  it('gives an outranked copy an age that makes askers of every release confirm it', async () => {
+    const exact = await holding({ status: 'outranked' }).exact(ANY_COPY);
+    expect(exact?.facts.ageMs).to.be.above(limits.registrationMs);
   });
 
   it('leaves the confirmation to the asker when too many answers wait', () => {

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import type { Copy } from '../../../src/dht/contacts/copy.js';
+import { asMerge, type Copy } from '../../../src/dht/contacts/copy.js';
 import { type FindStart, FindTally } from '../../../src/dht/lookup/find-tally.js';
 import { AskedHosts, hostedAt } from '../../support/asked-hosts.js';
 import { contactAtDistance } from '../../support/contacts.js';
 
 const world = new AskedHosts();
 const copy = world.copy(hostedAt('host'), 0);
-const silent: Copy = { ...copy, silence: 'all' };
+const silent: Copy = { ...copy, silent: 'host' };
 const at = (distance: number) => contactAtDistance(copy.contact.key, distance);
 
 function tallyOf(start: Partial<FindStart> = {}): FindTally {
@@ -26,7 +26,7 @@ describe('FindTally', () => {
   });
 
   it('waits for three holders of a set', () => {
-    const merge = { ...copy, isMerge: true };
+    const merge = asMerge(copy);
     expect(hear(tallyOf(), merge, merge, merge)).to.deep.equal([false, false, true]);
   });
 

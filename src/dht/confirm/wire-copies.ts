@@ -1,0 +1,42 @@
+// The border between copies and their form in an answer. The wire has no status: it gives an outranked copy a
+// great age, and an unconfirmed one the lifetime 0. Nodes of every release then ask the host.
+
+import { limits } from '../../base/limits.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { CopyFacts, Exact, Silence } from '../../base/wire/messages.js';
+import { asMerge, type Copy, type Silent } from '../contacts/copy.js';
+
+const SILENCE_OF: Record<Silent, Silence> = { host: 'all', parts: 'some', winner: 'some' };
+
+/** The copy as it is sent in the answer to a request that arrived at `now`. */
+export function exactOf(copy: Copy, now: number): Exact {
+  const { contact, until, status, stamp, host, isMerge = false, silent } = copy;
+  const silence = silent === undefined ? 'none' : SILENCE_OF[silent];
+  const facts = { stamp, host, ageMs: ageOf(copy, now), isMerge, silence };
+  const leftMs = Math.min(Math.max(0, until - now), limits.registrationMs);
+  return { contact, ttlMs: status === 'unconfirmed' && !isMerge ? 0 : leftMs, facts };
+}
+
+/** When an answered contact expires. One with the lifetime 0 lasts long enough for its host to confirm it. */
+export function expiryOf(ttlSeconds: number, askedAt: number): number {
+  return askedAt + Math.min(1_000 * ttlSeconds || limits.cacheMs, limits.registrationMs);
+}
+
+/** The copy in the answer to a request that was sent at `askedAt`. */
+export function copyOfAnswer(
+  { contact, ttlSeconds }: { readonly contact: EncodedContact; readonly ttlSeconds: number },
+  { ageMs, stamp, host, silence, isMerge }: CopyFacts,
+  askedAt: number,
+): Copy {
+  const until = expiryOf(ttlSeconds, askedAt);
+  const some: Silent = isMerge ? 'parts' : 'winner';
+  const silent = { none: undefined, some, all: 'host' as const }[silence];
+  const copy: Copy = { contact, until, status: 'confirmed', seenAt: askedAt - ageMs, stamp, host, silent };
+  return isMerge ? asMerge(copy) : copy;
+}
+
+function ageOf(copy: Copy, now: number): number {
+  if (copy.status === 'unconfirmed') return Number.POSITIVE_INFINITY;
+  const ageMs = Math.ceil(Math.max(0, now - copy.seenAt));
+  return copy.status === 'outranked' ? ageMs + limits.registrationMs : ageMs;
+}
