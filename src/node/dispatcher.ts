@@ -1,25 +1,23 @@
 // Forwards request outcomes and routing table events to the parts of the node that react to them.
 
-import type { Runtime } from '../base/contracts/runtime.js';
 import type { DisgoverError } from '../base/errors.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import type { Contacts } from '../dht/contacts/contacts.js';
 import type { HandOver } from '../dht/holder/hand-over.js';
-import type { SilentNodes } from '../dht/lookup/silent-nodes.js';
+import type { Liveness } from '../dht/liveness/liveness.js';
 import type { Peers } from '../dht/peers.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { Bridges } from '../dht/relay/bridges.js';
 import type { Reports } from '../dht/reports.js';
 import type { RoutingEvents } from '../dht/routing/parts.js';
 import type { ClientEvents } from '../net/rpc/rpc-call.js';
-import { type DialTarget, wasNotDialled } from '../net/session/dial-policy.js';
+import type { DialTarget } from '../net/session/dial-policy.js';
 import type { Session } from '../net/session/session.js';
 
 export interface DispatcherParts {
-  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly routing: { known(node: EncodedContact): EncodedContact | undefined };
-  readonly silentNodes: SilentNodes;
+  readonly liveness: Liveness;
   readonly reports: Reports;
   readonly contacts: Contacts;
   readonly bridges: Bridges;
@@ -38,22 +36,19 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   }
 
   onAnswered(target: DialTarget, session: Session): void {
-    const { peers, registrar, contacts } = this.#parts;
-    if (target instanceof EncodedContact) {
-      contacts.hostAnswered(target);
-      this.#parts.silentNodes.forget(target);
-    }
+    const { peers, registrar, contacts, liveness } = this.#parts;
+    const node = target instanceof EncodedContact ? target : undefined;
+    if (node !== undefined) contacts.hostAnswered(node);
+    const outage = liveness.answered(node);
     peers.onAnswered(target, session);
-    registrar.triggers.onAnswered();
+    if (outage !== undefined) registrar.triggers.onOutageEnded(outage);
   }
 
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
-    const { reports, peers, registrar, silentNodes, routing, options } = this.#parts;
+    const { reports, peers, liveness, routing } = this.#parts;
     reports.count('requestFailed', error.fault);
-    if (target instanceof EncodedContact)
-      silentNodes.failed(target, error, options.runtime.now(), routing.known(target) !== undefined);
+    if (target instanceof EncodedContact) liveness.failed(target, error, routing.known(target) !== undefined);
     peers.onFailed(target, error, askedAt);
-    if (target instanceof EncodedContact && !wasNotDialled(error)) registrar.triggers.onSilent(target.id);
   }
 
   onTick(): void {
@@ -83,7 +78,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   onReplaced(former: EncodedContact, by?: EncodedContact): void {
     const { bridges, contacts } = this.#parts;
     bridges.failed(former.id);
-    this.#parts.silentNodes.forget(former);
+    this.#parts.liveness.gone(former);
     contacts.doubt(former.id);
     if (by !== undefined) contacts.replicas.replaced(former);
   }

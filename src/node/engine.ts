@@ -26,9 +26,9 @@ import { Arbitration } from '../dht/contacts/arbitrate.js';
 import { Contacts } from '../dht/contacts/contacts.js';
 import { HandOver } from '../dht/holder/hand-over.js';
 import { Holder } from '../dht/holder/holder.js';
+import { Liveness } from '../dht/liveness/liveness.js';
 import { Finder } from '../dht/lookup/find.js';
 import { LookupRunner } from '../dht/lookup/lookup-runner.js';
-import { SilentNodes } from '../dht/lookup/silent-nodes.js';
 import type { ResolvedOptions } from '../dht/options.js';
 import { OwnNode } from '../dht/own-node.js';
 import { Peers } from '../dht/peers.js';
@@ -69,7 +69,7 @@ export class Engine extends WithOptions {
   readonly dispatcher: Dispatcher = new Dispatcher(this);
   /** Contacts that the application reported with `unreachable`. */
   readonly unreachable = new Quarantine(limits.unreachableDecayMs);
-  readonly silentNodes = new SilentNodes();
+  readonly liveness = new Liveness(this.options.runtime);
   readonly reports = new Reports(this.options.logger, this.options.metrics, this.options.hasLogger);
   readonly self = new OwnNode(this.options);
   readonly alarms: Alarms = new Alarms(this.options.runtime, () => this.registrar.triggers.onStalled());

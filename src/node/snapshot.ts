@@ -59,7 +59,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'misses', size: contacts.cache.misses, cap: limits.misses },
       { name: 'held', size: contacts.held.size, cap: contacts.held.maxSize },
       { name: 'silentHosts', size: engine.hostChecks.silentHosts, cap: limits.silentHosts },
-      { name: 'silentNodes', size: engine.silentNodes.size, cap: limits.silentHosts },
+      { name: 'silentNodes', size: engine.liveness.size, cap: limits.silentHosts },
       { name: 'notices', size: engine.notices.size, cap: limits.noticesAtOnce },
       { name: 'redeliveries', size: redeliveries, cap: limits.sweepHosts },
       { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },

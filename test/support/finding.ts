@@ -7,8 +7,8 @@ import type { Refusal } from '../../src/base/errors.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import type { Contacts } from '../../src/dht/contacts/contacts.js';
 import type { Copy } from '../../src/dht/contacts/copy.js';
+import { Liveness } from '../../src/dht/liveness/liveness.js';
 import { Finder } from '../../src/dht/lookup/find.js';
-import { SilentNodes } from '../../src/dht/lookup/silent-nodes.js';
 import { Quarantine } from '../../src/dht/routing/quarantine.js';
 import { Extensions } from '../../src/net/extensions.js';
 import { AskedHosts } from './asked-hosts.js';
@@ -19,7 +19,7 @@ export class Finding extends LookupNetwork {
   /** The copies whose hosts are told that they are outranked. */
   readonly told: Copy[] = [];
   readonly unreachable = new Quarantine();
-  readonly silentNodes = new SilentNodes();
+  readonly liveness = new Liveness(this.runtime);
   readonly hosts: AskedHosts;
   readonly contacts: Contacts;
   readonly finder: Finder;
@@ -43,7 +43,7 @@ export class Finding extends LookupNetwork {
       extensions: new Extensions(() => {}),
       lookupRunner: this.lookupRunner,
       unreachable: this.unreachable,
-      silentNodes: this.silentNodes,
+      liveness: this.liveness,
       options: { runtime: this.runtime, replicas: this.lookupRunner.k, expected: options.expected },
       routing: { isTooFarToHold: () => this.isTooFar },
       bootstrap: { state: options.start.length === 0 ? 'alone' : 'joined' },

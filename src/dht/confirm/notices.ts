@@ -4,6 +4,7 @@
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { type HostCopy, hostKeyOf } from '../contacts/copy.js';
+import { times } from '../times.js';
 import type { HostChecks } from './host-checks.js';
 
 export interface NoticesParts {
@@ -11,9 +12,8 @@ export interface NoticesParts {
   readonly hostChecks: Pick<HostChecks, 'ask'>;
 }
 
-/** A silent host is asked for three minutes. One that is away for longer notices that, and republishes. */
-const ATTEMPTS = 12;
 const PAUSE_MS = 15_000;
+const ATTEMPTS = times.awayMs / PAUSE_MS;
 
 export class Notices {
   readonly #parts: NoticesParts;

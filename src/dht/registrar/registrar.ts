@@ -15,6 +15,7 @@ import { isBridging } from '../../base/wire/reach.js';
 import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { Session } from '../../net/session/session.js';
 import { Relays } from '../relay/relays.js';
+import { times } from '../times.js';
 import { Announcer } from './announcer.js';
 import { type CallParts, CallQueue } from './calls/call.js';
 import { Overlaps } from './calls/overlaps.js';
@@ -30,9 +31,6 @@ import { ExactVersions } from './versions.js';
 
 /** How long a closing node may take to withdraw its registrations. */
 const WITHDRAW_MS = 1_500;
-
-/** For this long, a process that lacks an id may be about to register it again (`withdrawOnClose: false`). */
-const STARTING_MS = 10_000;
 
 export class Registrar {
   readonly versions: ExactVersions;
@@ -113,7 +111,7 @@ export class Registrar {
     const better = this.standing.winnerOver(id);
     if (contact !== undefined && isOutranked && better === undefined) this.triggers.onRivalClaim(id);
     this.standing.onAsked(id, isOutranked);
-    const isYoung = options.runtime.now() - this.#startedAt < STARTING_MS;
+    const isYoung = options.runtime.now() - this.#startedAt < times.startingMs;
     const isStarting = isYoung && contact === undefined && !registrations.hasEnded(id);
     const word = {
       stamp: contact?.stamp ?? 0,

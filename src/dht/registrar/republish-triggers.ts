@@ -11,6 +11,8 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { SleepWatch } from '../../base/runtime/sleep-watch.js';
+import { OUTAGE_NODES, type Outage } from '../liveness/liveness.js';
+import { times } from '../times.js';
 import type { Announcer } from './announcer.js';
 import type { RelayedEntities } from './relayed-entities.js';
 
@@ -21,10 +23,6 @@ interface RepublishTriggersParts {
   readonly relayed: Pick<RelayedEntities, 'ids' | 'isOutdated'>;
 }
 
-/** We count as cut off if CUT_OFF_NODES nodes (or all known ones) fail and none answers for CUT_OFF_MS. */
-const CUT_OFF_NODES = 3;
-const CUT_OFF_MS = 10_000;
-
 /**
  * All contacts are republished once this share of the routing table is new or gone, since as many holders
  * have probably changed. Hand-over alone loses some replicas when k is small or nodes crash.
@@ -34,9 +32,6 @@ const CHURN_SHARE = 0.5;
 export class RepublishTriggers {
   readonly #parts: RepublishTriggersParts;
   readonly #sleepWatch: SleepWatch;
-  // The nodes that have failed since the last answer from any node. Bounded by CUT_OFF_NODES.
-  readonly #silent = new Set<ContactId>();
-  #silentSince = 0;
   #churn: { added: number; removed: number; readonly since: number };
 
   constructor(parts: RepublishTriggersParts) {
@@ -45,20 +40,10 @@ export class RepublishTriggers {
     this.#churn = this.#noChurn();
   }
 
-  /** A dialled node has not answered. */
-  onSilent(id: ContactId): void {
-    if (this.#silent.size === 0) this.#silentSince = this.#parts.runtime.now();
-    if (this.#silent.size < CUT_OFF_NODES) this.#silent.add(id);
-  }
-
-  /** A node has answered a request. */
-  onAnswered(): void {
-    const silent = this.#silent.size;
-    if (silent === 0) return;
-    this.#silent.clear();
-    const { runtime, routing, announcer } = this.#parts;
-    const isLong = runtime.now() - this.#silentSince >= CUT_OFF_MS;
-    if (isLong && silent >= Math.min(CUT_OFF_NODES, routing.size)) announcer.republishAll();
+  /** A node has answered again. This node was cut off if several nodes, or all that it knows, had failed. */
+  onOutageEnded({ ms, nodes }: Outage): void {
+    const { routing, announcer } = this.#parts;
+    if (ms >= times.outageMs && nodes >= Math.min(OUTAGE_NODES, routing.size)) announcer.republishAll();
   }
 
   onTableChanged(change: 'added' | 'removed'): void {

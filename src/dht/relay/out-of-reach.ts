@@ -7,7 +7,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import { isBridging, type Reach } from '../../base/wire/reach.js';
 import type { NodesQuery, RequestOptions } from '../../net/rpc/client.js';
-import { isSilence } from '../lookup/silent-nodes.js';
+import { isSilence } from '../liveness/liveness.js';
 
 export interface OutOfReachParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };

@@ -6,7 +6,7 @@ import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { idsInPart } from '../../base/wire/frames.js';
 import type { RpcClient } from '../../net/rpc/client.js';
-import { POLL_MS } from './watchers.js';
+import { times } from '../times.js';
 
 export interface ListenerParts {
   readonly now: () => number;
@@ -58,7 +58,7 @@ export class Listener {
     ) {
       const gap = alarms.sleep(GAP_MS);
       const poll = { lease: this.lease, number, ended: idsInPart(this.#ended) };
-      const news = await client.poll(this.node, poll, POLL_MS, signal).catch(() => undefined);
+      const news = await client.poll(this.node, poll, times.pollMs, signal).catch(() => undefined);
       if (!news?.isLeased) break;
       this.heardAt = now();
       for (const id of news.changed) onNotice(id, this);

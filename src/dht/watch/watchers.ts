@@ -15,6 +15,7 @@ import type { Confirmer } from '../confirm/confirmer.js';
 import type { HostChecks } from '../confirm/host-checks.js';
 import { type HostCopy, hostKeyOf, isHostCopy, isYoung } from '../contacts/copy.js';
 import type { NodeParts } from '../parts.js';
+import { times } from '../times.js';
 
 export interface WatchersParts extends Pick<NodeParts, 'options' | 'alarms' | 'contacts' | 'routing'> {
   readonly confirmer: Pick<Confirmer, 'valueOf'>;
@@ -42,10 +43,6 @@ interface Watched {
   told?: string;
 }
 
-/** A poll without news is answered after this time. The hosts of watched ids are pinged as often. */
-export const POLL_MS = 3_000;
-/** A watcher that has not polled for this long has gone. */
-export const LEASE_MS = 15_000;
 /** How long a host may take to answer. */
 const WAIT_MS = 2_000;
 
@@ -96,7 +93,7 @@ export class Watchers {
     return watcher.lease;
   }
 
-  /** Resolves when there are notices for the peer, or after POLL_MS. */
+  /** Resolves when there are notices for the peer, or after times.pollMs. */
   async poll({ lease, number, ended }: Poll, { peer, isProved }: Session): Promise<News> {
     const { options, alarms } = this.#parts;
     const watcher = peer && this.#watchers.get(peer.id);
@@ -108,7 +105,7 @@ export class Watchers {
     watcher.wake?.();
     if (watcher.changed.size === 0)
       await new Promise<void>((resolve) => {
-        const alarm = alarms.after(POLL_MS, resolve);
+        const alarm = alarms.after(times.pollMs, resolve);
         watcher.wake = () => {
           alarm.cancel();
           resolve();
@@ -131,9 +128,9 @@ export class Watchers {
     contacts.held.onChange = (id) => this.#onChange(id);
     const forget = contacts.registrations.onChange(({ id }) => this.#onChange(id));
     while (this.#watchers.size > 0) {
-      await alarms.sleep(POLL_MS);
+      await alarms.sleep(times.pollMs);
       for (const [node, watcher] of this.#watchers) {
-        if (options.runtime.now() - watcher.heardAt < LEASE_MS) continue;
+        if (options.runtime.now() - watcher.heardAt < times.watchLeaseMs) continue;
         for (const id of watcher.ids) this.#notify(watcher, id);
         this.#watchers.delete(node);
       }

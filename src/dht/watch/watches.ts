@@ -11,8 +11,9 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { WatchedValue } from '../lookup/find.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
 import type { NodeParts } from '../parts.js';
+import { times } from '../times.js';
 import { Listener } from './listener.js';
-import { LEASE_MS, textOf } from './watchers.js';
+import { textOf } from './watchers.js';
 
 export type WatchesParts = Pick<
   NodeParts,
@@ -63,7 +64,7 @@ export class Watches {
   current(id: ContactId): WatchedValue | undefined {
     const watch = this.#watches.get(id);
     if (watch?.state !== 'current') return undefined;
-    const since = this.#parts.options.runtime.now() - LEASE_MS;
+    const since = this.#parts.options.runtime.now() - times.watchLeaseMs;
     return watch.listeners.some(({ heardAt }) => heardAt > since) ? watch.value : undefined;
   }
 

@@ -118,7 +118,7 @@ describe('Search', () => {
       const after = (code: 'TIMEOUT' | 'DIAL_FAILED') => {
         const finding = new Finding({ start: [3] });
         for (const node of finding.network.all(1, 2))
-          finding.silentNodes.failed(node, new DisgoverError(code, 'x'), finding.runtime.now(), true);
+          finding.liveness.failed(node, new DisgoverError(code, 'x'), true);
         return finding;
       };
       expect(await after('DIAL_FAILED').find()).to.equal(undefined);

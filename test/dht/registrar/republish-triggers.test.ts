@@ -1,8 +1,11 @@
 import { expect } from 'chai';
 import sinon from 'sinon';
+import { DisgoverError } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
+import { Liveness } from '../../../src/dht/liveness/liveness.js';
 import { RepublishTriggers } from '../../../src/dht/registrar/republish-triggers.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+import { encodedNodeOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
 import { SimulatedNodes } from '../../support/simulated-nodes.js';
 
@@ -17,10 +20,13 @@ function triggersWith(tableSize: number) {
 /** How often everything is republished when these nodes fail, and two answers follow. */
 async function republishesAfter(failed: string[], { known = 20, ms = 20_000 } = {}): Promise<number> {
   const { runtime, triggers, republishAll } = triggersWith(known);
-  for (const name of failed) triggers.onSilent(idOf(name));
+  const liveness = new Liveness(runtime);
+  for (const name of failed) liveness.failed(encodedNodeOf(name), new DisgoverError('TIMEOUT', 'x'), true);
   await runtime.advance(ms);
-  triggers.onAnswered();
-  triggers.onAnswered();
+  for (const name of ['a', 'b']) {
+    const outage = liveness.answered(encodedNodeOf(name));
+    if (outage !== undefined) triggers.onOutageEnded(outage);
+  }
   return republishAll.callCount;
 }
 

@@ -13,6 +13,7 @@ import type { NodesQuery } from '../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import { lifetimeMsOf } from '../../contacts/copy.js';
 import type { Relays } from '../../relay/relays.js';
+import { times } from '../../times.js';
 import type { RegistrarParts } from '../parts.js';
 import type { RelayedEntities } from '../relayed-entities.js';
 import type { Standing } from '../standing.js';
@@ -20,7 +21,7 @@ import { Sweep, type SweepParts, type SweepTask } from '../sweep/sweep.js';
 import type { AckLevel, OnSwept } from './acks.js';
 import { type AnnounceParts, announce, announceQuery, withdraw } from './announce.js';
 import { Answers } from './answers.js';
-import { REDELIVERY_MS, type Receiver, Redelivery } from './redelivery.js';
+import { type Receiver, Redelivery } from './redelivery.js';
 
 /** With this many ids per region of k nodes, a sweep needs fewer requests than single announces. */
 const MIN_IDS_PER_REGION = 2;
@@ -210,7 +211,7 @@ export class Publisher {
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
     // After a cut, the holders that know of a move hear from us only by redelivery.
     if ((await announce(own, this.#sendParts, { signal })) !== 'enough')
-      await alarms.sleep(Math.min(1.5 * REDELIVERY_MS, lifetimeMsOf(own) / 8));
+      await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(own) / 8));
     await this.#askBeyond([id]);
     if (signal.aborted || !this.#relayed.isOutdated(id)) return;
     try {

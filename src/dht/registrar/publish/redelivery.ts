@@ -11,6 +11,7 @@ import { addressesOf } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../base/wire/frames.js';
 import { hostKeyOf } from '../../contacts/copy.js';
+import { times } from '../../times.js';
 
 export type Receiver = EncodedContact | readonly TransportInfo[];
 
@@ -32,10 +33,6 @@ interface Delivery {
   next?: Alarm | Promise<void>;
 }
 
-export const REDELIVERY_MS = 5_000;
-/** A holder that is away for longer leaves its neighbours' tables, and gets a hand-over when it returns. */
-const HOLDER_MS = 180_000;
-
 export class Redelivery {
   readonly #parts: RedeliveryParts;
   // By node or by address. Bounded by limits.sweepHosts.
@@ -51,7 +48,7 @@ export class Redelivery {
 
   /** The holder lacks our registration of the id. It is sent again after a pause. */
   toHolder(holder: EncodedContact, id: ContactId): void {
-    const delivery = this.#add(holder.id, holder, id, HOLDER_MS);
+    const delivery = this.#add(holder.id, holder, id, times.awayMs);
     if (delivery !== undefined) delivery.next ??= this.#retryLater(holder.id, delivery);
   }
 
@@ -87,7 +84,7 @@ export class Redelivery {
   }
 
   #retryLater(key: string, delivery: Delivery): Alarm {
-    return this.#parts.alarms.after(REDELIVERY_MS, () => {
+    return this.#parts.alarms.after(times.redeliveryMs, () => {
       delivery.next = this.#attempt(key, delivery);
     });
   }
