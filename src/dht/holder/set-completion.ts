@@ -5,12 +5,10 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { reads } from '../lookup/reads.js';
 import type { NodeParts } from '../parts.js';
 
 export type SetCompletionParts = Pick<NodeParts, 'arbitration' | 'contacts' | 'finder'>;
-
-/** How many answers the find needs: ours and three others, since some of those may be new holders too. */
-const AGREE = 4;
 
 export class SetCompletion {
   readonly #parts: SetCompletionParts;
@@ -44,7 +42,7 @@ export class SetCompletion {
       if (!isDue) continue;
       this.#offered.delete(id);
       // If the find fails, the set keeps only the members of live hosts.
-      await this.#parts.finder.valueOf(id, { agree: AGREE }).catch(() => {});
+      await this.#parts.finder.valueOf(id, reads.wholeSet).catch(() => {});
     }
     this.#isRunning = false;
   }

@@ -8,6 +8,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Copy, type HostCopy, isConfirmedSince } from '../contacts/copy.js';
+import { reads } from '../lookup/reads.js';
 import type { RegistrarParts } from './parts.js';
 
 export interface StandingParts
@@ -91,8 +92,8 @@ export class Standing {
     const isStale = () => replaced !== undefined && this.#hasOldPart(replaced);
     if (!this.needsReview(id) && !isStale()) return undefined;
     return this.review(id).then(async (isOutranked) => {
-      // A former holder gets no announces, so its merge may still have our old part. With `fresh` it asks us.
-      if (isStale()) await this.#parts.finder.valueOf(id, { fresh: true }).catch(() => {});
+      // A former holder gets no announces, so its merge may still have our old part. This read makes it ask us.
+      if (isStale()) await this.#parts.finder.valueOf(id, reads.current).catch(() => {});
       return isOutranked;
     });
   }
@@ -112,7 +113,7 @@ export class Standing {
   /** Learns the best contact that holders have, as an announce does. Its host is not asked. Never rejects. */
   async survey(id: ContactId): Promise<void> {
     const release = await this.#slots.acquire(new AbortScope());
-    await this.#parts.finder.valueOf(id, { fresh: true, maxAgeMs: Infinity }).catch(() => {});
+    await this.#parts.finder.valueOf(id, reads.held).catch(() => {});
     release();
   }
 
@@ -122,9 +123,7 @@ export class Standing {
     const own = contacts.registrations.own(id);
     const stamp = own?.stamp;
     const heard = this.winnerOver(id);
-    // Only a living rival displaces. A set needs no such proof, which would cost a PING for each part.
-    const isSet = own !== undefined && arbitration.isPart(own);
-    const asked = isSet ? { fresh: true, maxAgeMs: limits.cacheMs } : { fresh: true, alive: true };
+    const asked = own !== undefined && arbitration.isPart(own) ? reads.set : reads.living;
     const value = own && (await finder.valueOf(id, asked).catch(() => undefined));
     release();
     this.#reviews.delete(id);

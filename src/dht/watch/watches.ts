@@ -9,7 +9,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { WatchedValue } from '../lookup/find.js';
-import type { QueryStep } from '../lookup/run-lookup.js';
+import { type AnsweredStep, reads } from '../lookup/reads.js';
 import type { NodeParts } from '../parts.js';
 import { times } from '../times.js';
 import { Listener } from './listener.js';
@@ -33,8 +33,6 @@ interface Watch {
   state: 'due' | 'finding' | 'current';
   wake?: () => void;
 }
-
-type Answered = Extract<QueryStep, { type: 'answered' }>;
 
 /** One holder may miss a change, or fail. */
 const HOLDERS = 2;
@@ -157,13 +155,13 @@ export class Watches {
     const { id, stop: signal } = watch;
     const release = await this.#turns.acquire(signal);
     watch.state = 'finding';
-    const answers: Answered[] = [];
+    const answers: AnsweredStep[] = [];
     // A holder without room answers 0, and the find goes on. An earlier release says nothing.
-    const onAnswer = (step: Answered) =>
+    const onAnswer = (step: AnsweredStep) =>
       answers.push(step) > 0 && answers.filter(({ nodes }) => nodes.lease !== 0).length >= HOLDERS;
     try {
       const isEnough = await this.#areHoldersEnough();
-      const asked = { fresh: true, alive: true, agree: HOLDERS, signal, ...(isEnough && { onAnswer }) };
+      const asked = { ...reads.living, agree: HOLDERS, signal, ...(isEnough && { onAnswer }) };
       const contact = await finder.find(id, asked);
       signal.throwIfAborted();
       if (contact === undefined) contacts.doubt(id);
@@ -187,10 +185,10 @@ export class Watches {
   }
 
   /** Listens to holders that have answered with the value. One that knows less might never see it change. */
-  #listen(watch: Watch, answers: readonly Answered[]): void {
+  #listen(watch: Watch, answers: readonly AnsweredStep[]): void {
     const { id } = watch;
     const value = textOf(watch.value?.contact);
-    const listenerOf = ({ peer, nodes }: Answered) => {
+    const listenerOf = ({ peer, nodes }: AnsweredStep) => {
       const known = this.#listeners.get(peer.contact.id);
       return known?.lease === nodes.lease ? known : undefined;
     };
@@ -208,7 +206,7 @@ export class Watches {
     for (const listener of watch.listeners) listener.add(id);
   }
 
-  #listenTo({ peer: { contact: node }, nodes }: Answered): Listener {
+  #listenTo({ peer: { contact: node }, nodes }: AnsweredStep): Listener {
     const { options, alarms, client } = this.#parts;
     const listener = new Listener(node, nodes.lease as number, {
       now: () => options.runtime.now(),

@@ -71,25 +71,16 @@ describe('FindTally', () => {
     expect(tally.silent).to.deep.equal([silent]);
   });
 
-  it("takes no miss for certain if a silent host's copy may be at half of the holders", () => {
-    const tally = tallyOf({ k: 3 });
-    hear(tally, silent, undefined);
-    expect([true, false].map((isMiss) => tally.isUnheard([at(3)], 'memory', isMiss))).to.deep.equal([
-      true,
-      false,
-    ]);
-  });
-
-  it('says whether most of the closest nodes are silent', () => {
+  it('takes the closest of the nodes that have answered or are silent for the holders', () => {
     const tally = tallyOf();
     for (const i of [1, 5, 6]) tally.add(at(i), 'holder', undefined);
     const lists = [[], [2, 3], [2, 3, 4], [1, 2, 3], [7, 8, 9, 10]];
-    expect(lists.map((list) => tally.isUnheard(list.map(at), 'memory'))).to.deep.equal([
-      false,
-      false,
-      true,
-      false,
-      false,
-    ]);
+    expect(lists.map((list) => tally.holders(list.map(at), 'memory').unheard)).to.deep.equal([0, 2, 3, 2, 1]);
+  });
+
+  it("counts the holders that have a silent host's copy", () => {
+    const tally = tallyOf({ k: 3 });
+    hear(tally, silent, undefined);
+    expect(tally.holders([at(3)], 'memory')).to.include({ count: 3, unheard: 1, withSilentCopy: 1 });
   });
 });

@@ -1,0 +1,50 @@
+// The kinds of read. An application gives the options of `find`; the engine's own reads are named here.
+
+import type { FindOptions } from '../../base/call-options.js';
+import { limits } from '../../base/limits.js';
+import type { Abortable } from '../../base/runtime/abort.js';
+import type { Wanted } from '../../base/wire/messages.js';
+import type { QueryStep } from './run-lookup.js';
+
+export type AnsweredStep = Extract<QueryStep, { type: 'answered' }>;
+
+export interface ReadOptions extends Omit<FindOptions, 'signal'> {
+  readonly signal?: Abortable | undefined;
+  /** Whether nodes with other transports may be asked to search for us. Default true. */
+  readonly onBehalf?: boolean;
+  /** If given, each node is asked for a notice of the next change. The search goes on until it returns true. */
+  readonly onAnswer?: ((step: AnsweredStep) => boolean) | undefined;
+}
+
+export const reads = {
+  /** The value as its hosts state it now. */
+  current: { fresh: true },
+  /** The same, without the contacts of silent hosts. Only a living rival displaces a registration. */
+  living: { fresh: true, alive: true },
+  /** A set as its holders have it. To confirm each part anew would cost a PING for each. */
+  set: { fresh: true, maxAgeMs: limits.cacheMs },
+  /** The best contact that holders have. No host is asked. */
+  held: { fresh: true, maxAgeMs: Number.POSITIVE_INFINITY },
+  /** A set from this node and three other holders, since some of those may be new, too. */
+  wholeSet: { agree: 4 },
+  /** The owner, for a claim. Two holders wait for a silent host at once, and not one after the other. */
+  owner: { fresh: true, agree: 2 },
+} as const satisfies Record<string, ReadOptions>;
+
+/** A read with its defaults filled in. */
+export interface Read extends Pick<ReadOptions, 'onAnswer'> {
+  readonly wanted: Wanted;
+  /** Whether to ask other nodes even if this one is a holder. */
+  readonly fresh: boolean;
+  /** How many holders must answer with a contact. */
+  readonly agree: number;
+  readonly paths: number;
+  readonly onBehalf: boolean;
+  /** Whether to ask the k closest nodes, and not only the holders. */
+  readonly isWide: boolean;
+}
+
+/** Equal for reads that may share a search. */
+export function keyOfRead({ wanted, fresh, agree, paths, onBehalf, onAnswer }: Read): string {
+  return `${wanted.maxAgeMs} ${wanted.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${!onAnswer}`;
+}

@@ -1,0 +1,97 @@
+// Decides what the answers of a search mean.
+//
+// Invariant: the result of a find is this function of the collected answers. Nothing else fails or repeats a find.
+// A confirmed contact is always a result. Anything less needs the word of most holders: a miss, the contact of a
+// silent host, and a result for which the time was too short.
+
+import type { Copy } from '../contacts/copy.js';
+
+/**
+ * How the lookup has ended.
+ * - `complete`: it has found enough, or has asked all the closest nodes.
+ * - `outOfRequests`: it has used all its requests.
+ * - `stalled`: the time is up, and the last nodes were silent for longer than a host may be.
+ * - `hurried`: the time is up, and answers were still arriving.
+ * - `unanswered`: no node has answered.
+ */
+export type Ending = 'complete' | 'outOfRequests' | 'stalled' | 'hurried' | 'unanswered';
+
+/** The holders of the id on one transport, by what they have said. */
+export interface Holders {
+  readonly count: number;
+  /** They are silent, or have not answered in time. */
+  readonly unheard: number;
+  /** They have the copy of a silent host. */
+  readonly withSilentCopy: number;
+  /** They have denied the id just after their start, so former holders may still have it. */
+  readonly young: number;
+}
+
+export interface Collected {
+  /** The arbiter's result for the copies that count. */
+  readonly value: Copy | undefined;
+  readonly isSet: boolean;
+  readonly ending: Ending;
+  /** For each transport. It is a function since most finds do not need it. */
+  readonly holders: () => readonly Holders[];
+  /** There are nodes beyond our reach, and no bridge has searched them. */
+  readonly awaitsBridge: boolean;
+  /** A holder's best copy has turned out to be ended. That holder may have the copies of other hosts. */
+  readonly hasDropped: boolean;
+  /** This node is the only one of its group, and the application expects that. */
+  readonly isAlone: boolean;
+}
+
+/** What the read asks for, and what is left to try. */
+export interface Asking {
+  readonly alive: boolean;
+  /** Whether holders have already confirmed every copy anew. */
+  readonly isConfirming: boolean;
+  /** Whether the k closest nodes have already been asked. */
+  readonly isWide: boolean;
+  readonly hasTime: boolean;
+}
+
+export type Verdict =
+  | { readonly type: 'found'; readonly value: Copy }
+  | { readonly type: 'absent' }
+  /** Without `why`, the lookup's own error says it. */
+  | { readonly type: 'unknown'; readonly why?: string }
+  /** `confirming`: holders must confirm each copy. `wide`: the k closest nodes are asked, too. */
+  | { readonly type: 'again'; readonly how: 'confirming' | 'wide' };
+
+export function verdictOf(collected: Collected, asking: Asking): Verdict {
+  const { value } = collected;
+  const doubt = doubtOf(collected, asking);
+  if (doubt !== undefined) return doubt;
+  if (value !== undefined && !(value.silent === 'host' && asking.alive)) return { type: 'found', value };
+  if (!asking.hasTime) return { type: 'absent' };
+  if (collected.hasDropped && !asking.isConfirming) return { type: 'again', how: 'confirming' };
+  const areYoung = ({ young, count, unheard }: Holders) => young > (count - unheard) / 2;
+  if (!asking.isWide && collected.holders().some(areYoung)) return { type: 'again', how: 'wide' };
+  return { type: 'absent' };
+}
+
+/** The verdict `unknown` if the search has heard too little for its value. */
+function doubtOf(collected: Collected, { alive }: Asking): Verdict | undefined {
+  const { value, ending, isSet, hasDropped, isAlone } = collected;
+  const isCut = ending !== 'complete' && ending !== 'outOfRequests';
+  if (value === undefined) {
+    if (isCut && !isAlone && (ending !== 'stalled' || hasDropped)) return { type: 'unknown' };
+    if (ending === 'outOfRequests') return { type: 'unknown', why: 'the lookup has used all its requests' };
+  }
+  const isHostSilent = value?.silent === 'host';
+  const mayBeElsewhere = value === undefined || (isHostSilent && alive) || ending === 'hurried';
+  if (mayBeElsewhere && collected.awaitsBridge)
+    return { type: 'unknown', why: 'no bridge has searched the nodes that this one cannot dial' };
+
+  // Only the holders know whether a silent host's contact has ended, or whether others reach that host.
+  const mayLackParts = isCut && (isSet || value?.silent !== undefined);
+  if (!mayBeElsewhere && !isHostSilent && !mayLackParts) return undefined;
+  // A silent host's contact counts if half of the holders have it. The unheard ones might complete that half.
+  const isMiss = value === undefined && !alive;
+  const areUnheard = ({ count, unheard, withSilentCopy }: Holders) =>
+    unheard > 0 && unheard + (isMiss ? withSilentCopy : 0) > count / 2;
+  if (!collected.holders().some(areUnheard)) return undefined;
+  return { type: 'unknown', why: 'most of the closest nodes do not answer' };
+}
