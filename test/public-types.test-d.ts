@@ -24,7 +24,7 @@ import { union } from 'disgover/arbiters/union';
 import { advance, type VectorClock, vectorClock } from 'disgover/arbiters/vector-clock';
 import type { AgentClient } from 'disgover/client';
 import { type Cluster, service } from 'disgover/cluster';
-import { SimulatedNetwork, VirtualRuntime } from 'disgover/testing';
+import { SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from 'disgover/testing';
 import { Hub, memory } from 'disgover/transports/memory';
 import { tcp } from 'disgover/transports/tcp';
 
@@ -181,6 +181,9 @@ export async function options(): Promise<void> {
   await Disgover.start({ transport: tcp(), seeds: [node.contact] }, { signal });
   const runtime = new VirtualRuntime({ seed: 1 });
   await Disgover.start({ transport: memory({ network: new SimulatedNetwork(runtime) }), runtime });
+  const network = new SimulatedNetwork(runtime);
+  const pausable: SimulatedProcess = network.startProcess('10.0.0.1');
+  await Disgover.start({ transport: memory({ network, host: '10.0.0.1' }), runtime: pausable });
   await Disgover.start({ transport: tcp(), logger: console, metrics: { increment: () => {} } });
   await Disgover.start({ transport: tcp(), dial: { allow: ['10.0.0.0/8'], names: true, ports: [443] } });
   // @ts-expect-error: blocks are text

@@ -1,5 +1,7 @@
 // One host of the simulated network: its failure state, its wires and its traffic.
 
+import type { PausableProcess } from './process.js';
+
 /** The traffic of a host so far. Sent frames count even if they were lost. */
 export interface HostTraffic {
   readonly frames: number;
@@ -17,6 +19,8 @@ export class SimulatedHost implements HostTraffic {
   readonly name: string;
   isFrozen = false;
   isCrashed = false;
+  /** Absent unless the simulation has started one. */
+  process: PausableProcess | undefined;
   /** The open wire ends at this host. */
   readonly wires = new Set<{ break(): void }>();
   frames = 0;
@@ -30,6 +34,12 @@ export class SimulatedHost implements HostTraffic {
 
   constructor(name: string) {
     this.name = name;
+  }
+
+  /** Runs an event of the network, or queues it while the host's process is paused. */
+  receive(event: () => void): void {
+    if (this.process === undefined) event();
+    else this.process.receive(event);
   }
 
   count(frame: Uint8Array): void {

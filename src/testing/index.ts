@@ -15,6 +15,7 @@ export type { HostTraffic } from './host.js';
 export type { Latency } from './latency.js';
 export { type NetworkCounts, SimulatedNetwork, type SimulatedNetworkOptions } from './network.js';
 export type { Plane, Regions } from './places.js';
+export type { SimulatedProcess } from './process.js';
 export type { LookupOutcome, ScenarioEvent } from './scenario/events.js';
 export type { Fault, NodeSet, Return } from './scenario/fault-types.js';
 export type { CostSummary, ScenarioResult } from './scenario/result.js';

@@ -4,6 +4,7 @@ import type { MemoryAddress as Address, Attach, MemoryNetwork } from '../base/co
 import type { Timer } from '../base/contracts/runtime.js';
 import { type HostTraffic, SimulatedHost } from './host.js';
 import { type DrawLatency, type Latency, latencyOf } from './latency.js';
+import { PausableProcess, type SimulatedProcess } from './process.js';
 import { TraceHash } from './trace-hash.js';
 import type { VirtualRuntime } from './virtual-runtime.js';
 import { type Carry, type Place, SimulatedWire } from './wire.js';
@@ -115,11 +116,26 @@ export class SimulatedNetwork implements MemoryNetwork {
     this.#host(host).isFrozen = false;
   }
 
-  /** Ends the host's links with `LINK_LOST` and drops its listeners. Dials fail until `restart`. */
+  /**
+   * Returns a process that can be paused. Give it to the nodes of this host as their `runtime`. A host has one
+   * process until it crashes, so further calls return the same one.
+   */
+  startProcess(host: string): SimulatedProcess {
+    const at = this.#host(host);
+    at.process ??= new PausableProcess(this.#runtime);
+    return at.process;
+  }
+
+  /**
+   * Ends the host's links with `LINK_LOST` and drops its listeners. Dials fail until `restart`. If the host has
+   * a process, its timers never run again.
+   */
   crash(host: string): void {
     const gone = this.#host(host);
     gone.isFrozen = false;
     gone.isCrashed = true;
+    gone.process?.end();
+    gone.process = undefined;
     for (const address of this.listeners.keys()) {
       if (address.startsWith(host) && address.lastIndexOf(':') === host.length)
         this.listeners.delete(address);
@@ -139,22 +155,26 @@ export class SimulatedNetwork implements MemoryNetwork {
     target.at.dialled++;
     const near = new SimulatedWire(this.#carry, 2 * this.#counts.dials++, source, target);
     const far = near.other;
+    let isGivenUp = false;
     const answered = () => {
+      // The dial may have timed out while its answer waited for the end of a pause.
+      if (isGivenUp) return;
       // Refused, or crashed meanwhile.
-      if (far.attached === undefined || near.hasEnded) return onRefused();
+      if (!far.isAccepted || near.hasEnded) return onRefused();
       this.#counts.links++;
       near.attached = attach(near);
     };
     const arrived = () => {
       // The answer leaves before the far end can send its first frame. A frozen host also accepts.
-      if (!this.#isCut(far)) underWay = this.#depart(far, answered);
+      if (!this.#isCut(far)) underWay = this.#depart(far, () => source.at.receive(answered));
       this.#accept(far);
     };
     const isLost = source.at.isFrozen || this.#isCut(near);
     let underWay = isLost ? undefined : this.#depart(near, arrived);
     return () => {
+      isGivenUp = true;
       underWay?.cancel();
-      if (far.attached !== undefined) near.break();
+      if (far.isAccepted) near.break();
     };
   }
 
@@ -175,12 +195,18 @@ export class SimulatedNetwork implements MemoryNetwork {
   /** Hands the wire to the listener, if there is one. */
   #accept(far: SimulatedWire): void {
     const { local, remote } = far;
-    const accept = this.listeners.get(`${local.host}:${local.port}`);
-    if (accept === undefined || local.at.isCrashed || remote.at.isCrashed) return;
-    this.#trace.text(`${far.id} ${remote.host}:${remote.port} ${local.host}:${local.port}`);
+    const address = `${local.host}:${local.port}`;
+    if (!this.listeners.has(address) || local.at.isCrashed || remote.at.isCrashed) return;
+    this.#trace.text(`${far.id} ${remote.host}:${remote.port} ${address}`);
     local.at.wires.add(far);
     remote.at.wires.add(far.other);
-    far.attached = accept(far);
+    far.isAccepted = true;
+    local.at.receive(() => {
+      // After a pause, an earlier event may have closed the listener.
+      const accept = this.listeners.get(address);
+      if (accept === undefined) far.break();
+      else far.attached = accept(far);
+    });
   }
 
   #arrive(at: SimulatedWire, frame: Uint8Array | undefined): void {
@@ -190,7 +216,10 @@ export class SimulatedNetwork implements MemoryNetwork {
       this.#trace.number(at.id);
       this.#trace.bytes(frame);
     }
-    at.arrive(frame);
+    const { process } = at.local.at;
+    // Not `receive` of the host, which would cost each frame of each simulation a closure.
+    if (process === undefined) at.arrive(frame);
+    else process.receive(() => at.arrive(frame));
   }
 
   #depart(from: SimulatedWire, arrive: () => void): Timer {

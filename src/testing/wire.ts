@@ -19,6 +19,8 @@ export class SimulatedWire implements Wire {
   readonly other: SimulatedWire;
   /** The arrival time of the last frame sent from this end. */
   lastArrivalMs = 0;
+  /** Whether the host has taken the connection. A paused process attaches its link later. */
+  isAccepted = false;
   attached: WireEnd | undefined;
   hasEnded = false;
   readonly #carry: Carry;

@@ -171,6 +171,11 @@ describe('the documents', () => {
     expect(printed.join()).to.match(/^still here in \d+ frames$/);
   });
 
+  it('have a simulation that pauses a process', async () => {
+    const printed = await linesOf(inline(program('docs/TESTING.md', 'startProcess')));
+    expect(printed.join()).to.match(/^answered after 3\d\d ms$/);
+  });
+
   it('have a program that measures hops', async () => {
     const printed = await linesOf(inline(program('docs/HOPS.md', 'measureHops')));
     expect(printed.join()).to.match(/^1000 50 \d,100000 50 \d$/);
