@@ -106,7 +106,7 @@ async function replicaBytes(): Promise<number> {
     const bytes = (await bytesUsed()) - before;
     const held = holder?.snapshot().collections.find(({ name }) => name === 'held')?.size ?? 0;
     if (held !== holders * REPLICAS) throw new Error(`${held} replicas`);
-    await runtime.run(Promise.all([host.close({ withdraw: false }), holder?.close()]));
+    await runtime.run(Promise.all([host.close({ withdraw: false, timeoutMs: 0 }), holder?.close()]));
     return bytes / REPLICAS;
   };
   return (await growthWith(1)) - (await growthWith(0));

@@ -47,7 +47,7 @@ export async function cost(): Promise<Figure[]> {
       rounds.push([await usOf(create, etcd.pids), await usOf(claimAt(1), []), await usOf(claimAt(20), [])]);
   } finally {
     agent.destroy();
-    await Promise.all([etcd.close(), ...nodes.map((node) => node.close({ withdraw: false }))]);
+    await Promise.all([etcd.close(), ...nodes.map((node) => node.close({ withdraw: false, timeoutMs: 0 }))]);
   }
   const [theirs, ofOne, ofAll] = [0, 1, 2].map((i) =>
     median(rounds.slice(1).map((round) => round[i] as number)),

@@ -29,7 +29,7 @@ export async function newcomer(rows: number): Promise<Told> {
   await listOf(rows, cluster);
   const ms = performance.now() - start;
   const bytes = transport.pingBytes;
-  await Promise.all([node, member].map((each) => each.close({ withdraw: false })));
+  await Promise.all([node, member].map((each) => each.close({ withdraw: false, timeoutMs: 0 })));
   const rowBytes = registered.reduce((sum, contact) => sum + EncodedContact.from(contact).bytes.length, 0);
   return { ms, bytes, rowBytes };
 }

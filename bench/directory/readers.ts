@@ -73,7 +73,7 @@ export async function readers(options: ReadersOptions): Promise<{ lost: number; 
   }
   await Promise.all(registering);
   await sleep(100);
-  await node.close({ withdraw: false });
+  await node.close({ withdraw: false, timeoutMs: 0 });
   await Promise.all(reading);
   return { lost: Math.abs(wanted - got) + disordered, p99Ms: summarize(latencies).p99 };
 }

@@ -73,7 +73,7 @@ function withMembers<Result>(
       }
       await runtime.sleep(60_000);
       const result = await run(members, runtime);
-      await Promise.all(members.map(({ node }) => node.close({ withdraw: false })));
+      await Promise.all(members.map(({ node }) => node.close({ withdraw: false, timeoutMs: 0 })));
       return result;
     },
     { maxMs: MAX_MS },

@@ -64,7 +64,7 @@ export function partsOfHolder(holder: PlayedHolder): ContactsParts {
     self: { contact: own },
     arbitration,
     admission,
-    notices: { tell: holder.tell ?? (() => {}) },
+    notices: { tell: holder.tell ?? (() => {}), checkTwin() {} },
     reports: { happened: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
     registrar: {
       triggers: { onRivalClaim: holder.onClaimRefused ?? (() => {}) },

@@ -31,11 +31,15 @@ export async function openActors(seeds: readonly string[], activate: Activate, i
 
   /** Resolves to the contact of the owner, which may be this host now. */
   async function claim(name: string) {
-    const { isMine, contact, lost } = await node.claim({ name, data: { mailbox } });
+    // With the lease, a host that is cut off stops its actors before other hosts can claim them.
+    const { isMine, contact, lost, release } = await node.claim(
+      { name, data: { mailbox } },
+      { leaseMs: 5_000 },
+    );
     if (!isMine || lost.aborted || running.has(name)) return contact;
     const receive = activate(name, lost);
     // An idle actor gives up its name, and that aborts `lost`.
-    const idle = setTimeout(() => node.unregister({ name }).catch(() => {}), idleMs);
+    const idle = setTimeout(release, idleMs);
     running.set(name, (message) => idle.refresh() && receive(message));
     lost.addEventListener('abort', () => running.delete(name) && clearTimeout(idle));
     return contact;

@@ -22,13 +22,28 @@ export interface RegisterOptions extends CallOptions {
 export interface ClaimOptions extends RegisterOptions {
   /** How long the present host must be silent before the claim takes its id, in milliseconds. Default 5000. */
   readonly deadAfterMs?: number;
-  /** The deadline, from when the claim has its turn. Default `deadAfterMs` and 10000 more. */
+  /**
+   * How long the claim lasts at most while this node does not reach half of its closest nodes, in milliseconds from
+   * 2000 to `ttlMs`. Other claimants wait at least as long, so an owner that is cut off stops before its successor
+   * starts. It costs a few requests a second for all claims together. Default: the claim lasts for `ttlMs`, and
+   * other claimants do not wait for that.
+   */
+  readonly leaseMs?: number;
+  /**
+   * The deadline, without the time in queues. Default: 10000 more than the wait for a silent owner, which is
+   * `deadAfterMs` or that owner's `leaseMs`.
+   */
   readonly timeoutMs?: number;
 }
 
 export interface CloseOptions {
   /** Whether to withdraw the node's registrations. Default: the node's option `withdrawOnClose`. */
   readonly withdraw?: boolean;
+  /**
+   * How long the node may take to withdraw its registrations and to hand over its replicas, in milliseconds. With
+   * 0 it does neither. Default 8000.
+   */
+  readonly timeoutMs?: number;
 }
 
 export interface LookupOptions extends CallOptions {
@@ -61,7 +76,7 @@ export const NO_OPTIONS: CallOptions = Object.freeze({});
 
 const CALL = ['signal'] satisfies (keyof CallOptions)[];
 const REGISTER = [...CALL, 'ttlMs'] satisfies (keyof RegisterOptions)[];
-const CLAIM = [...REGISTER, 'deadAfterMs', 'timeoutMs'] satisfies (keyof ClaimOptions)[];
+const CLAIM = [...REGISTER, 'deadAfterMs', 'leaseMs', 'timeoutMs'] satisfies (keyof ClaimOptions)[];
 const LOOKUP = [...CALL, 'timeoutMs', 'paths'] satisfies (keyof LookupOptions)[];
 const FIND = [...LOOKUP, 'fresh', 'agree', 'maxAgeMs', 'alive'] satisfies (keyof FindOptions)[];
 
@@ -84,6 +99,7 @@ export function checkClaim(options: ClaimOptions): ClaimOptions {
   checkSignal('claim', options, CLAIM);
   checkDuration('ttlMs', options.ttlMs, limits.registrationLeastMs, limits.registrationMs);
   checkDuration('deadAfterMs', options.deadAfterMs, 1_000, limits.registrationMs);
+  checkDuration('leaseMs', options.leaseMs, limits.claimLeaseLeastMs, options.ttlMs ?? limits.registrationMs);
   checkDuration('timeoutMs', options.timeoutMs);
   return options;
 }

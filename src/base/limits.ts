@@ -292,6 +292,8 @@ export const limits = Object.freeze({
   unrivalled: 256,
   /** Ended registrations that stay in a host's change log. */
   endedRemembered: 10_000,
+  /** The default `timeoutMs` of `close`. */
+  closeMs: 8_000,
 
   // Claims and watches
   /** The default of `deadAfterMs`. */
@@ -299,6 +301,12 @@ export const limits = Object.freeze({
   /** Calls of `claim` that run at once, and that wait their turn. */
   claimCalls: 1_024,
   claimCallsQueued: 100_000,
+  /** Finds of claims that run at once. The other lookups stay free for the application. */
+  claimFinds: 56,
+  /** The smallest `leaseMs`. */
+  claimLeaseLeastMs: 2_000,
+  /** Registrations that claims have taken over, and whose silent hosts have yet to learn of it. */
+  takenOver: 100_000,
   /** Ids that a holder has reserved for claims, 150 B each. */
   reservations: 100_000,
   /** Ids that a node watches. */

@@ -170,7 +170,7 @@ export interface DisgoverOptions {
   readonly hintBytes?: number;
 
   /**
-   * Whether `close` withdraws the node's registrations, which takes up to 1.5 s. With false they stay
+   * Whether `close` withdraws the node's registrations. With false they stay
    * findable until they expire, which suits a host that restarts at once. Default: true.
    */
   readonly withdrawOnClose?: boolean;

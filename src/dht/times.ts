@@ -15,6 +15,10 @@ export const times = Object.freeze({
   silentNodeMs: 30_000,
   /** After an outage of this length, other nodes have given up on this one. It republishes all its contacts. */
   outageMs: 10_000,
+  /** For this long after it has got its share, a joining node may still lack that of other nodes. */
+  settlingMs: 10_000,
+  /** All silent nodes together delay `close` by this much. It is well within the default `timeoutMs`. */
+  closeSilenceMs: 1_500,
 
   // Hosts
   /** How long a holder remembers that a host is silent. No longer than a claim waits for that host. */
@@ -29,6 +33,8 @@ export const times = Object.freeze({
   redeliveryMs: 5_000,
 
   // Claims
+  /** The pause between two probes of a silent host. One is always under way, since none fails sooner. */
+  probeMs: limits.requestFloorMs,
   /** A claimant that is silent for this long loses its reservation. So a ballot that takes longer does not count. */
   reservedMs: 5_000,
 

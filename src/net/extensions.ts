@@ -261,7 +261,8 @@ function roomBeside(message: Carrier): number {
     case 'pong':
       return message.word === undefined ? limits.partsBytes - (message.confirmed?.length ?? 0) : 0;
     case 'findNode':
-      return isAnnouncing(message) ? 0 : limits.partsBytes - (message.wanted ? limits.envelopeBytes : 0);
+      if (isAnnouncing(message) || message.share?.ids.length) return 0;
+      return limits.partsBytes - ((message.wanted ?? message.share) ? limits.envelopeBytes : 0);
     case 'nodes': {
       const { exact, contacts, conflicts, copy, declined } = message;
       let room = limits.frameBytes - 2 * limits.envelopeBytes - (exact?.contact.bytes.length ?? 0);

@@ -25,6 +25,8 @@ export interface DispatcherParts {
   readonly handOver: HandOver;
   readonly registrar: Registrar;
   readonly reservations: { dropExpired(): void };
+  readonly formerOwners: { dropExpired(): void };
+  readonly claims: { readonly ownerships: { readonly leases: { review(): void } } };
   readonly bootstrap: Bootstrap;
 }
 
@@ -35,11 +37,11 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     this.#parts = parts;
   }
 
-  onAnswered(target: DialTarget, session: Session): void {
+  onAnswered(target: DialTarget, session: Session, askedAt: number): void {
     const { peers, registrar, contacts, liveness } = this.#parts;
     const node = target instanceof EncodedContact ? target : undefined;
     if (node !== undefined) contacts.hostAnswered(node);
-    const outage = liveness.answered(node);
+    const outage = liveness.answered(node, askedAt);
     peers.onAnswered(target, session);
     if (outage !== undefined) registrar.triggers.onOutageEnded(outage);
   }
@@ -52,9 +54,11 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   }
 
   onTick(): void {
-    const { contacts, registrar, reservations } = this.#parts;
+    const { contacts, registrar, reservations, formerOwners, claims } = this.#parts;
     contacts.dropExpired();
     reservations.dropExpired();
+    formerOwners.dropExpired();
+    claims.ownerships.leases.review();
     registrar.triggers.onTick();
   }
 

@@ -16,6 +16,7 @@ import type { Nodes } from '../base/wire/messages.js';
 import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
 import { Claims } from '../dht/claim/claims.js';
+import { FormerOwners } from '../dht/claim/former-owners.js';
 import { Reservations } from '../dht/claim/reservations.js';
 import { Confirmer } from '../dht/confirm/confirmer.js';
 import { HostChecks } from '../dht/confirm/host-checks.js';
@@ -27,6 +28,7 @@ import { Contacts } from '../dht/contacts/contacts.js';
 import { HandOver } from '../dht/holder/hand-over.js';
 import { Holder } from '../dht/holder/holder.js';
 import { Liveness } from '../dht/liveness/liveness.js';
+import { Quorum } from '../dht/liveness/quorum.js';
 import { Finder } from '../dht/lookup/find.js';
 import { LookupRunner } from '../dht/lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../dht/options.js';
@@ -122,6 +124,7 @@ export class Engine extends WithOptions {
   readonly lookupRunner: LookupRunner = new LookupRunner(this);
   readonly selfLookup: SelfLookup = new SelfLookup(this);
   readonly bootstrap: Bootstrap = new Bootstrap(this);
+  readonly quorum: Quorum = new Quorum(this);
 
   // Finding, holding and registering
   readonly outOfReach: OutOfReach = new OutOfReach(this);
@@ -136,6 +139,7 @@ export class Engine extends WithOptions {
 
   // Claims and watches
   readonly reservations: Reservations = new Reservations(this);
+  readonly formerOwners: FormerOwners = new FormerOwners(this);
   readonly claims: Claims = new Claims(this);
   readonly watchers: Watchers = new Watchers(this);
   readonly watches: Watches = new Watches(this);

@@ -91,11 +91,13 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     for (const session of [...this.#engine.pool.open()]) session.judge();
   }
 
-  gone(contact: Contact): void {
-    const { routing, contacts } = this.#engine;
+  gone(contact: Contact, { isSilent = false } = {}): void {
+    const { routing, contacts, liveness, quorum } = this.#engine;
     const node = EncodedContact.from(contact);
+    const counts = routing.known(node) !== undefined || liveness.silent().some(({ id }) => id === node.id);
     routing.left(node);
-    contacts.hostDied(node);
+    contacts.hostDied(node, isSilent);
+    if (isSilent && counts) void quorum.presumeSilent(node);
   }
 
   answered(contact: Contact): void {

@@ -3,6 +3,7 @@
 import { areDifferentArbiters } from '../base/arbiter/described.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { type Hello, NONCE_BYTES } from '../base/wire/messages.js';
+import type { HandOver } from '../dht/holder/hand-over.js';
 import type { ResolvedOptions } from '../dht/options.js';
 import type { Peers } from '../dht/peers.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
@@ -28,9 +29,10 @@ export type InboundParts = ReceiveParts & {
   readonly peers: Peers;
   readonly relayService: RelayService;
   readonly registrar: Registrar;
+  readonly handOver: HandOver;
 };
 
-/** `peers`, `relayService` and `registrar` are created later, so the handlers read them from `parts`. */
+/** `peers`, `relayService`, `handOver` and `registrar` are created later, so the handlers read them from `parts`. */
 export function sessionHostOf(parts: InboundParts): SessionHost {
   const { options, self, reports, alarms, peerKeys, seenNonces, extensions, rateLimiter, roundTrip } = parts;
   const { runtime } = options;
@@ -66,6 +68,7 @@ export function sessionHostOf(parts: InboundParts): SessionHost {
     onClosed: (session) => {
       parts.peers.onSessionClosed(session);
       parts.relayService.forget(session);
+      parts.handOver.shareSender.forget(session);
       parts.registrar.onSessionClosed(session);
       extensions.closed(session);
     },

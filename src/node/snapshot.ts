@@ -77,6 +77,8 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'ended', size: contacts.registrations.ended, cap: limits.endedRemembered },
       { name: 'claims', size: engine.claims.size, cap: limits.claimCalls + limits.claimCallsQueued },
       { name: 'reservations', size: engine.reservations.size, cap: limits.reservations },
+      { name: 'takenOver', size: contacts.takenOver.size, cap: limits.takenOver },
+      { name: 'probedHosts', size: engine.claims.silentHosts.size, cap: limits.silentHosts },
       { name: 'watches', size: engine.watches.size, cap: limits.watches },
       { name: 'watchedForOthers', size: engine.watchers.size, cap: limits.watchedForOthers },
       { name: 'republications', size: republications },

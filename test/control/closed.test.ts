@@ -61,7 +61,8 @@ describe('a replica that a member has held since before its admission', () => {
       world.get('b').setSeeds(['memory://a:1']);
       await world.get('b').bootstrap.retry();
       const b = await joinCluster(world.get('b'));
-      await world.runtime.sleep(30_000);
+      // The other member has been handed the replica, and cannot deny it while its host counts as silent.
+      await world.runtime.sleep(40_000);
       expect(b.control.state).to.equal('normal');
       expect(await world.get('a').find(idOf('printer'))).to.equal(undefined);
     }),

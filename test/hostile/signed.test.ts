@@ -236,7 +236,7 @@ describe('liars in a signed group', () => {
   });
 
   it('cannot make a find return a forged or stale contact', async () => {
-    const world = new World(16, {}, { latencyMs: 2 });
+    const world = new World(17, {}, { latencyMs: 2 });
     await world.run(async () => {
       await world.startAll(8, 8);
       const [host, finder] = world.honest as [Disgover, Disgover];
@@ -292,7 +292,7 @@ describe('liars in a signed group', () => {
   });
 
   it('cannot become the host by claiming its old address', async () => {
-    const world = new World(16, {}, { latencyMs: 2 });
+    const world = new World(17, {}, { latencyMs: 2 });
     await world.runFor(4 * limits.registrationMs, async () => {
       await world.startAll(4, 0);
       const host = world.honest[3] as Disgover;

@@ -737,7 +737,7 @@ describe('Disgover', () => {
           const { a, b } = await apart(nodes, { arbiter: (_incumbent, candidate) => candidate });
           a.add(b.contact);
           await nodes.runtime.sleep(2 * limits.idleMs);
-          await b.close();
+          await b.close({ timeoutMs: 0 });
           const transport = guarded(memory({ network: nodes.network, host: '10.0.0.1', port: 6742 }));
           const again = await nodes.start('b', [], { transport, data: 'new' });
           for (let times = 0; times < 3; times++) {

@@ -98,8 +98,24 @@ describe('decode', () => {
     );
   });
 
+  it('returns the values in the parts about joining, closing and take-overs', () => {
+    const partsOf = (each: object) => {
+      const { share, closing, announced, unsure, hasMore, takenOver, withdrewAll } = each as Partial<
+        Omit<FindNode, 'type'> & Omit<Nodes, 'type'>
+      >;
+      const leases = announced?.map(({ leaseMs }) => leaseMs);
+      return [share, closing, leases, unsure, hasMore, takenOver, withdrewAll];
+    };
+    fc.assert(
+      fc.property(message, (each) => {
+        expect(partsOf(decode(encode(each)))).to.deep.equal(partsOf(each));
+      }),
+      { numRuns: sized(200, 1_000) },
+    );
+  });
+
   it('decodes or refuses messages whose optional parts were changed', () => {
-    const change = fc.record({ fromEnd: fc.nat(60), byte: fc.oneof(fc.nat(11), fc.nat(255)) });
+    const change = fc.record({ fromEnd: fc.nat(60), byte: fc.oneof(fc.nat(15), fc.nat(255)) });
     fc.assert(
       fc.property(message, fc.array(change, { minLength: 1, maxLength: 3 }), (each, changes) => {
         const frame = Buffer.from(encode(each));

@@ -258,7 +258,7 @@ describe('claim', () => {
       expect([hung.length, isMine]).to.deep.equal([2, false]);
     }));
 
-  it('ends at a successor that only dials, when the better owner is back', () =>
+  it('stays with a successor that only dials, although the arbiter prefers the owner that is back', () =>
     world(
       byData,
       async (nodes) => {
@@ -270,7 +270,7 @@ describe('claim', () => {
         await nodes.runtime.sleep(20_000);
         heal();
         await nodes.runtime.sleep(30_000);
-        expect([second.isMine, first.lost.aborted, second.lost.aborted]).to.deep.equal([true, false, true]);
+        expect([second.isMine, first.lost.aborted, second.lost.aborted]).to.deep.equal([true, true, false]);
       },
       3,
     ));

@@ -85,8 +85,9 @@ describe('closing a node', () => {
           const closedAt = nodes.runtime.now();
           const closed = node.close();
           expect(isClosed(await fault), `after ${ms} ms: ${await fault}`).to.equal(true);
-          // The pause between two calls is a millisecond. What is being unregistered is told to its holders.
-          const mostMs = what === 'a withdrawal' ? 100 : 1;
+          // The pause between two calls is a millisecond. What is being unregistered is told to its holders,
+          // and a ping ends with its answer or its session.
+          const mostMs = what === 'a withdrawal' || what === 'a ping' ? 100 : 1;
           expect(nodes.runtime.now() - closedAt, `after ${ms} ms`).to.be.at.most(mostMs);
           await closed;
           expect(nodes.runtime.now() - closedAt, `after ${ms} ms`).to.be.at.most(100);

@@ -29,7 +29,7 @@ export class ActorNodes extends SimulatedNodes {
     this.byName.delete(name);
     if (how === 'killed') {
       this.network.crash(name);
-      void node.close({ withdraw: false });
+      void node.close({ withdraw: false, timeoutMs: 0 });
       this.#processes.delete(node);
       return () => {};
     }

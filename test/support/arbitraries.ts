@@ -5,7 +5,14 @@ import { type ContactId, contactIdOfBytes } from '../../src/base/id/contact-id.j
 import { type Key, keyOfBytes } from '../../src/base/id/key.js';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { ANY_AGE, MAX_STAMP, type Message, SILENCES } from '../../src/base/wire/messages.js';
+import {
+  ANY_AGE,
+  LEASE_UNIT_MS,
+  MAX_STAMP,
+  type Message,
+  SILENCES,
+  UNSURE,
+} from '../../src/base/wire/messages.js';
 
 const forbidden = ['__proto__', 'constructor', 'prototype'];
 
@@ -80,6 +87,15 @@ const flag = fc.constant(true);
 const maybe = <Value>(value: fc.Arbitrary<Value>) => fc.option(value, { nil: undefined });
 const stamp = fc.integer({ min: 1, max: MAX_STAMP });
 const origin = { stamp: fc.oneof(fc.constant(0), stamp), host: maybe(contactId) };
+const leaseMs = fc
+  .integer({ min: 1, max: limits.registrationMs / LEASE_UNIT_MS })
+  .map((units) => units * LEASE_UNIT_MS);
+const share = fc.record({
+  number: requestId,
+  wantsSettled: fc.boolean(),
+  ids: fc.array(contactId, { maxLength: 3 }),
+});
+const indexes = fc.array(fc.nat(limits.contactsInAnnounce - 1), { minLength: 1, maxLength: 4 });
 const question = fc.record({ host: maybe(contactId), isOutranked: fc.boolean() });
 const word = fc.record(
   { ...origin, isStarting: fc.boolean(), better: fc.record({ ...origin, contact: encodedContact }) },
@@ -90,15 +106,19 @@ const wanted = fc.record({
   waitMs: fc.nat(2 ** 16 - 1),
   alive: fc.boolean(),
 });
-const copy = fc.record({
-  ...origin,
-  ageMs: fc.nat(ANY_AGE),
-  isMerge: fc.boolean(),
-  silence: fc.constantFrom(...SILENCES),
-});
+const copy = fc.record(
+  {
+    ...origin,
+    ageMs: fc.nat(ANY_AGE),
+    isMerge: fc.boolean(),
+    silence: fc.constantFrom(...SILENCES),
+    leaseMs,
+  },
+  { requiredKeys: ['stamp', 'host', 'ageMs', 'isMerge', 'silence'] },
+);
 const stamped = fc
-  .tuple(encodedContact, maybe(stamp))
-  .map(([each, at]) => Object.assign(each, { stamp: at }));
+  .tuple(encodedContact, maybe(stamp), maybe(leaseMs))
+  .map(([each, at, ms]) => Object.assign(each, { stamp: at, leaseMs: ms }));
 const handedOver = fc.record({ contact: encodedContact, ttlSeconds: requestId, origin: fc.record(origin) });
 
 export const message: fc.Arbitrary<Message> = fc.oneof(
@@ -133,6 +153,8 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       handedOver: fc.array(handedOver, { minLength: 1, maxLength: 1 }),
       host: contactId,
       wanted,
+      share,
+      closing: fc.record({ withdrawsAll: fc.boolean() }),
     },
     { requiredKeys: ['type', 'requestId', 'target', 'announced', 'withdrawn'] },
   ),
@@ -146,7 +168,11 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       copy,
       waited: flag,
       deferred: flag,
-      declined: fc.array(fc.nat(limits.contactsInAnnounce - 1), { minLength: 1, maxLength: 4 }),
+      declined: indexes,
+      takenOver: indexes,
+      unsure: fc.constantFrom(...UNSURE),
+      hasMore: flag,
+      withdrewAll: flag,
     },
     { requiredKeys: ['type', 'requestId', 'contacts', 'conflicts'] },
   ),

@@ -141,6 +141,8 @@ export interface FindNodeFields {
   readonly handedOver?: readonly { readonly contact: Sendable; readonly ttlSeconds: number }[] | undefined;
   /** The host that is named for the one contact that is handed over. */
   readonly origin?: string | undefined;
+  /** Further parts, with greater tags. */
+  readonly parts?: readonly (readonly [tag: number, bytes: Uint8Array])[];
 }
 
 /** A contact that a host is said to announce: its id as text, and the first 16 bytes of its hash in hexadecimal. */
@@ -205,6 +207,7 @@ export const frames = {
         ...(fields.origin
           ? [[9, Buffer.concat([Buffer.alloc(6, 1), short(Buffer.from(fields.origin, 'base64'))])] as const]
           : []),
+        ...(fields.parts ?? []),
       ]),
     ]),
   pong: (requestId: number, contact?: Sendable, confirmed?: readonly boolean[]): Buffer =>

@@ -28,9 +28,18 @@ export function receiveParts(own: EncodedContact, given: Answering = {}): Parts 
   const { hosted = nothing, wordOn = () => ({}), passOn = nothing, findFor = unexpected } = given;
   const { throttle = nothing, refused = nothing, count = nothing, fault = unexpected } = given;
   return {
-    options: { k, replicas: k },
+    options: { k, replicas: k, runtime: { now: () => 0 } },
     self: { contact: own },
-    holder: { announced, withdrawn, exact, ready, isNew: false, isUnreached: no, isDeferred: no },
+    holder: {
+      announced,
+      withdrawn,
+      exact,
+      ready,
+      withdrawAll: unexpected,
+      isTakenOver: no,
+      isUnreached: no,
+      isDeferred: no,
+    },
     peers: { ready: nothing },
     tickBudget: { next: turn },
     routing: { closest, isTooFarToHold, isBeyond },
@@ -39,7 +48,16 @@ export function receiveParts(own: EncodedContact, given: Answering = {}): Parts 
     relayService: { hosts: { ping: passOn }, finds: { run: findFor } },
     reservations: { vote: unexpected },
     watchers: { add: unexpected, poll: unexpected },
-    handOver: { isAnnounced: no, sender: { joined: unexpected }, receiver: { take: unexpected } },
+    handOver: {
+      unsure: undefined,
+      isAnnounced: no,
+      fetchAhead: unexpected,
+      prepareAnswer: nothing,
+      settledAround: unexpected,
+      sender: { joined: unexpected },
+      shareSender: { onAsked: unexpected },
+      receiver: { take: unexpected },
+    },
     rateLimiter: { throttle },
     reports: { refused, count, fault },
   };

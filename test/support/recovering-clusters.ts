@@ -41,7 +41,7 @@ export class Recovering extends KeyedClusters {
 
   /** Ends processes without a word to the others. */
   async stop(names: string): Promise<void> {
-    for (const name of names) await this.get(name).close({ withdraw: false });
+    for (const name of names) await this.get(name).close({ withdraw: false, timeoutMs: 0 });
   }
 
   newKey(name: string): void {

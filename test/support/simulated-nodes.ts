@@ -72,7 +72,7 @@ export class SimulatedNodes {
 
   async close(): Promise<void> {
     // All end together: nobody is left to be told of what they have registered.
-    await Promise.all(this.all.map((node) => node.close({ withdraw: false })));
+    await Promise.all(this.all.map((node) => node.close({ withdraw: false, timeoutMs: 0 })));
   }
 
   /**

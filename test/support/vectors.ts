@@ -30,6 +30,7 @@ export function messageOf(vector: MessageVector): Message {
     announced,
     lifetimes,
     stamps,
+    leases,
     withdrawn,
     contacts,
     conflicts,
@@ -46,7 +47,7 @@ export function messageOf(vector: MessageVector): Message {
   return {
     ...rest,
     ...(contact !== undefined && { contact: EncodedContact.from(contact) }),
-    ...(announced !== undefined && { announced: announcedOf(announced, lifetimes, stamps) }),
+    ...(announced !== undefined && { announced: announcedOf(announced, lifetimes, stamps, leases) }),
     ...(withdrawn !== undefined && { withdrawn: listOf(withdrawn) }),
     ...(contacts !== undefined && { contacts: listOf(contacts) }),
     ...(conflicts !== undefined && { conflicts: listOf(conflicts) }),
@@ -67,10 +68,12 @@ export function vectorOf(message: Message): Json {
   const announced = message.type === 'findNode' ? message.announced : [];
   const lifetimes = announced.map(({ lifetimeSeconds = 0 }) => lifetimeSeconds);
   const stamps = announced.map(({ stamp = 0 }) => stamp);
+  const leases = announced.map(({ leaseMs = 0 }) => leaseMs);
   return {
     ...Object.fromEntries(fields.map(([field, value]) => [field, plain(field, value)])),
     ...(lifetimes.some((seconds) => seconds > 0) && { lifetimes }),
     ...(stamps.some((stamp) => stamp > 0) && { stamps }),
+    ...(leases.some((ms) => ms > 0) && { leases }),
   };
 }
 
@@ -88,12 +91,18 @@ function listOf(contacts: unknown): EncodedContact[] {
   return (contacts as unknown[]).map((contact) => EncodedContact.from(contact));
 }
 
-/** `lifetimes`: in seconds. In both lists, 0 stands for none. */
-function announcedOf(contacts: unknown, lifetimes: unknown = [], stamps: unknown = []): EncodedContact[] {
+/** `lifetimes`: in seconds. `leases`: in milliseconds. In all lists, 0 stands for none. */
+function announcedOf(
+  contacts: unknown,
+  lifetimes: unknown = [],
+  stamps: unknown = [],
+  leases: unknown = [],
+): EncodedContact[] {
   return listOf(contacts).map((contact, i) =>
     Object.assign(contact, {
       lifetimeSeconds: (lifetimes as number[])[i] || undefined,
       stamp: (stamps as number[])[i] || undefined,
+      leaseMs: (leases as number[])[i] || undefined,
     }),
   );
 }

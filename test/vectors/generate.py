@@ -141,22 +141,33 @@ def origin(value):
 
 def word(value):
     better = u8(1) + long(contact(value['better']['contact'])) + origin(value['better']) if 'better' in value else u8(0)
-    return origin(value) + u8(value['isStarting'] + 2 * value.get('isClaiming', False)) + better
+    flags = value['isStarting'] + 2 * value.get('isClaiming', False) + 4 * value.get('isOwner', False)
+    return origin(value) + u8(flags) + better
 
 
 def wanted(value):
     return u32(value['maxAgeMs']) + u16(value['waitMs']) + u8(value['alive'])
 
 
+def claim_lease(ms):
+    return u16((ms + 99) // 100)
+
+
 def copy(value):
-    return origin(value) + u32(value['ageMs']) + u8(value['isMerge']) + u8(('none', 'some', 'all').index(value['silence']))
+    facts = origin(value) + u32(value['ageMs']) + u8(value['isMerge']) + u8(('none', 'some', 'all').index(value['silence']))
+    return facts + (claim_lease(value['leaseMs']) if 'leaseMs' in value else b'')
 
 
 def id_list(values):
     return b''.join(short(id_bytes(value)) for value in values)
 
 
+def share(value):
+    return u32(value['number']) + u8(value['wantsSettled']) + id_list(value['ids'])
+
+
 VERDICTS = ('granted', 'taken', 'yield', 'retry', 'abstains')
+UNSURE = ('joining', 'closing', 'unconfirmed')
 MAGIC = b'DSGV'
 NONE = u8(0)
 
@@ -218,6 +229,14 @@ def frame(message, ending=NONE):
             tagged.append((11, b''.join(id_list([each['id']]) + u8(each['closer']) + u48(each['deadStamp']) for each in message['reserved'])))
         if message.get('watch'):
             tagged.append((12, b''))
+        if 'share' in message:
+            tagged.append((13, share(message['share'])))
+        if 'closing' in message:
+            tagged.append((14, u8(message['closing']['withdrawsAll'])))
+        leases = message.get('leases', [0] * len(message['announced']))
+        leases = leases + [each.get('origin', {}).get('leaseMs', 0) for each in message.get('handedOver', [])]
+        if any(leases):
+            tagged.append((15, b''.join(claim_lease(ms) for ms in leases)))
         if tagged:
             ending = parts(*tagged)
         return u8(0x11) + request_id + where + contacts16(message['announced']) + contacts16(message['withdrawn']) + ending
@@ -249,6 +268,14 @@ def frame(message, ending=NONE):
             flags.append((9, u32(message['lease'])))
         if message.get('isNew'):
             flags.append((10, b''))
+        if 'unsure' in message:
+            flags.append((11, u8(UNSURE.index(message['unsure']))))
+        if message.get('hasMore'):
+            flags.append((12, b''))
+        if 'takenOver' in message:
+            flags.append((13, b''.join(u16(index) for index in message['takenOver'])))
+        if message.get('withdrewAll'):
+            flags.append((14, b''))
         if flags:
             ending = parts(*flags)
         return u8(0x91) + request_id + exact + near + contacts16(message['conflicts']) + ending
@@ -556,6 +583,7 @@ WORD = {**ORIGIN, 'isStarting': False}
 OUTRANKED = {'stamp': 1767225500000, 'host': OTHER['id'], 'isStarting': False, 'better': {'contact': ACTOR, **ORIGIN}}
 WANTED = {'maxAgeMs': 30000, 'waitMs': 1000, 'alive': False}
 COPY = {**ORIGIN, 'ageMs': 12000, 'isMerge': False, 'silence': 'none'}
+SHARE = {'number': 2**32 - 2, 'wantsSettled': False, 'ids': []}
 
 
 def many(count):
@@ -646,6 +674,25 @@ def frames():
         ('PING that polls, and ends two watches', {**PING, 'poll': {'lease': 7, 'number': 8, 'ended': ['Zg==', 'Zm9v']}}),
         ('PONG with a notice', {'type': 'pong', 'requestId': 1, 'news': {'isLeased': True, 'changed': ['Zm9v']}}),
         ('PONG for an unknown lease', {'type': 'pong', 'requestId': 1, 'news': {'isLeased': False, 'changed': []}}),
+        ('FIND-NODE of a joining node that asks for its share', {**FIND, 'target': {'key': KEY}, 'isJoining': True, 'share': SHARE}),
+        ('FIND-NODE that asks for settled nodes', {**FIND, 'share': {**SHARE, 'wantsSettled': True}}),
+        ('FIND-NODE that asks for two ids ahead of its share', {**FIND, 'wanted': WANTED, 'share': {**SHARE, 'ids': ['Zg==', 'Zm9v']}}),
+        ('FIND-NODE of a closing node that hands over', {**FIND, 'closing': {'withdrawsAll': False}, 'handedOver': [
+            {'contact': ACTOR, 'ttlSeconds': 2400, 'origin': ORIGIN}]}),
+        ('FIND-NODE of a closing node that withdraws all', {**FIND, 'target': {'key': KEY}, 'closing': {'withdrawsAll': True}}),
+        ('FIND-NODE that announces with the longest claim lease, and without one', {**FIND, 'announced': [ACTOR, NODE], 'leases': [3600000, 0]}),
+        ('FIND-NODE that hands over a copy without a claim lease, and one with it', {**FIND, 'handedOver': [
+            {'contact': NODE, 'ttlSeconds': 7, 'origin': ORIGIN}, {'contact': ACTOR, 'ttlSeconds': 2400, 'origin': {**ORIGIN, 'leaseMs': 5000}}]}),
+        ('FIND-NODE with the claim leases of an announced and a handed over contact', {**FIND, 'announced': [OLD_ACTOR], 'leases': [2000], 'handedOver': [
+            {'contact': ACTOR, 'ttlSeconds': 2400, 'origin': {**ORIGIN, 'leaseMs': 5000}}]}),
+        ('NODES with a copy that has a claim lease', {**EXACT, 'copy': {**COPY, 'leaseMs': 5000}}),
+        ('NODES of a joining node, which is new for nodes of 0.4.0', {**NODES, 'isNew': True, 'unsure': 'joining'}),
+        ('NODES of a closing node', {**NODES, 'unsure': 'closing'}),
+        ('NODES with an unconfirmed copy', {**NODES, 'exact': {'contact': ACTOR, 'ttlSeconds': 0}, 'copy': {**COPY, 'ageMs': 2**32 - 1}, 'unsure': 'unconfirmed'}),
+        ('NODES that has more of a share', {**NODES, 'hasMore': True}),
+        ('NODES that calls two announced contacts taken over', {**NODES, 'takenOver': [0, 511]}),
+        ('NODES that has withdrawn all', {**NODES, 'withdrewAll': True}),
+        ('PONG of the owner of a claim', {**PONG, 'contact': ACTOR, 'word': {**WORD, 'isOwner': True}}),
     ]
     unknown = parts((0x7f, b''), (0xff, b'\x00\x01\x02'))
     full = parts(*[(0x40 + tag, bytes(256)) for tag in range(16)])
@@ -660,7 +707,18 @@ def frames():
         ('the secret alone', {'secret': secret}))]
     longer = [('a question', PING, 'question', {'isOutranked': True}, 2, short(b'') + u8(1)), ('a word', PONG, 'word', WORD, 2, word(WORD)),
               ('host', FIND, 'host', NODE['id'], 8, host(ORIGIN)), ('wanted', FIND, 'wanted', WANTED, 10, wanted(WANTED)),
-              ('copy', EXACT, 'copy', COPY, 4, copy(COPY))]
+              ('copy', EXACT, 'copy', COPY, 4, copy(COPY) + claim_lease(0)),
+              ('a copy with a claim lease', EXACT, 'copy', {**COPY, 'leaseMs': 5000}, 4, copy(COPY) + claim_lease(5000)),
+              ('closing', FIND, 'closing', {'withdrawsAll': True}, 14, u8(1)), ('unsure', NODES, 'unsure', 'closing', 11, u8(1)),
+              ('has more', NODES, 'hasMore', True, 12, b''), ('withdrew all', NODES, 'withdrewAll', True, 14, b'')]
+    announcing = {**FIND, 'announced': [ACTOR, NODE]}
+    lenient = [
+        ('a copy with one byte in place of its claim lease', {**EXACT, 'copy': COPY}, frame(EXACT, parts((4, copy(COPY) + u8(7))))),
+        ('a claim lease of more than an hour', {**EXACT, 'copy': {**COPY, 'leaseMs': 3600000}}, frame(EXACT, parts((4, copy(COPY) + u16(65535))))),
+        ('fewer claim leases than contacts', {**announcing, 'leases': [5000, 0]}, frame(announcing, parts((15, claim_lease(5000))))),
+        ('more claim leases than contacts', {**announcing, 'leases': [5000, 5000]}, frame(announcing, parts((15, claim_lease(5000) * 3)))),
+        ('an unknown reason to be unsure', {**NODES, 'unsure': 'joining'}, frame(NODES, parts((11, u8(3))))),
+    ]
     return {
         'both': [{'name': what, 'message': message, 'hex': frame(message).hex()} for what, message in messages],
         'extended': [{'name': f"{message['type']} with a part of an extension", 'message': message,
@@ -670,6 +728,7 @@ def frames():
         'withUnknownParts': [{'name': what, 'message': message, 'hex': frame(message, ending).hex(), 'unknownParts': count} for what, message, ending, count in with_parts]
         + [{'name': f'{what} with bytes behind its last field', 'message': {**message, field: value},
             'hex': frame(message, parts((tag, data + b'\x07\x07'))).hex(), 'unknownParts': 0} for what, message, field, value, tag, data in longer],
+        'decoded': [{'name': what, 'message': message, 'hex': data.hex()} for what, message, data in lenient],
     }
 
 
@@ -760,6 +819,15 @@ def bad_frames():
         ('FIND-NODE with wanted without its flag', frame(FIND, parts((10, wanted(WANTED)[:-1]))), 'BAD_FRAME', 'request', 2),
         ('NODES with a copy without its silence', frame(EXACT, parts((4, copy(COPY)[:-1]))), 'BAD_FRAME', 'reply', 2),
         ('NODES with half an index of a declined contact', frame(NODES, parts((7, u16(0) + u8(1)))), 'BAD_FRAME', 'reply', 2),
+        # The parts about joining, closing and owners
+        ('FIND-NODE with a share that ends in its number', frame(FIND, parts((13, share(SHARE)[:3]))), 'BAD_FRAME', 'request', 2),
+        ('FIND-NODE with a share without its flag', frame(FIND, parts((13, share(SHARE)[:-1]))), 'BAD_FRAME', 'request', 2),
+        ('FIND-NODE with a share whose id is cut', frame(FIND, parts((13, share({**SHARE, 'ids': ['Zm9v']})[:-1]))), 'BAD_FRAME', 'request', 2),
+        ('FIND-NODE with a share of an empty id', frame(FIND, parts((13, share(SHARE) + short(b'')))), 'BAD_ID', 'request', 2),
+        ('FIND-NODE with closing without its flag', frame(FIND, parts((14, b''))), 'BAD_FRAME', 'request', 2),
+        ('FIND-NODE with half a claim lease', frame({**FIND, 'announced': [ACTOR]}, parts((15, u8(50)))), 'BAD_FRAME', 'request', 2),
+        ('NODES that is unsure without a reason', frame(NODES, parts((11, b''))), 'BAD_FRAME', 'reply', 2),
+        ('NODES with half an index of a contact that is taken over', frame(NODES, parts((13, u16(0) + u8(1)))), 'BAD_FRAME', 'reply', 2),
     ]
     return [{'name': what, 'hex': data.hex(), 'code': code, 'of': of, **({} if request_id is None else {'requestId': request_id})}
             for what, data, code, of, request_id in cases]

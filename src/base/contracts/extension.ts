@@ -132,9 +132,10 @@ export interface ExtensionHost {
   judge(): void;
   /**
    * Reports a node as dead. It leaves the routing table, and finds omit the contacts that it hosted until a
-   * node answers at its address.
+   * node answers at its address. With `isSilent`, it may be running behind a partition. So it counts as a silent node
+   * for claims and misses, and claims of its ids wait for it as for any silent host.
    */
-  gone(contact: Contact): void;
+  gone(contact: Contact, options?: { readonly isSilent?: boolean }): void;
   /** Reports a node as alive, so that the routing table need not ping it. */
   answered(contact: Contact): void;
   /** Whether the application has recently passed the contact to `node.unreachable`. */

@@ -1,9 +1,11 @@
 // Reads and compares the addresses in a contact: those of its host and those of its relays.
 
 import type { TransportInfo } from '../contracts/transport.js';
-import { Refusal } from '../errors.js';
+import { orThrow, Refusal } from '../errors.js';
+import { binaryText, utf8 } from '../id/bytes.js';
 import { type ContactId, checkContactId } from '../id/contact-id.js';
 import { EncodedContact } from './contact-codec.js';
+import { canonicalJson } from './json.js';
 
 /** The id and the address of a relay, which forwards PINGs to a host that cannot be dialled. */
 export interface RelayAddress {
@@ -57,6 +59,20 @@ export function addressKey(address: TransportInfo): string {
 /** Whether two contacts have the same set of addresses. */
 export function haveSameAddresses(a: EncodedContact, b: EncodedContact): boolean {
   return a === b || placeOf(a) === placeOf(b);
+}
+
+/**
+ * A quick test of many contacts, which parses none. It is true only if a contact's `transport` is that of the node,
+ * or if it has none. If it is false, `haveSameAddresses` must decide.
+ */
+export function quickTestOfPlace(node: EncodedContact): (contact: EncodedContact) => boolean {
+  const name = '"transport":';
+  const field = binaryText(utf8(name + orThrow(canonicalJson(node.contact.transport ?? null))));
+  return ({ bytes }) => {
+    const text = binaryText(bytes);
+    const at = text.indexOf(name);
+    return text.startsWith(field, at) && !text.includes(name, at + 1);
+  };
 }
 
 /** A map key for all addresses of a contact. Empty if it has none. */

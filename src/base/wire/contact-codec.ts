@@ -89,6 +89,8 @@ export class EncodedContact {
   lifetimeSeconds: number | undefined;
   /** When the contact was registered; see `Origin`. It travels as `lifetimeSeconds` does. */
   stamp: number | undefined;
+  /** The lease of a claimed contact; see `Origin`. It travels in the same way. */
+  leaseMs: number | undefined;
 
   private constructor(bytes: Uint8Array, isShared = false) {
     this.bytes = bytes;

@@ -2,6 +2,7 @@
 // Refusal if a part is too short. It ignores further bytes, so that later versions can add fields.
 
 import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../id/contact-id.js';
+import { limits } from '../limits.js';
 import { ByteReader } from './byte-reader.js';
 import { ByteWriter } from './byte-writer.js';
 import type { EncodedContact } from './contact-codec.js';
@@ -9,6 +10,8 @@ import {
   ANY_AGE,
   type CopyFacts,
   type HostWord,
+  LEASE_BYTES,
+  LEASE_UNIT_MS,
   type Origin,
   type Question,
   SILENCES,
@@ -45,6 +48,15 @@ export function readStamp(reader: ByteReader): number {
   return reader.u16('stamp') * 2 ** 32 + reader.u32('stamp');
 }
 
+export function writeLease(to: ByteWriter, leaseMs: number): ByteWriter {
+  return to.u16(Math.ceil(leaseMs / LEASE_UNIT_MS));
+}
+
+/** 0 means no lease. None is longer than a contact may live. */
+export function readLease(reader: ByteReader): number | undefined {
+  return Math.min(reader.u16('lease') * LEASE_UNIT_MS, limits.registrationMs) || undefined;
+}
+
 export function writeHost(to: ByteWriter, host: ContactId | undefined): ByteWriter {
   return to.short(host === undefined ? NO_HOST : bytesOfContactId(host));
 }
@@ -76,21 +88,21 @@ export function readWanted(reader: ByteReader): Wanted {
 }
 
 export function writeFacts(to: ByteWriter, facts: CopyFacts): ByteWriter {
-  const { ageMs, isMerge, silence } = facts;
-  return writeOrigin(to, facts)
-    .u32(Math.min(ageMs, ANY_AGE))
-    .u8(Number(isMerge))
-    .u8(SILENCES.indexOf(silence));
+  const { ageMs, isMerge, silence, leaseMs } = facts;
+  writeOrigin(to, facts).u32(Math.min(ageMs, ANY_AGE)).u8(Number(isMerge)).u8(SILENCES.indexOf(silence));
+  return leaseMs === undefined ? to : writeLease(to, leaseMs);
 }
 
 export function readFacts(reader: ByteReader): CopyFacts {
-  return {
+  const facts = {
     stamp: readStamp(reader),
     host: readHost(reader),
     ageMs: reader.u32('age'),
     isMerge: reader.u8('merge') === 1,
     silence: SILENCES[reader.u8('silence')] ?? 'all',
   };
+  const leaseMs = reader.bytes.length - reader.at >= LEASE_BYTES ? readLease(reader) : undefined;
+  return leaseMs === undefined ? facts : { ...facts, leaseMs };
 }
 
 export function writeQuestion(to: ByteWriter, { host, isOutranked }: Question): ByteWriter {
@@ -102,14 +114,19 @@ export function readQuestion(reader: ByteReader): Question {
 }
 
 export function writeWord(to: ByteWriter, word: HostWord): ByteWriter {
-  const { isStarting, isClaiming, better } = word;
-  writeOrigin(to, word).u8(Number(isStarting) + (isClaiming ? 2 : 0));
+  const { isStarting, isClaiming, isOwner, better } = word;
+  writeOrigin(to, word).u8(Number(isStarting) + (isClaiming ? 2 : 0) + (isOwner ? 4 : 0));
   return better === undefined ? to.u8(0) : writeOrigin(to.u8(1).long(better.contact.bytes), better);
 }
 
 export function readWord(reader: ByteReader, readBetter: () => EncodedContact | undefined): HostWord {
   const [origin, flags] = [readOrigin(reader), reader.u8('flags')];
-  const word = { ...origin, isStarting: (flags & 1) > 0, ...((flags & 2) > 0 && { isClaiming: true }) };
+  const word = {
+    ...origin,
+    isStarting: (flags & 1) > 0,
+    ...((flags & 2) > 0 && { isClaiming: true }),
+    ...((flags & 4) > 0 && { isOwner: true }),
+  };
   const contact = readBetter();
   return contact === undefined ? word : { ...word, better: { contact, ...readOrigin(reader) } };
 }

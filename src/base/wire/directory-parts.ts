@@ -1,10 +1,11 @@
-// The bytes of the optional parts for `claim` and `watch`. A reader throws a Refusal if a part is too short.
+// The bytes of the optional parts for claims, watches and shares. A reader throws a Refusal if a part is too short.
 
 import { Refusal } from '../errors.js';
 import { bytesOfContactId, type ContactId } from '../id/contact-id.js';
 import { ByteReader } from './byte-reader.js';
 import type { ByteWriter } from './byte-writer.js';
 import { readAll, readHost, readStamp, writeStamp } from './copy-parts.js';
+import type { Share } from './messages.js';
 import { type News, type Poll, type Reserve, VERDICTS, type Vote } from './messages.js';
 
 export function writeReserved(to: ByteWriter, reserved: readonly Reserve[]): void {
@@ -49,6 +50,15 @@ export function writeNews(to: ByteWriter, { isLeased, changed }: News): void {
 export function readNews(bytes: Uint8Array): News {
   const reader = new ByteReader(bytes);
   return { isLeased: reader.u8('leased') === 1, changed: readIds(reader) };
+}
+
+export function writeShare(to: ByteWriter, { number, wantsSettled, ids }: Share): void {
+  writeIds(to.u32(number).u8(Number(wantsSettled)), ids);
+}
+
+export function readShare(bytes: Uint8Array): Share {
+  const reader = new ByteReader(bytes);
+  return { number: reader.u32('number'), wantsSettled: reader.u8('settled') === 1, ids: readIds(reader) };
 }
 
 function writeIds(to: ByteWriter, ids: readonly ContactId[]): void {

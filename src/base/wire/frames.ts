@@ -4,12 +4,16 @@ import { limits } from '../limits.js';
 import type { EncodedContact } from './contact-codec.js';
 import type { Nodes } from './messages.js';
 
-/** The lifetimes and stamps of this many contacts fit into the optional parts of a request. */
-export const ANNOUNCED_AT_ONCE = 400;
+/** The lifetimes and stamps of this many contacts fit into the optional parts of a request; with leases, fewer. */
+const ANNOUNCED_AT_ONCE = 400;
+const LEASED_AT_ONCE = 336;
 
 /** Splits contacts into batches that fit a frame. Their conflicts may not fit the reply: see `isFull`. */
-export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly EncodedContact[]> {
-  return batchesOf(limits.sweepFrameBytes, contacts, sizeOf, ANNOUNCED_AT_ONCE);
+export function* framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly EncodedContact[]> {
+  for (const batch of batchesOf(limits.sweepFrameBytes, contacts, sizeOf, ANNOUNCED_AT_ONCE)) {
+    if (batch.length <= LEASED_AT_ONCE || batch.every(({ leaseMs }) => leaseMs === undefined)) yield batch;
+    else yield* [batch.slice(0, LEASED_AT_ONCE), batch.slice(LEASED_AT_ONCE)];
+  }
 }
 
 /** Whether the reply may have had no room for some conflicts. */
@@ -19,7 +23,7 @@ export function isFull({ contacts, conflicts }: Pick<Nodes, 'contacts' | 'confli
   return conflicts.length >= limits.contactsInAnnounce || size > limits.frameBytes - 3 * limits.contactBytes;
 }
 
-/** Removes as many ids from the set as fit into the part of a poll or its answer, and returns them. */
+/** Removes as many ids from the set as fit into the part of a poll, of its answer, or of a share, and returns them. */
 export function idsInPart<Id extends string>(ids: Set<Id>): readonly Id[] {
   const [batch = []] = batchesOf(limits.partsBytes - limits.envelopeBytes, ids, ({ length }) => 1 + length);
   for (const id of batch) ids.delete(id);

@@ -1,6 +1,6 @@
 // `disgover register --claim`: a temporary node owns the id while the command runs.
 
-import { DisgoverError } from '../../base/errors.js';
+import { DisgoverError, detailOf } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { GivenContact } from '../../index.js';
 import type { Context } from '../context.js';
@@ -17,12 +17,13 @@ export function holdClaim(
 ): Promise<void> {
   const { output } = context;
   return askOnlyNetwork('--claim', flags, context, async (node, { signal, timeoutMs }) => {
-    const call = { signal, ttlMs, timeoutMs: timeoutMs + limits.claimDeadMs };
-    const { isMine, contact, lost } = await node.claim(given, call);
+    // The default deadline allows for a silent owner's lease.
+    const deadline = flags.timeout === undefined ? {} : { timeoutMs: timeoutMs + limits.claimDeadMs };
+    const { isMine, contact, lost } = await node.claim(given, { signal, ttlMs, ...deadline });
     const what = idText(contact.id);
     output.result(contact, isMine ? () => [`claimed ${what}, until this command ends`] : contactLines);
     if (!isMine) throw new DisgoverError('HOSTED_ELSEWHERE', `a living host has ${what}`);
     await Promise.race([aborted(signal), aborted(lost)]);
-    if (!signal.aborted) throw new DisgoverError('SUPERSEDED', `another host has taken ${what}`);
+    if (!signal.aborted) throw new DisgoverError('SUPERSEDED', `${what} is lost: ${detailOf(lost.reason)}`);
   });
 }

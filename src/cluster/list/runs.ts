@@ -212,7 +212,8 @@ export class Runs {
   #vacate(former: EncodedContact): void {
     const host = this.#parts.host();
     const place = placeOf(former);
-    host.gone(former.contact);
+    const member = this.#parts.known().get(former.id);
+    host.gone(former.contact, { isSilent: member?.state === 'dead' && placeOf(member.contact) === place });
     const successor = this.#living(this.#places.get(place) ?? former.id)?.contact;
     if (successor !== undefined && placeOf(successor) === place) host.answered(successor.contact);
   }

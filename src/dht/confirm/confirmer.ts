@@ -5,7 +5,7 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
 import { RateLimit } from '../../base/runtime/rate-limit.js';
 import type { Wanted } from '../../base/wire/messages.js';
-import { type Copy, type HostCopy, isYoung, type Word } from '../contacts/copy.js';
+import { type Copy, type HostCopy, hasOwnAddress, isYoung, type Word } from '../contacts/copy.js';
 import type { Values } from '../contacts/values.js';
 import type { HostChecks } from './host-checks.js';
 
@@ -16,7 +16,7 @@ export interface ConfirmerParts {
 }
 
 export interface Needs extends Wanted {
-  /** Whether a refused connection counts as a denial. Default: as silence. */
+  /** Whether a refused connection to the host itself counts as a denial. Default: as silence. */
   readonly dropsRefused?: boolean;
 }
 
@@ -65,7 +65,7 @@ export class Confirmer {
       else if (
         copy.status !== 'unconfirmed' &&
         word.type === 'silent' &&
-        !(word.isRefused && needs.dropsRefused)
+        !(word.isRefused && needs.dropsRefused && hasOwnAddress(copy.contact))
       )
         silent.push(copy);
       if (word.type !== 'confirmed' && word.type !== 'denied') unreached.push(copy);

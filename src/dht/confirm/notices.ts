@@ -4,11 +4,14 @@
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { type HostCopy, hostKeyOf } from '../contacts/copy.js';
+import type { Replicas } from '../contacts/replicas.js';
 import { times } from '../times.js';
 import type { HostChecks } from './host-checks.js';
 
 export interface NoticesParts {
   readonly alarms: Alarms;
+  readonly options: { readonly runtime: { now(): number } };
+  readonly contacts: { readonly replicas: Pick<Replicas, 'denied'> };
   readonly hostChecks: Pick<HostChecks, 'ask'>;
 }
 
@@ -26,6 +29,13 @@ export class Notices {
 
   get size(): number {
     return this.#running.size;
+  }
+
+  /** A later process has the key of the copy's host. So the copy ends unless that host still answers. */
+  async checkTwin(earlier: HostCopy): Promise<void> {
+    const { options, hostChecks, contacts } = this.#parts;
+    const askedAt = options.runtime.now();
+    if ((await hostChecks.ask(earlier)).type === 'silent') contacts.replicas.denied(earlier, askedAt);
   }
 
   async tell(loser: HostCopy, afterMs = 0): Promise<void> {

@@ -13,6 +13,14 @@ import { asMerge, type Copy, type HostCopy, hearsay, type Word } from '../contac
 
 type Arbiter = Pick<Arbitration, 'mayMerge' | 'merges' | 'keeps'>;
 
+/**
+ * Whether the answer is that of a node of 0.4.0 that has just started. Such a node fetches no share. If most holders
+ * are like it, the k closest nodes are asked, since former holders may still have the copy.
+ */
+export function isYoungRelease({ isNew, unsure }: Pick<Nodes, 'isNew' | 'unsure'>): boolean {
+  return isNew === true && unsure === undefined;
+}
+
 /** What to assume of the contact that the node `from` has answered with. */
 export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbiter: Arbiter): CopyFacts {
   const ageMs = haveSameAddresses(contact, from) ? 0 : limits.registrationMs;

@@ -10,9 +10,9 @@ const SILENCE_OF: Record<Silent, Silence> = { host: 'all', parts: 'some', winner
 
 /** The copy as it is sent in the answer to a request that arrived at `now`. */
 export function exactOf(copy: Copy, now: number): Exact {
-  const { contact, until, status, stamp, host, isMerge = false, silent } = copy;
+  const { contact, until, status, stamp, host, leaseMs, isMerge = false, silent } = copy;
   const silence = silent === undefined ? 'none' : SILENCE_OF[silent];
-  const facts = { stamp, host, ageMs: ageOf(copy, now), isMerge, silence };
+  const facts = { stamp, host, leaseMs, ageMs: ageOf(copy, now), isMerge, silence };
   const leftMs = Math.min(Math.max(0, until - now), limits.registrationMs);
   return { contact, ttlMs: status === 'unconfirmed' && !isMerge ? 0 : leftMs, facts };
 }
@@ -25,13 +25,22 @@ export function expiryOf(ttlSeconds: number, askedAt: number): number {
 /** The copy in the answer to a request that was sent at `askedAt`. */
 export function copyOfAnswer(
   { contact, ttlSeconds }: { readonly contact: EncodedContact; readonly ttlSeconds: number },
-  { ageMs, stamp, host, silence, isMerge }: CopyFacts,
+  { ageMs, stamp, host, leaseMs, silence, isMerge }: CopyFacts,
   askedAt: number,
 ): Copy {
   const until = expiryOf(ttlSeconds, askedAt);
   const some: Silent = isMerge ? 'parts' : 'winner';
   const silent = { none: undefined, some, all: 'host' as const }[silence];
-  const copy: Copy = { contact, until, status: 'confirmed', seenAt: askedAt - ageMs, stamp, host, silent };
+  const copy: Copy = {
+    contact,
+    until,
+    status: 'confirmed',
+    seenAt: askedAt - ageMs,
+    stamp,
+    host,
+    leaseMs,
+    silent,
+  };
   return isMerge ? asMerge(copy) : copy;
 }
 

@@ -6,20 +6,26 @@ import { placeOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 export class DeadHosts {
-  readonly #places = new LatestMap<string, true>(limits.deadHosts);
+  // Each with whether its host may be running behind a partition.
+  readonly #places = new LatestMap<string, boolean>(limits.deadHosts);
 
   get size(): number {
     return this.#places.size;
   }
 
-  add(node: EncodedContact): void {
+  add(node: EncodedContact, mayRun: boolean): void {
     const place = placeOf(node);
     // A contact without an address does not identify a host.
-    if (place !== '') this.#places.set(place, true);
+    if (place !== '') this.#places.set(place, mayRun);
   }
 
   delete(node: EncodedContact): void {
     if (this.#places.size > 0) this.#places.delete(placeOf(node));
+  }
+
+  /** Whether the contact's host counts as dead only because it is silent. Claims must judge it themselves. */
+  mayRun(contact: EncodedContact): boolean {
+    return this.#places.size > 0 && this.#places.get(placeOf(contact)) === true;
   }
 
   /** Whether the contact has the addresses of a dead host. */

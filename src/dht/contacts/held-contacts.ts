@@ -13,7 +13,7 @@ import { type HostCopy, isHostCopy } from './copy.js';
 import { Tombstones } from './tombstones.js';
 
 /** A copy in little memory. An `EncodedContact` takes twice as much, and twelve times when parsed. */
-interface Held extends Pick<Copy, 'until' | 'status' | 'seenAt' | 'stamp' | 'host'> {
+interface Held extends Pick<Copy, 'until' | 'status' | 'seenAt' | 'stamp' | 'host' | 'leaseMs'> {
   readonly bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
   readonly isMerge: boolean | undefined;
@@ -102,10 +102,10 @@ export class HeldContacts {
     for (let held = first; held !== undefined; held = held.next) kept.push(held.bytes);
     this.#count(first, -1);
     let next: Held | undefined;
-    for (const { contact, until, status, seenAt, stamp, host, isMerge } of copies.toReversed()) {
+    for (const { contact, until, status, seenAt, stamp, host, leaseMs, isMerge } of copies.toReversed()) {
       const bytes = kept.includes(contact.bytes) ? contact.bytes : keptCopyOf(contact.bytes);
       const { lifetimeSeconds } = contact;
-      next = { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, isMerge, distance, next };
+      next = { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge, distance, next };
     }
     this.#held.set(id, next as Held);
     this.#count(next, 1);
@@ -118,19 +118,22 @@ export class HeldContacts {
     if (this.#held.delete(id)) this.onChange(id);
   }
 
-  /** Removes the copies that `hasEnded` accepts. It sees only ids for which the cheaper `mayHaveEnded` does. */
+  /** Removes and returns the copies that `hasEnded` accepts. It sees only ids for which the cheaper `mayHaveEnded` does. */
   dropWhere(
     mayHaveEnded: (copy: Pick<Copy, 'until' | 'host'>) => boolean,
     hasEnded: (copy: Copy) => boolean = mayHaveEnded,
-  ): void {
+  ): readonly Copy[] {
+    const ended: Copy[] = [];
     // `forEach` allocates nothing; an iterator makes an array for each entry.
     this.#held.forEach((first, id) => {
       let held: Held | undefined = first;
       while (held !== undefined && !mayHaveEnded(held)) held = held.next;
       if (held === undefined) return;
-      const others = this.of(id).filter((copy) => !hasEnded(copy));
+      const others: Copy[] = [];
+      for (const copy of this.of(id)) (hasEnded(copy) ? ended : others).push(copy);
       this.set(id, others);
     });
+    return ended;
   }
 
   dropExpired(): void {
@@ -186,11 +189,11 @@ export class HeldContacts {
 
 /** No host can confirm a stored merge. This holder vouches for it itself, so it has no age. */
 function copyOf(
-  { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, isMerge }: Held,
+  { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge }: Held,
   now: number,
 ): Copy {
   const contact = EncodedContact.ofBytes(bytes);
   contact.lifetimeSeconds = lifetimeSeconds;
   if (isMerge) return { contact, until, status: 'confirmed', seenAt: now, stamp, isMerge };
-  return { contact, until, status, seenAt, stamp, host } as HostCopy;
+  return { contact, until, status, seenAt, stamp, host, leaseMs } as HostCopy;
 }

@@ -13,6 +13,7 @@ import type { HostCopy } from './copy.js';
 import type { DeadHosts } from './dead-hosts.js';
 import type { HeldContacts } from './held-contacts.js';
 import type { LocalRegistrations } from './local-registrations.js';
+import type { TakenOver } from './taken-over.js';
 import type { Values } from './values.js';
 
 export interface ContactsParts {
@@ -37,8 +38,8 @@ export interface ContactsParts {
     readonly triggers: { onRivalClaim(id: ContactId): void };
     readonly standing: { onRanked(id: ContactId, isConfirmed: boolean): void };
   };
-  /** Tells the host of a copy that it is outranked. */
-  readonly notices: { tell(loser: HostCopy, afterMs?: number): void };
+  /** `Notices` documents these. */
+  readonly notices: { tell(loser: HostCopy, afterMs?: number): void; checkTwin(earlier: HostCopy): void };
   readonly alarms?: { readonly isCatchingUp: boolean };
   readonly routing?: { isAmongClosest(key: Key, count: number): boolean };
 }
@@ -48,5 +49,6 @@ export interface ContactStores {
   readonly held: HeldContacts;
   readonly cache: ContactCache;
   readonly deadHosts: DeadHosts;
+  readonly takenOver: TakenOver;
   readonly values: Values;
 }

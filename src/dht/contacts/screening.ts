@@ -9,7 +9,7 @@ import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Circumstances } from './admission.js';
 import { reportConflict } from './conflict.js';
-import { asUnconfirmed, type Copy, lifetimeMsOf } from './copy.js';
+import { asConfirmed, asUnconfirmed, type Copy, hearsay, lifetimeMsOf } from './copy.js';
 import type { ContactStores, ContactsParts } from './parts.js';
 
 /** `known` counts only if this node has no version of the id. */
@@ -52,21 +52,24 @@ export class Screening {
     return verdict instanceof Refusal ? verdict : undefined;
   }
 
-  /** How stale the copy is, judged by dead hosts and extensions. `undefined` if they have no objection. */
-  staleness({ contact, isMerge }: Pick<Copy, 'contact' | 'isMerge'>): Staleness | undefined {
+  /** How stale the copy is, judged by take-overs, dead hosts and extensions. `undefined` if none objects. */
+  staleness(copy: Copy): Staleness | undefined {
     const { extensions, arbitration, self } = this.#parts;
-    if (isMerge) return undefined;
-    if (this.#stores.deadHosts.hasHostOf(contact)) return 'ended';
+    const { deadHosts, takenOver } = this.#stores;
+    const { contact } = copy;
+    if (copy.isMerge) return undefined;
+    if (deadHosts.hasHostOf(contact) || takenOver.find(copy) !== undefined) return 'ended';
     const staleness = extensions?.isEmpty === false ? extensions.vet(contact) : undefined;
     if (staleness === undefined || arbitration.isPart(contact)) return undefined;
     if (staleness === 'ended' || !haveSameAddresses(contact, self.contact)) return staleness;
     return this.#stores.registrations.own(contact.id)?.equals(contact) ? undefined : 'ended';
   }
 
-  /** Leaves out the copies that have ended for an extension. Its own contact of the id takes their place. */
+  /** Leaves out the copies that have ended. An extension's own contact of the id takes their place. */
   vetted(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
     const { extensions, arbitration, options } = this.#parts;
-    if (extensions?.isEmpty !== false && this.#stores.deadHosts.size === 0) return copies;
+    const { deadHosts, takenOver } = this.#stores;
+    if (extensions?.isEmpty !== false && deadHosts.size + takenOver.size === 0) return copies;
     const now = options.runtime.now();
     const isListed = ({ contact, host, until }: Copy) =>
       host &&
@@ -79,7 +82,8 @@ export class Screening {
     });
     const contact = vetted.length < copies.length ? extensions?.find(id) : undefined;
     if (contact === undefined || vetted.some((copy) => copy.contact.equals(contact))) return vetted;
-    return [...vetted, { contact, until: now + limits.cacheMs, status: 'confirmed', seenAt: now, stamp: 0 }];
+    const listed = asConfirmed(hearsay(contact, now + limits.cacheMs), now);
+    return takenOver.find(listed) === undefined ? [...vetted, listed] : vetted;
   }
 
   /** The version that shows the owner of an id. It does so even if it has ended. */

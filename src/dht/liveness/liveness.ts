@@ -1,4 +1,4 @@
-// What this node's requests have shown about other nodes: one record for each, which only `Dispatcher` writes.
+// What this node's requests have shown about other nodes: one record for each.
 //
 // A node is *silent* from a request that it leaves unanswered until its next answer. It may be running behind a
 // partition. A node that refuses the connection or says goodbye is *gone*. Lookups skip both, so finds and claims
@@ -14,10 +14,22 @@ import { wasNotDialled } from '../../net/session/dial-policy.js';
 import { times } from '../times.js';
 
 interface Silence {
-  readonly node: EncodedContact;
-  /** In the past for a node that we have only heard of, since a liar may have made it up. */
-  readonly until: number;
+  readonly since: number;
+  /** When the last request has failed. */
+  readonly at: number;
+  /** Whether the routing table had the node. A liar may have made up any other. */
+  readonly isKnown: boolean;
 }
+
+interface NodeRecord {
+  node: EncodedContact;
+  /** When the last request that the node has answered was sent. */
+  reachedAt: number;
+  state: 'answers' | 'gone' | Silence;
+}
+
+/** A node that no request has tested for this long may have been back meanwhile. */
+const UNTESTED_MS = 2 * times.silentNodeMs;
 
 /** A time in which nodes have failed, and none has answered. */
 export interface Outage {
@@ -46,7 +58,8 @@ export function isSilence(error: DisgoverError): boolean {
 
 export class Liveness {
   readonly #runtime: Pick<Runtime, 'now'>;
-  readonly #records = new LatestMap<ContactId, Silence>(limits.silentHosts);
+  // Only nodes that have been silent or that `follow` has named, so that other answers cost no memory.
+  readonly #records = new LatestMap<ContactId, NodeRecord>(limits.silentHosts);
   // The nodes that have failed since the last answer of any node. Bounded by OUTAGE_NODES.
   #outage: { readonly since: number; readonly ids: Set<ContactId> } | undefined;
 
@@ -54,13 +67,23 @@ export class Liveness {
     this.#runtime = runtime;
   }
 
+  /** The number of silent nodes. */
   get size(): number {
-    return this.#records.size;
+    return [...this.#records.values()].filter(({ state }) => typeof state === 'object').length;
+  }
+
+  /** Records the answers of the node from now on. */
+  follow(node: EncodedContact): void {
+    if (!this.#records.has(node.id)) this.#add(node, 'answers');
   }
 
   /** A request has been answered; by `node`, if it was sent to one. Returns the outage that this ends. */
-  answered(node: EncodedContact | undefined): Outage | undefined {
-    if (node !== undefined) this.#records.delete(node.id);
+  answered(node: EncodedContact | undefined, askedAt: number): Outage | undefined {
+    const record = node && this.#records.get(node.id);
+    if (record !== undefined) {
+      record.reachedAt = Math.max(record.reachedAt, askedAt);
+      record.state = 'answers';
+    }
     const outage = this.#outage;
     this.#outage = undefined;
     return outage && { ms: this.#runtime.now() - outage.since, nodes: outage.ids.size };
@@ -69,24 +92,65 @@ export class Liveness {
   /** `isKnown`: the node is in the routing table. */
   failed(node: EncodedContact, error: DisgoverError, isKnown: boolean): void {
     const now = this.#runtime.now();
-    const until = isKnown ? now + times.silentNodeMs : (this.#records.get(node.id)?.until ?? now);
-    if (isSilence(error)) this.#records.set(node.id, { node, until });
-    else this.gone(node);
+    const last = this.#silenceOf(node);
+    const before = last !== undefined && now - last.at < UNTESTED_MS ? last : undefined;
+    if (!isSilence(error)) this.gone(node);
+    else
+      this.#add(node, { since: before?.since ?? now, at: now, isKnown: isKnown || before?.isKnown === true });
     if (wasNotDialled(error)) return;
     this.#outage ??= { since: now, ids: new Set() };
     if (this.#outage.ids.size < OUTAGE_NODES) this.#outage.ids.add(node.id);
   }
 
-  gone({ id }: EncodedContact): void {
-    this.#records.delete(id);
+  /** Other nodes have found a node of the routing table silent. */
+  reportedSilent(node: EncodedContact): void {
+    const now = this.#runtime.now();
+    this.#add(node, { since: now, at: now, isKnown: true });
   }
 
-  /** The silent nodes that count for a lookup whose replies have named these nodes. `isOfAnyAge`: all count. */
-  silent(named: readonly EncodedContact[] = [], isOfAnyAge = false): readonly EncodedContact[] {
-    const now = this.#runtime.now();
-    const ids = new Set(this.#records.size === 0 ? [] : named.map(({ id }) => id));
-    return [...this.#records.values()].flatMap(({ node, until }) =>
-      isOfAnyAge || now < until || ids.has(node.id) ? node : [],
-    );
+  gone({ id }: EncodedContact): void {
+    const record = this.#records.get(id);
+    if (record !== undefined) record.state = 'gone';
+  }
+
+  isGone({ id }: EncodedContact): boolean {
+    return this.#records.get(id)?.state === 'gone';
+  }
+
+  /** The time from which on a followed node is known to have been reachable. */
+  reachedAt({ id }: EncodedContact): number {
+    return this.#records.get(id)?.reachedAt ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** Whether, at that time, the node had been silent for so long that it no longer counted. */
+  isWrittenOff(node: EncodedContact, at = this.#runtime.now()): boolean {
+    const silence = this.#silenceOf(node);
+    return silence !== undefined && at - silence.since >= times.silentNodeMs;
+  }
+
+  /** The silent nodes that still count: those of the routing table, and those that replies have `named`. */
+  silent(named: readonly EncodedContact[] = []): readonly EncodedContact[] {
+    const counting: EncodedContact[] = [];
+    let ids: ReadonlySet<ContactId> | undefined;
+    for (const { node, state } of this.#records.values()) {
+      if (typeof state !== 'object' || this.isWrittenOff(node)) continue;
+      ids ??= new Set(named.map(({ id }) => id));
+      if (state.isKnown || ids.has(node.id)) counting.push(node);
+    }
+    return counting;
+  }
+
+  /** All silent nodes, however long they have been silent. */
+  everSilent(): readonly EncodedContact[] {
+    return [...this.#records.values()].flatMap(({ node, state }) => (typeof state === 'object' ? node : []));
+  }
+
+  #silenceOf({ id }: EncodedContact): Silence | undefined {
+    const state = this.#records.get(id)?.state;
+    return typeof state === 'object' ? state : undefined;
+  }
+
+  #add(node: EncodedContact, state: NodeRecord['state']): void {
+    this.#records.set(node.id, { node, reachedAt: this.reachedAt(node), state });
   }
 }

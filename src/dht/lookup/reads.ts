@@ -5,6 +5,7 @@ import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import type { Wanted } from '../../base/wire/messages.js';
 import type { QueryStep } from './run-lookup.js';
+import type { Repetition } from './verdict.js';
 
 export type AnsweredStep = Extract<QueryStep, { type: 'answered' }>;
 
@@ -12,6 +13,8 @@ export interface ReadOptions extends Omit<FindOptions, 'signal'> {
   readonly signal?: Abortable | undefined;
   /** Whether nodes with other transports may be asked to search for us. Default true. */
   readonly onBehalf?: boolean;
+  /** Whether a silent host's copy counts even if few holders have it, or if its host has never confirmed it. */
+  readonly keepsSilent?: boolean;
   /** If given, each node is asked for a notice of the next change. The search goes on until it returns true. */
   readonly onAnswer?: ((step: AnsweredStep) => boolean) | undefined;
 }
@@ -28,7 +31,7 @@ export const reads = {
   /** A set from this node and three other holders, since some of those may be new, too. */
   wholeSet: { agree: 4 },
   /** The owner, for a claim. Two holders wait for a silent host at once, and not one after the other. */
-  owner: { fresh: true, agree: 2 },
+  owner: { fresh: true, agree: 2, keepsSilent: true },
 } as const satisfies Record<string, ReadOptions>;
 
 /** A read with its defaults filled in. */
@@ -40,11 +43,21 @@ export interface Read extends Pick<ReadOptions, 'onAnswer'> {
   readonly agree: number;
   readonly paths: number;
   readonly onBehalf: boolean;
+  readonly keepsSilent: boolean;
   /** Whether to ask the k closest nodes, and not only the holders. */
   readonly isWide: boolean;
+  readonly hasSeenReplaced?: boolean;
+}
+
+/** The read for another search; see `Verdict`. */
+export function readAgain(read: Read, how: Repetition): Read {
+  if (how === 'later') return read;
+  if (how === 'replaced') return { ...read, hasSeenReplaced: true };
+  const confirming = { ...read, wanted: { ...read.wanted, maxAgeMs: 0 } };
+  return how === 'wide' ? { ...confirming, isWide: true, fresh: true, onAnswer: undefined } : confirming;
 }
 
 /** Equal for reads that may share a search. */
-export function keyOfRead({ wanted, fresh, agree, paths, onBehalf, onAnswer }: Read): string {
-  return `${wanted.maxAgeMs} ${wanted.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${!onAnswer}`;
+export function keyOfRead({ wanted, fresh, agree, paths, onBehalf, keepsSilent, onAnswer }: Read): string {
+  return `${wanted.maxAgeMs} ${wanted.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${keepsSilent} ${!onAnswer}`;
 }

@@ -2,7 +2,8 @@
 //
 // Invariant: the result of a find is this function of the collected answers. Nothing else fails or repeats a find.
 // A confirmed contact is always a result. Anything less needs the word of most holders: a miss, the contact of a
-// silent host, and a result for which the time was too short.
+// silent host, and a result for which the time was too short. If most holders are silent, one of them is enough on
+// the larger side of a partition. A miss also needs holders that would have the copy.
 
 import type { Copy } from '../contacts/copy.js';
 
@@ -21,9 +22,13 @@ export interface Holders {
   readonly count: number;
   /** They are silent, or have not answered in time. */
   readonly unheard: number;
+  /** They have left during the search. Their successors may have answered before they got the copy. */
+  readonly replaced: number;
   /** They have the copy of a silent host. */
   readonly withSilentCopy: number;
-  /** They have denied the id just after their start, so former holders may still have it. */
+  /** They have denied the id while they were joining or closing. */
+  readonly changing: number;
+  /** They have denied the id, and are young nodes of 0.4.0. Former holders may still have it. */
   readonly young: number;
 }
 
@@ -38,6 +43,10 @@ export interface Collected {
   readonly awaitsBridge: boolean;
   /** A holder's best copy has turned out to be ended. That holder may have the copies of other hosts. */
   readonly hasDropped: boolean;
+  /** A holder has been handed a copy whose host is silent. */
+  readonly hasUnconfirmed: boolean;
+  /** Whether most of the k closest nodes answer, once they have been asked. */
+  readonly hasQuorum?: boolean;
   /** This node is the only one of its group, and the application expects that. */
   readonly isAlone: boolean;
 }
@@ -49,6 +58,11 @@ export interface Asking {
   readonly isConfirming: boolean;
   /** Whether the k closest nodes have already been asked. */
   readonly isWide: boolean;
+  /** Whether the search has already been repeated because holders have left. */
+  readonly hasSeenReplaced: boolean;
+  /** Whether there are more nodes to ask than the holders. */
+  readonly mayAskQuorum: boolean;
+  /** Whether the time is enough for another search. */
   readonly hasTime: boolean;
 }
 
@@ -57,14 +71,36 @@ export type Verdict =
   | { readonly type: 'absent' }
   /** Without `why`, the lookup's own error says it. */
   | { readonly type: 'unknown'; readonly why?: string }
-  /** `confirming`: holders must confirm each copy. `wide`: the k closest nodes are asked, too. */
-  | { readonly type: 'again'; readonly how: 'confirming' | 'wide' };
+  | { readonly type: 'askQuorum' }
+  | { readonly type: 'again'; readonly how: Repetition };
+
+/**
+ * - `confirming`: holders must confirm each copy.
+ * - `wide`: the k closest nodes are asked.
+ * - `replaced`: the same search, at the successors of holders that have left.
+ * - `later`: the same search, after a pause.
+ */
+export type Repetition = 'confirming' | 'wide' | 'replaced' | 'later';
 
 export function verdictOf(collected: Collected, asking: Asking): Verdict {
   const { value } = collected;
   const doubt = doubtOf(collected, asking);
   if (doubt !== undefined) return doubt;
   if (value !== undefined && !(value.silent === 'host' && asking.alive)) return { type: 'found', value };
+  if (collected.hasUnconfirmed && !asking.alive)
+    return { type: 'unknown', why: 'a new holder has its contact, and its host does not answer' };
+  const areChanging = ({ changing, count, unheard }: Holders) => changing > (count - unheard) / 2;
+  if (!collected.isAlone && collected.holders().some(areChanging))
+    return asking.hasTime
+      ? { type: 'again', how: 'later' }
+      : { type: 'unknown', why: 'its holders are joining or closing' };
+  // Only once, since a liar can name any number of nodes that turn out to be gone.
+  const areReplaced = ({ replaced, changing, withSilentCopy, count, unheard }: Holders) =>
+    replaced > 0 && (replaced + changing > (count - unheard) / 2 || withSilentCopy > 0);
+  if (!asking.hasSeenReplaced && collected.holders().some(areReplaced))
+    return asking.hasTime
+      ? { type: 'again', how: 'replaced' }
+      : { type: 'unknown', why: 'its holders have left' };
   if (!asking.hasTime) return { type: 'absent' };
   if (collected.hasDropped && !asking.isConfirming) return { type: 'again', how: 'confirming' };
   const areYoung = ({ young, count, unheard }: Holders) => young > (count - unheard) / 2;
@@ -72,8 +108,8 @@ export function verdictOf(collected: Collected, asking: Asking): Verdict {
   return { type: 'absent' };
 }
 
-/** The verdict `unknown` if the search has heard too little for its value. */
-function doubtOf(collected: Collected, { alive }: Asking): Verdict | undefined {
+/** A verdict if the search has heard too little for its value. */
+function doubtOf(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict | undefined {
   const { value, ending, isSet, hasDropped, isAlone } = collected;
   const isCut = ending !== 'complete' && ending !== 'outOfRequests';
   if (value === undefined) {
@@ -92,6 +128,11 @@ function doubtOf(collected: Collected, { alive }: Asking): Verdict | undefined {
   const isMiss = value === undefined && !alive;
   const areUnheard = ({ count, unheard, withSilentCopy }: Holders) =>
     unheard > 0 && unheard + (isMiss ? withSilentCopy : 0) > count / 2;
-  if (!collected.holders().some(areUnheard)) return undefined;
-  return { type: 'unknown', why: 'most of the closest nodes do not answer' };
+  const unheard = collected.holders().filter(areUnheard);
+  if (unheard.length === 0) return undefined;
+  const hasWord = (holders: Holders) =>
+    holders.unheard < holders.count && !(isMiss && holders.withSilentCopy > 0);
+  const hasQuorum = mayAskQuorum && !isCut && unheard.every(hasWord) && collected.hasQuorum;
+  if (hasQuorum === undefined) return { type: 'askQuorum' };
+  return hasQuorum ? undefined : { type: 'unknown', why: 'most of the closest nodes do not answer' };
 }

@@ -31,6 +31,8 @@ interface Shutdown {
   readonly registered: Map<ContactId, EncodedContact>;
   readonly withdrawalOf: (registered: EncodedContact) => EncodedContact | undefined;
   hasAck: boolean;
+  /** Called for each withdrawal that a holder has acknowledged. */
+  readonly onProgress: () => void;
   readonly end: () => void;
 }
 
@@ -153,13 +155,14 @@ export class Announcer {
   withdrawAll(
     registered: Shutdown['registered'],
     withdrawalOf: Shutdown['withdrawalOf'],
+    onProgress = () => {},
   ): Promise<void> | undefined {
     if (!this.#parts.publisher.hasNodes() || registered.size + this.#withdrawals.size === 0)
       return void this.close();
     this.#stopTimers();
     this.#queue.abortAllBut(this.#withdrawals);
     return new Promise((end) => {
-      this.#shutdown = { registered, withdrawalOf, hasAck: false, end };
+      this.#shutdown = { registered, withdrawalOf, hasAck: false, onProgress, end };
       this.#queue.add(registered.keys());
     });
   }
@@ -221,6 +224,7 @@ export class Announcer {
     const { registered, end } = this.#shutdown;
     registered.delete(id);
     this.#shutdown.hasAck ||= ackLevel !== 'none';
+    if (ackLevel !== 'none') this.#shutdown.onProgress();
     if (!this.#shutdown.hasAck || registered.size + this.#withdrawals.size === 0) end();
   }
 }

@@ -19,6 +19,7 @@ const ADMITTED_ID_BYTES = 24;
 const MISPLACED_OPTIONS = [
   ['ttl', 'pass it as an option, in milliseconds: register(contact, { ttlMs })'],
   ['ttlMs', 'pass it as an option: register(contact, { ttlMs })'],
+  ['leaseMs', 'pass it as an option: claim(contact, { leaseMs })'],
   ['check', 'only an agent runs checks: register(contact, { check }) of AgentClient'],
   ['standby', 'only an agent keeps standbys: register(contact, { standby }) of AgentClient'],
 ] as const;

@@ -1,3 +1,4 @@
+import type { FaultCode } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HostCopy } from '../contacts/copy.js';
@@ -11,6 +12,11 @@ export interface RegistrarParts extends NodeParts {
   readonly notices: { tell(rival: HostCopy): void };
   readonly claims?: {
     isClaiming(id: ContactId): boolean;
-    readonly ownerships: { votersOf(id: ContactId): readonly EncodedContact[] | undefined };
+    readonly ownerships: {
+      has(id: ContactId): boolean;
+      holdersOf(id: ContactId): readonly EncodedContact[] | undefined;
+      onAcked(sent: readonly EncodedContact[]): void;
+      onRejected(id: ContactId, code: FaultCode): void;
+    };
   };
 }

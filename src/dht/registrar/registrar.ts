@@ -8,6 +8,7 @@ import type { RegisterOptions } from '../../base/call-options.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import type { Patience } from '../../base/runtime/patience.js';
 import { isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Question } from '../../base/wire/messages.js';
@@ -19,7 +20,7 @@ import { times } from '../times.js';
 import { Announcer } from './announcer.js';
 import { type CallParts, CallQueue } from './calls/call.js';
 import { Overlaps } from './calls/overlaps.js';
-import { RegisterCall } from './calls/register-call.js';
+import { RegisterCall, type Terms } from './calls/register-call.js';
 import { UnregisterCall } from './calls/unregister-call.js';
 import { ContactBuilder } from './contact-builder.js';
 import type { RegistrarParts } from './parts.js';
@@ -28,9 +29,6 @@ import { RelayedEntities } from './relayed-entities.js';
 import { RepublishTriggers } from './republish-triggers.js';
 import { Standing } from './standing.js';
 import { ExactVersions } from './versions.js';
-
-/** How long a closing node may take to withdraw its registrations. */
-const WITHDRAW_MS = 1_500;
 
 export class Registrar {
   readonly versions: ExactVersions;
@@ -68,8 +66,8 @@ export class Registrar {
   }
 
   /** Resolves to the current contact of the id. @throws as `Disgover.register`. */
-  register(contact: unknown, options: RegisterOptions, afterStamp?: number): Promise<Contact> {
-    return this.#parts.calls.start(new RegisterCall(this.#parts, contact, options, afterStamp));
+  register(contact: unknown, options: RegisterOptions, terms?: Terms): Promise<Contact> {
+    return this.#parts.calls.start(new RegisterCall(this.#parts, contact, options, terms));
   }
 
   /** Validates and encodes the argument of `register`. @throws as `ContactBuilder.read`. */
@@ -86,14 +84,24 @@ export class Registrar {
    * Ends all registrations; later calls reject with `ERR_CLOSED`. With `notifiesHolders`, it also sends the
    * withdrawals. Returns `undefined` if there is nothing to send. The promise never rejects.
    */
-  withdrawAll(notifiesHolders: boolean): Promise<void> | undefined {
-    const { contacts, alarms } = this.#node;
+  withdrawAll(notifiesHolders: boolean, patience: Patience): Promise<void> | undefined {
+    const { contacts } = this.#node;
     const { calls, announcer, builder } = this.#parts;
     calls.closedBy = new DisgoverError('CLOSED', 'the node is closed');
     const registered = contacts.releaseAll();
     if (!notifiesHolders) registered.clear();
-    const sent = announcer.withdrawAll(registered, (own) => builder.withdrawalOf(own));
-    return sent && Promise.race([sent, alarms.sleep(WITHDRAW_MS)]);
+    else this.#publisher.withdrawsAll = true;
+    const sent = announcer.withdrawAll(
+      registered,
+      (own) => builder.withdrawalOf(own),
+      () => patience.onProgress(),
+    );
+    return sent && patience.waitFor(sent);
+  }
+
+  /** The nodes through which others reach this one, if it only dials. */
+  get relays(): readonly EncodedContact[] {
+    return this.#parts.relays.connected;
   }
 
   /** A node has entered the routing table. */
@@ -118,6 +126,7 @@ export class Registrar {
       host: self.contact.id,
       isStarting,
       isClaiming: claims?.isClaiming(id),
+      isOwner: claims?.ownerships.has(id),
       better,
     };
     return contact === undefined ? { word } : { contact, word };

@@ -7,15 +7,11 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { ANNOUNCED_AT_ONCE, batchesOf } from '../../base/wire/frames.js';
+import { framesOf } from '../../base/wire/frames.js';
 import { copyOfJson, isSameJson } from '../../base/wire/json.js';
-import { LIFETIME_BYTES, STAMP_BYTES } from '../../base/wire/messages.js';
 import type { Relays } from '../relay/relays.js';
 import type { ContactBuilder } from './contact-builder.js';
 import type { RegistrarParts } from './parts.js';
-
-/** The bytes that a frame adds to each contact: its length, its lifetime and its stamp. */
-const ADDED_BYTES = 2 + LIFETIME_BYTES + STAMP_BYTES;
 
 export class RelayedEntities {
   readonly #parts: RegistrarParts;
@@ -83,8 +79,7 @@ export class RelayedEntities {
       const renewed = this.#builder.fill(copyOfJson(fields), current);
       const winner = arbitration.decide(own, renewed);
       if (winner.equals(own) || !isSameJson(winner.contact.transport, this.#relays.addresses)) continue;
-      // The new version keeps its place in the order of registration.
-      contacts.register(renewed).stamp = own.stamp;
+      contacts.register(renewed, { keepsStamp: true });
       return;
     }
     // The arbiter has no versions, or a newer one would outrank the rival. So only the addresses change.
@@ -98,9 +93,7 @@ export class RelayedEntities {
    * keeps.
    */
   batches(): Iterable<readonly EncodedContact[]> {
-    const bytesOf = ({ bytes }: EncodedContact) => bytes.length + ADDED_BYTES;
-    const maxBytes = limits.frameBytes - limits.envelopeBytes;
-    return batchesOf(maxBytes, this.#contacts(), bytesOf, ANNOUNCED_AT_ONCE);
+    return framesOf(this.#contacts());
   }
 
   *#contacts(): Iterable<EncodedContact> {

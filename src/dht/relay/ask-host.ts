@@ -7,7 +7,7 @@ import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { addressesOf, type RelayAddress, relaysOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Question } from '../../base/wire/messages.js';
-import type { RpcClient } from '../../net/rpc/client.js';
+import type { RequestOptions, RpcClient } from '../../net/rpc/client.js';
 import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
@@ -45,16 +45,17 @@ export function askHost<Result>(
       return read(contactIn(pong, asked), peer);
     });
   }
-  return askRelays(asked, parts, signal).then(({ contact }) => read(contact));
+  return askRelays(asked, parts, { signal }).then(({ contact }) => read(contact));
 }
 
 /** The first answer of the host that a relay passes on. It is empty if none does. @throws as `askHost`. */
 export async function askRelays(
   asked: EncodedContact,
   parts: AskingParts,
-  signal: Abortable | undefined,
+  options: RequestOptions,
   question?: Question,
 ): Promise<HostAnswer> {
+  const { signal } = options;
   let isAnswered = false;
   let last: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can dial');
   const passed = withResolvers<HostAnswer>();
@@ -71,7 +72,7 @@ export async function askRelays(
   };
   const asks: Promise<void>[] = [];
   for (const relay of relaysOf(asked)) {
-    const ask = askerOf(relay, asked, parts, signal, question);
+    const ask = askerOf(relay, asked, parts, options, question);
     if (ask === undefined) continue;
     asks.push(askOne(ask));
     const answer = await Promise.race([passed.promise, asks.at(-1), parts.alarms.sleep(RELAY_LATE_MS)]);
@@ -88,14 +89,14 @@ function askerOf(
   { via, address }: RelayAddress,
   asked: EncodedContact,
   { self, client, routing, relayService }: AskingParts,
-  signal: Abortable | undefined,
+  options: RequestOptions,
   question: Question | undefined,
 ): (() => Promise<HostAnswer>) | undefined {
   if (via === self.contact.id) {
     return async () => {
       const passed = await abortable(
         Promise.resolve(relayService.hosts.ping(asked.id, undefined, question)),
-        signal,
+        options.signal,
       );
       if (passed instanceof Refusal) throw DisgoverError.from(passed);
       return passed ?? {};
@@ -105,7 +106,7 @@ function askerOf(
   const known = routing.get(via);
   if (known === undefined && !self.hasTransport(address.type)) return undefined;
   const relay = known ?? EncodedContact.from({ id: via, transport: address });
-  return () => client.pingThrough(relay, asked.idBytes, { signal }, question);
+  return () => client.pingThrough(relay, asked.idBytes, options, question);
 }
 
 function contactIn({ contact }: HostAnswer, asked: EncodedContact): EncodedContact | undefined {

@@ -41,7 +41,7 @@ interface Relay {
 
 /** The minimum time between two checks of the relays. */
 const CHECK_MS = 1_000;
-/** The minimum time between `onChanged` calls, so that flapping relays do not cause constant announces. */
+/** The usual minimum time between `onChanged` calls, so that a flapping relay does not cause constant announces. */
 const CHANGE_MS = limits.relayKeepAliveMs / 2;
 
 export class Relays {
@@ -51,9 +51,10 @@ export class Relays {
   // Failed relays, each with the time until which it is skipped.
   readonly #failed = new LatestMap<ContactId, number>(limits.relaysFailed);
   #addresses: readonly TransportInfo[] = [];
+  /** The addresses that the registered contacts name. */
+  #named: readonly TransportInfo[] = [];
   #check: Promise<void> | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
-  #isChanged = false;
   #changedAt = Number.NEGATIVE_INFINITY;
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
@@ -79,6 +80,11 @@ export class Relays {
 
   get contacts(): readonly EncodedContact[] {
     return Array.from(this.#relays.values(), ({ contact }) => contact);
+  }
+
+  /** The relays that can pass a PING on now. */
+  get connected(): readonly EncodedContact[] {
+    return [...this.#relays.values()].flatMap(({ contact, session }) => (session.endedBy ? [] : contact));
   }
 
   /** Call before a registration. Resolves once relays are found or all candidates failed. Does not reject. */
@@ -186,15 +192,16 @@ export class Relays {
   /** Updates the relay addresses. If no relay is left, the last addresses stay: those relays may return. */
   #updateAddresses(): void {
     const addresses = relayAddresses(this.contacts);
-    if (addresses.length > 0 && addresses.map(addressKey).join() !== this.#addresses.map(addressKey).join()) {
+    if (addresses.length > 0 && addresses.map(addressKey).join() !== this.#addresses.map(addressKey).join())
       this.#addresses = addresses;
-      this.#isChanged = true;
-    }
-    if (!this.#parts.isNeeded()) this.#isChanged = false; // no contact names the relays yet
-    if (!this.#isChanged) return;
+    if (!this.#parts.isNeeded()) this.#named = this.#addresses; // no contact names other relays yet
+    if (this.#named === this.#addresses) return;
     const now = this.#parts.now();
-    if (now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);
-    this.#isChanged = false;
+    // With its last named relay this node would look dead, and a deploy may close that one next.
+    const left = this.#named.filter(({ via }) => this.#relays.has(via as ContactId));
+    const isUrgent = left.length < Math.min(2, this.#named.length);
+    if (!isUrgent && now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);
+    this.#named = this.#addresses;
     this.#changedAt = now;
     this.#parts.onChanged();
   }

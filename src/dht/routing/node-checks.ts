@@ -49,6 +49,11 @@ export class NodeChecks {
     return this.#entries.size + this.#claims.size;
   }
 
+  /** Whether the address of a node that has dialled us is being checked. */
+  get hasClaims(): boolean {
+    return !this.#claims.isIdle;
+  }
+
   /** Queues a check of a table entry or a replacement. */
   add(contact: EncodedContact): void {
     this.#entries.add(contact);

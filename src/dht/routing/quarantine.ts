@@ -3,10 +3,12 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 interface Failed {
   readonly strikes: number;
+  readonly at: number;
   readonly until: number;
   readonly contact: EncodedContact | undefined;
 }
@@ -41,7 +43,14 @@ export class Quarantine {
     const forgiven = isInARow ? Math.floor(Math.max(now - before.until, 0) / this.#decayMs) : 0;
     const strikes = isInARow ? Math.max(before.strikes - forgiven, 0) + 1 : 1;
     const ms = Math.min(firstMs * 2 ** (strikes - 1), Math.max(firstMs, this.#lastMs));
-    this.#failed.set(id, { strikes, until: now + ms, contact });
+    this.#failed.set(id, { strikes, at: now, until: now + ms, contact });
+  }
+
+  /** If the id is quarantined at the addresses of `at`, it stays so at least until that time. */
+  prolong(id: ContactId, at: EncodedContact, now: number, until: number): void {
+    const failed = this.#failed.get(id);
+    if (failed?.contact === undefined || now >= failed.until || until <= failed.until) return;
+    if (haveSameAddresses(failed.contact, at)) this.#failed.set(id, { ...failed, until });
   }
 
   clear(id: ContactId): void {
@@ -51,6 +60,11 @@ export class Quarantine {
   holds(id: ContactId, now: number): boolean {
     const failed = this.#failed.get(id);
     return failed !== undefined && now < failed.until;
+  }
+
+  /** Whether the id's quarantine has begun at that time or later. */
+  beganSince(id: ContactId, time: number): boolean {
+    return (this.#failed.get(id)?.at ?? Number.NEGATIVE_INFINITY) >= time;
   }
 
   /** Whether exactly this contact is quarantined. Another contact of the same id may be tried. */

@@ -87,6 +87,11 @@ export class Routing implements CheckedTable {
     return this.#table.size;
   }
 
+  /** Whether the table is empty, and no node is about to enter it. */
+  get knowsNobody(): boolean {
+    return this.#table.size === 0 && !this.#checks.hasClaims;
+  }
+
   /** Whether no node has failed within CALM_MS. */
   get isCalm(): boolean {
     return this.#parts.runtime.now() - this.#failedAt >= CALM_MS;
@@ -288,6 +293,17 @@ export class Routing implements CheckedTable {
     this.#hints.forget(keyOfId(id));
     this.#quarantine.strike(id, this.#parts.runtime.now(), this.get(id));
     this.remove(id);
+  }
+
+  /** Probes test the failed node at the addresses of `at`, so lookups need not do that for the next `ms`. */
+  onProbed(id: ContactId, at: EncodedContact, ms: number): void {
+    const now = this.#parts.runtime.now();
+    this.#quarantine.prolong(id, at, now, now + ms);
+  }
+
+  /** Whether the node has failed or said goodbye at that time or later. */
+  isLostSince({ id }: EncodedContact, time: number): boolean {
+    return this.#quarantine.beganSince(id, time);
   }
 
   /** Whether lookups skip the id. With `contact`, only a failure of exactly that contact counts. */

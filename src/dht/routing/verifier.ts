@@ -41,6 +41,11 @@ export class Verifier {
     return this.#queue.size;
   }
 
+  /** Whether no check waits or runs. */
+  get isIdle(): boolean {
+    return this.#queue.size + this.#inFlight.size === 0;
+  }
+
   /** The result of the contact's queued or running check, if there is one. */
   pending(contact: EncodedContact): Promise<unknown> | undefined {
     const key = keyOf(contact);

@@ -145,7 +145,7 @@ export class Watchers {
     const { options, contacts, hostChecks, confirmer, routing } = this.#parts;
     const hosts = new Map<string, Promise<boolean>>();
     const isThere = (copy: HostCopy) => {
-      const key = copy.host ?? hostKeyOf(copy.contact);
+      const key = hostKeyOf(copy.contact, copy.host);
       const answer =
         hosts.get(key) ??
         hostChecks.askWithin(copy, WAIT_MS, 0).then(({ type }) => type === 'confirmed' || type === 'trusted');

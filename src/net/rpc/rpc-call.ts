@@ -6,6 +6,7 @@ import type { Abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes, Pong, Request } from '../../base/wire/messages.js';
 import type { DialTarget } from '../session/dial-policy.js';
+import type { DialKind } from '../session/dialler.js';
 import type { OutgoingRequest, PendingOptions } from '../session/pending-requests.js';
 import type { Session } from '../session/session.js';
 import type { SessionPool } from '../session/session-pool.js';
@@ -14,7 +15,8 @@ import type { SessionPool } from '../session/session-pool.js';
 export type UnsentRequest = Request & { requestId: number };
 
 export interface ClientEvents {
-  onAnswered(target: DialTarget, session: Session): void;
+  /** `askedAt`: when the call started. */
+  onAnswered(target: DialTarget, session: Session, askedAt: number): void;
   /** The dial or the request failed. Not called for aborts. `askedAt`: when the call started. */
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void;
 }
@@ -27,17 +29,13 @@ const STALE: ReadonlySet<string> = new Set([
   'ERR_TIMEOUT',
 ]);
 
-export interface AskOptions extends PendingOptions {
+export interface AskOptions extends PendingOptions, DialKind {
   /** Closes a newly dialled session after the reply, unless it has carried other requests. Default false. */
   readonly once?: boolean | undefined;
   /** Uses only a link that we dialled at an address of the target contact. Default false. */
   readonly atAddress?: boolean | undefined;
   /** Also uses a session that the target opened, trusting the id that it claims. Default false. */
   readonly trustsCaller?: boolean | undefined;
-  /** Dials a new link even if a session is open. Default false. */
-  readonly anew?: boolean | undefined;
-  /** Makes a new link a visit (see `Session.isVisit`). Default false. */
-  readonly visit?: boolean | undefined;
   /** Receives the outcomes that show whether the target is alive. */
   readonly events?: ClientEvents | undefined;
 }
@@ -111,7 +109,7 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     if (session.isGuest && !(this.#request.type === 'ping' && this.#request.claims?.length === 0))
       return this.#fail(new DisgoverError('GUEST', 'the peer is only a guest at this node'));
     try {
-      this.#options.events?.onAnswered(this.#target, session);
+      this.#options.events?.onAnswered(this.#target, session, this.#askedAt);
       this.#resolve(this.#read(answer, session));
     } catch (error) {
       this.#reject(error);
@@ -142,7 +140,7 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     this.#isReused = false;
     this.#session = undefined;
     try {
-      this.#askOver(await this.#pool.dial(this.#target, this.signal, maxMs, this.#options.visit));
+      this.#askOver(await this.#pool.dial(this.#target, this.signal, maxMs, this.#options));
     } catch (error) {
       this.#fail(error);
     }
@@ -166,7 +164,8 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     if (error.code === 'ERR_CLOSED' || error.code === 'ERR_BUSY') return;
     // A peer that refuses a contact or limits our rate is alive.
     const isBusy = error instanceof RequestRefused && error.code === 'ERR_RATE_LIMITED';
-    if (isBusy || isContactRefused(error)) events.onAnswered(this.#target, this.#session as Session);
+    if (isBusy || isContactRefused(error))
+      events.onAnswered(this.#target, this.#session as Session, this.#askedAt);
     else events.onFailed(this.#target, error, this.#askedAt);
   }
 }

@@ -27,6 +27,13 @@ export interface DiallerParts {
   readonly start: (link: Link, dialled: Dialled) => Session;
 }
 
+export interface DialKind {
+  /** Makes a new link a visit (see `Session.isVisit`). Default false. */
+  readonly visit?: boolean | undefined;
+  /** Dials a new link even if a session is open, or another dial is under way. Default false. */
+  readonly anew?: boolean | undefined;
+}
+
 interface Opened {
   readonly link: Link;
   readonly address: TransportInfo;
@@ -49,17 +56,23 @@ export class Dialler {
   readonly #semaphore = new Semaphore(limits.dials, limits.requestsInFlight, 'dials');
   readonly #ownAddresses = new LatestMap<string, true>(limits.ownAddresses);
   #closed: DisgoverError | undefined;
+  /** Numbers the dials that no other caller may join. */
+  #unshared = 0;
 
   constructor(parts: DiallerParts) {
     this.#parts = parts;
   }
 
   /** See `SessionPool.dial`. */
-  async dial(target: DialTarget, signal?: Abortable, isVisit = false): Promise<Session> {
+  async dial(
+    target: DialTarget,
+    signal?: Abortable,
+    { visit: isVisit = false, anew }: DialKind = {},
+  ): Promise<Session> {
     signal?.throwIfAborted();
     // The key includes the addresses, so that a dial to a node's new address never joins one to its old.
     const where = `${isVisit ? 'visit ' : ''}${addressesOf(target).map(addressKey).join()}`;
-    const named = `${idOfTarget(target) ?? ''} ${where}`;
+    const named = `${idOfTarget(target) ?? ''} ${where}${anew ? ` ${this.#unshared++}` : ''}`;
     // The policy may deny an address that a peer named, so the application's targets get their own dial.
     const key = this.#parts.policy?.isGiven(target) ? `given: ${named}` : named;
     const dial = this.#dials.get(key) ?? this.#begin(key, target, isVisit);

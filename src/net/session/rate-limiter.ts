@@ -109,9 +109,9 @@ function costOf(request: Request): number {
   return request.onBehalf ? SEARCH_COST : 1;
 }
 
-/** The number of contacts that the request announces, withdraws, hands over, reserves or asks to confirm. */
+/** The number of contacts that the request announces, withdraws, hands over, reserves or asks for. */
 function contactsIn(request: Request): number {
   if (request.type === 'ping') return request.claims?.length ?? 0;
-  const { announced, withdrawn, handedOver = [], reserved = [] } = request;
-  return announced.length + withdrawn.length + handedOver.length + reserved.length;
+  const { announced, withdrawn, handedOver = [], reserved = [], share } = request;
+  return announced.length + withdrawn.length + handedOver.length + reserved.length + (share?.ids.length ?? 0);
 }

@@ -13,7 +13,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { addressesOf, addressKey, idOfTarget } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from './dial-policy.js';
-import { type DialChecks, Dialler } from './dialler.js';
+import { type DialChecks, type DialKind, Dialler } from './dialler.js';
 import { GuardedLink } from './guarded-link.js';
 import type { RoundTrip } from './round-trip.js';
 import { type Dialled, Session, type SessionHost } from './session.js';
@@ -138,15 +138,15 @@ export class SessionPool {
   /**
    * Opens a session, which concurrent callers for the same target share. Resolves once HELLO is sent, so the
    * first request can travel with it; that request fails if the handshake does. `maxMs`: the time limit for
-   * opening the link, default limits.handshakeMs. `isVisit`: see `Session.isVisit`.
+   * opening the link, default limits.handshakeMs.
    * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_DIAL_FAILED`, `ERR_SELF_CONNECT`, `ERR_BUSY`,
    * `ERR_CLOSED`, the transport's error for the address; or the signal's reason.
    */
-  dial(target: DialTarget, signal?: Abortable, maxMs?: number, isVisit = false): Promise<Session> {
-    if (maxMs === undefined) return this.#dialler.dial(target, signal, isVisit);
+  dial(target: DialTarget, signal?: Abortable, maxMs?: number, kind?: DialKind): Promise<Session> {
+    if (maxMs === undefined) return this.#dialler.dial(target, signal, kind);
     const reason = () => new DisgoverError('DIAL_FAILED', `no link in ${maxMs} ms`);
     return withTimeout({ timers: this.#host.alarms, ms: maxMs, signal, reason }, (scope) =>
-      this.#dialler.dial(target, scope, isVisit),
+      this.#dialler.dial(target, scope, kind),
     );
   }
 

@@ -235,7 +235,7 @@ export class ScenarioNetwork {
 
   async close(): Promise<void> {
     // All nodes close together, so withdrawals would reach no holder.
-    await Promise.all(this.#states.map((state) => this.#end(state, { withdraw: false })));
+    await Promise.all(this.#states.map((state) => this.#end(state, { withdraw: false, timeoutMs: 0 })));
   }
 
   async #start(

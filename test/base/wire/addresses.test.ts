@@ -4,9 +4,11 @@ import {
   addressKey,
   haveSameAddresses,
   isRelayedOnly,
+  quickTestOfPlace,
   relaysOf,
 } from '../../../src/base/wire/addresses.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import { hostedAt } from '../../support/asked-hosts.js';
 import { encodedOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
 
@@ -72,5 +74,24 @@ describe('haveSameAddresses', () => {
       [false, true, false],
       [false, false, true],
     ]);
+  });
+});
+
+describe('quickTestOfPlace', () => {
+  const node = hostedAt('here');
+  const isThere = quickTestOfPlace(node);
+
+  it("accepts a contact with the node's transport, and no other", () => {
+    expect([hostedAt('here', { data: 1 }), hostedAt('there')].map(isThere)).to.deep.equal([true, false]);
+  });
+
+  it('is not misled by that transport in another field', () => {
+    const { transport } = node.contact;
+    const others = [
+      { data: { transport } },
+      { zone: { transport } },
+      { data: JSON.stringify({ transport }) },
+    ];
+    expect(others.map((fields) => isThere(hostedAt('there', fields)))).to.deep.equal([false, false, false]);
   });
 });

@@ -135,14 +135,20 @@ describe('vectors', () => {
   });
 
   describe('frames', () => {
-    const { both, extended, withUnknownParts } = readVectors<{
+    const { both, decoded, extended, withUnknownParts } = readVectors<{
       both: FrameVector[];
+      decoded: FrameVector[];
       extended: (FrameVector & { extra: { tag: number; hex: string }[] })[];
       withUnknownParts: (FrameVector & { unknownParts: number })[];
     }>('frames');
     for (const { name, message, hex } of both) {
       it(`encodes and decodes ${name}`, () => {
         expect(hexOf(encode(messageOf(message)))).to.equal(hex);
+        expect(vectorOf(decode(bytesOfHex(hex)) as Message)).to.deep.equal(message);
+      });
+    }
+    for (const { name, message, hex } of decoded) {
+      it(`decodes ${name}`, () => {
         expect(vectorOf(decode(bytesOfHex(hex)) as Message)).to.deep.equal(message);
       });
     }

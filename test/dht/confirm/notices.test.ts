@@ -9,7 +9,7 @@ const loser = hostedAt('host');
 
 function told() {
   const world = new AskedHosts();
-  const notices = new Notices(world);
+  const notices = new Notices({ ...world, options: world });
   for (let i = 0; i < 2; i++) notices.tell(world.copy(loser));
   return { world, notices };
 }

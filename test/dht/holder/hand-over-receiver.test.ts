@@ -13,9 +13,9 @@ const MINUTE = 60_000;
 const host = encodedNodeOf('host');
 
 /** Contacts of entities at that host. */
-const hostedAt = ({ contact: { transport } }: EncodedContact, count: number): HandedOver[] =>
+const hostedAt = ({ id, contact: { transport } }: EncodedContact, count: number): HandedOver[] =>
   Array.from({ length: count }, (_, i) => ({
-    contact: encodedOf(`entity-${i}`, { transport }),
+    contact: encodedOf(`entity-${i} of ${id}`, { transport }),
     ttlSeconds: 3_000,
   }));
 
@@ -31,6 +31,7 @@ describe('HandOverReceiver', () => {
       heldBytes,
       isWanted: () => true,
       ask: async (copy) => answer(asked.push({ at: runtime.now() }), copy),
+      askWithin: async () => SILENT,
       hold: ({ contact, until }) => held.push({ contact, ttlMs: until - runtime.now() }),
     });
     return { runtime, asked, held, receiver };
@@ -86,7 +87,9 @@ describe('HandOverReceiver', () => {
   for (const times of [1, 2])
     it(`keeps no more than it has room for, with ${times} times the default heldBytes`, async () => {
       const { receiver } = world(() => SILENT, times * limits.heldBytes);
-      for (let i = 0; i < 40; i++) receiver.take(hostedAt(encodedNodeOf(`host-${i}`), 1_000));
+      const hosts = Array.from({ length: 45 }, (_, i) => encodedNodeOf(`host-${i}`));
+      const taken = hosts.filter((one) => receiver.take(hostedAt(one, 1_000)));
+      expect(receiver.size).to.equal(1_000 * taken.length);
       const most = (times * limits.handedBytes) / limits.heldEntryOverheadBytes;
       expect(receiver.size).to.be.within(most / 2, most);
     });

@@ -75,12 +75,14 @@ describe('FindTally', () => {
     const tally = tallyOf();
     for (const i of [1, 5, 6]) tally.add(at(i), 'holder', undefined);
     const lists = [[], [2, 3], [2, 3, 4], [1, 2, 3], [7, 8, 9, 10]];
-    expect(lists.map((list) => tally.holders(list.map(at), 'memory').unheard)).to.deep.equal([0, 2, 3, 2, 1]);
+    expect(lists.map((list) => tally.holders(list.map(at), [], 'memory').unheard)).to.deep.equal([
+      0, 2, 3, 2, 1,
+    ]);
   });
 
   it("counts the holders that have a silent host's copy", () => {
     const tally = tallyOf({ k: 3 });
     hear(tally, silent, undefined);
-    expect(tally.holders([at(3)], 'memory')).to.include({ count: 3, unheard: 1, withSilentCopy: 1 });
+    expect(tally.holders([at(3)], [], 'memory')).to.include({ count: 3, unheard: 1, withSilentCopy: 1 });
   });
 });

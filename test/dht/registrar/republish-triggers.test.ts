@@ -24,7 +24,7 @@ async function republishesAfter(failed: string[], { known = 20, ms = 20_000 } = 
   for (const name of failed) liveness.failed(encodedNodeOf(name), new DisgoverError('TIMEOUT', 'x'), true);
   await runtime.advance(ms);
   for (const name of ['a', 'b']) {
-    const outage = liveness.answered(encodedNodeOf(name));
+    const outage = liveness.answered(encodedNodeOf(name), runtime.now());
     if (outage !== undefined) triggers.onOutageEnded(outage);
   }
   return republishAll.callCount;

@@ -7,6 +7,7 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
+import type { Order } from '../../contacts/contacts.js';
 import type { Caller } from '../announce-queue.js';
 import { Call, type CallParts } from './call.js';
 import type { Overlap } from './overlaps.js';
@@ -16,15 +17,25 @@ export interface Registering extends Caller {
   /** The contact as the application wrote it. */
   readonly given: EncodedContact;
   readonly lifetimeSeconds: number | undefined;
-  /** The stamp of a registration that this one must follow. */
-  readonly afterStamp?: number;
+  readonly terms?: Terms | undefined;
+}
+
+/** What a claim adds to a registration. With `keepsStamp`, the call tries no newer version against a rival. */
+export interface Terms extends Order {
+  /** A version that this one must follow, although it no longer counts. */
+  readonly follows?: EncodedContact | undefined;
+  readonly leaseMs?: number | undefined;
+  /** Runs just before the registration changes, and throws if it must not. */
+  readonly check?: () => unknown;
 }
 
 /** Stores and announces the contact, then calls `call.onDone`. */
 export function registerVersion(parts: CallParts, contact: EncodedContact, call: Registering): void {
   const { contacts, self, relayed, announcer } = parts;
   const { id } = contact;
-  contacts.register(contact, call.afterStamp).lifetimeSeconds = call.lifetimeSeconds;
+  const own = contacts.register(contact, call.terms);
+  own.lifetimeSeconds = call.lifetimeSeconds;
+  own.leaseMs = call.terms?.leaseMs ?? own.leaseMs;
   if (self.isDialOnly) relayed.keep(call.given);
   announcer.announce(id, call);
 }
@@ -34,7 +45,7 @@ const ATTEMPTS = 3;
 
 export class RegisterCall extends Call<Contact> implements Registering {
   readonly lifetimeSeconds: number | undefined;
-  readonly afterStamp: number;
+  readonly terms: Terms | undefined;
   /** The application's argument; after `ContactBuilder.read`, its encoded form. */
   #given: unknown;
   /** The running calls for this call's id, and its sequence number among them. Set by the first step. */
@@ -49,9 +60,9 @@ export class RegisterCall extends Call<Contact> implements Registering {
   #isReviewed = false;
   #isRivalConfirmed = false;
 
-  constructor(parts: CallParts, contact: unknown, { signal, ttlMs }: RegisterOptions, afterStamp = 0) {
+  constructor(parts: CallParts, contact: unknown, { signal, ttlMs }: RegisterOptions, terms?: Terms) {
     super(parts, signal);
-    this.afterStamp = afterStamp;
+    this.terms = terms;
     this.#given = contact;
     const isDefault = ttlMs === undefined || ttlMs === limits.registrationMs;
     this.lifetimeSeconds = isDefault ? undefined : Math.ceil(ttlMs / 1_000);
@@ -84,7 +95,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const { standing } = this.parts;
     const announced = this.#announced;
     if (announced === undefined) return this.#announceFirst();
-    const next = this.#isLatest && this.#attempts < ATTEMPTS ? this.#versionAfter(announced) : undefined;
+    const mayRetry = this.#isLatest && this.#attempts < ATTEMPTS && !this.terms?.keepsStamp;
+    const next = mayRetry ? this.#versionAfter(announced) : undefined;
     if (next !== undefined) return this.#announce(next);
     const review = this.#isReviewed ? undefined : standing.reviewChange(announced.id, this.#replaced);
     if (review === undefined) return this.#currentContact(announced);
@@ -125,12 +137,19 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const { contacts, builder } = this.parts;
     const overlap = this.#overlap as Overlap;
     const { id } = overlap;
-    const first = builder.nextOf(contacts.latest(id), this.given);
+    this.terms?.check?.();
+    const first = builder.nextOf(this.#predecessor(id), this.given);
     if (overlap.decidedBy > this.#number) return this.#currentContact(first);
     this.#replaced = contacts.registrations.own(id);
     overlap.isTentative ||= this.#replaced === undefined;
     overlap.decidedBy = this.#number;
     return this.#announce(first);
+  }
+
+  #predecessor(id: ContactId): EncodedContact | undefined {
+    const { contacts } = this.parts;
+    if (this.terms?.keepsStamp) return contacts.registrations.own(id);
+    return contacts.latest(id, this.terms?.follows);
   }
 
   #announce(version: EncodedContact): undefined {

@@ -27,7 +27,11 @@ export interface AnnounceParts extends AnswersParts {
 
 /** The parts needed to send to holders without handling their answers. */
 type Parts = Pick<AnnounceParts, 'contacts' | 'lookupRunner'>;
-type Options = Pick<ConvergeOptions, 'signal' | 'start'>;
+
+interface Options extends Pick<ConvergeOptions, 'signal' | 'start'> {
+  /** Holders may take the announce for a replay of a signed version. Their refusal then means nothing. */
+  readonly mayBeEcho?: boolean;
+}
 
 /** A query that announces the contacts and targets the first of them. */
 export function announceQuery(announced: readonly EncodedContact[]) {
@@ -41,7 +45,7 @@ export function announceQuery(announced: readonly EncodedContact[]) {
 export async function announce(
   own: EncodedContact,
   parts: AnnounceParts,
-  options: Options = {},
+  { mayBeEcho, ...options }: Options = {},
 ): Promise<AckLevel> {
   // A new holder that has only our contact would serve it as the value.
   const rival = parts.contacts.rivalOf(own.id);
@@ -51,7 +55,10 @@ export async function announce(
   const answers = new Answers(parts);
   // One holder per error code.
   const refusedBy = new Map<FaultCode, EncodedContact>();
-  const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => refusedBy.set(fault, holder);
+  const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => {
+    refusedBy.set(fault, holder);
+    if (fault === 'STALE_SEQ' && !mayBeEcho) answers.handleOutdated(own, fault);
+  };
   const onNodes = (nodes: Nodes, from: EncodedContact) => answers.handle(nodes, from, [own], true);
   const onMissed = (holder: EncodedContact) => parts.redelivery.toHolder(holder, own.id);
   // The next announce waits for this one, and must come before the copies expire.
@@ -124,6 +131,8 @@ async function sendToHolders(
       if (step.type === 'answered') {
         onNodes?.(step.nodes, contact);
         acks.add([contact, ...step.nodes.contacts]);
+        // A closing holder passes the contact on, unless it arrives in its very last moment.
+        if (step.nodes.unsure === 'closing' && query.announced !== undefined) continue;
       } else {
         const { error } = step;
         if (error instanceof RequestRefused) onRefused?.(contact, error);

@@ -17,6 +17,7 @@ import { times } from '../../times.js';
 import type { RegistrarParts } from '../parts.js';
 import type { RelayedEntities } from '../relayed-entities.js';
 import type { Standing } from '../standing.js';
+import { LastSweep } from '../sweep/last-sweep.js';
 import { Sweep, type SweepParts, type SweepTask } from '../sweep/sweep.js';
 import type { AckLevel, OnSwept } from './acks.js';
 import { type AnnounceParts, announce, announceQuery, withdraw } from './announce.js';
@@ -28,6 +29,8 @@ const MIN_IDS_PER_REGION = 2;
 const SHORT_LIFETIME_MS = 120_000;
 
 export class Publisher {
+  /** Set when the node closes, and all its registrations end. */
+  withdrawsAll = false;
   readonly #parts: RegistrarParts;
   readonly #relays: Relays;
   readonly #relayed: RelayedEntities;
@@ -37,6 +40,7 @@ export class Publisher {
   readonly #sendParts: SweepParts & AnnounceParts;
   /** Finishes one region per turn of the event loop, since each may resume a thousand callers. */
   readonly #regionBudget: TickBudget;
+  readonly #lastSweep: LastSweep;
 
   constructor(parts: RegistrarParts, relays: Relays, relayed: RelayedEntities, standing: Standing) {
     const { contacts, lookupRunner, alarms, arbitration, reports } = parts;
@@ -66,7 +70,11 @@ export class Publisher {
       count: (what) => reports.count(what),
       onBadAnswer: (from, refusal) => reports.refused(from.id, refusal),
       onNotHeld: (own, holder, code) => this.#reportRefusal(own, holder, code),
+      admission: parts.admission,
+      onAcked: (sent) => parts.claims?.ownerships.onAcked(sent),
+      onRejected: (own, code) => this.#onRejected(own, code),
     };
+    this.#lastSweep = new LastSweep(this.#sendParts);
   }
 
   hasNodes(): boolean {
@@ -91,7 +99,7 @@ export class Publisher {
     const sentAt = options.runtime.now();
     const toRelays = this.#sendToRelays(announceQuery([own]), signal);
     // Voters are of one transport, and a node with several announces to the holders of each.
-    const start = self.transportNames.size === 1 ? this.#parts.claims?.ownerships.votersOf(id) : undefined;
+    const start = self.transportNames.size === 1 ? this.#parts.claims?.ownerships.holdersOf(id) : undefined;
     const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal, start }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
     const isHeard =
@@ -154,6 +162,10 @@ export class Publisher {
         onSwept(swept, ackLevel);
       },
     };
+    const { self, admission } = this.#parts;
+    // Signed withdrawals must be sent one by one, and so must those that a relay passes on.
+    if (this.withdrawsAll && admission === undefined && !self.isDialOnly)
+      return this.#lastSweep.run(task, this.#parts.routing.networkSize, signal);
     return new Sweep(task, this.#sendParts, signal).run();
   }
 
@@ -192,6 +204,14 @@ export class Publisher {
     return true;
   }
 
+  /** A later `register` has its own announce. But all versions of a claim share their stamp, and their fate. */
+  #onRejected(announced: EncodedContact, code: FaultCode): void {
+    const { contacts, claims } = this.#parts;
+    const own = contacts.registrations.own(announced.id);
+    const isMeant = code === 'STALE_SEQ' ? own === announced : own?.stamp === announced.stamp;
+    if (isMeant) claims?.ownerships.onRejected(announced.id, code);
+  }
+
   /** Reports each code once, unless the registration was replaced or outranked. A rate limit is soon over. */
   #reportRefusal(own: EncodedContact, holder: EncodedContact, code: FaultCode): void {
     const { contacts, reports } = this.#parts;
@@ -210,7 +230,7 @@ export class Publisher {
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
     // After a cut, the holders that know of a move hear from us only by redelivery.
-    if ((await announce(own, this.#sendParts, { signal })) !== 'enough')
+    if ((await announce(own, this.#sendParts, { signal, mayBeEcho: true })) !== 'enough')
       await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(own) / 8));
     await this.#askBeyond([id]);
     if (signal.aborted || !this.#relayed.isOutdated(id)) return;

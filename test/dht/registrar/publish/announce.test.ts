@@ -42,6 +42,9 @@ class Announced extends LookupNetwork {
       },
       onBadAnswer: (_from, refusal) => this.refusals.push(refusal),
       onNotHeld: () => {},
+      onRejected: () => {},
+      onAcked: () => {},
+      admission: undefined,
     };
   }
 

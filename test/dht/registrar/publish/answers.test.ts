@@ -15,6 +15,7 @@ function announced() {
   const toHosts: EncodedContact[] = [];
   const toHolders: string[] = [];
   const notHeld: unknown[] = [];
+  const rejected: unknown[] = [];
   const answers = new Answers({
     contacts,
     arbitration,
@@ -26,16 +27,33 @@ function announced() {
     },
     holderCount: () => 4,
     onBadAnswer: () => {},
+    admission: undefined,
+    onAcked: () => {},
+    onRejected: (own, code) => rejected.push([own.id, code]),
     onNotHeld: (own, _holder, code) => notHeld.push([own.id, code]),
   });
   const hear = (said: Partial<Nodes>, isOfTarget = false) => {
     const nodes = { type: 'nodes', requestId: 0, contacts: [], conflicts: [], ...said } as const;
     answers.handle(nodes, encodedNodeOf('holder'), isOfTarget ? [a] : sent, isOfTarget);
   };
-  return { contacts, a, b, hear, toHosts, toHolders, notHeld };
+  return { contacts, a, b, hear, toHosts, toHolders, notHeld, rejected };
 }
 
 describe('Answers', () => {
+  it('rejects a contact once most holders cannot reach this node', () => {
+    const { a, hear, rejected } = announced();
+    for (let i = 0; i < 2; i++) hear({ unreached: true }, true);
+    expect(rejected).to.deep.equal([]);
+    hear({ unreached: true }, true);
+    expect(rejected).to.deep.equal([[a.id, 'DIAL_FAILED']]);
+  });
+
+  it('rejects the contacts that a holder calls taken over, and ignores an index without one', () => {
+    const { b, hear, rejected } = announced();
+    hear({ takenOver: [1, 7] });
+    expect(rejected).to.deep.equal([[b.id, 'CLAIM_LOST']]);
+  });
+
   it('tells the host of an outranked contact, unless that is this node', () => {
     const { hear, toHosts } = announced();
     const older = version('a', 1, 'elsewhere');

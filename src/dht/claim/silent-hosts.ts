@@ -1,0 +1,176 @@
+// Probes the silent hosts that claims wait for.
+//
+// Death is a fact about a process, so a host is judged once for all its ids: all claims share one record of its
+// silence, and the PINGs that test it.
+//
+// Invariant: a record exists only while its host is being probed, and ends with the host's first answer, however late.
+// So a host is dead for a claim only if it has answered nothing for the whole time. A host whose event loop blocks
+// again and again answers in between, and keeps its ids.
+//
+// Silence proves nothing while this node is on the smaller side of a partition, and a ballot may succeed just after
+// the partition has ended. So before the first take-over, one probe with a dial of its own must fail while most nodes
+// answer.
+
+import { DisgoverError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { type Abortable, abortable } from '../../base/runtime/abort.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { randomFraction } from '../../base/runtime/random.js';
+import { withResolvers } from '../../base/runtime/with-resolvers.js';
+import { wasNotDialled } from '../../net/session/dial-policy.js';
+import type { HostChecksParts } from '../confirm/host-checks.js';
+import { askAbout } from '../confirm/questions.js';
+import { type HostCopy, hostKeyOf } from '../contacts/copy.js';
+import type { Quorum } from '../liveness/quorum.js';
+import type { NodeParts } from '../parts.js';
+import { times } from '../times.js';
+
+export type SilentHostsParts = HostChecksParts &
+  Pick<NodeParts, 'options' | 'routing'> & {
+    readonly quorum: Pick<Quorum, 'reachesMost' | 'pingMs'>;
+  };
+
+interface SilentHost {
+  /** The start of its silence. */
+  since: number;
+  /** When a claim last needed the record. */
+  usedAt: number;
+  /** False if this node may not or cannot dial the host. The finds of the claims are then its only probes. */
+  canProbe: boolean;
+  /** The test of whether it is silent while most nodes answer, unless that has failed. */
+  test?: Promise<boolean> | undefined;
+  /** Ends the wait of each claim. Bounded by the running claims. */
+  readonly waiting: Set<() => void>;
+}
+
+/** The actors of a dead host are claimed one by one, as calls for them arrive. Later claims need not wait again. */
+const LINGER_MS = 30_000;
+/** The test runs during the claims' wait, so that it does not add to it. */
+const TESTED_AFTER_MS = limits.claimDeadMs / 2;
+/** Without probes, silence is known only while claims keep finding it. */
+const UNPROBED_MS = 6 * times.probeMs;
+
+/**
+ * The claims go on in random order, within this time. Each holder needs a second to find the host silent, and the
+ * first finds should start that at all holders together.
+ */
+const SPREAD_MS = 200;
+
+export class SilentHosts {
+  readonly #parts: SilentHostsParts;
+  // Bounded by the claims of the last LINGER_MS.
+  readonly #hosts = new LazyMap<string, SilentHost>();
+
+  constructor(parts: SilentHostsParts) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#hosts.size;
+  }
+
+  /** A find has met this copy of a silent host. Returns the start of the host's silence. */
+  met(copy: HostCopy): number {
+    const key = keyOf(copy);
+    const known = this.#hosts.get(key);
+    const host = known ?? { since: this.#now, usedAt: 0, canProbe: true, waiting: new Set() };
+    host.usedAt = this.#now;
+    this.#hosts.set(key, host);
+    if (known === undefined) void this.#probeAll(key, host, copy);
+    return host.since;
+  }
+
+  /** The host of the copy has answered a holder. */
+  answered(copy: HostCopy): void {
+    if (this.size > 0) this.#end(keyOf(copy));
+  }
+
+  /** Waits until that time, or less long if the claim must look itself. Resolves to whether the host has answered. */
+  async wait(copy: HostCopy, until: number, signal: Abortable): Promise<boolean> {
+    const key = keyOf(copy);
+    const host = this.#hosts.get(key);
+    if (host === undefined) return true;
+    const spreadMs = host.waiting.size > 0 ? SPREAD_MS * randomFraction(this.#parts.options.runtime) : 0;
+    const ms = Math.min(
+      until + spreadMs - this.#now,
+      host.canProbe ? Number.POSITIVE_INFINITY : times.probeMs,
+    );
+    const { promise: woken, resolve: wake } = withResolvers();
+    const alarm = this.#parts.alarms.after(ms, wake);
+    host.waiting.add(wake);
+    try {
+      await abortable(woken, signal);
+    } finally {
+      alarm.cancel();
+      host.waiting.delete(wake);
+    }
+    host.usedAt = this.#now;
+    return this.#hosts.get(key) !== host;
+  }
+
+  /** Whether the copy's host stays silent while most of the id's closest nodes answer. Never rejects. */
+  async isDead(copy: HostCopy): Promise<boolean> {
+    const key = keyOf(copy);
+    const host = this.#hosts.get(key);
+    if (host === undefined) return false;
+    host.test ??= this.#test(key, host, copy);
+    if (!(await host.test)) host.test = undefined;
+    return host.test !== undefined && this.#hosts.get(key) === host;
+  }
+
+  async #test(key: string, host: SilentHost, copy: HostCopy): Promise<boolean> {
+    const { quorum, alarms } = this.#parts;
+    const reachesMost = () => quorum.reachesMost(copy.contact.key, [], []);
+    if (!(await reachesMost())) return false;
+    await Promise.race([this.#probe(key, host, copy, true), alarms.sleep(quorum.pingMs)]);
+    return reachesMost();
+  }
+
+  get #now(): number {
+    return this.#parts.options.runtime.now();
+  }
+
+  #end(key: string): void {
+    const host = this.#hosts.get(key);
+    this.#hosts.delete(key);
+    for (const wake of host?.waiting ?? []) wake();
+  }
+
+  async #probeAll(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
+    while (this.#hosts.get(key) === host) {
+      void this.#probe(key, host, copy);
+      if (host.waiting.size > 0 && this.#now - host.since >= TESTED_AFTER_MS) void this.isDead(copy);
+      // The host is a holder of some of its ids. Their finds would each wait for it.
+      if (copy.host !== undefined) this.#parts.routing.onProbed(copy.host, copy.contact, 2 * times.probeMs);
+      const dueAt = this.#now + times.probeMs;
+      await this.#parts.alarms.sleep(times.probeMs);
+      // While this process was stalled, it has probed nothing.
+      const lateMs = this.#now - dueAt;
+      if (lateMs > times.probeMs) host.since = Math.min(host.since + lateMs, this.#now);
+      const isUnused =
+        host.waiting.size === 0 && this.#now - host.usedAt > (host.canProbe ? LINGER_MS : UNPROBED_MS);
+      if (isUnused && this.#hosts.get(key) === host) this.#end(key);
+    }
+  }
+
+  async #probe(key: string, host: SilentHost, copy: HostCopy, anew = false): Promise<void> {
+    try {
+      const word = await askAbout(copy, false, this.#parts, this.#now, {
+        extraMs: limits.requestCeilingMs,
+        anew,
+      });
+      if (this.#hosts.get(key) !== host) return;
+      if (word.type !== 'silent') this.#end(key);
+      else if (word.isStarting) host.since = this.#now;
+    } catch (error) {
+      if (!(error instanceof DisgoverError)) return this.#parts.reports.fault(error);
+      if (!wasNotDialled(error) || !host.canProbe) return;
+      host.canProbe = false;
+      for (const wake of host.waiting) wake();
+    }
+  }
+}
+
+function keyOf({ contact, host }: HostCopy): string {
+  return hostKeyOf(contact, host);
+}

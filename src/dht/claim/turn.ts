@@ -1,0 +1,101 @@
+// The place of one claim in the node's queues, and its deadline.
+//
+// A claim of a new name needs one ballot. A claim that meets another host needs finds, and may wait for seconds. So it
+// leaves the first queue for a second one, and holds a place there only while it finds. Thousands of take-overs then
+// delay no claim of a new name. The time in either queue does not count towards the deadline.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { limits } from '../../base/limits.js';
+import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import type { Semaphore } from '../../base/runtime/semaphore.js';
+
+export interface TurnParts {
+  readonly runtime: Pick<Runtime, 'now'>;
+  readonly alarms: Alarms;
+  readonly ballots: Semaphore;
+  readonly finds: Semaphore;
+}
+
+export interface Deadline {
+  /** The application's `timeoutMs`. */
+  readonly timeoutMs: number | undefined;
+  readonly deadAfterMs: number;
+  readonly signal: Abortable | undefined;
+  readonly reason: (ms: number) => unknown;
+}
+
+export class Turn {
+  /** Aborts with the application's signal, or when the time is up. */
+  readonly signal = new AbortScope();
+  readonly #parts: TurnParts;
+  readonly #deadline: Deadline;
+  readonly #forgetSignal: () => void;
+  #release: (() => void) | undefined;
+  #ms: number;
+  /** The time that has counted up to the last stop of the clock. */
+  #usedMs = 0;
+  #clock: { readonly startedAt: number; readonly alarm: Alarm } | undefined;
+
+  constructor(parts: TurnParts, deadline: Deadline) {
+    const { timeoutMs, deadAfterMs, signal } = deadline;
+    this.#parts = parts;
+    this.#deadline = deadline;
+    this.#ms = timeoutMs ?? limits.lookupMs + deadAfterMs;
+    this.#forgetSignal = onAbort(signal, () => this.signal.abort(signal?.reason));
+  }
+
+  /** Waits for a place in the first queue. Returns `undefined` if one is free. @throws the signal's reason. */
+  begin(): Promise<void> | undefined {
+    const { ballots } = this.#parts;
+    this.#release = ballots.tryAcquire();
+    if (this.#release !== undefined) return void this.#startClock();
+    return ballots.acquire(this.signal).then((release) => {
+      this.#release = release;
+      this.#startClock();
+    });
+  }
+
+  /** Runs a find when the second queue has room. */
+  async find<Result>(run: () => Promise<Result>): Promise<Result> {
+    const { finds } = this.#parts;
+    this.leaveQueue();
+    this.#stopClock();
+    const release = finds.tryAcquire() ?? (await finds.acquire(this.signal));
+    this.#startClock();
+    return run().finally(release);
+  }
+
+  leaveQueue(): void {
+    this.#release?.();
+  }
+
+  /** The owner's lease makes the claim wait this long. The default deadline allows for that. */
+  allowWait(ms: number): void {
+    if (this.#deadline.timeoutMs !== undefined || limits.lookupMs + ms <= this.#ms) return;
+    this.#stopClock();
+    this.#ms = limits.lookupMs + ms;
+    this.#startClock();
+  }
+
+  /** The claim is decided, so its deadline no longer applies. */
+  decided(): void {
+    this.#stopClock();
+    this.#forgetSignal();
+  }
+
+  #startClock(): void {
+    const { runtime, alarms } = this.#parts;
+    const alarm = alarms.after(this.#ms - this.#usedMs, () =>
+      this.signal.abort(this.#deadline.reason(this.#ms)),
+    );
+    this.#clock = { startedAt: runtime.now(), alarm };
+  }
+
+  #stopClock(): void {
+    if (this.#clock === undefined) return;
+    this.#clock.alarm.cancel();
+    this.#usedMs += this.#parts.runtime.now() - this.#clock.startedAt;
+    this.#clock = undefined;
+  }
+}

@@ -1,0 +1,52 @@
+// Sends copies to one node, in requests with `handedOver`.
+
+import { DisgoverError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { batchesOf } from '../../base/wire/frames.js';
+import type { HandedOver, Nodes } from '../../base/wire/messages.js';
+import type { NodesQuery } from '../../net/rpc/client.js';
+import type { Copy } from '../contacts/copy.js';
+
+export interface Route {
+  readonly to: EncodedContact;
+  readonly request: (query: NodesQuery) => Promise<Nodes>;
+}
+
+/** The bytes beside each contact and its host's id: its lifetime, its length, its stamp and its lease. */
+const HEAD_BYTES = 15;
+/** Leaves room for the other parts of the request. */
+const BATCH_BYTES = limits.partsBytes - limits.envelopeBytes;
+const REQUESTS_AT_ONCE = 4;
+/** A full receiver makes room by asking the hosts. The sender waits for up to five seconds. */
+const FULL_PAUSE_MS = 100;
+const FULL_ATTEMPTS = 50;
+
+export function handedOverOf({ contact, until, stamp, host, leaseMs }: Copy, now: number): HandedOver {
+  const ttlSeconds = Math.ceil(Math.min(until - now, limits.registrationMs) / 1_000);
+  return { contact, ttlSeconds, origin: { stamp, host, leaseMs } };
+}
+
+/** Resolves when the receiver has taken all copies. @throws as a request; `ERR_BUSY` if the receiver stays full. */
+export async function sendCopies(copies: Iterable<HandedOver>, route: Route, alarms: Alarms): Promise<void> {
+  // The target is the receiver's own id, so that its answer lists no other nodes.
+  const query = { target: { id: route.to.idBytes }, exactWillDo: true };
+  const send = async (handedOver: readonly HandedOver[]) => {
+    for (let attempt = 0; attempt < FULL_ATTEMPTS; attempt++) {
+      if (!(await route.request({ ...query, handedOver })).deferred) return;
+      await alarms.sleep(FULL_PAUSE_MS);
+    }
+    throw new DisgoverError('BUSY', 'the receiver has no room for handed-over copies');
+  };
+  // The workers share one generator. A failure closes it, which stops the others.
+  const batches = batchesOf(BATCH_BYTES, copies, bytesOf);
+  const work = async () => {
+    for (const batch of batches) await send(batch);
+  };
+  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work));
+}
+
+function bytesOf({ contact, origin }: HandedOver): number {
+  return HEAD_BYTES + contact.bytes.length + (origin?.host?.length ?? 0);
+}

@@ -1,0 +1,68 @@
+// All that a node can hand over: the copies that it holds, those that wait for a confirmation, and its own
+// registrations.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import type { HandedOver } from '../../base/wire/messages.js';
+import type { Contacts } from '../contacts/contacts.js';
+import type { Copy } from '../contacts/copy.js';
+import { handedOverOf } from './hand-over-frames.js';
+import type { HandOverReceiver } from './hand-over-receiver.js';
+
+export interface HoldingsParts {
+  readonly options: { readonly runtime: Runtime };
+  readonly contacts: Contacts;
+}
+
+/** Ids that are visited in one turn of the event loop. */
+const SLICE = 512;
+
+export class Holdings {
+  readonly #parts: HoldingsParts;
+  readonly #receiver: HandOverReceiver;
+  #isClosed = false;
+
+  constructor(parts: HoldingsParts, receiver: HandOverReceiver) {
+    this.#parts = parts;
+    this.#receiver = receiver;
+  }
+
+  get size(): number {
+    const { held, registrations } = this.#parts.contacts;
+    return held.size + registrations.size + this.#receiver.size;
+  }
+
+  of(id: ContactId): readonly Copy[] {
+    const { contacts } = this.#parts;
+    const own = contacts.registrations.has(id) ? contacts.ownCopy(id) : undefined;
+    return [...contacts.held.of(id), ...this.#receiver.of(id), ...(own ? [own] : [])];
+  }
+
+  /** The copies of the ids as they are when their turn comes. */
+  *handedOver(ids: Iterable<ContactId>): Iterable<HandedOver> {
+    for (const id of ids)
+      for (const copy of this.of(id)) yield handedOverOf(copy, this.#parts.options.runtime.now());
+  }
+
+  /** Visits each id, and yields to the event loop now and then. Returns `undefined` if it has finished at once. */
+  scan(visit: (id: ContactId) => void): Promise<void> | undefined {
+    const { held, registrations } = this.#parts.contacts;
+    // A copy may move from one store to another during the scan, so the ids are listed first.
+    const ids = [...held.ids(), ...this.#receiver.ids(), ...registrations.ids()];
+    if (ids.length > SLICE) return this.#scanInSlices(ids, visit);
+    for (const id of ids) visit(id);
+    return undefined;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async #scanInSlices(ids: readonly ContactId[], visit: (id: ContactId) => void): Promise<void> {
+    for (let start = 0; start < ids.length && !this.#isClosed; start += SLICE) {
+      for (const id of ids.slice(start, start + SLICE)) visit(id);
+      await sleep(this.#parts.options.runtime, 0);
+    }
+  }
+}

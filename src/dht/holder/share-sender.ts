@@ -1,0 +1,254 @@
+// The side of the neighbours when a node joins: they hand over its share of the copies. `share.ts` has the design.
+
+import { closestOf } from '../../base/id/closest-list.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { compareDistance } from '../../base/id/distance.js';
+import { keyOfId } from '../../base/id/key.js';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Share } from '../../base/wire/messages.js';
+import { isWithin, type Reach } from '../../base/wire/reach.js';
+import { findNodeOf } from '../../net/rpc/client.js';
+import type { Session } from '../../net/session/session.js';
+import type { NodeParts } from '../parts.js';
+import { times } from '../times.js';
+import { type Route, sendCopies } from './hand-over-frames.js';
+import type { Holdings } from './holdings.js';
+
+export type ShareSenderParts = Pick<NodeParts, 'options' | 'alarms' | 'self' | 'routing'>;
+
+/** A node that has asked for its share over this session. The copies go back over it, so no dial is needed. */
+interface Newcomer {
+  readonly node: EncodedContact;
+  readonly session: Session;
+  readonly number: number;
+  /** `due`: it waits for the next scan. */
+  scan: 'due' | 'running' | 'done';
+  /** The ids to send. Bounded by the holdings. */
+  readonly ids: Set<ContactId>;
+  isSending: boolean;
+  /** When it last asked for or got a copy. */
+  activeAt: number;
+  /** Answers its open request. */
+  wake?: (() => void) | undefined;
+}
+
+/** A settled holder leaves a copy to this many others that are closer to the newcomer. One of them may be dead. */
+const SENDERS = 2;
+/**
+ * A node with this many ids waits before a scan. Nodes that start together then share it, and none gets the copies
+ * that the next one will hold.
+ */
+const GATHERED_FROM = 256;
+const GATHER_MS = 250;
+/** After a scan, the next one waits this many times as long. So peers cannot keep this node scanning. */
+const SCAN_PAUSE = 3;
+/** A node enters the routing table within a minute or so of its request. It needs no second share then. */
+const SERVED_MS = 90_000;
+/** A newcomer's first request arrives with its HELLO, a moment before its PROOF. */
+const PROOF_POLL_MS = 16;
+
+export class ShareSender {
+  readonly #parts: ShareSenderParts;
+  readonly #holdings: Holdings;
+  // Bounded by limits.sessions.
+  readonly #newcomers = new LazyMap<Session, Newcomer>();
+  readonly #askedAt = new LatestMap<ContactId, number>(limits.changesRemembered);
+  #isScanning = false;
+
+  constructor(parts: ShareSenderParts, holdings: Holdings) {
+    this.#parts = parts;
+    this.#holdings = holdings;
+  }
+
+  /** The nodes that are getting their share, or have just got it. The routing table may lack them yet. */
+  get newcomers(): readonly EncodedContact[] {
+    return this.#recent().map(({ node }) => node);
+  }
+
+  /** Whether the node has asked for its share, so that it needs none unasked. */
+  hasAsked({ id }: EncodedContact): boolean {
+    return this.#now - (this.#askedAt.get(id) ?? Number.NEGATIVE_INFINITY) < SERVED_MS;
+  }
+
+  /**
+   * Begins to hand over the share, unless the peer has asked for it before. Gives whether more is coming. A repeated
+   * request waits for the end, for at most `waitMs`.
+   */
+  onAsked({ number, ids }: Share, session: Session, waitMs: number): boolean | Promise<boolean> {
+    const known = this.#newcomers.get(session);
+    const newcomer = known?.number === number ? known : this.#begin(number, session);
+    newcomer.activeAt = this.#now;
+    if (ids.length > 0 && session.isProved)
+      return this.#send(newcomer, ids).then((hasArrived) => !hasArrived);
+    if (!isOwed(newcomer) || waitMs === 0) return ids.length > 0 || isOwed(newcomer);
+    return new Promise((resolve) => {
+      newcomer.wake?.();
+      const alarm = this.#parts.alarms.after(waitMs, () => resolve(true));
+      newcomer.wake = () => {
+        alarm.cancel();
+        resolve(isOwed(newcomer));
+      };
+    });
+  }
+
+  /** The closest nodes of the routing table that are not known to be joining. */
+  settledAround({ key }: EncodedContact, reach: Reach): readonly EncodedContact[] {
+    const { routing, options } = this.#parts;
+    const joining = new Set(this.newcomers.map(({ id }) => id));
+    return routing.closest(key, options.k + joining.size, reach).filter(({ id }) => !joining.has(id));
+  }
+
+  /** A copy has been announced, or a closing node has brought it. If newcomers have taken this node's place, its sender did not know them yet. */
+  passOn(id: ContactId): void {
+    if (this.#newcomers.size === 0) return;
+    const newcomers = this.#recent();
+    const holders = this.#holdersOf(id, newcomers);
+    if (holders.includes(this.#parts.self.contact)) return;
+    for (const newcomer of newcomers)
+      if (holders.some((holder) => holder.id === newcomer.node.id)) this.#queue(newcomer, id);
+  }
+
+  forget(session: Session): void {
+    this.#newcomers.delete(session);
+  }
+
+  get #now(): number {
+    return this.#parts.options.runtime.now();
+  }
+
+  #recent(): readonly Newcomer[] {
+    const since = this.#now - times.settlingMs;
+    for (const [session, newcomer] of this.#newcomers)
+      if (!isOwed(newcomer) && newcomer.activeAt < since) this.forget(session);
+    return [...this.#newcomers.values()];
+  }
+
+  #begin(number: number, session: Session): Newcomer {
+    const node = session.peer as EncodedContact;
+    const activeAt = this.#now;
+    const newcomer: Newcomer = {
+      node,
+      session,
+      number,
+      scan: 'due',
+      ids: new Set(),
+      isSending: false,
+      activeAt,
+    };
+    if (session.endedBy === undefined) this.#newcomers.set(session, newcomer);
+    this.#askedAt.set(node.id, activeAt);
+    for (const [id, at] of this.#askedAt) {
+      if (activeAt - at < SERVED_MS) break;
+      this.#askedAt.delete(id);
+    }
+    if (this.#holdings.size === 0) newcomer.scan = 'done';
+    else if (!this.#isScanning) void this.#scanForAll();
+    return newcomer;
+  }
+
+  /** All newcomers that ask during one scan share the next. */
+  async #scanForAll(): Promise<void> {
+    this.#isScanning = true;
+    for (;;) {
+      if (this.#holdings.size > GATHERED_FROM) await this.#parts.alarms.sleep(GATHER_MS);
+      const newcomers = this.#recent();
+      const due = newcomers.filter(({ scan }) => scan === 'due');
+      if (due.length === 0) break;
+      const startedAt = this.#now;
+      for (const newcomer of due) newcomer.scan = 'running';
+      const scanning = this.#holdings.scan((id) => this.#assign(id, due, newcomers));
+      if (scanning !== undefined) await scanning;
+      for (const newcomer of due) {
+        newcomer.scan = 'done';
+        if (!isOwed(newcomer)) newcomer.wake?.();
+      }
+      const pauseMs = SCAN_PAUSE * (this.#now - startedAt);
+      if (pauseMs > 0) await this.#parts.alarms.sleep(pauseMs);
+    }
+    this.#isScanning = false;
+  }
+
+  /** Queues the id for those of the `due` newcomers that should hold it, unless other holders will send it. */
+  #assign(id: ContactId, due: readonly Newcomer[], newcomers: readonly Newcomer[]): void {
+    const own = this.#parts.self.contact;
+    const holders = this.#holdersOf(id, newcomers);
+    const isSettled = (holder: EncodedContact) => newcomers.every(({ node }) => node.id !== holder.id);
+    for (const newcomer of due) {
+      const { node } = newcomer;
+      if (!holders.some((holder) => holder.id === node.id)) continue;
+      const closer = holders.filter((holder) => compareDistance(node.key, holder.key, own.key) < 0);
+      if (closer.filter(isSettled).length < SENDERS) this.#queue(newcomer, id);
+    }
+  }
+
+  /** The nodes that should hold the id now. Its host is not among them, since it announces to others. */
+  #holdersOf(id: ContactId, newcomers: readonly Newcomer[]): readonly EncodedContact[] {
+    const { self, routing, options } = this.#parts;
+    const [copy, another] = this.#holdings.of(id);
+    if (copy === undefined) return [];
+    const key = keyOfId(id);
+    const host = another === undefined ? copy.host : undefined;
+    const nodes = [
+      self.contact,
+      ...routing.closest(key, options.replicas + 1),
+      ...newcomers.map(({ node }) => node),
+    ];
+    const others = nodes.filter((node) => node.id !== host);
+    // Each transport has its own holders. A newcomer is ranked among the nodes that it can dial.
+    if (self.transportNames.size === 1) return closestOf(key, others, options.replicas);
+    return [...self.transportNames].flatMap((name) => {
+      const reach = new Set([name]);
+      const able = [...others, ...routing.closest(key, options.replicas, reach)].filter((node) =>
+        isWithin(reach, node),
+      );
+      return closestOf(key, able, options.replicas);
+    });
+  }
+
+  #queue(newcomer: Newcomer, id: ContactId): void {
+    newcomer.ids.add(id);
+    if (!newcomer.isSending) void this.#sendQueued(newcomer);
+  }
+
+  async #sendQueued(newcomer: Newcomer): Promise<void> {
+    const { session, ids, node } = newcomer;
+    newcomer.isSending = true;
+    await undefined; // ids that are queued in one loop share a request
+    while (!session.isProved && session.endedBy === undefined) await this.#parts.alarms.sleep(PROOF_POLL_MS);
+    // It is about to hold copies, so lookups must find it.
+    this.#parts.routing.verify(node, session.isAddressProved);
+    while (ids.size > 0) {
+      // If the newcomer asks again, all begins anew.
+      if (!(await this.#send(newcomer, drained(ids)))) return this.forget(session);
+    }
+    newcomer.isSending = false;
+    if (!isOwed(newcomer)) newcomer.wake?.();
+  }
+
+  /** Resolves to whether the copies of the ids have arrived. */
+  async #send(newcomer: Newcomer, ids: Iterable<ContactId>): Promise<boolean> {
+    const { node, session } = newcomer;
+    const request: Route['request'] = (query) =>
+      session.pending.request((requestId) => ({ ...findNodeOf(query), requestId }), 'nodes', {
+        extraMs: limits.requestFirstMs,
+      });
+    try {
+      await sendCopies(this.#holdings.handedOver(ids), { to: node, request }, this.#parts.alarms);
+      newcomer.activeAt = this.#now;
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}
+
+function isOwed({ scan, isSending }: Newcomer): boolean {
+  return scan !== 'done' || isSending;
+}
+
+function* drained(ids: Set<ContactId>): Iterable<ContactId> {
+  for (const id of ids) if (ids.delete(id)) yield id;
+}

@@ -1,0 +1,161 @@
+// Whether this node is on the larger side of a partition.
+//
+// A few holders cannot show that: with three replicas, two silent ones may be a broken rack, or the rest of the
+// group. So a miss or a claim that lacks the word of holders asks the id's k closest nodes whether they answer.
+// Silent nodes count among them, or each side of a partition would take itself for the whole.
+//
+// Invariant: holders are passed over only if they were silent *while* most nodes answered. Just after a partition has
+// ended, its smaller side reaches most nodes again, and what it remembers of the holders' silence is outdated.
+
+import { DisgoverError } from '../../base/errors.js';
+import { closestOf } from '../../base/id/closest-list.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Key } from '../../base/id/key.js';
+import { limits } from '../../base/limits.js';
+import { withTimeout } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { RpcClient } from '../../net/rpc/client.js';
+import type { ResolvedOptions } from '../options.js';
+import type { OwnNode } from '../own-node.js';
+import type { Routing } from '../routing/routing.js';
+import { times } from '../times.js';
+import { isSilence, type Liveness } from './liveness.js';
+
+export interface QuorumParts {
+  readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'runtime'>;
+  readonly alarms: Alarms;
+  readonly self: Pick<OwnNode, 'contact' | 'isDialOnly'>;
+  readonly routing: Pick<Routing, 'size' | 'closest'>;
+  readonly client: Pick<RpcClient, 'ping' | 'confirm'>;
+  readonly liveness: Liveness;
+  readonly bootstrap: { readonly state: string; readonly wasJoined: boolean };
+  readonly roundTrip: { readonly deadlineMs: number };
+}
+
+/** A test of a holder's silence. Calls share it. */
+interface Test {
+  readonly at: number;
+  /** Whether most nodes have still answered at its end. */
+  readonly counts: Promise<boolean>;
+}
+
+/** An answer to a request of this age still counts, so that a burst of calls shares its PINGs. */
+const FRESH_MS = limits.requestFloorMs;
+/** A PING may need a new session: this many request timeouts. */
+const PING_REQUESTS = 3;
+
+export class Quorum {
+  readonly #parts: QuorumParts;
+  // The PINGs in flight. Bounded by the routing table and the silent nodes.
+  readonly #pings = new LazyMap<ContactId, Promise<void>>();
+  readonly #tests = new LatestMap<ContactId, Test>(limits.silentHosts);
+
+  constructor(parts: QuorumParts) {
+    this.#parts = parts;
+  }
+
+  /** The time after which a PING counts as unanswered. */
+  get pingMs(): number {
+    return PING_REQUESTS * this.#parts.roundTrip.deadlineMs;
+  }
+
+  /** Whether the application allows a group of one, and this node is its first or its last. */
+  get isAlone(): boolean {
+    const { options, bootstrap, routing, liveness } = this.#parts;
+    const isOnItsOwn = routing.size === 0 && (bootstrap.state === 'alone' || bootstrap.wasJoined);
+    return options.expected === 1 && isOnItsOwn && liveness.silent().length === 0;
+  }
+
+  /**
+   * Whether most of the k closest nodes answer, and the `unheard` holders still do not. `named`: the nodes in the
+   * replies about the key. Never rejects.
+   */
+  async reachesMost(
+    key: Key,
+    named: readonly EncodedContact[],
+    unheard: readonly EncodedContact[],
+  ): Promise<boolean> {
+    const hasMost = () => this.#hasMost(key, named, unheard);
+    if (!(await hasMost())) return false;
+    const areSilent = await Promise.all(unheard.map((holder) => this.#isSilent(holder, hasMost)));
+    return !areSilent.includes(false);
+  }
+
+  async #isSilent(holder: EncodedContact, hasMost: () => Promise<boolean>): Promise<boolean> {
+    const { options, liveness } = this.#parts;
+    const now = options.runtime.now();
+    const isValid = ({ at }: Test) => liveness.reachedAt(holder) < at && now - at < times.silentNodeMs;
+    let test = this.#tests.get(holder.id);
+    if (test === undefined || !isValid(test)) {
+      test = { at: now, counts: this.#pingAnew(holder).then(hasMost) };
+      this.#tests.set(holder.id, test);
+    }
+    const counts = await test.counts;
+    if (!counts) this.#tests.delete(holder.id);
+    return counts && liveness.reachedAt(holder) < test.at;
+  }
+
+  /** It needs a dial of its own, since one that has begun during a partition may fail after its end. */
+  async #pingAnew(node: EncodedContact): Promise<void> {
+    const { client, alarms, liveness } = this.#parts;
+    const limit = { timers: alarms, ms: this.pingMs, reason: () => 'late' };
+    liveness.follow(node);
+    await withTimeout(limit, (signal) => client.ping(node, node.idBytes, { signal, anew: true })).catch(
+      () => {},
+    );
+  }
+
+  #hasMost(key: Key, named: readonly EncodedContact[], unheard: readonly EncodedContact[]): Promise<boolean> {
+    const { options, alarms, self, routing, liveness } = this.#parts;
+    const own = self.isDialOnly ? [] : [self.contact];
+    const nodes = closestOf(
+      key,
+      [...own, ...routing.closest(key, options.k), ...liveness.silent(named)],
+      options.k,
+    );
+    const since = options.runtime.now() - FRESH_MS;
+    const isReached = (node: EncodedContact) => node === self.contact || liveness.reachedAt(node) >= since;
+    const asked = nodes.filter((node) => !isReached(node) && !unheard.some(({ id }) => id === node.id));
+    const count = { reached: nodes.filter(isReached).length, all: nodes.length, open: asked.length };
+    if (count.reached > count.all / 2 || count.open === 0)
+      return Promise.resolve(count.reached > count.all / 2);
+    return new Promise((resolve) => {
+      const alarm = alarms.after(this.pingMs, () => resolve(false));
+      const onPinged = (node: EncodedContact) => {
+        count.open--;
+        if (isReached(node)) count.reached++;
+        else if (liveness.isGone(node)) count.all--;
+        const hasMost = count.reached > count.all / 2;
+        if (!hasMost && count.open > 0) return;
+        alarm.cancel();
+        resolve(hasMost);
+      };
+      for (const node of asked) void this.ping(node).then(() => onPinged(node));
+    });
+  }
+
+  /** A cluster has declared the node dead. It counts as silent, unless its address shows that its process has ended. */
+  async presumeSilent(node: EncodedContact): Promise<void> {
+    const { client, liveness } = this.#parts;
+    liveness.reportedSilent(node);
+    const error = await client.confirm(node, { id: node.idBytes }).then(
+      () => undefined,
+      (reason) => reason,
+    );
+    if (error instanceof DisgoverError && !isSilence(error)) liveness.gone(node);
+  }
+
+  /** Pings the node, unless a PING is under way. `Liveness` then has the outcome. Never rejects. */
+  ping(node: EncodedContact): Promise<void> {
+    const running = this.#pings.get(node.id);
+    if (running !== undefined) return running;
+    this.#parts.liveness.follow(node);
+    const end = () => void this.#pings.delete(node.id);
+    const ping = this.#parts.client.ping(node, node.idBytes).then(end, end);
+    this.#pings.set(node.id, ping);
+    return ping;
+  }
+}

@@ -1,0 +1,53 @@
+// The sweep of a closing node. One request ends all its copies at a holder, so the sweep only has to find the holders.
+// A sample of the ids does that. The other ids are sent only if a holder is of a release without that request.
+
+import type { ContactId } from '../../../base/id/contact-id.js';
+import type { Abortable } from '../../../base/runtime/abort.js';
+import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Nodes } from '../../../base/wire/messages.js';
+import type { NodesQuery } from '../../../net/rpc/client.js';
+import { Sweep, type SweepParts, type SweepTask } from './sweep.js';
+
+/** With one replica, a node that holds a tenth of the average share is then missed once in 300,000 times. */
+const IDS_PER_NODE = 64;
+
+export class LastSweep {
+  readonly #parts: SweepParts;
+  // Whether each node has ended all our copies. Bounded by the nodes that the sweep reaches.
+  readonly #withdrewAll = new LazyMap<ContactId, Promise<boolean>>();
+  readonly #answers = new Set<boolean>();
+
+  constructor(parts: SweepParts) {
+    this.#parts = parts;
+  }
+
+  /** @throws the signal's reason. */
+  async run(task: SweepTask, networkSize: number, signal: Abortable): Promise<void> {
+    const findNode: SweepParts['findNode'] = (...request) => this.#request(...request);
+    const sweep = (ids: readonly ContactId[]) =>
+      new Sweep({ ...task, ids }, { ...this.#parts, findNode }, signal).run();
+    const count = IDS_PER_NODE * Math.ceil(networkSize);
+    const rest = task.ids.slice(count);
+    await sweep(task.ids.slice(0, count));
+    if (rest.length === 0) return;
+    const areWithdrawn = this.#answers.has(true) && !this.#answers.has(false);
+    await (areWithdrawn ? task.onSwept(rest, 'enough') : sweep(rest));
+  }
+
+  /** After the first request to a node, further ones only serve the sweep to find more nodes. */
+  async #request(node: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes> {
+    const { findNode } = this.#parts;
+    const { target } = query;
+    const asked =
+      this.#withdrewAll.get(node.id) ??
+      findNode(node, { target, closing: { withdrawsAll: true } }, signal).then(
+        ({ withdrewAll = false }) => withdrewAll,
+      );
+    this.#withdrewAll.set(node.id, asked);
+    asked.catch(() => this.#withdrewAll.delete(node.id));
+    const withdrewAll = await asked;
+    this.#answers.add(withdrewAll);
+    return findNode(node, withdrewAll ? { target } : query, signal);
+  }
+}

@@ -1,0 +1,71 @@
+import { expect } from 'chai';
+import { afterFind, type Count, countVoices, type Voice } from '../../../src/dht/claim/rounds.js';
+import { type HostCopy, hearsay } from '../../../src/dht/contacts/copy.js';
+import { hostedAt } from '../../support/asked-hosts.js';
+
+const contact = hostedAt('host');
+const copyOf = (stamp: number, leaseMs?: number): HostCopy => hearsay(contact, Infinity, { stamp, leaseMs });
+/** The host has been silent since the time 0, and voters have named `stamp` then. */
+const at = (askedAt: number, stamp = 7) => ({ askedAt, deadAfterMs: 5_000, met: { stamp, at: 0 } });
+
+describe('the step of a claim after a find', () => {
+  const silent = (copy: HostCopy) => ({ type: 'silent', copy, since: 0 }) as const;
+
+  it('is to lose to a living owner', () => {
+    expect(afterFind({ type: 'living', contact }, at(60_000))).to.deep.equal({
+      type: 'lose',
+      owner: contact,
+    });
+  });
+
+  it('is to wait for a silent host, unless the find has started after `deadAfterMs`', () => {
+    const copy = copyOf(7);
+    expect(afterFind(silent(copy), at(4_999))).to.deep.equal({ type: 'awaitHost', copy, until: 5_000 });
+    expect(afterFind(silent(copy), at(5_000))).to.deep.equal({
+      type: 'ballot',
+      dead: { stamp: 7, owner: copy },
+    });
+  });
+
+  it("is to wait for the owner's lease, if that is longer", () => {
+    expect(afterFind(silent(copyOf(7, 13_000)), at(5_000))).to.include({ type: 'awaitHost', until: 13_000 });
+    expect(afterFind(silent(copyOf(7, 2_000)), at(2_000))).to.include({ type: 'awaitHost', until: 5_000 });
+  });
+
+  it('is to find again if voters have just named a later copy than that of the dead host', () => {
+    const timing = { ...at(5_000), met: { stamp: 8, at: 4_000 } };
+    expect(afterFind(silent(copyOf(7)), timing)).to.deep.equal({ type: 'findAgain' });
+  });
+
+  it('counts a copy that finds miss as dead only after `deadAfterMs`', () => {
+    expect(afterFind({ type: 'none' }, at(4_999))).to.deep.equal({ type: 'ballot', dead: { stamp: 0 } });
+    expect(afterFind({ type: 'none' }, at(5_000))).to.deep.equal({ type: 'ballot', dead: { stamp: 7 } });
+  });
+
+  it("never takes an id that the cluster's list has", () => {
+    expect(afterFind({ type: 'listed', contact }, at(4_999))).to.deep.equal({ type: 'findAgain' });
+    expect(afterFind({ type: 'listed', contact }, at(5_000))).to.deep.equal({ type: 'lose', owner: contact });
+  });
+});
+
+describe('the count of a ballot', () => {
+  const cases: [voices: string, how: '' | 'of a take-over' | 'of the k closest', count: Count][] = [
+    ['grants grants grants', '', 'granted'],
+    ['grants grants grants', 'of a take-over', 'needsQuorum'],
+    ['grants grants silent', '', 'needsQuorum'],
+    ['grants silent silent', '', 'needsQuorum'],
+    ['silent silent silent', '', 'undecided'],
+    ['grants grants unsure', '', 'granted'],
+    ['grants unsure unsure', '', 'changing'],
+    ['unsure silent silent', '', 'changing'],
+    ['grants grants abstains', '', 'granted'],
+    ['grants abstains abstains', '', 'undecided'],
+    ['grants grants silent', 'of the k closest', 'granted'],
+    ['grants grants silent silent', 'of the k closest', 'undecided'],
+  ];
+  for (const [voices, how, count] of cases)
+    it(`${how} is ${count} with: ${voices}`.trim(), () => {
+      const given = voices.split(' ') as Voice[];
+      expect(countVoices(given, how === 'of a take-over', how === 'of the k closest')).to.equal(count);
+    });
+});

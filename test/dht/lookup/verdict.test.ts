@@ -1,0 +1,78 @@
+import { expect } from 'chai';
+import { asConfirmed, type Copy, hearsay } from '../../../src/dht/contacts/copy.js';
+import { type Asking, type Collected, type Holders, verdictOf } from '../../../src/dht/lookup/verdict.js';
+import { hostedAt } from '../../support/asked-hosts.js';
+
+const living = asConfirmed(hearsay(hostedAt('host'), Infinity), 0);
+const silent: Copy = { ...living, silent: 'host' };
+
+type Given = Partial<Omit<Collected, 'holders'> & Holders & Asking>;
+
+/** By default, three settled holders have denied the id. */
+function outcomeOf(given: Given): string {
+  const holders = { count: 3, unheard: 0, replaced: 0, withSilentCopy: 0, changing: 0, young: 0, ...given };
+  const flags = {
+    isSet: false,
+    awaitsBridge: false,
+    hasDropped: false,
+    hasUnconfirmed: false,
+    isAlone: false,
+  };
+  const asking = {
+    alive: false,
+    isConfirming: false,
+    isWide: false,
+    hasSeenReplaced: false,
+    mayAskQuorum: true,
+    hasTime: true,
+  };
+  const collected = {
+    value: undefined,
+    ending: 'complete',
+    ...flags,
+    ...given,
+    holders: () => [holders],
+  } as const;
+  const verdict = verdictOf(collected, { ...asking, ...given });
+  return verdict.type === 'again' ? `again: ${verdict.how}` : verdict.type;
+}
+
+describe('the verdict of a find', () => {
+  const cases: [when: string, given: Given, outcome: string][] = [
+    ['all holders deny', {}, 'absent'],
+    ['one holder has a confirmed contact', { value: living, unheard: 2 }, 'found'],
+    ['most holders have the copy of a silent host', { value: silent, withSilentCopy: 2 }, 'found'],
+    ['the host is silent, and a living one is wanted', { value: silent, alive: true }, 'absent'],
+    ['one holder of three is silent', { unheard: 1 }, 'absent'],
+    ['most holders are silent', { unheard: 2 }, 'askQuorum'],
+    ['most holders are silent on the larger side', { unheard: 2, hasQuorum: true }, 'absent'],
+    ['most holders are silent on the smaller side', { unheard: 2, hasQuorum: false }, 'unknown'],
+    ['most of k holders are silent', { unheard: 2, mayAskQuorum: false }, 'unknown'],
+    ['all holders are silent, also on the larger side', { unheard: 3, hasQuorum: true }, 'unknown'],
+    ['a silent holder may complete the half that has a copy', { unheard: 1, withSilentCopy: 1 }, 'unknown'],
+    ['one holder of three is joining', { changing: 1 }, 'absent'],
+    ['most holders are joining or closing', { changing: 2 }, 'again: later'],
+    ['the only holder that answers is joining', { changing: 1, unheard: 2, hasQuorum: true }, 'again: later'],
+    ['most holders have left during the search', { replaced: 2 }, 'again: replaced'],
+    ['that has happened again', { replaced: 2, hasSeenReplaced: true }, 'absent'],
+    [
+      'a holder has left that may have had the copy of a silent host',
+      { replaced: 1, withSilentCopy: 1 },
+      'again: replaced',
+    ],
+    ['holders still change when the time is up', { changing: 2, hasTime: false }, 'unknown'],
+    ['a holder was handed the copy of a silent host', { hasUnconfirmed: true }, 'unknown'],
+    ['such a copy is not wanted', { hasUnconfirmed: true, alive: true }, 'absent'],
+    ["a holder's best copy has ended", { hasDropped: true }, 'again: confirming'],
+    ['holders have confirmed all other copies', { hasDropped: true, isConfirming: true }, 'absent'],
+    ['most holders are young nodes of 0.4.0', { young: 2 }, 'again: wide'],
+    ['the k closest nodes have denied it, too', { young: 2, isWide: true }, 'absent'],
+    ['no bridge has searched', { awaitsBridge: true }, 'unknown'],
+    ['the requests are used up', { ending: 'outOfRequests' }, 'unknown'],
+    ['answers still arrive when the time is up', { ending: 'hurried' }, 'unknown'],
+    ['no node answers', { ending: 'unanswered' }, 'unknown'],
+    ['the node is a group of one', { ending: 'unanswered', isAlone: true }, 'absent'],
+  ];
+  for (const [when, given, outcome] of cases)
+    it(`is "${outcome}" if ${when}`, () => expect(outcomeOf(given)).to.equal(outcome));
+});

@@ -1,0 +1,17 @@
+import { expect } from 'chai';
+import { limits } from '../../src/base/limits.js';
+import { times } from '../../src/dht/times.js';
+
+describe('the times on which nodes rely', () => {
+  const relations: [fact: string, shorter: number, longer: number][] = [
+    ['a holder forgets a silence before a claim takes it for death', times.silentHostMs, limits.claimDeadMs],
+    ['a claim probes a host several times', 4 * times.probeMs, limits.claimDeadMs],
+    ['a claim outlasts the start of a new process', times.startingMs, limits.claimDeadMs + limits.lookupMs],
+    ['a take-over ends before a silent node stops counting', 2 * limits.claimDeadMs, times.silentNodeMs],
+    ['a node republishes before others have written it off', times.outageMs, times.silentNodeMs],
+    ['a host repeats an announce while its copy is young', 2 * times.redeliveryMs, limits.cacheMs],
+    ['silent nodes use up only a part of the time of `close`', 2 * times.closeSilenceMs, limits.closeMs],
+    ['the shortest lease lasts for several requests', 4 * limits.requestFloorMs, limits.claimLeaseLeastMs],
+  ];
+  for (const [fact, shorter, longer] of relations) it(fact, () => expect(shorter).to.be.at.most(longer));
+});

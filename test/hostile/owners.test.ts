@@ -1,0 +1,67 @@
+// A peer tries to end another host's claim, with the messages of a closing node or of a successor.
+
+import { expect } from 'chai';
+import { type ClaimResult, Disgover } from '../../src/index.js';
+import { tcp } from '../../transports/tcp/index.js';
+import { idOf } from '../support/ids.js';
+import { RawListener, RawPeer } from '../support/raw-peer.js';
+
+const id = idOf('cart');
+const WITHDRAWS_ALL = [14, Buffer.from([1])] as const;
+/** Reserves the id, and calls the hosts of all its copies dead. */
+const TAKES_OVER = [11, Buffer.from([4, ...Buffer.from(id, 'base64'), 0, ...Buffer.alloc(6, 0xff)])] as const;
+
+describe('a peer beside a living owner', () => {
+  let holder: Disgover;
+  let owner: Disgover;
+  let claim: ClaimResult;
+  let address: { host: string; port: number };
+
+  beforeEach(async () => {
+    holder = await Disgover.start({ transport: tcp() });
+    owner = await Disgover.start({ transport: tcp(), seeds: [holder.contact] });
+    address = holder.contact.transport as never;
+    claim = await owner.claim({ id, data: 'owner', vectorClock: 5 });
+  });
+
+  afterEach(() => Promise.all([owner.close(), holder.close()]));
+
+  async function expectOwnerKeepsItsClaim(peer: RawPeer) {
+    expect((await peer.found({ target: { id } })).exact?.contact.data).to.equal('owner');
+    await claim.update('updated');
+    expect(claim.lost.aborted).to.equal(false);
+    expect((await holder.claim({ id })).contact.data).to.equal('updated');
+  }
+
+  it("cannot withdraw the owner's contacts by closing under its address", async () => {
+    const peer = await RawPeer.greeted(address, { fields: { transport: owner.contact.transport } });
+    await peer.found({ target: { id: holder.id }, parts: [WITHDRAWS_ALL] });
+    await expectOwnerKeepsItsClaim(peer);
+    peer.close();
+  });
+
+  it("cannot do so under the owner's id and address, if the owner has no key", async () => {
+    const plain = await Disgover.start({ id: idOf('plain'), transport: tcp(), seeds: [holder.contact] });
+    await claim.release();
+    claim = await plain.claim({ id, data: 'owner' });
+    const peer = await RawPeer.greeted(address, {
+      id: plain.id,
+      fields: { transport: plain.contact.transport },
+    });
+    await peer.found({ target: { id: holder.id }, parts: [WITHDRAWS_ALL] });
+    await expectOwnerKeepsItsClaim(peer);
+    peer.close();
+    await plain.close();
+  });
+
+  it('cannot end the claim by telling a holder that it has taken the id over', async () => {
+    const liar = await RawListener.listen();
+    const contact = { id, data: 'liar', vectorClock: 0, transport: liar.contact.transport };
+    liar.serve({ ping: (request) => (request.id === id ? contact : liar.contact) });
+    const peer = await liar.dial(address);
+    await peer.found({ target: { id: holder.id }, parts: [TAKES_OVER] });
+    await peer.found({ target: { id }, announced: [contact] });
+    await expectOwnerKeepsItsClaim(peer);
+    await liar.close();
+  });
+});
