@@ -1,0 +1,96 @@
+import { expect } from 'chai';
+import { expectCode } from '../../support/expect-code.js';
+import { amongOwners, areMine, namesOf } from '../../support/owner-nodes.js';
+import { sizeOf } from '../../support/size-of.js';
+
+const names = namesOf(100);
+
+describe('nodes that close', () => {
+  it('leave each living actor with its owner, although all its holders close together', () =>
+    amongOwners(async (nodes) => {
+      await nodes.claimAll('node-0', names);
+      const closed = Promise.all(nodes.range(4, 24).map((host) => nodes.take(host).close()));
+      await nodes.runtime.sleep(10);
+      const meanwhile = nodes.claimAll('node-1', names);
+      await closed;
+      expect(areMine(await meanwhile)).to.deep.equal([false]);
+      expect(await nodes.ownersSeenBy('node-2', names)).to.deep.equal(['node-0']);
+      expect(areMine(await nodes.claimAll('node-3', names))).to.deep.equal([false]);
+    }));
+
+  it('pass on the copies of an owner that is paused meanwhile', () =>
+    amongOwners(async (nodes) => {
+      await nodes.claimAll('node-0', names);
+      const resume = nodes.network.startProcess('node-0').pause();
+      for (const hosts of [nodes.range(14, 24), nodes.range(4, 14)])
+        await Promise.all(hosts.map((host) => nodes.take(host).close()));
+      const claims = nodes.claimAll('node-1', names);
+      const seen = nodes.ownersSeenBy('node-2', names);
+      await nodes.runtime.sleep(2_000);
+      resume();
+      expect(await seen).not.to.include(undefined);
+      expect(areMine(await claims)).to.deep.equal([false]);
+    }));
+
+  it('make no find miss that has begun before they closed', () =>
+    amongOwners(async (nodes) => {
+      await nodes.claimAll('node-0', names);
+      const resume = nodes.network.startProcess('node-0').pause();
+      const seen = nodes.ownersSeenBy('node-1', names);
+      await nodes.runtime.sleep(200);
+      await Promise.all(nodes.range(10, 24).map((host) => nodes.take(host).close()));
+      await nodes.runtime.sleep(1_000);
+      resume();
+      expect(await seen).not.to.include(undefined);
+    }));
+
+  it('free all their names with a few requests', () =>
+    amongOwners(async (nodes) => {
+      const many = namesOf(3_000);
+      await nodes.claimAll('node-1', many);
+      const sentBytes = nodes.network.counts.bytes;
+      await nodes.take('node-1').close();
+      expect(nodes.network.counts.bytes - sentBytes).to.be.below(60 * many.length);
+      expect(nodes.all.map((node) => sizeOf(node, 'held'))).to.deep.equal(nodes.all.map(() => 0));
+      const claims = nodes.claimAll('node-2', names);
+      expect(await nodes.msOf(claims)).to.be.below(200);
+      expect(areMine(await claims)).to.deep.equal([true]);
+    }));
+
+  it('wait for all silent nodes together for 1.5 s', () =>
+    amongOwners(async (nodes) => {
+      await nodes.claimAll('node-0', names);
+      await nodes.claimAll('node-1', ['order-1']);
+      nodes.cutOff(...nodes.range(6, 24));
+      expect(await nodes.msOf(nodes.take('node-1').close())).to.be.within(1_500, 1_650);
+    }));
+
+  it('end after `timeoutMs`, and at once with 0', () =>
+    amongOwners(async (nodes) => {
+      await nodes.claimAll('node-0', names);
+      nodes.cutOff(...nodes.range(6, 24));
+      expect(await nodes.msOf(nodes.take('node-0').close({ timeoutMs: 300 }))).to.be.within(300, 350);
+      expect(await nodes.msOf(nodes.take('node-1').close({ timeoutMs: 0 }))).to.be.at.most(50);
+    }));
+
+  it('stay open after a bad `timeoutMs`', () =>
+    amongOwners(
+      async (nodes) => {
+        await expectCode(nodes.get('node-0').close({ timeoutMs: -1 }), 'ERR_BAD_DURATION');
+        expect((await nodes.claim('node-0')).isMine).to.equal(true);
+      },
+      { count: 3 },
+    ));
+
+  it('leave the last node with `expect: 1` a group of its own', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.claim('node-0');
+        await nodes.take('node-0').close();
+        await nodes.runtime.sleep(100);
+        expect(await nodes.ownersSeenBy('node-1')).to.deep.equal([undefined]);
+        expect((await nodes.claim('node-1')).isMine).to.equal(true);
+      },
+      { count: 2, expect: 1 },
+    ));
+});

@@ -1,0 +1,99 @@
+import { expect } from 'chai';
+import { expectCode } from '../../support/expect-code.js';
+import { amongOwners, areLost, namesOf } from '../../support/owner-nodes.js';
+
+describe('an owner that is cut off', () => {
+  for (const leaseMs of [2_000, 5_000, 13_000])
+    for (const side of [['node-1'], ['node-1', 'node-5', 'node-6', 'node-7']])
+      it(`stops before its successor starts, with a lease of ${leaseMs} ms and a side of ${side.length}`, () =>
+        amongOwners(
+          async (nodes) => {
+            const first = await nodes.claim('node-1', { leaseMs });
+            await nodes.runtime.sleep(20_000);
+            expect(first.lost.aborted).to.equal(false);
+            nodes.cutOff(...side);
+            const second = await nodes.claim('node-2');
+            expect([second.isMine, first.lost.reason?.code]).to.deep.equal([true, 'ERR_CLAIM_LOST']);
+          },
+          { count: 12 },
+        ));
+
+  it('keeps a claim without a lease until its `ttlMs` is over', () =>
+    amongOwners(async (nodes) => {
+      const claim = await nodes.claim('node-1', { ttlMs: 60_000 });
+      nodes.cutOff('node-1');
+      await nodes.runtime.sleep(35_000);
+      expect(claim.lost.aborted).to.equal(false);
+      await nodes.runtime.sleep(25_000);
+      expect(claim.lost.aborted).to.equal(true);
+    }));
+
+  it('ends only the claims whose lease is over', () =>
+    amongOwners(async (nodes) => {
+      const short = await nodes.claimAll('node-1', ['short'], { leaseMs: 3_000 });
+      const long = await nodes.claimAll('node-1', ['long'], { leaseMs: 30_000 });
+      const heal = nodes.cutOff('node-1');
+      await nodes.runtime.sleep(4_000);
+      heal();
+      await nodes.runtime.sleep(60_000);
+      expect([areLost(short), areLost(long)]).to.deep.equal([[true], [false]]);
+      expect(await nodes.ownersSeenBy('node-2', ['short', 'long'])).to.deep.equal([undefined, 'node-1']);
+    }));
+
+  it('gives up at once after a pause that was longer than its lease', () =>
+    amongOwners(async (nodes) => {
+      const claim = await nodes.claim('node-1', { leaseMs: 5_000 });
+      const resume = nodes.network.startProcess('node-1').pause();
+      await nodes.runtime.sleep(6_000);
+      resume();
+      await nodes.runtime.sleep(1);
+      expect(claim.lost.aborted).to.equal(true);
+    }));
+});
+
+describe('a lease', () => {
+  it('lasts while a minority is silent, and while most nodes close or are killed', () =>
+    amongOwners(async (nodes) => {
+      const claim = await nodes.claim('node-1', { leaseMs: 3_000 });
+      const heal = nodes.cutOff(...nodes.range(18, 24));
+      await nodes.runtime.sleep(20_000);
+      heal();
+      await Promise.all(nodes.range(8, 24).map((host) => nodes.take(host).close()));
+      await nodes.runtime.sleep(20_000);
+      for (const host of nodes.range(3, 8)) nodes.kill(host);
+      await nodes.runtime.sleep(20_000);
+      expect(claim.lost.aborted).to.equal(false);
+    }));
+
+  it('costs the same few requests for one claim and for many', async () => {
+    for (const count of [1, 500])
+      await amongOwners(async (nodes) => {
+        await nodes.claimAll('node-1', namesOf(count), { leaseMs: 5_000 });
+        await nodes.runtime.sleep(10_000);
+        const { frames } = nodes.network.trafficOf('node-1');
+        await nodes.runtime.sleep(20_000);
+        expect((nodes.network.trafficOf('node-1').frames - frames) / 20).to.be.at.most(15);
+      });
+  });
+
+  it('reaches the holders that join later', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.claim('node-1', { leaseMs: 20_000 });
+        await Promise.all(nodes.range(3, 20).map((host) => nodes.start(host)));
+        await Promise.all(['node-0', 'node-2'].map((host) => nodes.take(host).close()));
+        nodes.kill('node-1');
+        expect(await nodes.msOf(nodes.claim('node-10'))).to.be.within(20_000, 22_000);
+      },
+      { count: 3 },
+    ));
+
+  it('is at least 2 s, and at most `ttlMs`', () =>
+    amongOwners(
+      async (nodes) => {
+        for (const options of [{ leaseMs: 1_999 }, { leaseMs: 61_000, ttlMs: 60_000 }])
+          await expectCode(nodes.claim('node-1', options), 'ERR_BAD_DURATION');
+      },
+      { count: 2 },
+    ));
+});

@@ -1,0 +1,46 @@
+import { expect } from 'chai';
+import { Identity } from '../../../src/index.js';
+import { amongOwners, areLost, areMine, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
+
+const names = namesOf(30);
+const others = names.map((name) => `other ${name}`);
+const identity = new Identity(new Uint8Array(32).fill(3));
+const start = (nodes: OwnerNodes, host: string) =>
+  nodes.start(host, ['node-0'], { id: undefined, identity } as never);
+
+describe('two processes with one key', () => {
+  it('are two hosts while both answer', () =>
+    amongOwners(async (nodes) => {
+      await start(nodes, 'old');
+      await nodes.claimAll('old', names);
+      await start(nodes, 'new');
+      expect(areMine(await nodes.claimAll('new', names))).to.deep.equal([false]);
+      const owned = await nodes.claimAll('new', others);
+      expect(areMine(await nodes.claimAll('old', others))).to.deep.equal([false]);
+
+      await nodes.take('old').close();
+      await nodes.runtime.sleep(60_000);
+      expect([areMine(owned), areLost(owned)]).to.deep.equal([[true], [false]]);
+      expect(await nodes.ownersSeenBy('node-1', others)).to.deep.equal(['new']);
+      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal([undefined]);
+    }));
+
+  it('have one winner in each race', () =>
+    amongOwners(async (nodes) => {
+      await Promise.all([start(nodes, 'old'), start(nodes, 'new')]);
+      const [ofOld, ofNew] = await Promise.all([nodes.claimAll('old', names), nodes.claimAll('new', names)]);
+      expect(ofOld.map(({ isMine }) => !isMine)).to.deep.equal(ofNew.map(({ isMine }) => isMine));
+    }));
+
+  it('do not wait for each other if the second has the address of the first', () =>
+    amongOwners(async (nodes) => {
+      await start(nodes, 'host');
+      await nodes.claimAll('host', names);
+      nodes.kill('host');
+      nodes.network.restart('host');
+      await start(nodes, 'host');
+      const claims = nodes.claimAll('host', names);
+      expect(await nodes.msOf(claims)).to.be.below(1_000);
+      expect(areMine(await claims)).to.deep.equal([true]);
+    }));
+});

@@ -1,0 +1,103 @@
+import { expect } from 'chai';
+import { joinCluster } from '../../../src/cluster/index.js';
+import { amongOwners, areLost, areMine, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
+
+const names = namesOf(10);
+
+/** Claims each name again and again, for that time. Resolves to how many it has won. */
+async function winsOf(nodes: OwnerNodes, host: string, ms: number): Promise<number> {
+  const until = nodes.runtime.now() + ms;
+  const keepClaiming = async (name: string, i: number) => {
+    for (await nodes.runtime.sleep(100 * i); nodes.runtime.now() < until; await nodes.runtime.sleep(500)) {
+      const [claim] = await nodes.claimAll(host, [name]).catch(() => []);
+      if (claim?.isMine) return true;
+    }
+    return false;
+  };
+  return (await Promise.all(names.map(keepClaiming))).filter(Boolean).length;
+}
+
+async function joinAll(nodes: OwnerNodes): Promise<void> {
+  await Promise.all(nodes.all.map((node) => joinCluster(node)));
+  await nodes.runtime.sleep(10_000);
+}
+
+describe('an owner with a lease on the larger side of a partition', () => {
+  for (const replicas of [3, 20])
+    it(`keeps its names, although the other members have declared it dead, with ${replicas} replicas`, () =>
+      amongOwners(
+        async (nodes) => {
+          await joinAll(nodes);
+          const owned = await nodes.claimAll('node-0', names, { leaseMs: 5_000 });
+          nodes.runtime.setTimer(25_000, nodes.cutOff('node-3', 'node-4'));
+          expect([await winsOf(nodes, 'node-4', 35_000), areLost(owned)]).to.deep.equal([0, [false]]);
+        },
+        { count: 5, replicas },
+      ));
+
+  for (const cutMs of [9_000, 14_000, 19_000, 25_000])
+    it(`keeps them at the end of a partition of ${cutMs} ms, at which a rival has been waiting`, () =>
+      amongOwners(
+        async (nodes) => {
+          const owned = await nodes.claimAll('node-0', names, { leaseMs: 5_000 });
+          nodes.runtime.setTimer(cutMs, nodes.cutOff('node-2', 'node-3'));
+          expect([await winsOf(nodes, 'node-3', cutMs + 10_000), areLost(owned)]).to.deep.equal([0, [false]]);
+        },
+        { count: 4 },
+      ));
+});
+
+describe('a member that its cluster has declared dead', () => {
+  it('keeps its names for the time of its lease', () =>
+    amongOwners(
+      async (nodes) => {
+        await joinAll(nodes);
+        const owned = await nodes.claimAll('node-1', names, { leaseMs: 30_000 });
+        nodes.runtime.setTimer(22_000, nodes.network.startProcess('node-1').pause());
+        await nodes.runtime.sleep(12_000);
+        expect([await winsOf(nodes, 'node-2', 15_000), areLost(owned)]).to.deep.equal([0, [false]]);
+      },
+      { count: 5 },
+    ));
+
+  it('blocks no claim if it was killed, even with most other members', () =>
+    amongOwners(
+      async (nodes) => {
+        await joinAll(nodes);
+        for (const host of nodes.range(2, 5)) nodes.kill(host);
+        await nodes.runtime.sleep(15_000);
+        expect(areMine(await nodes.claimAll('node-1', names, { timeoutMs: 2_000 }))).to.deep.equal([true]);
+      },
+      { count: 5, replicas: 20 },
+    ));
+});
+
+describe('an owner that only dials', () => {
+  it('keeps its names through a quick deploy that replaces all its relays', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.start('page', ['node-0'], { listen: false });
+        const owned = await nodes.claimAll('page', names, { leaseMs: 5_000 });
+        const wins = winsOf(nodes, 'node-0', 20_000);
+        for (const host of nodes.range(1, 8)) {
+          await nodes.start(`new-${host}`);
+          await nodes.take(host).close();
+        }
+        expect(await nodes.ownersSeenBy('node-0', names)).not.to.include(undefined);
+        expect([await wins, areLost(owned)]).to.deep.equal([0, [false]]);
+      },
+      { count: 8 },
+    ));
+
+  it('stops before a successor starts, if a short cut has ended its sessions with its relays', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.start('page', ['node-0'], { listen: false });
+        const first = await nodes.claim('page', { leaseMs: 5_000 });
+        nodes.runtime.setTimer(2_500, nodes.cutOff('page'));
+        const second = await nodes.claim('node-1');
+        expect(second.isMine && !first.lost.aborted).to.equal(false);
+      },
+      { count: 5 },
+    ));
+});

@@ -1,0 +1,55 @@
+import { expect } from 'chai';
+import { signed } from '../../../arbiters/signed.js';
+import { Identity } from '../../../src/index.js';
+import { SimulatedNodes, type StartOptions } from '../../support/simulated-nodes.js';
+import { SimulatedProcess } from '../../support/simulated-process.js';
+
+const name = 'cart-1';
+const keyOfNames = new Identity(new Uint8Array(32).fill(7));
+
+/** Twelve nodes that sign with one key. The clock of `node-1` is 2 s ahead. */
+function inSignedGroup(scenario: (nodes: SimulatedNodes) => Promise<void>): Promise<void> {
+  const nodes = new SimulatedNodes(1, { replicas: 3 });
+  return nodes.run(async () => {
+    for (let i = 0; i < 12; i++) {
+      const runtime = new SimulatedProcess(nodes.runtime, () => (i === 1 ? 2_000 : 0));
+      const options = {
+        id: undefined,
+        runtime,
+        ...signed({ identity: keyOfNames }),
+      } as never as StartOptions;
+      await nodes.start(`node-${i}`, i === 0 ? [] : ['node-0'], options);
+    }
+    await nodes.runtime.sleep(40_000);
+    await scenario(nodes);
+  });
+}
+
+describe('a claim of a signed name', () => {
+  it('is either held or rejected, after a host whose clock is ahead has released the name', () =>
+    inSignedGroup(async (nodes) => {
+      for (let i = 2; i < 12; i++) {
+        const own = `${name} of ${i}`;
+        await (await nodes.get('node-1').claim({ name: own })).release();
+        const claim = await nodes
+          .get(`node-${i}`)
+          .claim({ name: own, data: i })
+          .catch((error) => void expect(error.code).to.equal('ERR_STALE_SEQ'));
+        await nodes.runtime.sleep(100);
+        const found = await nodes.get('node-0').find({ name: own }, { fresh: true });
+        expect(found?.data).to.equal(claim && i);
+      }
+    }));
+
+  it('does not make its loser refuse the winner, although the clock of the loser is ahead', () =>
+    inSignedGroup(async (nodes) => {
+      await nodes.get('node-2').claim({ name });
+      nodes.network.crash('node-2');
+      const winner = nodes.get('node-3').claim({ name, data: 'winner' });
+      await nodes.runtime.sleep(1);
+      const claims = await Promise.all([winner, nodes.get('node-1').claim({ name, data: 'ahead' })]);
+      const { data } = claims[0].contact;
+      expect(claims.filter(({ isMine }) => isMine)).to.have.length(1);
+      expect((await nodes.get('node-1').find({ name }, { fresh: true }))?.data).to.equal(data);
+    }));
+});

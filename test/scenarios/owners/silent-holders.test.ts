@@ -1,0 +1,64 @@
+import { expect } from 'chai';
+import { amongOwners, areMine, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
+
+const names = namesOf(60);
+
+/** The names that the host wins. */
+async function wonBy(nodes: OwnerNodes, host: string): Promise<string[]> {
+  const results = await Promise.allSettled(names.map((name) => nodes.claimAll(host, [name])));
+  return names.filter((_, i) => results[i]?.status === 'fulfilled' && results[i].value[0]?.isMine);
+}
+
+describe('silent holders', () => {
+  it('block no name on the larger side, if one holder answers', () =>
+    amongOwners(async (nodes) => {
+      nodes.cutOff('node-3', 'node-4');
+      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal([undefined]);
+      expect(areMine(await nodes.claimAll('node-2', names))).to.deep.equal([true]);
+    }));
+
+  it('let only one side of a partition win each name', () =>
+    amongOwners(
+      async (nodes) => {
+        nodes.cutOff(...nodes.range(0, 8));
+        const [few, most] = await Promise.all([wonBy(nodes, 'node-1'), wonBy(nodes, 'node-12')]);
+        expect(few.filter((name) => most.includes(name))).to.deep.equal([]);
+        // The smaller side needs all three holders.
+        expect(few.length).to.be.below(names.length / 10);
+        expect(most.length).to.be.above(names.length / 2);
+      },
+      { count: 20 },
+    ));
+
+  for (const cutMs of [2_000, 4_000, 7_000])
+    it(`are asked again by a node that was cut off from them for ${cutMs} ms`, () =>
+      amongOwners(
+        async (nodes) => {
+          const heal = nodes.cutOff('node-1');
+          const duringCut = wonBy(nodes, 'node-1');
+          const owned = nodes.claimAll('node-2', names);
+          await nodes.runtime.sleep(cutMs);
+          heal();
+          const mine = new Set((await owned).flatMap(({ isMine, contact }) => (isMine ? contact.name : [])));
+          expect((await duringCut).filter((name) => mine.has(name))).to.deep.equal([]);
+        },
+        { count: 12 },
+      ));
+
+  it('count for 30 s, and the rest is then a group of its own', () =>
+    amongOwners(
+      async (nodes) => {
+        nodes.cutOff('node-0', 'node-1');
+        expect(await wonBy(nodes, 'node-1')).to.deep.equal([]);
+        await nodes.runtime.sleep(30_000);
+        expect(await wonBy(nodes, 'node-1')).to.deep.equal(names);
+      },
+      { count: 7 },
+    ));
+
+  it('do not count if they refuse connections', () =>
+    amongOwners(async (nodes) => {
+      for (const host of nodes.range(4, 24)) nodes.kill(host);
+      expect(await wonBy(nodes, 'node-1')).to.deep.equal(names);
+    }));
+});

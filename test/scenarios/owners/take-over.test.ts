@@ -1,0 +1,120 @@
+import { expect } from 'chai';
+import type { Contact } from '../../../src/index.js';
+import { amongOwners, areLost, areMine, namesOf } from '../../support/owner-nodes.js';
+
+const names = namesOf(40);
+/** It prefers the former owner, `node-1`. */
+const arbiter = (a: Contact | undefined, b: Contact) => (a && String(a.data) <= String(b.data) ? a : b);
+
+describe('a silent host', () => {
+  it('keeps its actors while its event loop blocks for 4 s at a time', () =>
+    amongOwners(async (nodes) => {
+      const owned = await nodes.claimAll('node-1', names);
+      const rivals = [];
+      for (let i = 0; i < 5; i++) {
+        const resume = nodes.network.startProcess('node-1').pause();
+        await nodes.runtime.sleep(2_000);
+        rivals.push(nodes.claimAll(`node-${2 + i}`, names));
+        await nodes.runtime.sleep(2_000);
+        resume();
+        await nodes.runtime.sleep(50);
+      }
+      expect(areMine((await Promise.all(rivals)).flat())).to.deep.equal([false]);
+      expect(areLost(owned)).to.deep.equal([false]);
+    }));
+
+  it('starts with a new wait after each answer', () =>
+    amongOwners(async (nodes) => {
+      await nodes.claimAll('node-1', names);
+      for (const name of names.slice(0, 4)) {
+        nodes.runtime.setTimer(4_000, nodes.network.startProcess('node-1').pause());
+        expect(areMine(await nodes.claimAll('node-2', [name]))).to.deep.equal([false]);
+        await nodes.runtime.sleep(100);
+      }
+    }));
+
+  it('is judged once for all its ids, and delays no other claim', () =>
+    amongOwners(async (nodes) => {
+      const many = namesOf(600);
+      await nodes.claimAll('node-1', many);
+      nodes.kill('node-1');
+      const claims = nodes.claimAll('node-2', many.slice(1));
+      const tookMs = nodes.msOf(claims);
+      await nodes.runtime.sleep(2_000);
+      expect(await nodes.msOf(nodes.claimAll('node-2', ['order-1']))).to.be.below(100);
+      expect(await tookMs).to.be.within(5_000, 7_000);
+      expect(areMine(await claims)).to.deep.equal([true]);
+      expect(await nodes.msOf(nodes.claim('node-2'))).to.be.below(500);
+    }));
+
+  it('is not taken for dead by a claimant that was paused itself', () =>
+    amongOwners(async (nodes) => {
+      await nodes.claim('node-1');
+      const resumeOwner = nodes.network.startProcess('node-1').pause();
+      const rival = nodes.claim('node-2', { timeoutMs: 30_000 });
+      await nodes.runtime.sleep(2_000);
+      const resumeRival = nodes.network.startProcess('node-2').pause();
+      await nodes.runtime.sleep(6_000);
+      resumeRival();
+      await nodes.runtime.sleep(2_000);
+      resumeOwner();
+      expect((await rival).isMine).to.equal(false);
+    }));
+});
+
+describe('a take-over', () => {
+  it("ends the dead owner's copy, so that the name is free after the successor's release", () =>
+    amongOwners(async (nodes) => {
+      await nodes.claimAll('node-1', names);
+      nodes.kill('node-1');
+      const taken = await nodes.claimAll('node-2', names);
+      await Promise.all(taken.map(({ release }) => release()));
+      expect(await nodes.ownersSeenBy('node-3', names)).to.deep.equal([undefined]);
+      expect(await nodes.msOf(nodes.claimAll('node-4', names))).to.be.below(500);
+    }));
+
+  it('frees the name for a former holder, too, which still has the dead copy', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.claimAll('node-1', names);
+        await Promise.all(nodes.range(4, 30).map((host) => nodes.start(host)));
+        await nodes.runtime.sleep(20_000);
+        nodes.kill('node-1');
+        const taken = await nodes.claimAll('node-20', names);
+        await Promise.all(taken.map(({ release }) => release()));
+        const waits = await Promise.all(names.map((name) => nodes.msOf(nodes.claimAll('node-2', [name]))));
+        expect(Math.max(...waits)).to.be.below(2_000);
+      },
+      { count: 4 },
+    ));
+
+  for (const hasEnded of [false, true])
+    it(`ends the claims of an owner that returns, whom the arbiter prefers${hasEnded ? ', after the successor has ended' : ''}`, () =>
+      amongOwners(
+        async (nodes) => {
+          const first = await nodes.claimAll('node-1', names);
+          const heal = nodes.cutOff('node-1');
+          const second = await nodes.claimAll('node-2', names);
+          if (hasEnded) await Promise.all(second.map(({ release }) => release()));
+          heal();
+          await nodes.runtime.sleep(15_000);
+          expect([areLost(first), areLost(second)]).to.deep.equal([[true], [hasEnded]]);
+          expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal([hasEnded ? undefined : 'node-2']);
+        },
+        { arbiter },
+      ));
+
+  it('yields to a host that has registered the name, if the arbiter prefers that', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.get('node-1').register({ name: 'cart-0', data: 'node-1' });
+        const heal = nodes.cutOff('node-1');
+        const successor = await nodes.claim('node-2');
+        heal();
+        await nodes.runtime.sleep(15_000);
+        expect([successor.isMine, successor.lost.aborted]).to.deep.equal([true, true]);
+        expect(await nodes.ownersSeenBy('node-3')).to.deep.equal(['node-1']);
+      },
+      { arbiter },
+    ));
+});

@@ -1,0 +1,80 @@
+// A settled group with three replicas, whose processes can be paused, and the calls of their programs.
+
+import type { ClaimOptions, ClaimResult, Disgover } from '../../src/index.js';
+import { type NodeOptions, SimulatedNodes, type StartOptions } from './simulated-nodes.js';
+
+export const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `cart-${i}`);
+
+export class OwnerNodes extends SimulatedNodes {
+  override start(name: string, seeds: readonly string[] = ['node-0'], options?: StartOptions) {
+    return super.start(name, seeds, { runtime: this.network.startProcess(name), ...options } as StartOptions);
+  }
+
+  /** Each claim has the name of its host as data. */
+  claimAll(host: string, names: readonly string[], options?: ClaimOptions): Promise<ClaimResult[]> {
+    return Promise.all(names.map((name) => this.get(host).claim({ name, data: host }, options)));
+  }
+
+  async claim(host: string, options?: ClaimOptions): Promise<ClaimResult> {
+    return (await this.claimAll(host, namesOf(1), options))[0] as ClaimResult;
+  }
+
+  /** The distinct results of fresh finds: the owner's name, `undefined`, or the code of an error. */
+  async ownersSeenBy(host: string, names: readonly string[] = namesOf(1)): Promise<unknown[]> {
+    const find = (name: string) =>
+      this.get(host)
+        .find({ name }, { fresh: true })
+        .then(
+          (contact) => contact?.data,
+          ({ code }) => code,
+        );
+    return [...new Set(await Promise.all(names.map(find)))];
+  }
+
+  /** The names of the nodes `from` up to below `to`. */
+  range(from: number, to: number): string[] {
+    return Array.from({ length: to - from }, (_, i) => `node-${from + i}`);
+  }
+
+  /** Returns the function that ends the cut. */
+  cutOff(...hosts: string[]): () => void {
+    const others = [...this.byName.keys()].filter((name) => !hosts.includes(name));
+    return this.network.partition(hosts, others);
+  }
+
+  kill(host: string): void {
+    this.network.crash(host);
+    void this.take(host).close({ timeoutMs: 0 });
+  }
+
+  /** Removes a node from those that the end of the scenario closes. */
+  take(host: string): Disgover {
+    const node = this.get(host);
+    this.byName.delete(host);
+    return node;
+  }
+
+  /** The virtual time that the call takes. */
+  async msOf(call: Promise<unknown>): Promise<number> {
+    const from = this.runtime.now();
+    await call;
+    return this.runtime.now() - from;
+  }
+}
+
+export function amongOwners(
+  scenario: (nodes: OwnerNodes) => Promise<void>,
+  { count = 24, ...options }: NodeOptions & { count?: number } = {},
+): Promise<void> {
+  const nodes = new OwnerNodes(1, { replicas: 3, ...options }, { latencyMs: { min: 2, max: 8 } });
+  return nodes.run(async () => {
+    await nodes.startMany(count);
+    await nodes.runtime.sleep(40_000);
+    await scenario(nodes);
+  });
+}
+
+export const areMine = (claims: readonly ClaimResult[]) => [...new Set(claims.map(({ isMine }) => isMine))];
+export const areLost = (claims: readonly ClaimResult[]) => [
+  ...new Set(claims.map(({ lost }) => lost.aborted)),
+];
