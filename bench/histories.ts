@@ -4,11 +4,13 @@ import { historyOf, titleOf } from '../test/histories/history.js';
 import { explain, runScene } from '../test/histories/run.js';
 import { Scene } from '../test/histories/scene.js';
 import { checkFigures, runPlain } from './find-histories.js';
-import { file, flag, type Given, integer, integers, seed, text } from './lib/parameters.js';
+import { choices, file, flag, type Given, integer, integers, seed, text } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { UsageError } from './lib/usage-error.js';
 import { runMixed } from './mixed-histories.js';
 import { printFigures } from './processes/figures.js';
+
+const FAMILIES = ['finds', 'owners'] as const;
 
 export const flags = {
   seed: seed(1),
@@ -16,6 +18,11 @@ export const flags = {
   seeds: integer(1, 1_000_000, 'histories, with the seeds from --seed on', 2_000),
   steps: integer(1, 1_000, 'in each history of agents', 40),
   plain: flag('of plain nodes, without a cluster'),
+  family: choices(
+    FAMILIES,
+    'with --plain: histories of registrations and finds, or of actors and their owners',
+    FAMILIES,
+  ),
   released: text('with --plain: a built clone of an earlier release, which half of the nodes run'),
   control: flag('with a control plane'),
   only: integers(0, 1_000, 'run only the steps with these numbers', []),

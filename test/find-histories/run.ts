@@ -77,7 +77,7 @@ export async function runScene<Played extends Scene>(scene: Played, until?: stri
 export function commandOf({ seed }: History, only?: readonly Step[]): string {
   // No step has the number 999.
   const steps = only === undefined ? '' : ` --only ${only.map(({ index }) => index).join() || 999}`;
-  return `npm run bench -- histories --plain --seed ${seed} --seeds 1${steps} --trace`;
+  return `npm run bench -- histories --plain --family finds --seed ${seed} --seeds 1${steps} --trace`;
 }
 
 /** The story of the shortest part of the history that fails in the same way, and the command that replays it. */
