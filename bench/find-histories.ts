@@ -1,13 +1,47 @@
-// Random histories of plain nodes in virtual time, compared with the reference model in test/find-histories.
+// Random histories of plain nodes in virtual time, compared with the reference models in test/find-histories and
+// test/owner-histories.
 
-import { historyOf, titleOf } from '../test/find-histories/history.js';
-import { commandOf, explain, run as runHistory } from '../test/find-histories/run.js';
+import * as findHistories from '../test/find-histories/history.js';
+import * as findRuns from '../test/find-histories/run.js';
+import * as ownerHistories from '../test/owner-histories/history.js';
+import * as ownerRuns from '../test/owner-histories/run.js';
 import type { flags } from './histories.js';
 import type { Given } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { type Figure, printFigures } from './processes/figures.js';
 
-export async function runPlain(parameters: Given<typeof flags>): Promise<void> {
+interface AnyHistory {
+  readonly nodes: number;
+  readonly steps: readonly { readonly index: number }[];
+}
+
+interface Family<History extends AnyHistory> {
+  historyOf(seed: number): History;
+  titleOf(history: History): string;
+  run(history: History, options: findRuns.RunOptions): Promise<findRuns.Outcome>;
+  explain(history: History, kind: string): Promise<string>;
+  commandOf(history: History): string;
+}
+
+type Parameters = Given<typeof flags>;
+
+const families = {
+  finds: (parameters: Parameters) =>
+    runFamily<findHistories.History>({ ...findHistories, ...findRuns }, parameters),
+  owners: (parameters: Parameters) =>
+    runFamily<ownerHistories.History>({ ...ownerHistories, ...ownerRuns }, parameters),
+};
+
+export async function runPlain(parameters: Parameters): Promise<void> {
+  const results: Record<string, { figures: Figure[]; wrong: number[] }> = {};
+  for (const name of parameters.family) results[name] = await families[name](parameters);
+  printFigures(results);
+  if (Object.values(results).some(({ wrong }) => wrong.length > 0)) process.exitCode = 1;
+  record(parameters.json, { bench: 'histories', parameters, ...results });
+}
+
+async function runFamily<History extends AnyHistory>(family: Family<History>, parameters: Parameters) {
+  const { historyOf, titleOf, run: runHistory, explain, commandOf } = family;
   const { seed: first, seeds, only, shrink, trace } = parameters;
   const byKind = new Map<string, number[]>();
   const total = { checks: 0, exact: 0 };
@@ -38,15 +72,13 @@ export async function runPlain(parameters: Given<typeof flags>): Promise<void> {
     console.log(`  ${commandOf(historyOf(wrong[0] as number))}`);
   }
   const wrong = [...new Set(kinds.flatMap(([, some]) => some))].sort((a, b) => a - b);
-  const figures = [
+  const figures: Figure[] = [
     { name: 'histories', value: seeds, unit: '' },
     { name: 'wrong ones', value: wrong.length, unit: '', most: 0 },
     ...checkFigures(total),
     { name: 'processor time of a history', value: (user + system) / 1_000 / seeds, unit: 'ms' },
   ];
-  printFigures({ histories: { figures } });
-  if (wrong.length > 0) process.exitCode = 1;
-  record(parameters.json, { bench: 'histories', parameters, figures, wrong });
+  return { figures, wrong };
 }
 
 /** A model that allows several outcomes in most checks finds few faults. */

@@ -39,6 +39,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   faults: () => import('./faults.js'),
   finds: () => import('./finds.js'),
   actors: () => import('./actors.js'),
+  owners: () => import('./owners.js'),
   rolling: () => import('./rolling.js'),
   upgrade: () => import('./upgrade.js'),
 };

@@ -1,0 +1,51 @@
+// A host with many claims closes among 20 nodes. Each node is a process, and they talk over TCP.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { chooser, shuffle } from '../lib/random.js';
+import type { Parameters } from '../owners.js';
+import type { Figure } from '../processes/figures.js';
+import { deal, namesOf } from './claims.js';
+import { HostProcess } from './host-process.js';
+
+const NODES = 20;
+const SETTLE_MS = 5_000;
+/** Well below the 5 s for which a claim waits if it meets the closed host's copy. */
+const AT_ONCE_MS = 2_500;
+
+export async function close({ claims, drawn, seed }: Parameters): Promise<Figure[]> {
+  const hosts: HostProcess[] = [];
+  try {
+    while (hosts.length < NODES) {
+      const host = await HostProcess.spawn();
+      const seeds = hosts.slice(0, 2);
+      hosts.push(host);
+      await host.start(seeds);
+    }
+    const [owner, others] = [hosts.at(-1) as HostProcess, hosts.slice(0, -1)];
+    await sleep(SETTLE_MS);
+    await owner.call('own', claims);
+    await sleep(SETTLE_MS);
+
+    // Other names for the claims than for the finds, so that neither clears a copy for the other.
+    const names = shuffle(namesOf(claims), chooser(seed)).slice(0, 2 * drawn);
+    const [toFind, toClaim] = deal(names, 2) as [string[], string[]];
+    const timed = async (call: 'timeFinds' | 'timeClaims', all: readonly string[]) => {
+      const hands = deal(all, others.length);
+      return (await Promise.all(others.map((host, i) => host.call(call, hands[i] as string[])))).flat();
+    };
+    const closeMs = await owner.close();
+    const [finds, taken] = await Promise.all([timed('timeFinds', toFind), timed('timeClaims', toClaim)]);
+
+    const findsWith = (wanted: string) => finds.filter(({ outcome }) => outcome === wanted).length;
+    const late = taken.filter(({ outcome, ms }) => outcome !== 'yes' || ms > AT_ONCE_MS);
+    return [
+      { name: 'claims of the host', value: claims, unit: '' },
+      { name: 'close()', value: closeMs / 1_000, unit: 's', most: 2 },
+      { name: `found afterwards, of ${finds.length} drawn`, value: findsWith('yes'), unit: '', most: 0 },
+      { name: 'finds that rejected', value: findsWith('rejected'), unit: '', most: 0 },
+      { name: `not claimed at once, of ${taken.length} drawn`, value: late.length, unit: '', most: 0 },
+    ];
+  } finally {
+    for (const { child } of hosts) child.end();
+  }
+}

@@ -1,0 +1,146 @@
+// The processes of `deploy`: they join, close, are killed and are cut off while they keep their journals.
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Firewall, type Side } from '../faults/firewall.js';
+import { chooser, shuffle } from '../lib/random.js';
+import type { Parameters } from '../owners.js';
+import { deal, namesOf } from './claims.js';
+import { HostProcess } from './host-process.js';
+import { type Journal, runningIn } from './journal.js';
+import { machineTime } from './machine-time.js';
+
+const SEEDS = 3;
+/** After each step, this many drawn names are found, and as many others are claimed. */
+const DRAWN = 50;
+
+export interface Member {
+  readonly process: HostProcess;
+  readonly side: Side;
+  readonly journal: string;
+  killedAt?: number;
+}
+
+export class Fleet {
+  /** The hosts that serve, the oldest first. */
+  serving: Member[] = [];
+  slowestCloseMs = 0;
+  readonly #parameters: Parameters;
+  readonly #names: readonly string[];
+  readonly #choose: (count: number) => number;
+  readonly #sides: readonly Side[];
+  readonly #firewall: Firewall | undefined;
+  readonly #members: Member[] = [];
+  readonly #folder = mkdtempSync(join(tmpdir(), 'disgover-owners-'));
+  #added = 0;
+
+  constructor(parameters: Parameters) {
+    const { actors, hosts, kills, cut, seed } = parameters;
+    this.#parameters = parameters;
+    this.#names = namesOf(actors);
+    this.#choose = chooser(seed);
+    this.#sides = Array.from({ length: 2 * hosts + kills }, (_, i) => ({
+      gid: 50_000 + i,
+      host: `127.0.1.${i + 1}`,
+    }));
+    this.#firewall = cut > 0 ? new Firewall(this.#sides) : undefined;
+  }
+
+  get journals(): Journal[] {
+    return this.#members.map(journalOf);
+  }
+
+  /** The names that run at some host. */
+  get running(): Set<string> {
+    return new Set(this.serving.map(journalOf).flatMap(runningIn));
+  }
+
+  /** Distinct hosts, in a random order. */
+  some(count: number): Member[] {
+    return shuffle([...this.serving], this.#choose).slice(0, count);
+  }
+
+  /** Starts all processes of the story. Beside busy nodes, each would need many seconds to load. */
+  async spawnAll(): Promise<void> {
+    for (const side of this.#sides) {
+      const journal = join(this.#folder, side.host);
+      writeFileSync(journal, '');
+      // Only a firewall needs the group and the address, and only root may set the group.
+      this.#members.push({ process: await HostProcess.spawn(this.#firewall && side), side, journal });
+    }
+  }
+
+  /** The nodes of the next processes join at once, and each starts its load. */
+  async add(count: number): Promise<Member[]> {
+    const { actors, rate, lease } = this.#parameters;
+    const added = this.#members.slice(this.#added, this.#added + count);
+    this.#added += count;
+    const start = async ({ process, journal }: Member) => {
+      const seed = this.#choose(2 ** 32);
+      await process.start(this.some(SEEDS).map((member) => member.process));
+      await process.call('work', { journal, actors, rate, leaseMs: lease, seed });
+    };
+    await Promise.all(added.map(start));
+    this.serving = [...this.serving, ...added];
+    return added;
+  }
+
+  /** The hosts close at once. */
+  async close(leaving: readonly Member[]): Promise<void> {
+    this.serving = this.serving.filter((member) => !leaving.includes(member));
+    const times = await Promise.all(leaving.map(({ process }) => process.close()));
+    this.slowestCloseMs = Math.max(this.slowestCloseMs, ...times);
+  }
+
+  kill(victim: Member): void {
+    this.serving = this.serving.filter((member) => member !== victim);
+    victim.process.child.end();
+    victim.killedAt = machineTime();
+  }
+
+  /** Cuts off the host with the most actors. Meanwhile the other hosts claim these. */
+  async cutOff(ms: number): Promise<void> {
+    const firewall = this.#firewall as Firewall;
+    const { victim, names } = this.serving
+      .map((member) => ({ victim: member, names: runningIn(journalOf(member)) }))
+      .reduce((most, one) => (one.names.length > most.names.length ? one : most));
+    const others = this.serving.filter((member) => member !== victim);
+    const sides = others.map(({ side }) => side);
+    firewall.cut([victim.side], sides);
+    firewall.cut(sides, [victim.side]);
+    await Promise.all([spread(others, 'claimAll', names), sleep(ms).then(() => firewall.heal())]);
+    if (firewall.dropped === 0) throw new Error('the firewall has dropped no packet');
+  }
+
+  /** These hosts claim each name that runs nowhere. */
+  async fill(heirs: readonly Member[]): Promise<void> {
+    const { running } = this;
+    const free = this.#names.filter((name) => !running.has(name));
+    await spread(heirs, 'claimAll', free);
+  }
+
+  /** Finds and claims drawn names. Nearly all of them have a living owner. */
+  async probe(): Promise<void> {
+    const drawn = shuffle([...this.#names], this.#choose).slice(0, 2 * DRAWN);
+    const [toFind, toClaim] = deal(drawn, 2) as [string[], string[]];
+    await Promise.all([spread(this.serving, 'findAll', toFind), spread(this.serving, 'claimAll', toClaim)]);
+  }
+
+  end(): void {
+    for (const { process } of this.#members) process.child.end();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+}
+
+function journalOf({ journal, killedAt }: Member): Journal {
+  // The text after the last line break is empty, or is being written.
+  const lines = readFileSync(journal, 'utf8').split('\n').slice(0, -1);
+  return { entries: lines.map((line) => JSON.parse(line)), killedAt };
+}
+
+async function spread(members: readonly Member[], call: 'claimAll' | 'findAll', names: readonly string[]) {
+  const hands = deal(names, members.length);
+  await Promise.all(members.map(({ process }, i) => process.call(call, hands[i] as string[])));
+}

@@ -1,0 +1,80 @@
+// The process of one host in `deploy` and `close`.
+
+import { openSync, writeSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Contact, Disgover } from '../../src/index.js';
+import { serve } from '../lib/child.js';
+import { exportsOf } from '../upgrade/released.js';
+import { ActorHost } from './actor-host.js';
+import { forEach, namesOf, own, REPLICAS } from './claims.js';
+import { machineTime } from './machine-time.js';
+
+type Package = typeof import('../../src/index.js') & typeof import('../../transports/tcp/index.js');
+
+/** What a find or claim came to, and how long it took. */
+export interface Timed {
+  readonly outcome: 'yes' | 'no' | 'rejected';
+  readonly ms: number;
+}
+
+/** Timed calls of one kind that a process makes at once. */
+const IN_FLIGHT = 4;
+
+let loaded: Package;
+let node: Disgover;
+let actors: ActorHost | undefined;
+
+async function timeEach(names: string[], call: (name: string) => Promise<boolean>): Promise<Timed[]> {
+  const results: Timed[] = [];
+  const time = async (name: string) => {
+    const startedAt = machineTime();
+    const outcome = await call(name).then(
+      (isSo) => (isSo ? 'yes' : 'no'),
+      () => 'rejected' as const,
+    );
+    results.push({ outcome, ms: machineTime() - startedAt });
+  };
+  await forEach(names, time, IN_FLIGHT);
+  return results;
+}
+
+const calls = {
+  async load({ folder }: { folder: string }) {
+    loaded = await exportsOf<Package>(folder, ['', '/transports/tcp']);
+  },
+
+  async start({ host, seeds }: { host: string; seeds: readonly Contact[] }) {
+    node = await loaded.Disgover.start({
+      transport: loaded.tcp({ host }),
+      ...(seeds.length > 0 ? { seeds } : { expect: 1 }),
+      replicas: REPLICAS,
+    });
+    return node.contact;
+  },
+
+  /** Starts the load. Each entry of the journal is written at once, so that it outlives a kill. */
+  async work(given: { journal: string; actors: number; rate: number; leaseMs: number; seed: number }) {
+    const file = openSync(given.journal, 'a');
+    const write = (entry: object) => writeSync(file, `${JSON.stringify(entry)}\n`);
+    actors = new ActorHost(node, { now: machineTime, sleep }, write, given.leaseMs);
+    void actors.work({ ...given, names: namesOf(given.actors) });
+  },
+
+  claimAll: async (names: readonly string[]) => actors?.claimAll(names),
+  findAll: async (names: readonly string[]) => actors?.findAll(names),
+
+  own: (count: number) => own(node, namesOf(count)),
+  timeFinds: (names: string[]) => timeEach(names, async (name) => (await node.find({ name })) !== undefined),
+  timeClaims: (names: string[]) => timeEach(names, async (name) => (await node.claim({ name })).isMine),
+
+  /** Resolves to the milliseconds that it took. */
+  async close(_: undefined) {
+    const startedAt = machineTime();
+    await (actors ?? node).close();
+    return machineTime() - startedAt;
+  },
+};
+
+export type Calls = typeof calls;
+
+serve(({ call, given }: { call: keyof Calls; given: never }) => calls[call](given));
