@@ -56,11 +56,11 @@ export class FormerOwners {
     this.#parts = parts;
   }
 
-  /** The successor's claim has won, with the hosts of copies up to that stamp counted as dead. */
-  onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number): void {
+  /** The successor's claim has won, with the hosts of copies up to that stamp counted as dead. `held`: before its announce. */
+  onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, held: readonly Copy[]): void {
     const { contacts, handOver } = this.#parts;
     const isDead = (copy: Copy) => !copy.isMerge && copy.stamp <= deadStamp && !isHostedAt(copy, successor);
-    const copies = [...contacts.held.of(id), ...handOver.receiver.of(id)].filter(isHostCopy).filter(isDead);
+    const copies = [...held, ...handOver.receiver.of(id)].filter(isHostCopy).filter(isDead);
     if (copies.length === 0) return;
     contacts.replicas.outrank(id, isDead);
     for (const copy of copies) void this.#retireIfSilent(copy);

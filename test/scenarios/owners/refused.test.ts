@@ -41,6 +41,22 @@ describe('a claim of a signed name', () => {
       }
     }));
 
+  it('ends at an owner that only dials and returns after its successor has released the name', () =>
+    inSignedGroup(async (nodes) => {
+      const options = {
+        id: undefined,
+        listen: false,
+        ...signed({ identity: keyOfNames }),
+      } as never as StartOptions;
+      const first = await (await nodes.start('page', ['node-0'], options)).claim({ name });
+      const heal = nodes.network.partition(['page'], [...nodes.byName.keys()].slice(0, -1));
+      await (await nodes.get('node-2').claim({ name })).release();
+      await nodes.runtime.sleep(10_000);
+      heal();
+      await nodes.runtime.sleep(60_000);
+      expect(first.lost.aborted).to.equal(true);
+    }));
+
   it('does not make its loser refuse the winner, although the clock of the loser is ahead', () =>
     inSignedGroup(async (nodes) => {
       await nodes.get('node-2').claim({ name });
