@@ -89,6 +89,23 @@ describe('an owner that only dials', () => {
       { count: 8 },
     ));
 
+  it('keeps its names when its relays and most holders close together, twice', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.start('page', ['node-0'], { listen: false });
+        const owned = await nodes.claimAll('page', names, { leaseMs: 5_000 });
+        const wins = winsOf(nodes, 'node-0', 20_000);
+        for (const first of [1, 6]) {
+          await Promise.all(nodes.range(first, first + 5).map((host) => nodes.take(host).close()));
+          await nodes.runtime.sleep(1_500);
+          await Promise.all(nodes.range(first + 6, first + 11).map((host) => nodes.start(host)));
+          await nodes.runtime.sleep(1_500);
+        }
+        expect([await wins, areLost(owned)]).to.deep.equal([0, [false]]);
+      },
+      { count: 7 },
+    ));
+
   it('stops before a successor starts, if a short cut has ended its sessions with its relays', () =>
     amongOwners(
       async (nodes) => {

@@ -229,8 +229,10 @@ export class Publisher {
     await this.#relays.ready();
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
-    // After a cut, the holders that know of a move hear from us only by redelivery.
-    if ((await announce(own, this.#sendParts, { signal, mayBeEcho: true })) !== 'enough')
+    // After a cut, the holders that know of a move hear from us only by redelivery. An owner cannot wait for that: it
+    // looks dead without its relays. Holders refuse each version of a claim that was taken over.
+    const ackLevel = await announce(own, this.#sendParts, { signal, mayBeEcho: true });
+    if (ackLevel !== 'enough' && !this.#parts.claims?.ownerships.has(id))
       await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(own) / 8));
     await this.#askBeyond([id]);
     if (signal.aborted || !this.#relayed.isOutdated(id)) return;
