@@ -80,6 +80,11 @@ export function placeOf({ addresses }: EncodedContact): string {
   return addresses.map(addressKey).sort().join();
 }
 
+/** A map key for the process of a node: its id and its addresses, since two processes may share a key. It sorts as ids do. */
+export function processOf(node: EncodedContact): string {
+  return `${node.id} ${placeOf(node)}`;
+}
+
 function isRelayed({ via }: TransportInfo): boolean {
   return via !== undefined;
 }

@@ -7,6 +7,7 @@ import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
+import { processOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { idsInPart } from '../../base/wire/frames.js';
 import type { Exact, News, Poll } from '../../base/wire/messages.js';
@@ -49,7 +50,7 @@ const WAIT_MS = 2_000;
 export class Watchers {
   readonly #parts: WatchersParts;
   // Bounded by limits.watchers.
-  readonly #watchers = new LazyMap<ContactId, Watcher>();
+  readonly #watchers = new LazyMap<string, Watcher>();
   // Bounded by `#size`.
   readonly #watched = new LazyMap<ContactId, Watched>();
   // The ids of all watchers. Bounded by limits.watchedForOthers.
@@ -65,9 +66,9 @@ export class Watchers {
   }
 
   /** Promises the node a notice when `answer` is no longer true. Returns its lease, or 0 if there is no room. */
-  add(id: ContactId, node: ContactId, answer: Exact | undefined | Promise<Exact | undefined>): number {
+  add(id: ContactId, node: EncodedContact, answer: Exact | undefined | Promise<Exact | undefined>): number {
     const { runtime } = this.#parts.options;
-    const known = this.#watchers.get(node);
+    const known = this.#watchers.get(processOf(node));
     const isFull =
       known === undefined
         ? this.#watchers.size >= limits.watchers
@@ -76,7 +77,7 @@ export class Watchers {
     const lease = 1 + Math.floor(randomFraction(runtime) * (2 ** 32 - 1));
     const watcher: Watcher = known ?? { lease, ids: new Set(), changed: new Set(), heardAt: 0 };
     watcher.heardAt = runtime.now();
-    this.#watchers.set(node, watcher);
+    this.#watchers.set(processOf(node), watcher);
     const watched = this.#watched.get(id) ?? {
       key: keyOfId(id),
       watchers: new Set(),
@@ -96,7 +97,7 @@ export class Watchers {
   /** Resolves when there are notices for the peer, or after times.pollMs. */
   async poll({ lease, number, ended }: Poll, { peer, isProved }: Session): Promise<News> {
     const { options, alarms } = this.#parts;
-    const watcher = peer && this.#watchers.get(peer.id);
+    const watcher = peer && this.#watchers.get(processOf(peer));
     if (watcher?.lease !== lease || !isProved) return { isLeased: false, changed: [] };
     watcher.heardAt = options.runtime.now();
     // The node may have asked for one of these ids again meanwhile, so they end with a notice.

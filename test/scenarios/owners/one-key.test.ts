@@ -25,6 +25,23 @@ describe('two processes with one key', () => {
       expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal([undefined]);
     }));
 
+  it('each get the notices of their own watches', () =>
+    amongOwners(async (nodes) => {
+      const twins = await Promise.all([start(nodes, 'old'), start(nodes, 'new')]);
+      const seen = twins.map((node) => {
+        const values = new Map<string, unknown>();
+        const follow = async (name: string) => {
+          for await (const contact of node.watch({ name })) values.set(name, contact?.data);
+        };
+        for (const name of names) void follow(name);
+        return values;
+      });
+      await nodes.runtime.sleep(5_000);
+      await nodes.claimAll('node-1', names);
+      await nodes.runtime.sleep(5_000);
+      expect(seen.map((values) => [...new Set(values.values())])).to.deep.equal([['node-1'], ['node-1']]);
+    }));
+
   it('have one winner in each race', () =>
     amongOwners(async (nodes) => {
       await Promise.all([start(nodes, 'old'), start(nodes, 'new')]);
