@@ -104,7 +104,11 @@ export class ShareSender {
   /** A copy has been announced, or a closing node has brought it. If newcomers have taken this node's place, its sender did not know them yet. */
   passOn(id: ContactId): void {
     if (this.#newcomers.size === 0) return;
+    const { routing, options } = this.#parts;
     const newcomers = this.#recent();
+    // A quick test, since this runs for each announce in a young group.
+    const room = options.replicas - newcomers.filter(({ node }) => routing.known(node) === undefined).length;
+    if (room > 0 && routing.isAmongClosest(keyOfId(id), room)) return;
     const holders = this.#holdersOf(id, newcomers);
     if (holders.includes(this.#parts.self.contact)) return;
     for (const newcomer of newcomers)
