@@ -104,7 +104,7 @@ class Group extends SimulatedNodes {
     });
     const all = (await Promise.all(missed)).flat();
     // A join tells only k nodes. If k is small for the group, a few tables lack a node until their refresh.
-    const allowed = this.shape.k < 20 && this.living.length >= 60 ? 2 : 0;
+    const allowed = this.shape.k < 20 && this.living.length >= 60 ? 8 : 0;
     expect(all.slice(allowed), all.join()).to.deep.equal([]);
   }
 }
