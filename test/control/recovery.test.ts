@@ -639,26 +639,28 @@ describe('a controller with an empty store beside a working control plane', () =
 });
 
 describe('a controller that was cut off while another one took over with an empty store', () => {
-  it(
-    'joins the new cluster, refuses decisions, and does not take over after a restart',
-    recovering(async (world) => {
-      const old = await world.begin('acd', {}, () => ['a', 'b']);
-      const heal = world.network.partition(['a'], [...'bcd']);
-      await world.runtime.sleep(30_000);
-      await world.lead('b', ['c'], {}, { on: new ControlStore(world.runtime) });
-      await world.expectOne('bcd');
-      heal();
-      await world.expectOne('bacd');
-      await world.runtime.sleep(10_000);
-      await expectCode(old.deny(world.idOf('c')), 'ERR_NOT_CONTROLLER');
-      expect(world.member('a').control.cause).to.include('another store');
-      const { cluster } = world.member('c').control;
-      await world.stop('ab');
-      await world.lead('a', ['c']);
-      await world.runtime.sleep(60_000);
-      expect(world.member('c').control).to.include({ state: 'degraded', cluster });
-    }),
-  );
+  // The seed decides which side dials first after the partition.
+  for (const seed of [1, 2, 5, 6, 7])
+    it(
+      `joins the new cluster, refuses decisions, and does not take over after a restart (seed ${seed})`,
+      recovering(async (world) => {
+        const old = await world.begin('acd', {}, () => ['a', 'b']);
+        const heal = world.network.partition(['a'], [...'bcd']);
+        await world.runtime.sleep(30_000);
+        await world.lead('b', ['c'], {}, { on: new ControlStore(world.runtime) });
+        await world.expectOne('bcd');
+        heal();
+        await world.expectOne('bacd');
+        await world.runtime.sleep(10_000);
+        await expectCode(old.deny(world.idOf('c')), 'ERR_NOT_CONTROLLER');
+        expect(world.member('a').control.cause).to.include('another store');
+        const { cluster } = world.member('c').control;
+        await world.stop('ab');
+        await world.lead('a', ['c']);
+        await world.runtime.sleep(60_000);
+        expect(world.member('c').control).to.include({ state: 'degraded', cluster });
+      }, seed),
+    );
 });
 
 describe('the store that a log was copied from', () => {

@@ -82,7 +82,9 @@ export class Recovering extends KeyedClusters {
   }
 }
 
-export const recovering = (scenario: (world: Recovering) => Promise<void>) => () => {
-  const world = new Recovering(1);
-  return world.run(() => scenario(world));
-};
+export const recovering =
+  (scenario: (world: Recovering) => Promise<void>, seed = 1) =>
+  () => {
+    const world = new Recovering(seed);
+    return world.run(() => scenario(world));
+  };

@@ -89,6 +89,15 @@ export class Gate {
     return system !== undefined && pass !== undefined && !areRelated(system, pass);
   }
 
+  /** Whether the peer's pass shows a later epoch of this node's control plane, or of one that has succeeded it. */
+  isInLaterEpoch(peer: ContactId): boolean {
+    const { system } = this.#parts.decisions;
+    const pass = this.passOf(peer);
+    return (
+      system !== undefined && pass !== undefined && areRelated(system, pass) && pass.epoch > system.epoch
+    );
+  }
+
   passOf(peer: ContactId): Pass | undefined {
     const said = this.#peers.get(peer);
     return said === 'plain' ? undefined : said;

@@ -319,9 +319,12 @@ export class Exchange implements Extension {
     gate.onGreeting(peer.id, greeting);
     if (greeting === undefined) this.network.onPlain(peer.id);
     if (greeting?.[0] !== VERSION || this.twins.isSecond) return;
-    // The peer's pass shows a control plane whose current decisions this node lacks.
-    if (!gate.hasCurrentDecisions && gate.passOf(peer.id) !== undefined)
-      this.#parts.onTurnedAway('ERR_GUEST');
+    // The peer's pass shows decisions that this node lacks. An epoch that began while the two were apart may not
+    // admit this node, and the peer would still answer its gossip.
+    const lacksDecisions = gate.hasCurrentDecisions
+      ? this.#isStranger(peer.id) && gate.isInLaterEpoch(peer.id)
+      : gate.passOf(peer.id) !== undefined;
+    if (lacksDecisions) this.#parts.onTurnedAway('ERR_GUEST');
     this.met(peer);
   }
 
