@@ -9,7 +9,7 @@ import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import { Sweep, type SweepParts, type SweepTask } from './sweep.js';
 
-/** With one replica, a node that holds a tenth of the average share is then missed once in 300,000 times. */
+/** The size of the sample. A node that it misses keeps its copies, and the next claim of each waits for this host. */
 const IDS_PER_NODE = 64;
 
 export class LastSweep {
