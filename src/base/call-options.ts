@@ -31,9 +31,11 @@ export interface ClaimOptions extends RegisterOptions {
   readonly leaseMs?: number;
   /**
    * The deadline, without the time in queues. Default: 10000 more than the wait for a silent owner, which is
-   * `deadAfterMs` or that owner's `leaseMs`.
+   * `deadAfterMs` or that owner's `leaseMs`. With `wait`, it limits the whole wait, and has no default.
    */
   readonly timeoutMs?: number;
+  /** Resolves only when this node owns the id, however long other hosts have it first. Default false. */
+  readonly wait?: boolean;
 }
 
 export interface CloseOptions {
@@ -76,7 +78,7 @@ export const NO_OPTIONS: CallOptions = Object.freeze({});
 
 const CALL = ['signal'] satisfies (keyof CallOptions)[];
 const REGISTER = [...CALL, 'ttlMs'] satisfies (keyof RegisterOptions)[];
-const CLAIM = [...REGISTER, 'deadAfterMs', 'leaseMs', 'timeoutMs'] satisfies (keyof ClaimOptions)[];
+const CLAIM = [...REGISTER, 'deadAfterMs', 'leaseMs', 'timeoutMs', 'wait'] satisfies (keyof ClaimOptions)[];
 const LOOKUP = [...CALL, 'timeoutMs', 'paths'] satisfies (keyof LookupOptions)[];
 const FIND = [...LOOKUP, 'fresh', 'agree', 'maxAgeMs', 'alive'] satisfies (keyof FindOptions)[];
 
@@ -97,6 +99,7 @@ export function checkRegister(options: RegisterOptions): RegisterOptions {
 export function checkClaim(options: ClaimOptions): ClaimOptions {
   if (options === NO_OPTIONS) return options;
   checkSignal('claim', options, CLAIM);
+  checkType('wait', options.wait, 'boolean');
   checkDuration('ttlMs', options.ttlMs, limits.registrationLeastMs, limits.registrationMs);
   checkDuration('deadAfterMs', options.deadAfterMs, 1_000, limits.registrationMs);
   checkDuration('leaseMs', options.leaseMs, limits.claimLeaseLeastMs, options.ttlMs ?? limits.registrationMs);

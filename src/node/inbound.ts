@@ -9,6 +9,7 @@ import type { Peers } from '../dht/peers.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { RelayService } from '../dht/relay/relay-service.js';
 import type { Reports } from '../dht/reports.js';
+import type { Watches } from '../dht/watch/watches.js';
 import type { Extensions } from '../net/extensions.js';
 import { type ReceiveParts, Receiver } from '../net/rpc/receive.js';
 import type { PeerKeyCache } from '../net/session/peer-key-cache.js';
@@ -30,9 +31,10 @@ export type InboundParts = ReceiveParts & {
   readonly relayService: RelayService;
   readonly registrar: Registrar;
   readonly handOver: HandOver;
+  readonly watches: Watches;
 };
 
-/** `peers`, `relayService`, `handOver` and `registrar` are created later, so the handlers read them from `parts`. */
+/** The parts above the sessions are created later, so the handlers read them from `parts`. */
 export function sessionHostOf(parts: InboundParts): SessionHost {
   const { options, self, reports, alarms, peerKeys, seenNonces, extensions, rateLimiter, roundTrip } = parts;
   const { runtime } = options;
@@ -70,6 +72,8 @@ export function sessionHostOf(parts: InboundParts): SessionHost {
       parts.relayService.forget(session);
       parts.handOver.shareSender.forget(session);
       parts.registrar.onSessionClosed(session);
+      const { peer, isProved, endedBy } = session;
+      if (peer !== undefined && isProved && endedBy?.code === 'LINK_LOST') parts.watches.onLinkLost(peer);
       extensions.closed(session);
     },
     onRefused: (session, refusal) => reports.refused(session.remote, refusal),

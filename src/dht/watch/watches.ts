@@ -7,6 +7,7 @@ import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { WatchedValue } from '../lookup/find.js';
 import { type AnsweredStep, reads } from '../lookup/reads.js';
@@ -93,6 +94,12 @@ export class Watches {
       leave();
       for (const remove of removers) remove();
     }
+  }
+
+  /** The link to the node has broken. If it hosts watched ids, its process may have ended. */
+  onLinkLost(node: EncodedContact): void {
+    for (const { id, value } of this.#watches.values())
+      if (value?.contact !== undefined && haveSameAddresses(value.contact, node)) this.#onChange(id);
   }
 
   close(reason: DisgoverError): void {
