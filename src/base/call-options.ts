@@ -24,7 +24,7 @@ export interface ClaimOptions extends RegisterOptions {
   readonly deadAfterMs?: number;
   /**
    * How long the claim lasts at most while this node does not reach half of its closest nodes, in milliseconds from
-   * 2000 to `ttlMs`. Other claimants wait at least as long, so an owner that is cut off stops before its successor
+   * 2000 to a third of `ttlMs`. Other claimants wait at least as long, so an owner that is cut off stops before its successor
    * starts. It costs a few requests a second for all claims together. Default: the claim lasts for `ttlMs`, and
    * other claimants do not wait for that.
    */
@@ -102,9 +102,22 @@ export function checkClaim(options: ClaimOptions): ClaimOptions {
   checkType('wait', options.wait, 'boolean');
   checkDuration('ttlMs', options.ttlMs, limits.registrationLeastMs, limits.registrationMs);
   checkDuration('deadAfterMs', options.deadAfterMs, 1_000, limits.registrationMs);
-  checkDuration('leaseMs', options.leaseMs, limits.claimLeaseLeastMs, options.ttlMs ?? limits.registrationMs);
+  checkLease(options.leaseMs, options.ttlMs);
   checkDuration('timeoutMs', options.timeoutMs);
   return options;
+}
+
+/**
+ * Claimants wait for a lease only while holders have its contact, and just before a republish that may have little more than
+ * a third of its lifetime left. @throws DisgoverError `ERR_BAD_DURATION`.
+ */
+export function checkLease(leaseMs: number | undefined, ttlMs: number = limits.registrationMs): void {
+  checkDuration(
+    'leaseMs (at most a third of ttlMs)',
+    leaseMs,
+    limits.claimLeaseLeastMs,
+    Math.floor(ttlMs / 3),
+  );
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */

@@ -13,6 +13,7 @@ const MAX_RUNNING = 44;
 const MAX_STARTS = 56;
 /** A close may take 8 s. */
 const CLOSE_MS = 8_500;
+const RELEASE_MS = 100;
 
 const listenersOf = (machines: readonly Machine[]) => machines.filter(({ isDialOnly }) => !isDialOnly);
 
@@ -135,11 +136,12 @@ function takeOver(scene: Scene, choose: Choose, absent: readonly Machine[]): voi
   });
 }
 
+const hasAbsence = (scene: Scene) => scene.running.some((one) => absencesOf(one, scene.now).length > 0);
+
 /** One absence at a time: two short ones on one path would add up to a long one. The others stay the majority. */
 function absenteesOf(scene: Scene, choose: Choose, count: number): Machine[] {
-  const hasAbsence = scene.running.some((one) => absencesOf(one, scene.now).length > 0);
   const listeners = listenersOf(scene.undisturbed).length;
-  return hasAbsence || listeners < 3 ? [] : victimsOf(scene, choose, listeners >= 8 ? count : 1);
+  return hasAbsence(scene) || listeners < 3 ? [] : victimsOf(scene, choose, listeners >= 8 ? count : 1);
 }
 
 export const changes: Record<Change, Action> = {
@@ -308,6 +310,33 @@ export const changes: Record<Change, Action> = {
       await scene.runtime.sleep(forMs);
       heal();
       end();
+    });
+  },
+
+  /** Two holders of some free names are cut off. Both sides claim those names around the end of the cut. */
+  split(scene, choose) {
+    const { model, runtime } = scene;
+    const holders = model.holdersOf(choose(names)).slice(0, 2);
+    const group = scene.running.filter((one) => holders.includes(one));
+    const rival = choose(scene.undisturbed.filter((one) => !group.includes(one)));
+    const mayCut = !hasAbsence(scene) && listenersOf(scene.undisturbed).length >= 5;
+    if (!mayCut || !group.every((one) => isAvailable(scene, one))) return;
+    const wanted = names.filter((name) => group.every((one) => model.holdersOf(name).includes(one)));
+    const forMs = choose([7_000, 14_000]);
+    scene.note(undefined, `nodes ${slotsOf(group)}, which hold ${wanted}, are cut off for ${forMs} ms`);
+    for (const actor of scene.actors)
+      if (wanted.includes(actor.claim.name)) scene.call(actor.machine, () => passivate(scene, actor));
+    const end = beginAbsence(scene, group, 'cut');
+    scene.during(async () => {
+      await runtime.sleep(RELEASE_MS);
+      const heal = scene.cut(group);
+      claimAll(scene, choose, group[0], some(choose, wanted, wanted.length / 2));
+      await runtime.sleep(forMs - 4_000);
+      claimAll(scene, choose, rival, wanted);
+      await runtime.sleep(4_000);
+      heal();
+      end();
+      claimAll(scene, choose, group[0], wanted);
     });
   },
 };

@@ -16,6 +16,7 @@ const changes = {
   busy: 2,
   pause: 2,
   cut: 4,
+  split: 2,
 };
 
 export type Operation = keyof typeof operations;

@@ -16,6 +16,8 @@ const SEEDS = 3;
 const SKEW_MS = 2_000;
 /** A host calls for this long into a cut. Later calls could end after its side has become a group of its own. */
 const CALLS_IN_CUT_MS = 8_000;
+/** After a cut of up to this length, it calls again at once. */
+const SHORT_CUT_MS = 15_000;
 
 /** More addresses than a history uses. A cut also applies to the nodes that start during it. */
 const addresses = Array.from({ length: 500 }, (_, i) => `127.1.${i >> 7}.${1 + (i & 127)}`);
@@ -99,7 +101,7 @@ export class Scene {
   /** The processes whose programs can make a call now. */
   get callers(): Machine[] {
     const isFarIntoCut = ({ type, from, to }: Absence) =>
-      type === 'cut' && Math.min(to, this.now) - from > CALLS_IN_CUT_MS;
+      type === 'cut' && (to === Infinity ? this.now - from > CALLS_IN_CUT_MS : to - from > SHORT_CUT_MS);
     return this.running.filter(
       (one) => !one.process.isPaused && !absencesOf(one, this.now - REJOIN_MS).some(isFarIntoCut),
     );

@@ -7,9 +7,9 @@
 // So a host is dead for a claim only if it has answered nothing for the whole time. A host whose event loop blocks
 // again and again answers in between, and keeps its ids.
 //
-// Silence proves nothing while this node is on the smaller side of a partition, and a ballot may succeed just after
-// the partition has ended. So before the first take-over, one probe with a dial of its own must fail while most nodes
-// answer.
+// Silence proves nothing while this node is on the smaller side of a partition: the host may be renewing its leases on
+// the other side. So silence counts only from the time since which this node has reached most nodes. And since a dial
+// that began during a partition may fail after it, one probe with a dial of its own must fail before the first take-over.
 
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -17,10 +17,12 @@ import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { HostChecksParts } from '../confirm/host-checks.js';
 import { askAbout } from '../confirm/questions.js';
 import { type HostCopy, hostKeyOf } from '../contacts/copy.js';
+import type { Liveness } from '../liveness/liveness.js';
 import type { Quorum } from '../liveness/quorum.js';
 import type { NodeParts } from '../parts.js';
 import { times } from '../times.js';
@@ -28,6 +30,7 @@ import { times } from '../times.js';
 export type SilentHostsParts = HostChecksParts &
   Pick<NodeParts, 'options' | 'routing'> & {
     readonly quorum: Pick<Quorum, 'reachesMost' | 'pingMs'>;
+    readonly liveness: Pick<Liveness, 'silent'>;
   };
 
 interface SilentHost {
@@ -47,6 +50,8 @@ interface SilentHost {
 const LINGER_MS = 30_000;
 /** The test runs during the claims' wait, so that it does not add to it. */
 const TESTED_AFTER_MS = limits.claimDeadMs / 2;
+/** The pause between two checks that this node reaches most nodes. */
+const MAJORITY_MS = 3 * times.probeMs;
 /** Without probes, silence is known only while claims keep finding it. */
 const UNPROBED_MS = 6 * times.probeMs;
 
@@ -76,7 +81,9 @@ export class SilentHosts {
     const host = known ?? { since: this.#now, usedAt: 0, canProbe: true, waiting: new Set() };
     host.usedAt = this.#now;
     this.#hosts.set(key, host);
-    if (known === undefined) void this.#probeAll(key, host, copy);
+    if (known !== undefined) return host.since;
+    void this.#probeAll(key, host, copy);
+    void this.#followMajority(key, host, copy);
     return host.since;
   }
 
@@ -108,22 +115,43 @@ export class SilentHosts {
     return this.#hosts.get(key) !== host;
   }
 
-  /** Whether the copy's host stays silent while most of the id's closest nodes answer. Never rejects. */
-  async isDead(copy: HostCopy): Promise<boolean> {
+  /** Whether the copy's host has been silent for `ms` while most of the id's closest nodes answered. Never rejects. */
+  async isDead(copy: HostCopy, ms: number): Promise<boolean> {
     const key = keyOf(copy);
     const host = this.#hosts.get(key);
     if (host === undefined) return false;
     host.test ??= this.#test(key, host, copy);
     if (!(await host.test)) host.test = undefined;
-    return host.test !== undefined && this.#hosts.get(key) === host;
+    return host.test !== undefined && this.#hosts.get(key) === host && this.#now >= host.since + ms;
   }
 
   async #test(key: string, host: SilentHost, copy: HostCopy): Promise<boolean> {
-    const { quorum, alarms } = this.#parts;
-    const reachesMost = () => quorum.reachesMost(copy.contact.key, [], []);
-    if (!(await reachesMost())) return false;
+    const { quorum, alarms, liveness } = this.#parts;
+    if (!(await this.#reachesMost(copy))) return false;
+    // The host may be a holder, too. The ballots then find their own test of it done.
+    void this.#reachesMost(
+      copy,
+      liveness.silent().filter(({ id }) => id === copy.host),
+    );
     await Promise.race([this.#probe(key, host, copy, true), alarms.sleep(quorum.pingMs)]);
-    return reachesMost();
+    return this.#reachesMost(copy);
+  }
+
+  /** Starts the host's silence anew whenever this node misses most nodes, and when it reaches them again. */
+  async #followMajority(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
+    for (let hadMost = true; this.#hosts.get(key) === host; ) {
+      const hasMost = await this.#reachesMost(copy);
+      if (!hasMost || !hadMost) {
+        host.since = this.#now;
+        host.test = undefined;
+      }
+      hadMost = hasMost;
+      await this.#parts.alarms.sleep(hasMost ? MAJORITY_MS : times.probeMs);
+    }
+  }
+
+  #reachesMost(copy: HostCopy, unheard: readonly EncodedContact[] = []): Promise<boolean> {
+    return this.#parts.quorum.reachesMost(copy.contact.key, [], unheard);
   }
 
   get #now(): number {
@@ -139,7 +167,7 @@ export class SilentHosts {
   async #probeAll(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
     while (this.#hosts.get(key) === host) {
       void this.#probe(key, host, copy);
-      if (host.waiting.size > 0 && this.#now - host.since >= TESTED_AFTER_MS) void this.isDead(copy);
+      if (host.waiting.size > 0 && this.#now - host.since >= TESTED_AFTER_MS) void this.isDead(copy, 0);
       // The host is a holder of some of its ids. Their finds would each wait for it.
       if (copy.host !== undefined) this.#parts.routing.onProbed(copy.host, copy.contact, 2 * times.probeMs);
       const dueAt = this.#now + times.probeMs;

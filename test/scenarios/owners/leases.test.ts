@@ -88,10 +88,10 @@ describe('a lease', () => {
       { count: 3 },
     ));
 
-  it('is at least 2 s, and at most `ttlMs`', () =>
+  it('is at least 2 s, and at most a third of `ttlMs`', () =>
     amongOwners(
       async (nodes) => {
-        for (const options of [{ leaseMs: 1_999 }, { leaseMs: 61_000, ttlMs: 60_000 }])
+        for (const options of [{ leaseMs: 1_999 }, { leaseMs: 20_001, ttlMs: 60_000 }])
           await expectCode(nodes.claim('node-1', options), 'ERR_BAD_DURATION');
       },
       { count: 2 },

@@ -47,6 +47,38 @@ describe('an owner with a lease on the larger side of a partition', () => {
       ));
 });
 
+describe('a claimant that has been on the smaller side of a partition', () => {
+  it('does not take the names that the other side has won with a single holder', () =>
+    amongOwners(
+      async (nodes) => {
+        const many = namesOf(100);
+        const claimAt = (host: string, name: string) => nodes.claimAll(host, [name], { timeoutMs: 30_000 });
+        nodes.runtime.setTimer(14_000, nodes.cutOff('node-3', 'node-4'));
+        const race = async (name: string, i: number) => {
+          await nodes.runtime.sleep(8_000 + 66 * i);
+          return (await Promise.all([claimAt('node-0', name), claimAt('node-3', name)])).flat();
+        };
+        const won = (await Promise.all(many.map(race))).flat().filter(({ isMine }) => isMine);
+        expect([won.length, areLost(won)]).to.deep.equal([many.length, [false]]);
+      },
+      { count: 5 },
+    ));
+
+  it('waits for the whole lease of an owner that pauses when the partition ends', () =>
+    amongOwners(
+      async (nodes) => {
+        const owned = await nodes.claimAll('node-0', names, { leaseMs: 15_000 });
+        const heal = nodes.cutOff('node-3', 'node-4');
+        const wins = winsOf(nodes, 'node-3', 29_000);
+        await nodes.runtime.sleep(19_000);
+        heal();
+        nodes.runtime.setTimer(6_000, nodes.network.startProcess('node-0').pause());
+        expect([await wins, areLost(owned)]).to.deep.equal([0, [false]]);
+      },
+      { count: 5 },
+    ));
+});
+
 describe('a member that its cluster has declared dead', () => {
   it('keeps its names for the time of its lease', () =>
     amongOwners(
