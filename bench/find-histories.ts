@@ -1,6 +1,8 @@
-// Random histories of plain nodes in virtual time, compared with the reference models in test/find-histories and
-// test/owner-histories.
+// Random histories of plain nodes in virtual time, compared with the reference models in test/find-histories,
+// test/owner-histories and test/actor-histories.
 
+import * as actorHistories from '../test/actor-histories/history.js';
+import * as actorRuns from '../test/actor-histories/run.js';
 import * as findHistories from '../test/find-histories/history.js';
 import * as findRuns from '../test/find-histories/run.js';
 import * as ownerHistories from '../test/owner-histories/history.js';
@@ -30,6 +32,8 @@ const families = {
     runFamily<findHistories.History>({ ...findHistories, ...findRuns }, parameters),
   owners: (parameters: Parameters) =>
     runFamily<ownerHistories.History>({ ...ownerHistories, ...ownerRuns }, parameters),
+  actors: (parameters: Parameters) =>
+    runFamily<actorHistories.History>({ ...actorHistories, ...actorRuns }, parameters),
 };
 
 export async function runPlain(parameters: Parameters): Promise<void> {

@@ -10,7 +10,7 @@ import { UsageError } from './lib/usage-error.js';
 import { runMixed } from './mixed-histories.js';
 import { printFigures } from './processes/figures.js';
 
-const FAMILIES = ['finds', 'owners'] as const;
+const FAMILIES = ['finds', 'owners', 'actors'] as const;
 
 export const flags = {
   seed: seed(1),
@@ -20,7 +20,7 @@ export const flags = {
   plain: flag('of plain nodes, without a cluster'),
   family: choices(
     FAMILIES,
-    'with --plain: histories of registrations and finds, or of actors and their owners',
+    'with --plain: histories of registrations and finds, of claims and their owners, or of disgover/actors',
     FAMILIES,
   ),
   released: text('with --plain: a built clone of an earlier release, which half of the nodes run'),

@@ -92,7 +92,9 @@ const base = ['src/base/contracts/', 'src/base/platform/', 'src/base/errors.ts',
 
 /** From the bottom up. */
 const layers =
-  'base io net dht node index plugin sources cluster client control resolve testing agent cli'.split(' ');
+  'base io net dht node index plugin sources cluster client control resolve actors testing agent cli'.split(
+    ' ',
+  );
 const layerOf = (path: string) => layers.indexOf(/^src\/([\w-]+)/.exec(path)?.[1] ?? '');
 
 /** Each rule has a sample arrow that must offend it, so that a rule which no longer catches anything fails. */
@@ -143,6 +145,10 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
           'src/base/option-names.ts',
         ],
       )(arrow),
+  ],
+  'actors use only the public calls of a node': [
+    'src/actors/locator.ts → src/dht/lookup/find.ts',
+    (arrow) => !arrow.isType && only(['src/actors/'], 'src/base/', 'src/io/sockets/')(arrow),
   ],
   'the client of an agent rests on errors, ids and signals, and knows the engine by its types': [
     'src/client/agent-client.ts → src/cluster/list/changes.ts',
@@ -196,6 +202,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       ['src/node/disgover.ts'],
       'src/index.ts',
       'src/testing/',
+      'src/actors/',
       'src/cluster/',
       'src/agent/',
       'src/cli/',
@@ -283,17 +290,18 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
     'src/base/identity/identity.ts → src/base/wire/json.ts',
     only(['src/base/identity/'], ...base, 'src/base/id/', 'src/base/runtime/', 'src/io/files/'),
   ],
-  'sockets are for transports, sources of seeds and the agent, and rest on contracts, limits and the runtime':
+  'sockets are for transports, sources of seeds, actors and the agent, and rest on addresses and the runtime':
     [
       'src/node/engine.ts → src/io/sockets/connect-any.ts',
       (arrow) =>
         reserved(
           ['src/io/sockets/'],
           'src/io/sockets/',
+          'src/actors/',
           'src/agent/',
           'transports/sockets/',
           ...nodeOnlySources,
-        )(arrow) || only(['src/io/sockets/'], ...base, 'src/base/runtime/')(arrow),
+        )(arrow) || only(['src/io/sockets/'], ...base, 'src/base/address/', 'src/base/runtime/')(arrow),
     ],
   'the wire rests on contracts, errors, limits and ids': [
     'src/base/wire/decode.ts → src/net/session/proof.ts',
@@ -325,6 +333,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
         'transports/sockets/',
         'src/cli/',
         'src/agent/',
+        'src/actors/',
         'src/control/backends/',
         'src/io/sockets/',
         ...nodeOnlySources,

@@ -111,7 +111,7 @@ if (!isMadeFrom(stampOf(dist), digest)) {
   chmodSync(join(fresh, 'cli', 'main.js'), 0o755);
 
   // The browser builds are the slowest, and most changes do not affect them.
-  const forNode = ['agent', 'cli', 'control', 'testing'].map((name) => inRoot('src', name));
+  const forNode = ['actors', 'agent', 'cli', 'control', 'testing'].map((name) => inRoot('src', name));
   const shared = sources.flatMap((name) => filesOf(inRoot(name)));
   const forBrowsers = shared.filter((file) => !forNode.some((folder) => file.startsWith(join(folder, '/'))));
   const build = (title, name, own, command) => {

@@ -16,7 +16,7 @@ const cores = Math.min(availableParallelism(), 4);
 /** Tests of sockets and processes, the longest first. They mostly wait, so several share a core. */
 const realTime = [
   ...['integration', 'agent', 'control/backends', 'control/log', 'compliance', 'cli', 'client'],
-  ...['hostile', 'transports', 'sources', 'resolve', 'io'],
+  ...['hostile', 'transports', 'sources', 'resolve', 'actors/http', 'io'],
 ];
 const files = readdirSync(join(root, 'test'), { recursive: true })
   .map((name) => `test/${name.replaceAll('\\', '/')}`)

@@ -39,7 +39,7 @@ export async function example({ seed }: Parameters): Promise<Figure[]> {
       if (others.some(([other, names]) => hosts.has(other) && names.has(name))) counts.doubled++;
     });
   };
-  /** A caller whose host is killed tries another one. */
+  /** A caller tries again if its host or the owner is killed during the call. */
   const call = async (actor: number) => {
     const startedAt = performance.now();
     const signal = AbortSignal.timeout(GIVE_UP_MS);
@@ -47,7 +47,7 @@ export async function example({ seed }: Parameters): Promise<Figure[]> {
       const [host, sentAt] = [anyHost(), performance.now()];
       const response = await fetch(`${host.url}/cart-${actor}/apples`, { signal }).catch(() => undefined);
       const answer = await response?.text().catch(() => undefined);
-      isDone = answer !== undefined || hosts.has(host) || signal.aborted;
+      isDone = (answer === undefined ? hosts.has(host) : response?.status !== 502) || signal.aborted;
       counts.slowestMs = Math.max(counts.slowestMs, performance.now() - sentAt);
       if (isDone && !response?.ok && counts.failed++ < 10) console.error(`cart-${actor}: ${answer}`);
     }

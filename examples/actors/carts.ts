@@ -3,24 +3,32 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { openActors } from './virtual-actors.js';
+import { Disgover } from 'disgover';
+import { actors } from 'disgover/actors';
+import { tcp } from 'disgover/transports/tcp';
 
-const { node, send } = await openActors(process.argv.slice(2), (name, stopped) => {
-  const items: string[] = [];
-  console.log(`${name} starts`);
-  stopped.addEventListener('abort', () => console.log(`${name} stops`));
-  return (item) => `item ${items.push(item)} of ${name}, at process ${process.pid}\n`;
-});
+const seeds = process.argv.slice(2);
+const node = await Disgover.start({ transport: tcp(), seeds, replicas: 3, expect: 1 });
+const server = createServer();
+await once(server.listen(0, '127.0.0.1'), 'listening');
+const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
-const shop = createServer((request, response) => {
+const carts = actors(node, { prefix: 'cart/', url, activate: (): string[] => [] });
+carts.on('activated', ({ name }) => console.log(`${name} starts`));
+carts.on('deactivated', ({ name }) => console.log(`${name} stops`));
+
+server.on('request', (request, response) => {
   const [, name = '', item = ''] = request.url?.split('/') ?? [];
-  send(name || 'cart', item).then(
-    (answer) => response.end(answer),
-    (error) => response.writeHead(503).end(`${error.message}\n`),
+  carts.route(name, request, response, (items) =>
+    response.end(`item ${items.push(item)} of ${name}, at process ${process.pid}\n`),
   );
 });
-await once(shop.listen(0, '127.0.0.1'), 'listening');
+
+process.once('SIGTERM', async () => {
+  await carts.drain();
+  await once(server.close(), 'close');
+  await node.close();
+});
+
 const [address] = [node.contact.transport].flat();
-console.log(
-  `seed tcp://127.0.0.1:${address?.port} shop http://127.0.0.1:${(shop.address() as AddressInfo).port}`,
-);
+console.log(`seed tcp://127.0.0.1:${address?.port} shop ${url}`);

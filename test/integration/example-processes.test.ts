@@ -55,6 +55,8 @@ describe('the examples with several processes', () => {
     const owners = ownersOf(await Promise.all(hosts.map(add)));
     expect(owners).to.have.length(1);
     hosts.find(({ child }) => child.pid === owners[0])?.child.kill('SIGKILL');
+    // A request at the moment of the kill may have reached the cart, and then fails.
+    await sleep(1_000);
     const living = hosts.filter(({ child }) => !child.killed);
     const successors = ownersOf(await Promise.all(living.map(add)));
     expect(successors).to.have.length(1);

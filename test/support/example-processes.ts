@@ -2,6 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface, type Interface } from 'node:readline';
+import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { root } from './programs.js';
 
@@ -22,11 +23,18 @@ export interface ExampleNode extends ExampleProcess {
 export class ExampleProcesses {
   // Bounded by the test.
   readonly #started: ChildProcess[] = [];
+  readonly #env: NodeJS.ProcessEnv;
+
+  constructor(env: NodeJS.ProcessEnv = {}) {
+    this.#env = { ...process.env, ...env };
+  }
 
   /** `path`: in examples, without its end. */
   async start(path: string, ...args: string[]): Promise<ExampleProcess> {
+    const source = `${root}/examples/${path}.ts`;
     const { outputFiles } = await build({
-      entryPoints: [`${root}/examples/${path}.ts`],
+      entryPoints: [source],
+      define: { 'import.meta.url': JSON.stringify(pathToFileURL(source)) },
       bundle: true,
       packages: 'external',
       format: 'esm',
@@ -35,6 +43,7 @@ export class ExampleProcesses {
     const program = outputFiles[0]?.text.replace('process.argv.slice(2)', JSON.stringify(args)) as string;
     const child = spawn(process.execPath, ['--input-type=module', '--eval', program], {
       cwd: root,
+      env: this.#env,
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     this.#started.push(child);

@@ -2,9 +2,9 @@
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { type Attempt, connectAny } from '../../src/io/sockets/connect-any.js';
+import { guardedLookup } from '../../src/io/sockets/guarded-lookup.js';
 import { type DialGuard, DisgoverError, endpoint, isLiteral } from '../../src/plugin.js';
 import type { CheckedTls } from './check-tls.js';
-import { guardedLookup } from './guarded-lookup.js';
 import { closed } from './open-sockets.js';
 import { tlsRefusal } from './tls-errors.js';
 

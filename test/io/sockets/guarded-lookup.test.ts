@@ -7,9 +7,9 @@ import {
   type Server,
 } from 'node:net';
 import { expect } from 'chai';
+import { guardedLookup } from '../../../src/io/sockets/guarded-lookup.js';
 import { type DialGuard, DisgoverError } from '../../../src/plugin.js';
 import { connect } from '../../../transports/sockets/connect.js';
-import { guardedLookup } from '../../../transports/sockets/guarded-lookup.js';
 import { expectCode } from '../../support/expect-code.js';
 
 /** Notes what it is asked, and forbids these addresses. */

@@ -1,0 +1,45 @@
+// A host of chat rooms: `npx tsx examples/chat/host.ts [SEED]`. Start several, and open their pages.
+
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { Disgover } from 'disgover';
+import { actors } from 'disgover/actors';
+import { tcp } from 'disgover/transports/tcp';
+import { WebSocketServer } from 'ws';
+import { openRoom } from './room.js';
+
+const seeds = process.argv.slice(2);
+const node = await Disgover.start({ transport: tcp(), seeds, replicas: 3, expect: 1 });
+const page = await readFile(new URL('page.html', import.meta.url));
+const server = createServer((_request, response) =>
+  response.setHeader('content-type', 'text/html').end(page),
+);
+await once(server.listen(0, '127.0.0.1'), 'listening');
+const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+const rooms = actors(node, {
+  prefix: 'room/',
+  url,
+  activate: openRoom,
+  // After a loss, the file may already belong to the room's next host.
+  deactivate: (room, { reason }) => reason !== 'lost' && room.save(),
+});
+
+const sockets = new WebSocketServer({ noServer: true, maxPayload: 4_096 });
+server.on('upgrade', (request, socket, head) =>
+  rooms.upgrade(request.url?.slice(1) ?? '', request, socket, head, (room) =>
+    sockets.handleUpgrade(request, socket, head, room.join),
+  ),
+);
+
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, async () => {
+    await rooms.drain();
+    server.close().closeAllConnections();
+    await node.close();
+  });
+
+const [address] = [node.contact.transport].flat();
+console.log(`process ${process.pid} seed tcp://127.0.0.1:${address?.port} page ${url}/lobby`);

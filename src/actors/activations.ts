@@ -1,0 +1,166 @@
+// Starts and stops the actors of this host.
+//
+// A name is in one of three states here: absent, running, or changing. A change is a start (claim, then `activate`) or
+// a stop (finish the calls, `deactivate`, then release). Calls reach only a running actor, and otherwise wait for the
+// change and look again.
+//
+// Invariant: a name has one change at a time, and its claim lasts from before `activate` until after `deactivate`. So
+// two activations of a name overlap only if a claim is lost, and never in one process.
+
+import type { Contact } from '../base/contracts/contact.js';
+import type { Timer } from '../base/contracts/runtime.js';
+import type { ClaimResult } from '../dht/claim/ownerships.js';
+import type { Disgover } from '../node/disgover.js';
+import { Calls, type Connection } from './calls.js';
+import type { Settings } from './options.js';
+import type { Reports } from './reports.js';
+import type { ActorsOptions, StopReason } from './types.js';
+
+export interface ActivationsParts<Actor> {
+  readonly node: Disgover;
+  readonly settings: Settings;
+  readonly hooks: Pick<ActorsOptions<Actor>, 'activate' | 'deactivate'>;
+  readonly reports: Reports;
+}
+
+interface Running<Actor> extends Pick<ClaimResult, 'lost' | 'release'> {
+  readonly actor: Actor;
+  readonly calls: Calls;
+  /** When its last call has ended. */
+  usedAt: number;
+  idleTimer?: Timer;
+}
+
+/** Resolves to the owner's contact if a start has lost its claim. Rejects if a start has failed. */
+export type Change = Promise<Contact | undefined>;
+
+/** Its `cause` is what `activate` has thrown. */
+export class ActivationFailed extends Error {}
+
+export class Activations<Actor> {
+  readonly #parts: ActivationsParts<Actor>;
+  // Together bounded by `maxActors`.
+  readonly #running = new Map<string, Running<Actor>>();
+  readonly #changes = new Map<string, Change>();
+  readonly #draining = new AbortController();
+
+  constructor(parts: ActivationsParts<Actor>) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#running.size;
+  }
+
+  get takesActors(): boolean {
+    return !this.#draining.signal.aborted && this.size + this.#changes.size < this.#parts.settings.maxActors;
+  }
+
+  isRunning(name: string): boolean {
+    return this.#running.has(name);
+  }
+
+  changeOf(name: string): Change | undefined {
+    return this.#changes.get(name);
+  }
+
+  /** Calls a running actor, which is not idle until `work` has settled. */
+  async call<Result>(
+    name: string,
+    connection: Connection,
+    work: (actor: Actor) => Promise<Result>,
+  ): Promise<Result> {
+    const running = this.#running.get(name) as Running<Actor>;
+    try {
+      return await running.calls.track(connection, work(running.actor));
+    } finally {
+      running.usedAt = this.#parts.node.runtime.now();
+    }
+  }
+
+  /** The name must be absent. */
+  start(name: string): Change {
+    return this.#change(name, this.#claimAndActivate(name));
+  }
+
+  /** Resolves when all names are released. Never rejects. */
+  async drain(): Promise<void> {
+    this.#draining.abort();
+    for (const [name, running] of this.#running) this.#stop(name, running, 'drain');
+    await Promise.allSettled(this.#changes.values());
+  }
+
+  #change(name: string, work: Change): Change {
+    // A stop may follow a start before the start has been removed.
+    const change = work.finally(() => this.#changes.get(name) === change && this.#changes.delete(name));
+    this.#changes.set(name, change);
+    return change;
+  }
+
+  async #claimAndActivate(name: string): Change {
+    const { node, settings, reports } = this.#parts;
+    const { prefix, data, leaseMs } = settings;
+    const { signal } = this.#draining;
+    const claim = await node
+      .claim({ name: prefix + name, data }, { leaseMs, deadAfterMs: leaseMs, signal })
+      .catch((error) => {
+        if (!signal.aborted) throw error;
+      });
+    if (!claim?.isMine) return claim?.contact;
+    const { lost, release } = claim;
+    if (lost.aborted) return undefined;
+    const actor = await this.#activate(name, claim);
+    reports.emit('activated', { name });
+    const running = { actor, lost, release, calls: new Calls(), usedAt: node.runtime.now() };
+    if (lost.aborted || signal.aborted) return this.#deactivateAndRelease(name, running, 'drain');
+    this.#running.set(name, running);
+    lost.addEventListener('abort', () => this.#stop(name, running, 'lost'));
+    this.#stopWhenIdle(name, running, settings.idleMs);
+    return undefined;
+  }
+
+  async #activate(name: string, { lost, release }: ClaimResult): Promise<Actor> {
+    try {
+      return await this.#parts.hooks.activate(name, { signal: lost });
+    } catch (cause) {
+      this.#parts.reports.fail(name, 'activate', cause);
+      await release();
+      throw new ActivationFailed('the actor has failed to start', { cause });
+    }
+  }
+
+  /** The timer is not moved at each call. When it fires too early, it is set for the rest of the time. */
+  #stopWhenIdle(name: string, running: Running<Actor>, afterMs: number): void {
+    const { runtime } = this.#parts.node;
+    const { idleMs } = this.#parts.settings;
+    if (idleMs === Number.POSITIVE_INFINITY) return;
+    running.idleTimer = runtime.setTimer(afterMs, () => {
+      const leftMs = running.calls.size > 0 ? idleMs : running.usedAt + idleMs - runtime.now();
+      if (leftMs > 0) this.#stopWhenIdle(name, running, Math.ceil(leftMs));
+      else this.#stop(name, running, 'idle');
+    });
+  }
+
+  #stop(name: string, running: Running<Actor>, reason: StopReason): void {
+    if (this.#running.get(name) !== running) return;
+    this.#running.delete(name);
+    running.idleTimer?.cancel();
+    void this.#change(name, this.#deactivateAndRelease(name, running, reason));
+  }
+
+  async #deactivateAndRelease(name: string, running: Running<Actor>, why: StopReason): Promise<undefined> {
+    const { node, settings, hooks, reports } = this.#parts;
+    const { actor, calls, lost, release } = running;
+    // The stop may come from within a call, which counts only when its first step has returned.
+    await undefined;
+    await calls.finish(node.runtime, settings.graceMs, lost);
+    const reason = lost.aborted ? 'lost' : why;
+    try {
+      await hooks.deactivate?.(actor, { name, reason });
+    } catch (error) {
+      reports.fail(name, 'deactivate', error);
+    }
+    reports.emit('deactivated', { name, reason });
+    await release();
+  }
+}

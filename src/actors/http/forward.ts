@@ -1,0 +1,118 @@
+// One attempt to forward a request or an upgrade to another host.
+//
+// Invariant: the client's stream stays unread until that host has accepted the request. So after a refusal, another
+// host or a local actor gets the whole request. A body that has already arrived in full is sent as a copy. Any other
+// waits until the host has answered with the status 102.
+
+import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Contact } from '../../base/contracts/contact.js';
+import { DisgoverError } from '../../base/errors.js';
+import {
+  bodyBytes,
+  EXPECT,
+  isMisdirected,
+  type Purpose,
+  requestHeaders,
+  responseHeaders,
+} from './headers.js';
+import { type Incoming, IncomingUpgrade } from './incoming.js';
+import type { Exchange, RemoteHost } from './remote-host.js';
+
+export interface Target {
+  readonly name: string;
+  readonly owner: Contact;
+  readonly host: RemoteHost;
+  readonly purpose: Purpose;
+}
+
+/**
+ * Resolves to true when the host's response has begun, and to false if the host does not have the actor.
+ * @throws DisgoverError `ERR_LINK_LOST` if an actor may have seen the request; otherwise as `connect`.
+ */
+export function forward(incoming: Incoming, { name, owner, host, purpose }: Target): Promise<boolean> {
+  const outgoing = send(incoming, host, purpose);
+  return new Promise((resolve, reject) => {
+    let answer: IncomingMessage | undefined;
+    const abandon = () => (answer ? incoming.destroy() : outgoing.destroy(new Error('it is unresponsive')));
+    const exchange: Exchange = { name, owner, abandon };
+    const end = () => {
+      host.remove(exchange);
+      if (!answer?.complete || !outgoing.writableEnded) outgoing.destroy();
+    };
+    host.add(exchange);
+    void incoming.closed.then(end);
+    outgoing.on('error', (cause) => {
+      host.remove(exchange);
+      reject(
+        outgoing.socket ? new DisgoverError('LINK_LOST', `${host.url}: ${cause.message}`, { cause }) : cause,
+      );
+    });
+    outgoing.once('response', (response) => {
+      answer = response;
+      if (isMisdirected(response)) response.once('close', end).resume();
+      else relay(response, incoming);
+      resolve(!isMisdirected(response));
+    });
+    outgoing.once('upgrade', (response, socket, head) => {
+      answer = response;
+      if (incoming instanceof IncomingUpgrade) tunnel(incoming, response, socket, head);
+      else for (const connection of [socket, incoming]) connection.destroy();
+      resolve(true);
+    });
+  });
+}
+
+function send(incoming: Incoming, host: RemoteHost, purpose: Purpose): ClientRequest {
+  const { request } = incoming;
+  const headers = requestHeaders(request, purpose);
+  // Express and Fastify may have rewritten `url`.
+  const open = () =>
+    host.request(request.method, (request as { originalUrl?: string }).originalUrl ?? request.url, headers);
+  if (incoming instanceof IncomingUpgrade) {
+    headers.push('connection', 'upgrade', 'upgrade', request.headers.upgrade ?? '');
+    return open().end();
+  }
+  if (request.readableLength === bodyBytes(request)) return open().end(peek(request));
+  headers.push(EXPECT, '102');
+  const outgoing = open();
+  const onInformation = ({ statusCode }: { statusCode: number }) => {
+    if (statusCode === 102) request.pipe(outgoing.off('information', onInformation));
+  };
+  outgoing.on('information', onInformation).flushHeaders();
+  return outgoing;
+}
+
+/** The buffered bytes of the stream, which stay in it. */
+function peek(request: IncomingMessage): Buffer | undefined {
+  if (request.readableLength === 0) return undefined;
+  const bytes: Buffer = request.read(request.readableLength);
+  request.unshift(bytes);
+  return bytes;
+}
+
+function relay(answer: IncomingMessage, incoming: Incoming): void {
+  const { request, response } = incoming;
+  // The actor may have answered without reading the whole body. The rest would block the client's next request.
+  response.once('finish', () => request.unpipe().resume());
+  try {
+    response.writeHead(answer.statusCode as number, answer.statusMessage, responseHeaders(answer));
+  } catch {
+    // The status line is invalid, or the application has answered meanwhile.
+    return incoming.destroy();
+  }
+  answer.on('error', () => incoming.destroy()).pipe(response);
+  // A stream of events may send its headers long before its first event.
+  if (answer.headers['content-length'] === undefined) response.flushHeaders();
+}
+
+function tunnel(incoming: IncomingUpgrade, answer: IncomingMessage, remote: Socket, head: Buffer): void {
+  const { socket } = incoming;
+  const lines = answer.rawHeaders.map((text, i) => (i % 2 === 0 ? `${text}: ` : `${text}\r\n`));
+  socket.write(`HTTP/1.1 101 ${answer.statusMessage}\r\n${lines.join('')}\r\n`, 'latin1');
+  socket.write(head);
+  remote.setTimeout(0).write(incoming.head);
+  remote.on('error', () => {}).once('close', () => socket.destroySoon());
+  void incoming.closed.then(() => remote.destroySoon());
+  socket.pipe(remote).pipe(socket);
+}

@@ -1,0 +1,49 @@
+// The headers between hosts. docs/PROTOCOL.md specifies them.
+
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+
+/** On a request: another host has forwarded it, with a `Purpose`. */
+export const FORWARDED = 'disgover-forwarded';
+/** On a forwarded request: its body follows when the receiver has accepted it with the status 102. */
+export const EXPECT = 'disgover-expect';
+/** On a response with the status 421: no actor has seen the request. */
+export const MISDIRECTED = 'disgover-misdirected';
+
+/** `call`: only for an actor that the receiver has. `activate`: the receiver should also start it. */
+export type Purpose = 'call' | 'activate';
+
+/** These concern one connection (RFC 9110, section 7.6.1). The first server has already answered `expect`. */
+const NOT_FORWARDED: ReadonlySet<string> = new Set([
+  ...['connection', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'upgrade', 'expect'],
+  FORWARDED,
+  EXPECT,
+]);
+
+/** The headers as the client has sent them, since the owner runs the application's middleware again. */
+export function requestHeaders({ rawHeaders, headers, socket }: IncomingMessage, purpose: Purpose): string[] {
+  const list: string[] = [FORWARDED, purpose];
+  for (let i = 0; i < rawHeaders.length; i += 2) {
+    const name = rawHeaders[i] as string;
+    if (!NOT_FORWARDED.has(name.toLowerCase())) list.push(name, rawHeaders[i + 1] as string);
+  }
+  // HTTP/1.0 needs no host, but HTTP/1.1 does.
+  if (headers.host === undefined) list.push('host', '');
+  if (socket.remoteAddress !== undefined) list.push('x-forwarded-for', socket.remoteAddress);
+  return list;
+}
+
+export function responseHeaders({ headers }: IncomingMessage): IncomingHttpHeaders {
+  const kept: IncomingHttpHeaders = {};
+  for (const name in headers)
+    if (!NOT_FORWARDED.has(name) && name !== 'transfer-encoding') kept[name] = headers[name];
+  return kept;
+}
+
+export function isMisdirected({ statusCode, headers }: IncomingMessage): boolean {
+  return statusCode === 421 && MISDIRECTED in headers;
+}
+
+/** The length of a request's body. A chunked one may have any length. */
+export function bodyBytes({ headers }: IncomingMessage): number {
+  return headers['transfer-encoding'] ? Number.POSITIVE_INFINITY : Number(headers['content-length'] ?? 0);
+}

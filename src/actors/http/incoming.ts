@@ -1,0 +1,81 @@
+// A request or an upgrade that the application has passed in, behind one interface.
+
+import { type IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { Connection } from '../calls.js';
+
+export interface Incoming extends Connection {
+  readonly request: IncomingMessage;
+  /** For an upgrade, it is the refusal, and closes the socket. */
+  readonly response: ServerResponse;
+  /** Resolves when the response has ended, or the connection has closed. */
+  readonly closed: Promise<unknown>;
+  destroy(): void;
+}
+
+/** How long a client gets to close its side of a socket. What it has sent until then still reaches the actor. */
+const CLOSE_MS = 250;
+
+export class IncomingRequest implements Incoming {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly closed: Promise<unknown>;
+
+  constructor(request: IncomingMessage, response: ServerResponse) {
+    this.request = request;
+    this.response = response;
+    this.closed = new Promise((resolve) => {
+      if (response.destroyed) return resolve(undefined);
+      response.once('close', resolve);
+      // A pipelined response has no socket yet, and gets no event if the connection closes before its turn.
+      if (response.socket !== null) return;
+      request.socket.once('close', resolve);
+      response.once('socket', () => request.socket.off('close', resolve));
+    });
+  }
+
+  destroy(): void {
+    this.response.destroy();
+  }
+}
+
+export class IncomingUpgrade implements Incoming {
+  readonly request: IncomingMessage;
+  readonly socket: Socket;
+  readonly head: Uint8Array;
+  readonly closed: Promise<unknown>;
+  readonly #runtime: Runtime;
+  #response: ServerResponse | undefined;
+
+  constructor(request: IncomingMessage, socket: Socket, head: Uint8Array, runtime: Runtime) {
+    this.request = request;
+    this.socket = socket;
+    this.head = head;
+    this.#runtime = runtime;
+    // The server has removed its listener. Without one, a reset would end the process.
+    socket.on('error', () => {});
+    this.closed = new Promise((resolve) =>
+      socket.destroyed ? resolve(undefined) : socket.once('close', resolve),
+    );
+  }
+
+  get response(): ServerResponse {
+    if (this.#response !== undefined) return this.#response;
+    const response = new ServerResponse(this.request);
+    response.shouldKeepAlive = false;
+    response.assignSocket(this.socket);
+    this.socket.on('drain', () => response.emit('drain'));
+    this.#response = response.once('finish', () => this.socket.destroySoon());
+    return response;
+  }
+
+  end(): void {
+    this.socket.end();
+    this.#runtime.setTimer(CLOSE_MS, () => this.destroy());
+  }
+
+  destroy(): void {
+    this.socket.destroy();
+  }
+}

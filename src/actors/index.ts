@@ -1,0 +1,110 @@
+// The package path `disgover/actors`: one actor for each name across all processes, on the public calls of a node.
+//
+// `activations.ts` starts and stops the local actors, `locator.ts` says where a call must go, and `http/router.ts`
+// brings requests and sockets there.
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { type CallOptions, checkCall, NO_OPTIONS } from '../base/call-options.js';
+import { DisgoverError, detailOf, quote } from '../base/errors.js';
+import type { Disgover } from '../node/disgover.js';
+import { ActivationFailed, Activations } from './activations.js';
+import { checkOrigin, originOf } from './http/connect.js';
+import { IncomingRequest, IncomingUpgrade } from './http/incoming.js';
+import { Router } from './http/router.js';
+import { Locator, normalName } from './locator.js';
+import { badOption, type Settings, settingsOf } from './options.js';
+import { OtherHosts } from './other-hosts.js';
+import { Reports } from './reports.js';
+import type { Actors, ActorsOptions, Elsewhere } from './types.js';
+
+export type * from './types.js';
+
+/** The prefixes in use at each node. Two claims of one node both win, so two hosts there must not share a name. */
+const prefixes = new WeakMap<Disgover, Set<string>>();
+
+/**
+ * Makes the node a host of actors. An actor starts at the first host that is asked for it, and stops when it is idle.
+ * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`, `ERR_BAD_URL`; contact errors for `prefix` and `data`.
+ */
+export function actors<Actor, Data extends object = object>(
+  node: Disgover,
+  options: ActorsOptions<Actor, Data>,
+): Actors<Actor, Data> {
+  if (typeof node?.claim !== 'function') throw badOption('the first argument', 'a started node', node);
+  const settings = settingsOf(options);
+  const inUse = prefixes.get(node) ?? new Set();
+  checkPrefix(settings, inUse);
+  checkUrl(settings, node);
+  const reports = new Reports();
+  const otherHosts = new OtherHosts(node, settings, reports);
+  const activations = new Activations({ node, settings, hooks: options, reports });
+  const locator = new Locator({ node, settings, activations, otherHosts });
+  const router = new Router({ node, settings, reports, activations, locator });
+  prefixes.set(node, inUse.add(settings.prefix));
+  let drained: Promise<void> | undefined;
+
+  async function reach<Result>(given: string, call: CallOptions, work: (actor: Actor) => Promise<Result>) {
+    const name = normalName(given);
+    const { signal } = checkCall('actors', call);
+    const since = node.runtime.now();
+    signal?.throwIfAborted();
+    while (!activations.isRunning(name)) {
+      const contact = await locator
+        .wait(name, since, () => locator.step(name), signal)
+        .catch((error) => {
+          throw error instanceof ActivationFailed ? error.cause : error;
+        });
+      if (contact !== undefined) return { isMine: false, contact } as Elsewhere<Data>;
+    }
+    return activations.call(name, {}, work);
+  }
+
+  async function drain(): Promise<void> {
+    otherHosts.withdraw();
+    await activations.drain();
+    await router.drain();
+    inUse.delete(settings.prefix);
+  }
+
+  return {
+    route: (name, request, response, handle) =>
+      router.route(name, new IncomingRequest(request as IncomingMessage, response as ServerResponse), handle),
+    upgrade: (name, request, socket, head, handle) =>
+      router.route(
+        name,
+        new IncomingUpgrade(request as IncomingMessage, socket as Socket, head, node.runtime),
+        handle,
+      ),
+    locate: (name, call = NO_OPTIONS) =>
+      reach(name, call, async (actor) => ({ isMine: true as const, actor })),
+    call: (name, handle, call = NO_OPTIONS) =>
+      reach(name, call, async (actor) => ({ isMine: true as const, result: await handle(actor) })),
+    drain: () => (drained ??= drain()),
+    on: (name, listener) => reports.on(name, listener),
+    get counters() {
+      return { active: activations.size, waiting: locator.waiting, ...reports.counts };
+    },
+  };
+}
+
+function checkPrefix({ prefix }: Settings, inUse: ReadonlySet<string>): void {
+  for (const other of inUse)
+    if (other.startsWith(prefix) || prefix.startsWith(other))
+      throw new DisgoverError(
+        'BAD_OPTION',
+        `actors: the prefix ${quote(prefix)} overlaps ${quote(other)} at this node`,
+      );
+}
+
+/** Hosts usually share their option `dial`. If this node would not call the URL, neither would the others. */
+function checkUrl({ url }: Settings, node: Disgover): void {
+  if (url === undefined) return;
+  const origin = originOf(url, 'actors: url');
+  try {
+    checkOrigin(origin, node.dialGuard);
+  } catch (cause) {
+    const detail = `actors: other hosts may not call ${quote(url)}: ${detailOf(cause as DisgoverError)}`;
+    throw new DisgoverError('BAD_URL', detail, { cause });
+  }
+}

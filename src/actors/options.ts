@@ -1,0 +1,53 @@
+// Validates the options of `actors`, and fills in their defaults.
+
+import { checkDuration, checkInteger, checkLease, checkType } from '../base/call-options.js';
+import { DisgoverError, shown, typeName } from '../base/errors.js';
+import { limits } from '../base/limits.js';
+import { checkOptionNames } from '../base/option-names.js';
+import type { ActorsOptions } from './types.js';
+
+const NAMES = [
+  ...(['prefix', 'url', 'activate', 'deactivate', 'data', 'tls'] as const),
+  ...(['idleMs', 'leaseMs', 'timeoutMs', 'graceMs', 'maxWaiting', 'maxActors'] as const),
+] satisfies (keyof ActorsOptions<unknown>)[];
+
+/** Longer than a claim's own deadline, so that a call fails with the claim's more telling error. */
+const TIMEOUT_BEYOND_LEASE_MS = limits.lookupMs + 5_000;
+
+export type Settings = ReturnType<typeof settingsOf>;
+
+/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
+export function settingsOf<Actor>(options: ActorsOptions<Actor>) {
+  checkOptionNames('actors', options, NAMES);
+  const { prefix, url, activate, deactivate, data = {}, tls = {} } = options;
+  const { idleMs = 60_000, leaseMs = limits.claimDeadMs, graceMs = 10_000 } = options;
+  const { timeoutMs = leaseMs + TIMEOUT_BEYOND_LEASE_MS, maxWaiting = 10_000, maxActors = 100_000 } = options;
+  if (typeof prefix !== 'string' || prefix === '')
+    throw badOption('prefix', 'a string such as "room/"', prefix);
+  if (typeof activate !== 'function') throw badOption('activate', 'a function', activate);
+  checkType('deactivate', deactivate, 'function');
+  if (typeName(data) !== 'object' || 'url' in data) throw badOption('data', 'an object without "url"', data);
+  if (typeName(tls) !== 'object') throw badOption('tls', 'an object', tls);
+  if (idleMs !== Number.POSITIVE_INFINITY) checkDuration('idleMs', idleMs);
+  checkLease(leaseMs);
+  checkDuration('timeoutMs', timeoutMs);
+  checkDuration('graceMs', graceMs, 0);
+  checkInteger('maxWaiting', maxWaiting, 1, Number.MAX_SAFE_INTEGER);
+  checkInteger('maxActors', maxActors, 0, Number.MAX_SAFE_INTEGER);
+  return {
+    prefix,
+    url,
+    data: { ...data, url },
+    tls,
+    idleMs,
+    leaseMs,
+    timeoutMs,
+    graceMs,
+    maxWaiting,
+    maxActors,
+  };
+}
+
+export function badOption(name: string, expected: string, value: unknown): DisgoverError {
+  return new DisgoverError('BAD_OPTION', `actors: ${name} must be ${expected}, got ${shown(value)}`);
+}

@@ -1,0 +1,82 @@
+// Finds another host for a new actor, when this one is draining or full.
+//
+// Each host that takes actors registers a name made of the prefix and its node's id. A host in need asks the nodes of
+// its routing table for those names, so the group may also have nodes without these actors.
+
+import type { Contact } from '../base/contracts/contact.js';
+import { DisgoverError, quote } from '../base/errors.js';
+import { idOf } from '../base/id/contact-id.js';
+import { picked } from '../base/runtime/random.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
+import type { Disgover } from '../node/disgover.js';
+import type { Settings } from './options.js';
+import type { Reports } from './reports.js';
+
+/** No actor's name may begin with this. */
+export const HOST_PREFIX = '.host/';
+/** After this time the nodes are asked again, so that new hosts get actors, too. */
+const SURVEY_MS = 5_000;
+
+interface Survey {
+  readonly at: number;
+  /** It grows as the answers arrive. Bounded by the routing table. */
+  readonly hosts: Set<Contact>;
+  /** Set until a host has answered, or all nodes have. */
+  firstAnswer?: Promise<unknown> | undefined;
+}
+
+export class OtherHosts {
+  readonly #node: Disgover;
+  readonly #prefix: string;
+  #survey: Survey | undefined;
+
+  /** Offers this host to the others. @throws DisgoverError if the prefix or the data fit into no contact. */
+  constructor(node: Disgover, { prefix, data, maxActors }: Settings, reports: Reports) {
+    this.#node = node;
+    this.#prefix = prefix;
+    const { contact } = EncodedContact.from({ id: this.#offerOf(node), data });
+    if (maxActors === 0) return;
+    node.register(contact).catch((error) => {
+      if (error?.code !== 'ERR_CLOSED') reports.fail(HOST_PREFIX + node.id, 'route', error);
+    });
+  }
+
+  /** Ends the offer at once. Hosts are asked directly, so nothing needs to wait for the holders. */
+  withdraw(): void {
+    this.#node.unregister(this.#offerOf(this.#node)).catch(() => {});
+  }
+
+  /** A random host that has just confirmed its offer. @throws DisgoverError `ERR_NO_ENDPOINT`. */
+  async pick(): Promise<Contact> {
+    const { runtime } = this.#node;
+    const last = this.#survey;
+    const isCurrent = last?.firstAnswer || (last?.hosts.size && runtime.now() - last.at < SURVEY_MS);
+    const { hosts, firstAnswer } = isCurrent ? last : this.#askAll();
+    await firstAnswer;
+    for (const host of picked(runtime, [...hosts], hosts.size)) {
+      if (await this.#node.ping(host).catch(() => undefined)) return host;
+      hosts.delete(host);
+    }
+    if (firstAnswer === undefined) return this.pick();
+    const detail = `this host is draining or full, and no other takes actors of ${quote(this.#prefix)}`;
+    throw new DisgoverError('NO_ENDPOINT', detail);
+  }
+
+  #askAll(): Survey {
+    const survey: Survey = { at: this.#node.runtime.now(), hosts: new Set() };
+    const answers = this.#node.routing.contacts().map(async (peer) => {
+      const offer = await this.#node.ping({ ...peer, id: this.#offerOf(peer) });
+      return offer === undefined ? Promise.reject() : survey.hosts.add(offer);
+    });
+    const end = () => {
+      survey.firstAnswer = undefined;
+    };
+    survey.firstAnswer = Promise.any(answers).then(end, end);
+    this.#survey = survey;
+    return survey;
+  }
+
+  #offerOf({ id }: Pick<Contact, 'id'>) {
+    return idOf(this.#prefix + HOST_PREFIX + id);
+  }
+}

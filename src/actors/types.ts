@@ -1,0 +1,121 @@
+// The public types of `disgover/actors`. Like all public declarations, they import none of Node's types.
+
+import type { CallOptions } from '../base/call-options.js';
+import type { Contact } from '../base/contracts/contact.js';
+
+/** Why an actor stops. After `lost`, another host may soon run it, or already does. */
+export type StopReason = 'idle' | 'drain' | 'lost';
+
+export interface ActorsOptions<Actor, Data extends object = object> {
+  /** Comes before each actor's name in the network, such as `room/`. All hosts of these actors use the same. */
+  readonly prefix: string;
+  /** Where other hosts reach this process's HTTP server, such as `http://10.0.0.7:8080`. `route` and `upgrade` need it. */
+  readonly url?: string | undefined;
+  /** Starts an actor. `signal` aborts when this host no longer owns the name. */
+  activate(name: string, context: { readonly signal: AbortSignal }): Actor | PromiseLike<Actor>;
+  /** Stops an actor. Unless the name is lost, no host can start the actor again until this has ended. */
+  deactivate?(actor: Actor, context: { readonly name: string; readonly reason: StopReason }): unknown;
+  /** An actor stops after this time without a running call or an open socket. Default 60000. `Infinity`: never. */
+  readonly idleMs?: number | undefined;
+  /** How long a host may be unresponsive before it stops its actors and others start them. Default 5000. */
+  readonly leaseMs?: number | undefined;
+  /** How long a call may wait for its actor. Default: 15000 more than `leaseMs`. */
+  readonly timeoutMs?: number | undefined;
+  /** How long `drain` lets running calls go on before it closes their connections. Default 10000. */
+  readonly graceMs?: number | undefined;
+  /** How many calls may wait for their actors. Further ones fail with `ERR_BUSY`. Default 10000. */
+  readonly maxWaiting?: number | undefined;
+  /** How many actors this host runs. It leaves further ones to other hosts. Default 100000. */
+  readonly maxActors?: number | undefined;
+  /** More fields for the `data` of this host's contacts, such as the port of another protocol. */
+  readonly data?: Data | undefined;
+  /** Options of `tls.connect` for hosts with an `https:` URL, such as `ca`. */
+  readonly tls?: object | undefined;
+}
+
+/** Another host has the actor, or will start it when it is asked. */
+export interface Elsewhere<Data extends object = object> {
+  readonly isMine: false;
+  readonly contact: Contact & { readonly data: Data & { readonly url?: string } };
+}
+
+export interface ActorEvents {
+  activated: { readonly name: string };
+  deactivated: { readonly name: string; readonly reason: StopReason };
+  /** One of your functions has thrown, or a request could not be brought to its actor (`route`). */
+  failed: {
+    readonly name: string;
+    readonly during: 'activate' | 'deactivate' | 'handle' | 'route';
+    readonly error: unknown;
+  };
+}
+
+export interface ActorCounters {
+  /** The actors that take calls at this host now. */
+  readonly active: number;
+  /** The calls that wait for their actors now. */
+  readonly waiting: number;
+  /** How often each event has occurred. */
+  readonly activated: number;
+  readonly deactivated: number;
+  readonly failed: number;
+  /** The requests and upgrades that other hosts have answered. */
+  readonly forwarded: number;
+}
+
+/** An `IncomingMessage` of `node:http`. */
+export interface HttpRequest {
+  readonly rawHeaders: readonly string[];
+}
+
+/** A `ServerResponse` of `node:http`. */
+export interface HttpResponse {
+  writeProcessing(): void;
+}
+
+/** The socket of a server's `upgrade` event. */
+export interface UpgradeSocket {
+  readonly destroyed: boolean;
+}
+
+/** The actors of one kind, as one of their hosts sees them. Its functions need no `this`. */
+export interface Actors<Actor, Data extends object = object> {
+  /**
+   * Calls `handle` if the actor runs here, and starts the actor first if it runs nowhere. Otherwise it forwards the
+   * request to the owner. Call it before anything reads the body. It never rejects: a failure gets an HTTP status.
+   */
+  route(
+    name: string,
+    request: HttpRequest,
+    response: HttpResponse,
+    handle: (actor: Actor) => unknown,
+  ): Promise<void>;
+  /** Like `route`, for a server's `upgrade` event. The socket keeps the actor active, and closes when it stops. */
+  upgrade(
+    name: string,
+    request: HttpRequest,
+    socket: UpgradeSocket,
+    head: Uint8Array,
+    handle: (actor: Actor) => unknown,
+  ): Promise<void>;
+  /**
+   * Resolves to the local actor or to its owner's contact, and starts the actor if it runs nowhere. The actor may stop
+   * at any later time, so use `call` for work that it must finish first.
+   * @throws DisgoverError `ERR_BAD_ID`, `ERR_BUSY`, `ERR_TIMEOUT`, `ERR_NO_ENDPOINT`; as `claim` and `activate`.
+   */
+  locate(
+    name: string,
+    options?: CallOptions,
+  ): Promise<{ readonly isMine: true; readonly actor: Actor } | Elsewhere<Data>>;
+  /** Like `locate`, but calls `handle` with a local actor, which stays active until that has ended. */
+  call<Result>(
+    name: string,
+    handle: (actor: Actor) => Result | PromiseLike<Result>,
+    options?: CallOptions,
+  ): Promise<{ readonly isMine: true; readonly result: Result } | Elsewhere<Data>>;
+  /** Takes no new actors, and stops those of this host. Requests that still arrive go to other hosts. Idempotent. */
+  drain(): Promise<void>;
+  /** Adds a listener, and returns a function that removes it. Without one, `failed` becomes a process warning. */
+  on<Name extends keyof ActorEvents>(name: Name, listener: (event: ActorEvents[Name]) => void): () => void;
+  readonly counters: ActorCounters;
+}

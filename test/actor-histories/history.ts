@@ -1,0 +1,34 @@
+// Random histories of hosts that run `disgover/actors`, and that all wait for one job, as data.
+
+import { chooser } from '../histories/history.js';
+
+const CHANGES = ['deploy', 'deploy', 'scale out', 'scale in', 'kill', 'cut', 'busy', 'quiet'] as const;
+
+export type Change = (typeof CHANGES)[number];
+
+export interface History {
+  readonly seed: number;
+  readonly nodes: number;
+  readonly replicas: number;
+  readonly idleMs: number;
+  readonly steps: readonly { readonly index: number; readonly kind: Change; readonly seed: number }[];
+}
+
+export function historyOf(seed: number): History {
+  const choose = chooser(seed);
+  return {
+    seed,
+    nodes: choose([3, 5, 5, 8, 22]),
+    replicas: choose([3, 3, 5]),
+    idleMs: choose([300, 3_000, 15_000]),
+    steps: Array.from({ length: 3 }, (_, index) => ({
+      index,
+      kind: choose(CHANGES),
+      seed: 1_000 * seed + index,
+    })),
+  };
+}
+
+export function titleOf({ nodes, replicas, idleMs }: History): string {
+  return `actors, ${nodes} nodes, ${replicas} replicas, idle after ${idleMs} ms`;
+}

@@ -1,0 +1,119 @@
+// Runs a history of actors on real nodes in virtual time. Its changes stay within what a claim with a lease promises.
+
+import { type Choose, chooser, shrink } from '../histories/history.js';
+import { some } from '../owner-histories/operations.js';
+import type { Outcome, RunOptions } from '../owner-histories/run.js';
+import { type Change, type History, titleOf } from './history.js';
+import { type Host, JOB, Scene } from './scene.js';
+
+const names = Array.from({ length: 10 }, (_, i) => `cart-${i}`);
+/** After a cut, the group needs this long to be one network again. */
+const REJOIN_MS = 30_000;
+/** Longer than the deadline of a call, and than any `idleMs`. */
+const REST_MS = 25_000;
+
+const startSome = (scene: Scene, count: number) =>
+  Promise.all(Array.from({ length: count }, () => scene.start()));
+const leaveAll = (scene: Scene, hosts: readonly Host[]) =>
+  Promise.all(hosts.map((host) => scene.leave(host)));
+
+/** Half of the faults hit the host of the job. */
+function victimOf(scene: Scene, choose: Choose): Host {
+  const any = choose(scene.serving);
+  const victim = choose([any, scene.running.get(JOB)?.host ?? any]);
+  scene.note(`it hits ${victim.address}`);
+  return victim;
+}
+
+const changes: Record<Change, (scene: Scene, choose: Choose) => Promise<unknown>> = {
+  async deploy(scene, choose) {
+    const old = scene.serving;
+    const size = Math.ceil(old.length / choose([1, 2, 4]));
+    while (old.length > 0) {
+      await startSome(scene, Math.min(size, old.length));
+      await leaveAll(scene, old.splice(0, size));
+    }
+  },
+  'scale out': (scene, choose) => startSome(scene, choose([1, 7])),
+  'scale in': (scene, choose) =>
+    leaveAll(scene, some(choose, scene.serving, Math.min(choose([1, 4, 20]), scene.serving.length - 3))),
+  async kill(scene, choose) {
+    scene.kill(victimOf(scene, choose));
+    await Promise.all([scene.start(), scene.runtime.sleep(6_000)]);
+  },
+  async cut(scene, choose) {
+    const [victim, forMs] = [victimOf(scene, choose), choose([2_000, 6_000, 20_000])];
+    victim.state = 'cut off';
+    scene.troubledUntil = scene.runtime.now() + forMs + REJOIN_MS;
+    const others = scene.serving.map(({ address }) => address);
+    scene.runtime.setTimer(forMs, scene.network.partition([victim.address], others));
+    await scene.runtime.sleep(forMs + REJOIN_MS);
+    victim.state = 'serves';
+  },
+  async busy(scene, choose) {
+    const { process } = victimOf(scene, choose);
+    for (let i = 0; i < 4; i++) {
+      scene.runtime.setTimer(1_500, process.pause());
+      await scene.runtime.sleep(1_700);
+    }
+  },
+  quiet: (scene) => scene.runtime.sleep(5_000),
+};
+
+async function play(scene: Scene, { nodes, steps }: History): Promise<void> {
+  let open = 0;
+  for (let i = 0; i < nodes; i++) await scene.start();
+  for (const { index, kind, seed } of steps) {
+    const choose = chooser(seed);
+    let isOver = false;
+    const load = async () => {
+      while (!isOver) {
+        const hosts = scene.hosts.filter(
+          ({ state, process }) => state !== 'closed' && state !== 'killed' && !process.isPaused,
+        );
+        const name = choose(names);
+        for (const host of some(choose, hosts, choose([1, 1, 3]))) {
+          open++;
+          void scene.add(host, name).then(() => open--);
+        }
+        await scene.runtime.sleep(choose(kind === 'cut' ? [20, 1_000] : [20, 300]));
+      }
+    };
+    void load();
+    await scene.runtime.sleep(2_000);
+    scene.note(`step ${index}: ${kind}`);
+    await changes[kind](scene, choose);
+    await scene.runtime.sleep(2_000);
+    scene.check(scene.running.has(JOB), 'no host runs the job', `after ${kind}`);
+    isOver = true;
+  }
+  await scene.runtime.sleep(REST_MS);
+  scene.check(open === 0, 'a call does not end', `${open} calls`);
+  const running = [...scene.running.keys()].join();
+  scene.check(running === JOB, 'more or less than the job runs at rest', running);
+  const { node } = scene.serving[0] as Host;
+  for (const name of names) {
+    const found = await node.find({ name: `counter/${name}` }, { fresh: true, alive: true });
+    scene.check(found === undefined, 'a stopped actor keeps its name', name);
+  }
+}
+
+export async function run(history: History, { print }: RunOptions = {}): Promise<Outcome> {
+  const scene = new Scene(history, print);
+  await scene.runtime
+    .run(() => play(scene, history))
+    .catch((error) => scene.check(false, 'exception', error.stack));
+  return scene;
+}
+
+export function commandOf({ seed, steps }: History): string {
+  // No step has the number 999.
+  const only = steps.map(({ index }) => index).join() || 999;
+  return `npm run bench -- histories --plain --family actors --seed ${seed} --seeds 1 --only ${only} --trace`;
+}
+
+/** The story of the shortest part of the history that fails in the same way, and the command that replays it. */
+export async function explain(history: History, kind: string): Promise<string> {
+  const short = await shrink(history, async (part) => (await run(part)).failures.has(kind));
+  return [titleOf(history), ...(await run(short)).story, commandOf(short)].join('\n');
+}

@@ -1,0 +1,204 @@
+// The hosts of one history, and the model that judges them.
+//
+// Each actor is a counter that loads its value from a store, and saves it when it stops. The model is one activation
+// and one true count for each name. Only a host that is killed or cut off may lose counts.
+
+import { type Actors, actors } from '../../src/actors/index.js';
+import { Disgover, idOf } from '../../src/index.js';
+import { SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from '../../src/testing/index.js';
+import { memory } from '../../transports/memory/index.js';
+import { type Choose, chooser } from '../histories/history.js';
+import type { Print } from '../histories/scene.js';
+import type { History } from './history.js';
+
+export interface Host {
+  readonly address: string;
+  readonly process: SimulatedProcess;
+  readonly node: Disgover;
+  readonly counters: Actors<Activation, { address: string }>;
+  state: 'serves' | 'drains' | 'cut off' | 'closed' | 'killed';
+}
+
+interface Activation {
+  readonly host: Host;
+  readonly signal: AbortSignal;
+  count: number;
+  calls: number;
+  isStopping: boolean;
+}
+
+export const JOB = 'job';
+const FAILED_START = new Error('the store is down');
+const MAX_HOPS = 8;
+
+export class Scene {
+  readonly runtime: VirtualRuntime;
+  readonly network: SimulatedNetwork;
+  readonly hosts: Host[] = [];
+  /** From the start of `activate` until the end of `deactivate`, a loss or a kill. The job is among them. */
+  readonly running = new Map<string, Activation>();
+  readonly failures = new Map<string, string>();
+  readonly story: string[] = [];
+  readonly counts = { checks: 0, exact: 0 };
+  /** Calls that begin before this time may fail, and actors may be lost. */
+  troubledUntil = 0;
+  readonly #history: History;
+  readonly #print: Print | undefined;
+  readonly #choose: Choose;
+  readonly #stored = new Map<string, number>();
+  readonly #trueCounts = new Map<string, number>();
+  readonly #startedAt: number;
+  #started = 0;
+
+  constructor(history: History, print?: Print) {
+    this.#history = history;
+    this.#print = print;
+    this.#choose = chooser(history.seed);
+    this.runtime = new VirtualRuntime({ seed: history.seed });
+    this.network = new SimulatedNetwork(this.runtime, { latencyMs: { min: 2, max: 8 } });
+    this.#startedAt = this.runtime.now();
+  }
+
+  get serving(): Host[] {
+    return this.hosts.filter(({ state }) => state === 'serves');
+  }
+
+  async start(): Promise<void> {
+    const { seed, replicas, idleMs } = this.#history;
+    const address = `host-${this.#started++}`;
+    const process = this.network.startProcess(address);
+    const node = await Disgover.start({
+      id: idOf(`${seed} ${address}`),
+      transport: memory({ network: this.network, host: address }),
+      seeds: this.serving.slice(-3).map((host) => host.node.contact),
+      replicas,
+      runtime: process,
+    });
+    const counters = actors(node, {
+      prefix: 'counter/',
+      data: { address },
+      idleMs,
+      activate: (name, { signal }) => this.#activate(host, name, signal),
+      deactivate: (actor, { name }) => this.#deactivate(name, actor),
+    });
+    counters.on('failed', ({ error }) =>
+      this.check(error === FAILED_START, 'an unexpected failure', String(error)),
+    );
+    const host: Host = { address, process, node, counters, state: 'serves' };
+    this.hosts.push(host);
+    this.#standBy(host).catch(({ code }) =>
+      this.check(code === 'ERR_CLOSED', 'a waiting claim rejects', code),
+    );
+  }
+
+  async leave(host: Host): Promise<void> {
+    host.state = 'drains';
+    await host.counters.drain();
+    const left = [...this.running].filter(([name, actor]) => actor.host === host && name !== JOB);
+    this.check(left.length === 0, 'an actor outlives the drain', host.address);
+    host.state = 'closed';
+    await host.node.close();
+  }
+
+  kill(host: Host): void {
+    host.state = 'killed';
+    this.network.crash(host.address);
+    void host.node.close({ timeoutMs: 0 });
+  }
+
+  /** Counts one more, at the host that `call` leads to. A caller whose host has ended asks another one. */
+  async add(first: Host, name: string): Promise<void> {
+    const calledAt = this.runtime.now();
+    const mayFail = () => calledAt < this.troubledUntil;
+    for (let hops = 0, host = first; hops < MAX_HOPS; hops++) {
+      try {
+        const reached = await host.counters.call(name, (actor) => this.#count(name, actor));
+        if (reached.isMine) return;
+        host = this.hosts.find(({ address }) => address === reached.contact.data.address) as Host;
+      } catch (error) {
+        if (host.state !== 'closed' && host.state !== 'killed')
+          return this.check(
+            error === FAILED_START || mayFail(),
+            'a call fails',
+            `${name} at ${host.address}: ${error}`,
+          );
+        host = this.#choose(this.serving);
+      }
+      await this.runtime.sleep(5);
+    }
+    this.check(mayFail(), 'a call does not arrive', name);
+  }
+
+  check(isRight: boolean, kind: string, detail: string): void {
+    this.counts.checks++;
+    if (this.runtime.now() >= this.troubledUntil) this.counts.exact++;
+    if (!isRight && !this.failures.has(kind)) this.failures.set(kind, this.note(`WRONG, ${kind}: ${detail}`));
+  }
+
+  note(text: string): string {
+    const line = `${((this.runtime.now() - this.#startedAt) / 1_000).toFixed(3).padStart(8)} ${text}`;
+    this.story.push(line);
+    this.#print?.(line);
+    return line;
+  }
+
+  /** Runs the job whenever this host gets it, until its node closes. */
+  async #standBy(host: Host): Promise<void> {
+    for (;;) {
+      const { lost } = await host.node.claim({ name: JOB }, { wait: true, leaseMs: 5_000 });
+      this.note(`${host.address} runs the job`);
+      this.#begin(host, JOB, lost);
+      await new Promise((resolve) => lost.addEventListener('abort', resolve));
+    }
+  }
+
+  #begin(host: Host, name: string, signal: AbortSignal): Activation {
+    const other = this.running.get(name)?.host.address;
+    this.check(other === undefined, 'a name runs twice', `${name} at ${host.address} and ${other}`);
+    const activation = { host, signal, count: this.#stored.get(name) ?? 0, calls: 0, isStopping: false };
+    this.running.set(name, activation);
+    signal.addEventListener('abort', () => {
+      if (this.running.get(name) !== activation) return;
+      const isExcused = host.state === 'closed' || host.state === 'killed' || host.state === 'cut off';
+      this.check(
+        isExcused,
+        'a name is free before its actor has stopped',
+        `${name} at ${host.address}: ${signal.reason}`,
+      );
+      this.running.delete(name);
+      this.#trueCounts.set(name, this.#stored.get(name) ?? 0);
+    });
+    return activation;
+  }
+
+  async #activate(host: Host, name: string, signal: AbortSignal): Promise<Activation> {
+    const activation = this.#begin(host, name, signal);
+    await this.#work();
+    if (this.runtime.integer(20) > 0 || signal.aborted) return activation;
+    this.running.delete(name);
+    throw FAILED_START;
+  }
+
+  async #count(name: string, actor: Activation): Promise<void> {
+    this.check(this.running.get(name) === actor && !actor.isStopping, 'a stopped actor is called', name);
+    this.#trueCounts.set(name, (this.#trueCounts.get(name) ?? 0) + 1);
+    this.check(++actor.count === this.#trueCounts.get(name), 'a count is lost', name);
+    actor.calls++;
+    await this.#work();
+    actor.calls--;
+  }
+
+  async #deactivate(name: string, actor: Activation): Promise<void> {
+    this.check(!actor.isStopping, 'an actor stops twice', name);
+    this.check(actor.calls === 0 || actor.signal.aborted, 'an actor stops during a call', name);
+    actor.isStopping = true;
+    await this.#work();
+    if (actor.signal.aborted) return;
+    this.#stored.set(name, actor.count);
+    this.running.delete(name);
+  }
+
+  #work(): Promise<unknown> {
+    return this.runtime.sleep(this.#choose([0, 5, 50, 700]));
+  }
+}

@@ -1,0 +1,273 @@
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, request } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import { expect } from 'chai';
+import express from 'express';
+import fastify from 'fastify';
+import { WebSocket } from 'ws';
+import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
+import { type ActorHost, ActorHosts, type HostOptions } from '../../support/actor-hosts.js';
+import { pair, pem } from '../../support/certificates.js';
+import { until } from '../../support/until.js';
+
+describe('actors over HTTP', () => {
+  let hosts: ActorHosts;
+  beforeEach(() => {
+    hosts = new ActorHosts();
+  });
+  afterEach(() => hosts.close());
+
+  /** The first of them has the actor `a`. */
+  async function ownerAndFront(
+    ofOwner?: HostOptions,
+    ofFront?: HostOptions,
+  ): Promise<[ActorHost, ActorHost]> {
+    const owner = await hosts.start(ofOwner);
+    await owner.rooms.locate('a');
+    return [owner, await hosts.start(ofFront)];
+  }
+
+  async function post({ url }: ActorHost, path: string, body = 'hello', headers = {}) {
+    const response = await fetch(url + path, { method: 'POST', body, headers });
+    return { status: response.status, host: response.headers.get('actor-host'), text: await response.text() };
+  }
+
+  async function join({ url }: ActorHost, path = '/a') {
+    const socket = new WebSocket(url + path);
+    const closed = new Promise((resolve) => socket.once('close', resolve));
+    await once(socket, 'open');
+    socket.send('hi');
+    return { socket, closed, greeting: String((await once(socket, 'message'))[0]) };
+  }
+
+  describe('a request', () => {
+    it('reaches the owner with its method, path and headers, and gets its whole response', async () => {
+      const [, front] = await ownerAndFront();
+      hosts.handle = async ({ method, url, headers }, response) =>
+        response
+          .writeHead(421, 'Mine', { 'set-cookie': ['a=1', 'b=2'] })
+          .end(JSON.stringify({ method, url, ...headers }));
+      const response = await fetch(`${front.url}/a/b?c=%20`, {
+        method: 'DELETE',
+        headers: { token: 'x' },
+        body: new Blob(['x']).stream(),
+        duplex: 'half',
+      });
+      expect([response.status, response.statusText, response.headers.getSetCookie()]).to.deep.equal([
+        421,
+        'Mine',
+        ['a=1', 'b=2'],
+      ]);
+      expect(await response.json())
+        .to.include({
+          method: 'DELETE',
+          url: '/a/b?c=%20',
+          token: 'x',
+          host: new URL(front.url).host,
+          'x-forwarded-for': '127.0.0.1',
+        })
+        .and.not.to.have.any.keys('disgover-forwarded', 'disgover-expect');
+      expect(front.rooms.counters).to.include({ forwarded: 1, active: 0 });
+    });
+
+    it('streams in both directions, and ends at the actor when the client leaves', async () => {
+      const [, front] = await ownerAndFront();
+      const closed = withResolvers();
+      hosts.handle = async (request, response) =>
+        request.pipe(response).on('close', closed.resolve).flushHeaders();
+      const outgoing = request(`${front.url}/a`, { method: 'POST' });
+      outgoing.flushHeaders();
+      const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
+      for (const word of ['one', 'two']) {
+        outgoing.write(word);
+        expect(String(await once(response, 'data'))).to.equal(word);
+      }
+      outgoing.destroy();
+      await closed.promise;
+    });
+
+    for (const bytes of [0, 10, 1_000_000])
+      for (const [where, maxActors] of [
+        ['the host that was asked', 10],
+        ['a third host', 0],
+      ] as const)
+        it(`with ${bytes} bytes, whose actor stops meanwhile, is served once, at ${where}`, async () => {
+          const arrived = withResolvers<unknown>();
+          const [owner, front] = await ownerAndFront({ deactivate: () => arrived.promise }, { maxActors });
+          const third = await hosts.start();
+          await until(() => front.node.routing.contacts().some(({ id }) => id === third.node.id));
+          owner.server.once('request', arrived.resolve);
+          void owner.rooms.drain();
+          const body = randomBytes(bytes / 2).toString('hex');
+          const { status, host, text } = await post(front, '/a', body);
+          expect([status, host, text === body, hosts.seen]).to.deep.equal([
+            200,
+            maxActors ? '1' : '2',
+            true,
+            ['/a'],
+          ]);
+        });
+
+    it('is not sent again if the connection breaks after the actor has seen it', async () => {
+      const [, front] = await ownerAndFront();
+      hosts.handle = async (request) => request.socket.destroy();
+      expect(await post(front, '/a')).to.include({ status: 502, text: 'ERR_LINK_LOST\n' });
+      expect(hosts.seen).to.deep.equal(['/a']);
+    });
+
+    it('waits for the next owner if the present one refuses connections', async () => {
+      const [owner, front] = await ownerAndFront();
+      owner.server.close();
+      setTimeout(owner.rooms.drain, 200);
+      expect(await post(front, '/a')).to.deep.equal({ status: 200, host: '1', text: 'hello' });
+    });
+
+    it('that another host has forwarded is never forwarded again', async () => {
+      const [, front] = await ownerAndFront();
+      for (const purpose of ['call', 'activate'])
+        expect(await post(front, '/a', '', { 'disgover-forwarded': purpose })).to.include({ status: 421 });
+      expect(hosts.seen).to.deep.equal([]);
+    });
+
+    it('goes to no address that the node may not dial', async () => {
+      const [owner, front] = await ownerAndFront({}, { node: { dial: { deny: ['127.0.0.2/32'] } } });
+      for (const [name, url, code] of [
+        ['b', 'http://127.0.0.2:8080', 'ERR_DIAL_DENIED'],
+        ['c', owner.url.replace('127.0.0.1', 'localhost'), 'ERR_HOSTNAME_NOT_ALLOWED'],
+        ['d', 7, 'ERR_BAD_URL'],
+      ]) {
+        await owner.node.claim({ name: `room/${name}`, data: { url } });
+        expect(await post(front, `/${name}`)).to.include({ status: 503, text: `${code}\n` });
+      }
+    });
+
+    it('reaches an owner over HTTPS only if its certificate is trusted', async () => {
+      const secure = { server: createSecureServer(pair('server')), scheme: 'https' };
+      const [, front] = await ownerAndFront(secure, { tls: { ca: pem('ca.crt') } });
+      expect(await post(front, '/a')).to.include({ status: 200, host: '0' });
+      expect(await post(await hosts.start(), '/a')).to.include({ status: 503, text: 'ERR_TLS_FAILED\n' });
+    });
+
+    it('gets a status without details if its name, the start or the handler fails', async () => {
+      const error = new Error('a secret');
+      const host = await hosts.start({
+        activate: async (name) => (name === 'bad' ? Promise.reject(error) : 0),
+      });
+      hosts.handle = () => Promise.reject(error);
+      const answers = [await post(host, '/'), await post(host, '/bad'), await post(host, '/a')];
+      expect(answers.map(({ status }) => status)).to.deep.equal([400, 500, 500]);
+      expect(JSON.stringify(answers)).not.to.include('secret');
+      expect(hosts.failures).to.deep.equal([
+        { name: 'bad', during: 'activate', error },
+        { name: 'a', during: 'handle', error },
+      ]);
+    });
+  });
+
+  describe('a WebSocket', () => {
+    it("reaches the owner from any host, and gets the actor's refusal", async () => {
+      for (const host of await ownerAndFront()) {
+        expect((await join(host)).greeting).to.equal('hi at 0');
+        expect(await join(host, '/a/private').catch(String)).to.include('401');
+      }
+    });
+
+    it('keeps its actor from being idle', async () => {
+      const host = await hosts.start({ idleMs: 20 });
+      const { socket } = await join(host);
+      await post(host, '/b');
+      await until(() => host.rooms.counters.deactivated === 1);
+      expect(host.rooms.counters.active).to.equal(1);
+      socket.close();
+      await until(() => host.rooms.counters.active === 0);
+    });
+
+    it('closes when its actor is lost', async () => {
+      const [owner, front] = await ownerAndFront();
+      const sockets = [await join(owner), await join(front)];
+      await owner.node.unregister({ name: 'room/a' });
+      await Promise.all(sockets.map(({ closed }) => closed));
+      await until(() => owner.rooms.counters.deactivated === 1);
+    });
+
+    it('closes when a host on its way drains, so that its server can close', async () => {
+      const [owner, front] = await ownerAndFront();
+      await front.rooms.locate('b');
+      const sockets = [await join(front, '/a'), await join(owner, '/b')];
+      await owner.rooms.drain();
+      await Promise.all(sockets.map(({ closed }) => closed));
+      expect(await post(owner, '/a')).to.include({ status: 200, host: '1' });
+      expect(await join(owner).catch(String)).to.include('503');
+      await once(owner.server.close(), 'close');
+    });
+
+    it('closes when its owner has become unresponsive', async () => {
+      const front = await hosts.start({ leaseMs: 2_000 });
+      const owner = await hosts.start();
+      // No actor has this socket, so it stays open without the node, like that of a host that is cut off.
+      owner.server.removeAllListeners('upgrade').on('upgrade', (_request, socket) => {
+        socket.on('end', () => socket.destroy()).resume();
+        socket.write('HTTP/1.1 101 OK\r\nconnection: upgrade\r\nupgrade: test\r\n\r\n');
+      });
+      await owner.rooms.locate('a');
+      const [, socket] = await once(
+        request(`${front.url}/a`, { headers: { connection: 'upgrade', upgrade: 'test' } }).end(),
+        'upgrade',
+      );
+      await owner.node.close({ timeoutMs: 0 });
+      await once(socket.resume(), 'close');
+      expect(front.rooms.counters.forwarded).to.equal(1);
+    });
+  });
+
+  describe('a framework', () => {
+    async function withExpress(parsesFirst = false): Promise<ActorHost> {
+      const app = express();
+      const host = await hosts.start({ server: createServer(app) });
+      if (parsesFirst) app.use(express.json());
+      app.use('/rooms/:name', (request, response, next) =>
+        host.rooms.route(request.params.name, request, response, (room) => {
+          response.locals.room = room;
+          next();
+        }),
+      );
+      app.post('/rooms/:name/say', express.json(), ({ body }, response) =>
+        response.json({ ...body, ...response.locals }),
+      );
+      return host;
+    }
+
+    async function withFastify(): Promise<ActorHost> {
+      const app = fastify().decorateRequest('room');
+      app.addHook<{ Params: { name: string } }>('onRequest', (request, reply, done) => {
+        host.rooms.route(request.params.name, request.raw, reply.raw, (room) => {
+          request.setDecorator('room', room);
+          done();
+        });
+      });
+      app.post('/rooms/:name/say', (request) => ({
+        ...(request.body as object),
+        room: request.getDecorator('room'),
+      }));
+      await app.ready();
+      const host = await hosts.start({ server: app.server });
+      return host;
+    }
+
+    const say = (host: ActorHost) =>
+      post(host, '/rooms/a/say', '{"text":"hi"}', { 'content-type': 'application/json' });
+
+    for (const [title, start] of Object.entries({ Express: withExpress, Fastify: withFastify }))
+      it(`such as ${title} runs its routes at the owner, also after a move`, async () => {
+        const [first, second] = [await start(), await start()];
+        for (const host of [first, second]) expect((await say(host)).text).to.equal('{"text":"hi","room":0}');
+        void first.rooms.drain();
+        for (const host of [second, first]) expect((await say(host)).text).to.equal('{"text":"hi","room":1}');
+      });
+
+    it('that has already read the body gets an error, even with a single host', async () => {
+      expect(await say(await withExpress(true))).to.include({ status: 500, text: 'ERR_BAD_OPTION\n' });
+    });
+  });
+});

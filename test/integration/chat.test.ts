@@ -1,0 +1,52 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { Page } from 'playwright-core';
+import { launchChromium } from '../support/chromium.js';
+import { type ExampleNode, ExampleProcesses } from '../support/example-processes.js';
+import { needs } from '../support/needs.js';
+
+describe('the chat example in Chromium', () => {
+  it('has one room for the pages of all hosts, which keeps its messages when its host stops', async function () {
+    needs(this, 'chromium');
+    const folder = mkdtempSync(join(tmpdir(), 'disgover-chat-'));
+    const processes = new ExampleProcesses({ CHAT_FOLDER: folder });
+    const browser = await launchChromium();
+    const runsAt = (page: Page, { child }: ExampleNode) =>
+      page.getByText(`in process ${child.pid}.`).waitFor();
+    const say = async (page: Page, text: string) => {
+      await page.getByLabel('Message').fill(text);
+      await page.getByRole('button').click();
+    };
+    try {
+      const first = await processes.startNode('chat/host');
+      const second = await processes.startNode('chat/host', first.address);
+      const [ada, grace] = [await browser.newPage(), await browser.newPage()];
+      for (const [page, host] of [
+        [ada, first],
+        [grace, second],
+      ] as const) {
+        await page.goto(host.url as string);
+        await runsAt(page, first);
+      }
+      await say(ada, 'Hello, <b>Grace</b>');
+      await grace.getByText('Hello').waitFor();
+
+      first.child.kill('SIGTERM');
+      expect(await once(first.child, 'exit')).to.deep.equal([0, null]);
+      await runsAt(grace, second);
+      await say(grace, 'Still here');
+      await grace.getByText('Still here').waitFor();
+      expect(await grace.getByRole('listitem').allTextContents()).to.deep.equal([
+        'Hello, <b>Grace</b>',
+        'Still here',
+      ]);
+    } finally {
+      await browser.close();
+      processes.end();
+      rmSync(folder, { recursive: true });
+    }
+  });
+});

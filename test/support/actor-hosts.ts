@@ -1,0 +1,76 @@
+// Hosts of actors in this process, each with a node and an HTTP server on the loopback.
+
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { WebSocketServer } from 'ws';
+import { type ActorEvents, type ActorsOptions, actors } from '../../src/actors/index.js';
+import { Disgover, type DisgoverOptions } from '../../src/index.js';
+import { tcp } from '../../transports/tcp/index.js';
+
+export interface HostOptions extends Partial<ActorsOptions<number>> {
+  readonly node?: Partial<DisgoverOptions>;
+  /** If it has a listener for requests, the host adds none. */
+  readonly server?: Server;
+  readonly scheme?: string;
+}
+
+export type ActorHost = Awaited<ReturnType<ActorHosts['start']>>;
+
+const nameOf = ({ url = '' }: IncomingMessage) => url.split('/')[1] as string;
+
+/** An actor is the number of its host. It echoes bodies and messages, and names that number. */
+export class ActorHosts {
+  /** The paths of all requests that actors have seen. */
+  readonly seen: string[] = [];
+  readonly failures: ActorEvents['failed'][] = [];
+  readonly #started: { node: Disgover; server: Server }[] = [];
+
+  handle = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> =>
+    response.end(await buffer(request));
+
+  async start({ node: more, server = createServer(), scheme = 'http', ...options }: HostOptions = {}) {
+    const number = this.#started.length;
+    const seeds = this.#started.map(({ node }) => node.contact);
+    const node = await Disgover.start({
+      transport: tcp(),
+      seeds,
+      replicas: 3,
+      ...(number === 0 && { expect: 1 }),
+      ...more,
+    });
+    this.#started.push({ node, server });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const url = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    // A busy machine must not end a lease.
+    const rooms = actors(node, { prefix: 'room/', url, leaseMs: 60_000, activate: () => number, ...options });
+    rooms.on('failed', (failure) => this.failures.push(failure));
+    if (server.listenerCount('request') === 0)
+      server.on('request', (request, response) =>
+        rooms.route(nameOf(request), request, response, (actor) => {
+          this.seen.push(request.url as string);
+          return this.handle(request, response.setHeader('actor-host', actor));
+        }),
+      );
+    const sockets = new WebSocketServer({
+      noServer: true,
+      verifyClient: ({ req }: { req: IncomingMessage }) => !req.url?.endsWith('/private'),
+    });
+    server.on('upgrade', (request, socket, head) =>
+      rooms.upgrade(nameOf(request), request, socket, head, (actor) =>
+        sockets.handleUpgrade(request, socket, head, (ws) =>
+          ws.on('message', (text) => ws.send(`${text} at ${actor}`)),
+        ),
+      ),
+    );
+    return { node, server, url, rooms };
+  }
+
+  async close(): Promise<void> {
+    for (const { node, server } of this.#started) {
+      await node.close({ timeoutMs: 0 });
+      server.close().closeAllConnections();
+    }
+  }
+}
