@@ -40,6 +40,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   finds: () => import('./finds.js'),
   actors: () => import('./actors.js'),
   owners: () => import('./owners.js'),
+  rooms: () => import('./rooms.js'),
   rolling: () => import('./rolling.js'),
   upgrade: () => import('./upgrade.js'),
 };

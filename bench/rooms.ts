@@ -1,0 +1,33 @@
+// `disgover/actors` and waiting claims in real processes: deploys and faults behind nginx, and the cost of forwarding.
+
+import { enterNamespace } from './faults/namespace.js';
+import { choices, file, type Given, integer, seed } from './lib/parameters.js';
+import { record } from './lib/results.js';
+import { isReached, printFigures, type Run } from './processes/figures.js';
+import { forwarding } from './rooms/forwarding.js';
+import { standbys } from './rooms/standbys.js';
+import { deploy, faults } from './rooms/stories.js';
+
+const parts = { deploy, faults, forwarding, standbys };
+const names = Object.keys(parts) as (keyof typeof parts)[];
+
+export const flags = {
+  parts: choices(names, 'what is measured', names),
+  rooms: integer(1, 100_000, 'deploy, faults: rooms', 2_000),
+  sockets: integer(0, 5_000, 'deploy, faults: WebSockets', 200),
+  rate: integer(1, 5_000, 'deploy, faults: POSTs a second', 200),
+  kills: integer(0, 20, 'faults: hosts that are killed', 10),
+  seed: seed(1),
+  json: file('where the results are written'),
+};
+
+export type Parameters = Given<typeof flags>;
+
+export async function run(parameters: Parameters): Promise<void> {
+  if (parameters.parts.includes('faults') && !enterNamespace()) return;
+  const runs: Record<string, Run> = {};
+  for (const name of parameters.parts) runs[name] = { figures: await parts[name](parameters) };
+  printFigures(runs);
+  if (!Object.values(runs).every(({ figures }) => figures.every(isReached))) process.exitCode = 1;
+  record(parameters.json, { bench: 'rooms', parameters, runs });
+}

@@ -1,0 +1,32 @@
+// The bench's end of processes that run `program.ts`.
+
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { bundled } from '../../test/support/bundled.js';
+import type { Side } from '../faults/firewall.js';
+import { Child } from '../lib/child.js';
+import type { Calls } from './program.js';
+
+const CALL_MS = 300_000;
+const root = fileURLToPath(new URL('../..', import.meta.url));
+
+export class RoomProcess extends Child {
+  call<Name extends keyof Calls>(call: Name, given?: Parameters<Calls[Name]>[0]) {
+    return this.ask<Awaited<ReturnType<Calls[Name]>>>({ call, given }, CALL_MS);
+  }
+}
+
+/** Loads all processes first, since each would need seconds beside busy nodes. `sides`: how a firewall knows them. */
+export async function withProcesses<Result>(
+  sides: number | readonly Side[],
+  use: (processes: readonly RoomProcess[]) => Promise<Result>,
+): Promise<Result> {
+  const program = pathToFileURL(await bundled(fileURLToPath(new URL('program.ts', import.meta.url))));
+  const places: readonly Partial<Side>[] = typeof sides === 'number' ? Array(sides).fill({}) : sides;
+  const processes = places.map(({ host = '127.0.0.1', gid }) => new RoomProcess(program, [root, host], gid));
+  try {
+    await Promise.all(processes.map((process) => process.call('load')));
+    return await use(processes);
+  } finally {
+    for (const process of processes) process.end();
+  }
+}
