@@ -3,6 +3,7 @@
 import {
   type AdmissionContext,
   type Arbiter,
+  type ArbiterFunction,
   type Contact,
   canonicalText,
   checkOptionNames,
@@ -14,6 +15,7 @@ import {
   isClock,
   limits,
   Refusal,
+  type SharedArbiter,
   successor,
   typeName,
   utf8,
@@ -49,6 +51,11 @@ interface Newest {
 /** Room for `"withdrawn":true,` and a longer `seq` in the contact's withdrawal. */
 const WITHDRAWAL_BYTES = 20;
 
+/** The shipped arbiters that merge, alone or as a rule of `byPrefix`. */
+const MERGING = /(^|")(g-set|compose) /;
+const CANNOT_MERGE =
+  "signed: a merge has no signature, so finds return only one host's share of a set. Give sets their own names: byPrefix({ 'workers/': gSet(…) }, signed())";
+
 /**
  * Signs registrations, and accepts remote contacts only with their owner's signature. **Create one instance
  * per node**: it remembers the versions that it has seen.
@@ -75,7 +82,7 @@ const WITHDRAWAL_BYTES = 20;
  * `arbiter` keeps the incumbent if the owners differ. That depends on the order of arrival, but happens only
  * if two owners claim one name. For one owner, the greater `seq` wins, then a live contact over a withdrawal,
  * then the choice of `inner`. If `inner` merges, the greater canonical JSON wins instead: a merge has no
- * valid signature, so signed sets are not united.
+ * valid signature, so signed sets are not united. The node warns of that when it starts.
  * @throws DisgoverError `ERR_BAD_OPTION`.
  */
 export function signed(options: SignedOptions = {}): Required<Arbiter> {
@@ -93,11 +100,12 @@ export function signed(options: SignedOptions = {}): Required<Arbiter> {
   // The id of the node that uses this instance, known after its first registration.
   let servedId: string | undefined;
 
+  const innerName = descriptionOf(inner.arbiter) ?? 'custom';
+  const arbiter: ArbiterFunction = (incumbent, candidate) => decide(inner, incumbent, candidate);
+  if ((inner as SharedArbiter).arbiterParts || MERGING.test(innerName)) arbiter.warnings = [CANNOT_MERGE];
+
   return {
-    arbiter: described(
-      (incumbent: Contact | undefined, candidate: Contact) => decide(inner, incumbent, candidate),
-      `signed ${descriptionOf(inner.arbiter) ?? 'custom'}`,
-    ),
+    arbiter: described(arbiter, `signed ${innerName}`),
 
     arbiterDefaults(contact, context) {
       const { known, now, isWithdrawal = false } = context;

@@ -187,7 +187,7 @@ export class Cluster {
       host,
       directory,
       ownRows: this.#ownRows,
-      isSigned: this.#list.rules.isSigned,
+      isSigned: (id) => this.#list.rules.isSigned(id),
       vet,
     });
     this.#agent = agent?.({

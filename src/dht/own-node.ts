@@ -1,5 +1,6 @@
 // The node's own contact, and the fields that it adds to registered contacts: addresses and arbiter fields.
 
+import { admissionFor } from '../base/arbiter/rules.js';
 import type { RegistrationContext } from '../base/contracts/arbiter.js';
 import type { Contact } from '../base/contracts/contact.js';
 import type { TransportInfo } from '../base/contracts/transport.js';
@@ -74,8 +75,14 @@ export class OwnNode {
    * `arbiterAdmission`, one that is marked as a withdrawal. @throws as the constructor.
    */
   withdrawalOf(registered: EncodedContact): EncodedContact {
-    if (this.#options.arbiterAdmission === undefined) return registered;
+    if (admissionFor(this.#options.arbiterAdmission, registered.id) === undefined) return registered;
     return this.#filled(registered.draft(), registered, { isWithdrawal: true });
+  }
+
+  /** A contact that proves a statement about another id. @throws as the constructor. */
+  proofOf(statement: Contact['id'], about: string): EncodedContact {
+    const { transport } = this.#contact.draft();
+    return this.#filled({ id: statement, ...(transport && { transport }) }, undefined, { about });
   }
 
   #make(transport: Contact['transport']): EncodedContact {
@@ -87,7 +94,7 @@ export class OwnNode {
   #filled(
     contact: Contact,
     known: EncodedContact | undefined,
-    more: Pick<RegistrationContext, 'isWithdrawal'> = {},
+    more: Pick<RegistrationContext, 'isWithdrawal' | 'about'> = {},
   ): EncodedContact {
     const { runtime, arbiterDefaults, identity } = this.#options;
     // The user's function gets a copy, because it may change it.

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { byPrefix } from '../../arbiters/by-prefix.js';
 import { signed } from '../../arbiters/signed.js';
 import { Refusal } from '../../src/base/errors.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
@@ -14,9 +15,10 @@ describe('a tombstone in a signed group', () => {
   const nodes: Disgover[] = [];
   after(() => Promise.all(nodes.map((node) => node.close())));
 
-  async function member(key: string) {
+  async function member(key: string, isPrefixed: boolean) {
     const transport = memory({ network: new Hub() });
-    const node = await Disgover.start({ transport, ...signed({ identity: identityOf(key) }) });
+    const db = signed({ identity: identityOf(key) });
+    const node = await Disgover.start({ transport, ...(isPrefixed ? byPrefix({ db }) : db) });
     nodes.push(node);
     const host = node.extend({ tag: 100, outgoing: () => undefined, incoming: () => undefined });
     return {
@@ -25,26 +27,27 @@ describe('a tombstone in a signed group', () => {
     };
   }
 
-  it('ends a row only with the signature of its owner', async () => {
-    const [owner, other] = [await member('owner'), await member('other')];
-    const row = owner.host.versions.next({ id: idOf('db') }, undefined) as EncodedContact;
-    expect(other.rules.tombstoneFor(origin, row, 5)).to.equal(undefined);
-    const genuine = owner.rules.tombstoneFor(origin, row, 5) as Tombstone;
-    const { proof: _, ...plain } = genuine;
-    const id = contactIdOfBytes(hashOf(plain, row.contact.key as string));
-    const forged: Record<string, Tombstone> = {
-      'without a proof': plain,
-      'with another contact of the owner': { ...plain, proof: row },
-      'with a copied signature': { ...plain, proof: EncodedContact.from({ ...row.contact, id }) },
-      'with a higher stamp': { ...genuine, stamp: 6 },
-    };
-    for (const [how, tombstone] of Object.entries(forged)) {
-      other.rules.receive(tombstone);
-      expect(other.rules.isDeleted(origin, row, 5), how).to.equal(false);
-    }
-    other.rules.receive(genuine);
-    expect([5, 6].map((stamp) => other.rules.isDeleted(origin, row, stamp))).to.deep.equal([true, false]);
-  });
+  for (const isPrefixed of [false, true])
+    it(`ends a row only with the signature of its owner${isPrefixed ? ', under a prefix' : ''}`, async () => {
+      const [owner, other] = [await member('owner', isPrefixed), await member('other', isPrefixed)];
+      const row = owner.host.versions.next({ id: idOf('db') }, undefined) as EncodedContact;
+      expect(other.rules.tombstoneFor(origin, row, 5)).to.equal(undefined);
+      const genuine = owner.rules.tombstoneFor(origin, row, 5) as Tombstone;
+      const { proof: _, ...plain } = genuine;
+      const id = contactIdOfBytes(hashOf(plain, row.contact.key as string));
+      const forged: Record<string, Tombstone> = {
+        'without a proof': plain,
+        'with another contact of the owner': { ...plain, proof: row },
+        'with a copied signature': { ...plain, proof: EncodedContact.from({ ...row.contact, id }) },
+        'with a higher stamp': { ...genuine, stamp: 6 },
+      };
+      for (const [how, tombstone] of Object.entries(forged)) {
+        other.rules.receive(tombstone);
+        expect(other.rules.isDeleted(origin, row, 5), how).to.equal(false);
+      }
+      other.rules.receive(genuine);
+      expect([5, 6].map((stamp) => other.rules.isDeleted(origin, row, stamp))).to.deep.equal([true, false]);
+    });
 });
 
 describe('rows that the admission has no time for', () => {

@@ -1,7 +1,8 @@
 // The arbiters of the histories: the options of a node, the contact of a value, and the rule for the model.
 
+import { byPrefix, type RuleOptions } from '../../arbiters/by-prefix.js';
 import type { ArbiterFunction, Contact, DisgoverOptions } from '../../src/index.js';
-import type { Build } from './build.js';
+import { type Build, current } from './build.js';
 import type { Rule } from './model.js';
 
 interface Data {
@@ -108,6 +109,12 @@ export const kits = {
     compose({ rest: lastWriteWins(), fields: { 'data.members': union() } }),
   ),
 } satisfies Record<string, Kit>;
+
+/** Gives only these names to the arbiter of `options`. Names under `signed/` are signed. */
+export function besideSignedNames(names: readonly string[], options: Partial<DisgoverOptions>) {
+  const rules = Object.fromEntries(names.map((name) => [name, options as RuleOptions]));
+  return byPrefix({ ...rules, 'signed/': current.signed({ identity: new current.Identity(owner) }) });
+}
 
 export type ArbiterName = keyof typeof kits;
 

@@ -7,12 +7,14 @@ import { explain, run } from './run.js';
 const HISTORIES = 30;
 /** Histories with rare cases: sweeps of sets, relays that host the id, bridges that know only one side, races. */
 const RARE = [58, 253, 350, 400, 1070, 1950, 880275, 20260398];
+/** Priorities, and a set with leases, as rules of `byPrefix`. */
+const PREFIXED = [500_004, 500_012];
 
 describe('plain nodes under faults', function () {
   this.timeout(600_000);
 
-  for (const history of [...RARE, ...Array.from({ length: HISTORIES }, (_, i) => first + i)].map((seed) =>
-    historyOf(seed),
+  for (const history of [...RARE, ...PREFIXED, ...Array.from({ length: HISTORIES }, (_, i) => first + i)].map(
+    (seed) => historyOf(seed),
   )) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       const [kind] = (await run(history)).failures.keys();

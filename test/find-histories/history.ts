@@ -37,6 +37,8 @@ export interface History {
   readonly hasKeys: boolean;
   /** Whether applications work in bulk: many registrations at once, and bursts of finds. */
   readonly hasBulk: boolean;
+  /** Whether the arbiter is one rule of `byPrefix`, beside signed names. True for the seeds 500,000 to 599,999. */
+  readonly isPrefixed?: boolean;
   readonly steps: readonly Step[];
 }
 
@@ -83,6 +85,7 @@ export function historyOf(seed: number, hasDirectory = true): History {
   return {
     ...history,
     steps,
+    isPrefixed: Math.floor(seed / 100_000) === 5,
     ...(choose([false, true]) && history.k === 20 && { replicas: choose([4, 5]) }),
   };
 }
@@ -119,6 +122,7 @@ export function titleOf({
   hasDialOnly,
   hasKeys,
   hasBulk,
+  isPrefixed,
 }: History): string {
   const traits = [
     replicas && `${replicas} replicas`,
@@ -126,6 +130,7 @@ export function titleOf({
     hasDialOnly && 'dial-only',
     hasKeys && 'keys',
     hasBulk && 'bulk',
+    isPrefixed && 'by prefix',
   ].filter(Boolean);
   return [arbiter, `${nodes} nodes`, `k = ${k}`, ...traits].join(', ');
 }

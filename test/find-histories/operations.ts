@@ -49,6 +49,7 @@ export function registering(scene: Scene, choose: Choose, name: string): (host: 
     scene.note(host, `registers ${name} ${value}${details}`);
     for (let i = 0; i < BULK && scene.history.hasBulk; i++)
       host.node.register({ name: `${i} of ${host.slot}`, ...kit.fieldsOf(value, rank) }).catch(() => {});
+    if (scene.history.isPrefixed) host.node.register({ name: `signed/${host.slot}` }).catch(() => {});
     const result = await host.node
       .register(given, { ttlMs })
       .catch((error) => checkRejection(scene, host, `register ${name}`, from, error));

@@ -2,7 +2,7 @@
 
 import { type Contact, type DisgoverOptions, idOf } from '../../src/index.js';
 import type { Print } from '../histories/scene.js';
-import { type Kit, kits } from './arbiters.js';
+import { besideSignedNames, type Kit, kits } from './arbiters.js';
 import { type Build, current } from './build.js';
 import { type History, names } from './history.js';
 import type { Entry } from './model.js';
@@ -160,6 +160,11 @@ export class Scene {
   }
 
   #optionsOf(machine: Machine): Partial<DisgoverOptions> {
+    const options = this.#kitOptionsOf(machine);
+    return this.history.isPrefixed ? { ...options, ...besideSignedNames(names, options) } : options;
+  }
+
+  #kitOptionsOf(machine: Machine): Partial<DisgoverOptions> {
     const options = this.kit.options(this.buildOf(machine));
     const { arbiter, arbiterDefaults } = options;
     const log = (_fields: object, message: string) => this.trace(machine, `logs: ${message}`);

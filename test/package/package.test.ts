@@ -71,7 +71,7 @@ const ASKS_FOR_PAGE = `
 const askForPage = (project: string) => runNode(['--input-type=module', '--eval', ASKS_FOR_PAGE], project);
 
 const sources = ['dns', 'file', 'kubernetes', 'multicast', 'registry', 'serf'];
-const arbiters = ['compose', 'g-set', 'last-write-wins', 'signed', 'union', 'vector-clock'];
+const arbiters = ['by-prefix', 'compose', 'g-set', 'last-write-wins', 'signed', 'union', 'vector-clock'];
 
 describe('the package', function () {
   this.timeout(300_000);

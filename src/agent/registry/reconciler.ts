@@ -56,7 +56,7 @@ export class Reconciler {
     const { contact } = record;
     if (versions.own(id) === contact) return;
     // After its withdrawal, a signed contact would be refused as a replay, so it needs a new version.
-    if (rows.rules.isSigned && !['put', 'revised', 'restored'].includes(cause))
+    if (rows.rules.isSigned(id) && !['put', 'revised', 'restored'].includes(cause))
       return this.#revise(contact, versions.latest(id));
     if (cause === 'put') this.#announcing.add(contact);
     this.#asOwnChange(() =>

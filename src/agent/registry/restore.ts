@@ -30,8 +30,8 @@ export interface RestoreParts {
 
 export async function restore(parts: RestoreParts): Promise<void> {
   const { host, records, store, log } = parts;
-  // The first record tells whether the arbiter was changed to one that fills in other fields.
-  let hasNewFields: boolean | undefined;
+  // The first record of each rule tells whether the arbiter was changed to one that fills in other fields.
+  const changedRules = new Map<object, boolean>();
   const restoreOne = async (stored: StoredRecord | LegacyRecord, id: ContactId) => {
     const { contact } = stored;
     try {
@@ -39,9 +39,11 @@ export async function restore(parts: RestoreParts): Promise<void> {
       if (id !== contact.id) return await move(parts, stored, id);
       // It was moved here from an earlier page.
       if (records.get(id)) return;
-      hasNewFields ??= Object.keys(host.versions.next(contact, undefined).contact).some(
-        (name) => !(name in contact),
-      );
+      const rule = parts.rows.rules.ruleOf(id);
+      const hasNewFields =
+        changedRules.get(rule) ??
+        Object.keys(host.versions.next(contact, undefined).contact).some((name) => !(name in contact));
+      changedRules.set(rule, hasNewFields);
       await restoreRecord(parts, stored, hasNewFields);
     } catch (error) {
       // The record stays in the store for the next start.
@@ -50,7 +52,7 @@ export async function restore(parts: RestoreParts): Promise<void> {
     }
   };
   // A signature covers the address, so signed contacts are read as they were stored.
-  for (const page of store.records(parts.rows.rules.isSigned ? undefined : host.contact.transport)) {
+  for (const page of store.records(host.refusalOf ? undefined : host.contact.transport)) {
     await Promise.all(
       page.map((stored) => {
         const { id: storedId, data } = stored.contact;
@@ -71,7 +73,7 @@ async function restoreRecord(
   hasNewFields: boolean,
 ): Promise<void> {
   const { host, records, rivals } = parts;
-  const { isSigned } = parts.rows.rules;
+  const isSigned = parts.rows.rules.isSigned(stored.contact.id);
   const contact = EncodedContact.from(
     isSigned ? stored.contact : relocated(host, stored.contact, hasNewFields),
   );

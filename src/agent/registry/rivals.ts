@@ -124,8 +124,8 @@ export class Rivals {
   }
 
   /** Whether the winner is an earlier put that has only been signed again, as each start of its agent does. */
-  isOnlyRenewed({ state }: Listing, { stamp }: RegistrationRecord): boolean {
-    return this.#rows.rules.isSigned && state !== undefined && state.stamp < stamp;
+  isOnlyRenewed({ state, contact }: Listing, { stamp }: RegistrationRecord): boolean {
+    return this.#rows.rules.isSigned(contact.id) && state !== undefined && state.stamp < stamp;
   }
 
   /** The row that has taken the place of a registration whose record has gone. */
@@ -154,7 +154,7 @@ export class Rivals {
   /** @throws DisgoverError `ERR_HOSTED_ELSEWHERE` if the id belongs to another key than the contact's. */
   checkOwner(contact: EncodedContact): void {
     const { rules } = this.#rows;
-    for (const other of rules.isSigned ? this.all(contact.id) : [])
+    for (const other of rules.isSigned(contact.id) ? this.all(contact.id) : [])
       if (rules.ownerOf(other.contact) !== rules.ownerOf(contact)) this.#refuseOtherKey(other);
   }
 

@@ -25,7 +25,14 @@ import type { Contact } from './contact.js';
 export type ArbiterFunction = {
   // Method parameters are bivariant, so your function may declare your own contact type.
   decide(incumbent: Contact | undefined, candidate: Contact): Contact;
-}['decide'];
+}['decide'] & {
+  /** Set by `byPrefix`: the function that decides for an id. The node calls that one directly. */
+  forId?: (id: string) => ArbiterFunction;
+  /** Set by `byPrefix`: the prefixes of its rules, so that `checkArbiter` can try each. */
+  prefixes?: readonly string[];
+  /** Mistakes in the arbiter's options. A node reports them when it starts. */
+  warnings?: readonly string[];
+};
 
 /** The second argument of `arbiterDefaults`. */
 export interface RegistrationContext {
@@ -37,6 +44,8 @@ export interface RegistrationContext {
   readonly identity?: Identity | undefined;
   /** The contact is being withdrawn. The fields that you fill in must mark it as a withdrawal. */
   readonly isWithdrawal?: boolean;
+  /** Set if the contact only proves a statement about this other id, such as a delete. That id's rule applies. */
+  readonly about?: string;
 }
 
 /**
@@ -69,6 +78,8 @@ export interface AdmissionContext {
    * Members receive rows in any order and must agree, so the verdict must not depend on earlier versions.
    */
   readonly isListed?: boolean;
+  /** Set if the contact only proves a statement about this other id, such as a delete. That id's rule applies. */
+  readonly about?: string;
 }
 
 /** The result of `arbiterAdmission` for a contact that it accepts. */
@@ -91,7 +102,10 @@ export interface Verdict {
  */
 export type ArbiterAdmission = {
   admit(candidate: Contact, context: AdmissionContext): Verdict | Refusal;
-}['admit'];
+}['admit'] & {
+  /** Set by `byPrefix`: the function that checks an id, or `undefined` if the id's rule has none. */
+  forId?: (id: string) => ArbiterAdmission | undefined;
+};
 
 /**
  * Whether the contact is one host's part of a value that several hosts register under one id, such as a set.
@@ -118,4 +132,16 @@ export interface Arbiter {
 /** An arbiter for contacts that several hosts may share. */
 export interface SharedArbiter extends Arbiter {
   readonly arbiterParts?: ArbiterParts;
+}
+
+/** What a node's `versions` tell an extension about the rule of an id. */
+export interface IdRules {
+  /** The same object for all ids that have the same arbiter. */
+  ruleOf(id: string): object;
+  /** Whether an `arbiterAdmission` checks the contacts of the id. */
+  isScreened(id: string): boolean;
+  /** A contact with the id `statement`, filled in and signed by the rule of the id `about`. */
+  prove(statement: Contact['id'], about: string): Contact;
+  /** Whether the rule of the id `about` admits the proof. */
+  isProof(proof: Contact, about: string): boolean;
 }

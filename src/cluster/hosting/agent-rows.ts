@@ -16,7 +16,10 @@ export interface AgentRows {
   readonly directory: Pick<Directory, 'find' | 'isMerge' | 'listings' | 'origin'>;
   readonly members: Pick<MemberList, 'get' | 'living'>;
   readonly own: Pick<OwnRows, 'draft' | 'set'>;
-  readonly rules: Pick<RowRules, 'isSigned' | 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'>;
+  readonly rules: Pick<
+    RowRules,
+    'isSigned' | 'ruleOf' | 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'
+  >;
   /** Changes fields of this member's contact. */
   readonly describe: (
     fields: { readonly [Name in 'maintenance' | 'storeError']?: string | undefined },

@@ -17,7 +17,7 @@ export interface DisplacementsParts {
   readonly host: NodeExtensionHost;
   readonly directory: Directory;
   readonly ownRows: OwnRows;
-  readonly isSigned: boolean;
+  readonly isSigned: (id: ContactId) => boolean;
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
   /** Asks the holders. A rival that they name displaces the registration. */
   readonly lookUp: (id: ContactId) => void;
@@ -68,8 +68,8 @@ export class Displacements {
     const row = ownRows.get(id);
     if (own === undefined || row?.state !== undefined) return void this.#displaced.delete(id);
     const listed = directory.find(id);
-    // Only in a signed group does a version still bind after its withdrawal.
-    const met = host.versions.rival(id, isSigned);
+    // Only a signed version still binds after its withdrawal.
+    const met = host.versions.rival(id, isSigned(id));
     const isOutranked = row !== undefined && listed !== undefined && !listed.equals(own);
     const rival = isOutranked ? listed : met && EncodedContact.from(met);
     if (rival !== undefined && (directory.isMerge(rival) || host.isShared(own.contact, rival.contact)))
@@ -89,7 +89,7 @@ export class Displacements {
     const mayReturn = directory
       .listings(id)
       .some(({ status }) => status === 'failing' || status === 'hidden');
-    if (isSigned && entry.rival !== undefined && mayReturn) return entry.alarm?.cancel();
+    if (isSigned(id) && entry.rival !== undefined && mayReturn) return entry.alarm?.cancel();
     this.#displaced.get(id)?.alarm?.cancel();
     this.#displaced.delete(id);
     if (entry.rival !== undefined && ownRows.get(id) !== undefined) this.#announce(own, entry.rival);
@@ -99,7 +99,9 @@ export class Displacements {
     const { versions } = this.#parts.host;
     try {
       // Holders and members reject a signed contact as a replay once they have seen a later one.
-      const next = this.#parts.isSigned ? (versions.next(own.contact, rival.contact) as EncodedContact) : own;
+      const next = this.#parts.isSigned(own.id)
+        ? (versions.next(own.contact, rival.contact) as EncodedContact)
+        : own;
       next.lifetimeSeconds = own.lifetimeSeconds;
       versions.publish(next);
     } catch {

@@ -1,12 +1,13 @@
 // Decides which rows readers may see: those without a tombstone that pass the arbiter's admission.
 // All rows are replicated either way.
 
-import type { NodeExtensionHost } from '../../base/contracts/extension.js';
+import type { IdRules } from '../../base/contracts/arbiter.js';
+import type { NodeExtensionHost, Versions } from '../../base/contracts/extension.js';
 import type { Timer } from '../../base/contracts/runtime.js';
 import { type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { hashOf, ownerOf, type Tombstone, Tombstones } from '../directory/tombstones.js';
 
 const RETRY_MS = 250;
@@ -38,9 +39,18 @@ export class RowRules {
     );
   }
 
-  /** Whether the group admits only signed contacts. */
-  get isSigned(): boolean {
-    return this.#parts.host().refusalOf !== undefined;
+  get #idRules(): IdRules {
+    return this.#parts.host().versions as Versions & IdRules;
+  }
+
+  /** Whether only signed contacts of the id are admitted. */
+  isSigned(id: ContactId): boolean {
+    return this.#parts.host().refusalOf !== undefined && this.#idRules.isScreened(id);
+  }
+
+  /** The same object for all ids that have the same arbiter. */
+  ruleOf(id: ContactId): object {
+    return this.#idRules.ruleOf(id);
   }
 
   /** An agent keeps its stamps when it gets a new key, so the exact stamp is deleted at every origin. */
@@ -54,7 +64,7 @@ export class RowRules {
   isAdmitted(origin: ContactId, contact: EncodedContact, known: EncodedContact | undefined): boolean {
     const host = this.#parts.host();
     const { refusalOf } = host;
-    if (refusalOf === undefined) return true;
+    if (refusalOf === undefined || !this.isSigned(contact.id)) return true;
     const isRival = known !== undefined && this.ownerOf(known) !== this.ownerOf(contact);
     if (!isRival && (origin === host.contact.id || this.#admitted.has(contact))) return true;
     const member = this.#parts.contactOf(origin);
@@ -70,12 +80,14 @@ export class RowRules {
 
   /** The tombstone that ends a row; `undefined` if another key has signed the row. */
   tombstoneFor(origin: ContactId, contact: EncodedContact, stamp: number): Tombstone | undefined {
-    const { runtime, versions } = this.#parts.host();
+    const { runtime } = this.#parts.host();
     const plain = { id: contact.id, origin, stamp, at: Math.floor(wallClock(runtime) / 1_000) };
     const owner = this.ownerOf(contact);
     if (owner === '') return plain;
-    const proof = versions.next({ id: contactIdOfBytes(hashOf(plain, owner)) }, undefined) as EncodedContact;
-    return this.ownerOf(proof) === owner ? { ...plain, proof } : undefined;
+    const proof = EncodedContact.from(
+      this.#idRules.prove(contactIdOfBytes(hashOf(plain, owner)), contact.id),
+    );
+    return proof.contact.key === owner ? { ...plain, proof } : undefined;
   }
 
   /** Adds the tombstone of another member, unless its proof is forged. */
@@ -84,7 +96,7 @@ export class RowRules {
     const { proof } = tombstone;
     if (proof !== undefined) {
       if (proof.id !== contactIdOfBytes(hashOf(tombstone, ownerOf(tombstone)))) return;
-      if (this.#parts.host().refusalOf?.(proof.contact, undefined) !== undefined) return;
+      if (!this.#idRules.isProof(proof.contact, tombstone.id)) return;
     }
     this.tombstones.add(tombstone);
   }
@@ -102,9 +114,9 @@ export class RowRules {
     }
   }
 
-  /** The key that has signed the contact; empty in groups without signatures. */
+  /** The key that has signed the contact; empty for ids without signatures. */
   ownerOf(contact: EncodedContact): string {
-    if (!this.isSigned) return '';
+    if (!this.isSigned(contact.id)) return '';
     const { key, signature } = contact.contact;
     return typeof key === 'string' && signature !== undefined ? key : '';
   }

@@ -33,7 +33,8 @@ export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbi
  * change, or its copy may be a merge. It then counts like the copy of a silent host.
  */
 export function orMerge(copy: Copy, value: Copy | undefined, arbiter: Arbiter): Copy | undefined {
-  const isUnclear = arbiter.mayMerge && (value === undefined || arbiter.keeps(copy.contact, value.contact));
+  const isUnclear =
+    arbiter.mayMerge(copy.contact.id) && (value === undefined || arbiter.keeps(copy.contact, value.contact));
   return isUnclear ? { ...asMerge(copy), silent: 'host' } : value;
 }
 

@@ -1,5 +1,6 @@
 // Calls the user's `arbiterAdmission` safely. It screens each remote contact before the arbiter sees it.
 
+import { admissionFor } from '../../base/arbiter/rules.js';
 import type { AdmissionContext, ArbiterAdmission, Verdict } from '../../base/contracts/arbiter.js';
 import { type FaultCode, quoteThrown, Refusal, typeName } from '../../base/errors.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -10,8 +11,8 @@ export interface Circumstances extends Omit<AdmissionContext, 'now' | 'known'> {
 }
 
 export class Admission {
-  /** Whether owners sign their contacts, as a verdict has shown. An id then has one copy, whatever its host. */
-  hasOwners = false;
+  // The functions that have vouched for a contact. Bounded by the arbiter's rules.
+  readonly #vouching = new Set<ArbiterAdmission | undefined>();
   readonly #admit: ArbiterAdmission;
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
@@ -20,6 +21,16 @@ export class Admission {
     this.#admit = admit;
     this.#now = now;
     this.#onFault = onFault;
+  }
+
+  /** Whether the contacts of the id are checked. With `byPrefix`, that depends on its rule. */
+  screens(id: string): boolean {
+    return admissionFor(this.#admit, id) !== undefined;
+  }
+
+  /** Whether an owner signs the id, as a verdict of its rule has shown. It then has one copy, whatever its host. */
+  hasOwner(id: string): boolean {
+    return this.#vouching.has(admissionFor(this.#admit, id));
   }
 
   /** The candidate must parse. It is refused if the user's function throws or returns no verdict. */
@@ -37,7 +48,7 @@ export class Admission {
       verdict = this.#admit(candidate.draft(), context);
       if (verdict instanceof Refusal) return verdict;
       const read = readVerdict(verdict);
-      this.hasOwners ||= read?.isVouched === true;
+      if (read?.isVouched) this.#vouching.add(admissionFor(this.#admit, context.about ?? candidate.id));
       if (read !== undefined) return read;
     } catch (cause) {
       return fault('ARBITER_THREW', quoteThrown(cause), cause);

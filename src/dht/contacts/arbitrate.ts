@@ -1,6 +1,7 @@
 // Calls the user's arbiter safely: even a faulty one yields a valid contact and cannot change stored ones.
 
 import { descriptionOf } from '../../base/arbiter/described.js';
+import { arbiterFor } from '../../base/arbiter/rules.js';
 import { isSetOf } from '../../base/arbiter/sets.js';
 import type { ArbiterFunction, ArbiterParts } from '../../base/contracts/arbiter.js';
 import type { Contact } from '../../base/contracts/contact.js';
@@ -24,19 +25,25 @@ const PAUSE_MS = 60_000;
 /** The shipped arbiters that always return one of their arguments. */
 const CHOOSING = /^(vector-clock|last-write-wins|signed)\b/;
 
-export class Arbitration {
-  /** False only if the arbiter is known never to merge. */
+/** What is known of one arbiter function. `byPrefix` has one for each kind of name. */
+interface Rule {
+  readonly arbiter: ArbiterFunction;
+  /** Built-in arbiters do not change their arguments, so they need no copies (bench: `micro arbiters`). */
+  readonly onlyReads: boolean;
   readonly mayMerge: boolean;
-  /** True once the arbiter has merged two contacts. */
-  #hasMerged = false;
+  /** True once it has merged two contacts. */
+  hasMerged: boolean;
+  faultsInARow: number;
+  pausedUntil: number;
+}
+
+export class Arbitration {
   readonly #arbiter: ArbiterFunction;
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
-  /** Built-in arbiters do not change their arguments, so they need no copies (bench: `micro arbiters`). */
-  readonly #onlyReads: boolean;
   readonly #parts: ArbiterParts | undefined;
-  #faultsInARow = 0;
-  #pausedUntil = 0;
+  // Bounded by the arbiter's rules.
+  readonly #rules: Rule[] = [];
 
   constructor(
     arbiter: ArbiterFunction,
@@ -48,8 +55,11 @@ export class Arbitration {
     this.#arbiter = arbiter;
     this.#now = now;
     this.#onFault = onFault;
-    this.#onlyReads = descriptionOf(arbiter) !== undefined;
-    this.mayMerge = !CHOOSING.test(descriptionOf(arbiter) ?? '');
+  }
+
+  /** False only if the arbiter of the id is known never to merge. */
+  mayMerge(id: string): boolean {
+    return this.#ruleOf(id).mayMerge;
   }
 
   /**
@@ -57,27 +67,29 @@ export class Arbitration {
    * arbiter fails, the incumbent wins, or the candidate if there is no incumbent.
    */
   decide(incumbent: EncodedContact | undefined, candidate: EncodedContact): EncodedContact {
-    if (this.#now() < this.#pausedUntil) return incumbent ?? candidate;
+    const rule = this.#ruleOf(candidate.id);
+    if (this.#now() < rule.pausedUntil) return incumbent ?? candidate;
     if (incumbent !== undefined && equalBytes(incumbent.bytes, candidate.bytes)) return incumbent;
-    const before = this.#onlyReads ? incumbent?.contact : incumbent?.draft();
-    const arriving = this.#onlyReads ? candidate.contact : candidate.draft();
+    const before = rule.onlyReads ? incumbent?.contact : incumbent?.draft();
+    const arriving = rule.onlyReads ? candidate.contact : candidate.draft();
     let result: unknown;
     try {
-      result = this.#arbiter(before, arriving);
+      result = rule.arbiter(before, arriving);
     } catch (cause) {
-      return this.#fault(new Refusal('ARBITER_THREW', quoteThrown(cause)), incumbent, candidate, cause);
+      return this.#fault(rule, new Refusal('ARBITER_THREW', quoteThrown(cause)), incumbent, candidate, cause);
     }
-    if (this.#onlyReads) {
-      if (result === arriving) return this.#succeeded(incumbent?.equals(candidate) ? incumbent : candidate);
-      if (incumbent !== undefined && result === before) return this.#succeeded(incumbent);
+    if (rule.onlyReads) {
+      if (result === arriving)
+        return this.#succeeded(rule, incumbent?.equals(candidate) ? incumbent : candidate);
+      if (incumbent !== undefined && result === before) return this.#succeeded(rule, incumbent);
     }
     // The arbiter may have changed the copy that it returns, so compare content and not identity.
     const merged = readResult(result, candidate);
-    if (merged instanceof Refusal) return this.#fault(merged, incumbent, candidate);
-    if (incumbent?.equals(merged)) return this.#succeeded(incumbent);
-    if (candidate.equals(merged)) return this.#succeeded(candidate);
-    this.#hasMerged ||= this.mayMerge && incumbent !== undefined;
-    return this.#succeeded(merged);
+    if (merged instanceof Refusal) return this.#fault(rule, merged, incumbent, candidate);
+    if (incumbent?.equals(merged)) return this.#succeeded(rule, incumbent);
+    if (candidate.equals(merged)) return this.#succeeded(rule, candidate);
+    rule.hasMerged ||= rule.mayMerge && incumbent !== undefined;
+    return this.#succeeded(rule, merged);
   }
 
   /** Whether the arbiter prefers `stored`, unchanged, to `contact`. If so, `unregister(contact)` fails. */
@@ -88,12 +100,13 @@ export class Arbitration {
 
   /** Whether the contact may be a merge, as far as the arbiter has said or shown. It must parse. */
   merges(contact: EncodedContact): boolean {
-    return this.#hasMerged || this.isSet(contact);
+    return this.#ruleOf(contact.id).hasMerged || this.isSet(contact);
   }
 
   /** Whether the arbiter says that the contact is a set, with or without leases. It must parse. */
   isSet(contact: EncodedContact): boolean {
-    return this.isPart(contact) || (this.mayMerge && isSetOf(this.#arbiter, contact.contact));
+    const { arbiter, mayMerge } = this.#ruleOf(contact.id);
+    return this.isPart(contact) || (mayMerge && isSetOf(arbiter, contact.contact));
   }
 
   /** Whether the contact is one host's part of a set. It must parse. */
@@ -108,20 +121,32 @@ export class Arbitration {
     }
   }
 
-  #succeeded(current: EncodedContact): EncodedContact {
-    this.#faultsInARow = 0;
+  #ruleOf(id: string): Rule {
+    const arbiter = arbiterFor(this.#arbiter, id);
+    for (const rule of this.#rules) if (rule.arbiter === arbiter) return rule;
+    const description = descriptionOf(arbiter);
+    const onlyReads = description !== undefined;
+    const mayMerge = !CHOOSING.test(description ?? '');
+    const rule = { arbiter, onlyReads, mayMerge, hasMerged: false, faultsInARow: 0, pausedUntil: 0 };
+    this.#rules.push(rule);
+    return rule;
+  }
+
+  #succeeded(rule: Rule, current: EncodedContact): EncodedContact {
+    rule.faultsInARow = 0;
     return current;
   }
 
   #fault(
+    rule: Rule,
     { code, detail }: Refusal,
     incumbent: EncodedContact | undefined,
     candidate: EncodedContact,
     cause?: unknown,
   ): EncodedContact {
-    if (++this.#faultsInARow >= FAULTS_ALLOWED) {
-      this.#faultsInARow = 0;
-      this.#pausedUntil = this.#now() + PAUSE_MS;
+    if (++rule.faultsInARow >= FAULTS_ALLOWED) {
+      rule.faultsInARow = 0;
+      rule.pausedUntil = this.#now() + PAUSE_MS;
     }
     const thrown = cause !== undefined && { cause };
     this.#onFault({ code, detail, incumbent: incumbent?.contact, candidate: candidate.contact, ...thrown });

@@ -39,6 +39,8 @@ export class HeldContacts {
   readonly #now: () => number;
   // Bounded by `maxSize` and `#maxBytes`.
   readonly #held = new Map<ContactId, Held>();
+  // The contacts of the merged id that was read last. One write reads them many times, and would parse them each time.
+  #parsed: { readonly id: ContactId; readonly contacts: WeakMap<Uint8Array, EncodedContact> } | undefined;
   #size = 0;
   #bytes = 0;
   /** The distance of the nearest key that the last eviction dropped. */
@@ -71,8 +73,15 @@ export class HeldContacts {
   of(id: ContactId): readonly Copy[] {
     const now = this.#now();
     const copies: Copy[] = [];
-    for (let held = this.#held.get(id); held !== undefined; held = held.next)
-      if (held.until > now) copies.push(copyOf(held, now));
+    const first = this.#held.get(id);
+    if (first?.isMerge && this.#parsed?.id !== id) this.#parsed = { id, contacts: new WeakMap() };
+    const parsed = first?.isMerge ? this.#parsed?.contacts : undefined;
+    for (let held = first; held !== undefined; held = held.next) {
+      if (held.until <= now) continue;
+      const contact = parsed?.get(held.bytes) ?? EncodedContact.ofBytes(held.bytes);
+      parsed?.set(held.bytes, contact);
+      copies.push(copyOf(held, contact, now));
+    }
     return copies.some(isHostCopy) ? copies : [];
   }
 
@@ -189,10 +198,10 @@ export class HeldContacts {
 
 /** No host can confirm a stored merge. This holder vouches for it itself, so it has no age. */
 function copyOf(
-  { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge }: Held,
+  { lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge }: Held,
+  contact: EncodedContact,
   now: number,
 ): Copy {
-  const contact = EncodedContact.ofBytes(bytes);
   contact.lifetimeSeconds = lifetimeSeconds;
   if (isMerge) return { contact, until, status: 'confirmed', seenAt: now, stamp, isMerge };
   return { contact, until, status, seenAt, stamp, host, leaseMs } as HostCopy;

@@ -33,7 +33,7 @@ export class Screening {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
     const { admission, reports, self } = this.#parts;
-    if (admission === undefined || contact.id === self.contact.id) return NOT_VOUCHED;
+    if (!admission?.screens(contact.id) || contact.id === self.contact.id) return NOT_VOUCHED;
     const { from, isWithdrawal = false, isAnnounced = false, isFromHost = false } = how;
     const known = this.#owned(contact.id) ?? how.known;
     const verdict = admission.ask(contact, { known, isWithdrawal, isAnnounced, isFromHost, from: from?.id });

@@ -1,15 +1,13 @@
 // The value of an id is the arbiter's result for the copies of its hosts. All nodes give the copies to the
 // arbiter in one order, so they agree even if the arbiter lets the candidate win a tie.
 
-import { compareText } from '../../base/arbiter/text.js';
-import { binaryText } from '../../base/id/bytes.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Arbitration } from './arbitrate.js';
 import { type Copy, isSameHost, weakestOf } from './copy.js';
 
 export interface ValuesParts {
   readonly arbitration: Pick<Arbitration, 'decide' | 'isPart' | 'isSet'>;
-  readonly admission?: { readonly hasOwners: boolean } | undefined;
+  readonly admission?: { hasOwner(id: string): boolean } | undefined;
 }
 
 /** The result for the contacts with these bytes. */
@@ -22,6 +20,8 @@ export class Values {
   readonly #parts: ValuesParts;
   // A large set takes milliseconds to merge. An entry lives as long as the bytes of its first copy.
   readonly #decided = new WeakMap<Uint8Array, Decided>();
+  // The copies that each stored merge contains. An entry lives as long as the bytes of the merge.
+  readonly #contained = new WeakMap<Uint8Array, readonly Uint8Array[]>();
 
   constructor(parts: ValuesParts) {
     this.#parts = parts;
@@ -53,8 +53,8 @@ export class Values {
   among(living: readonly Copy[], silent: readonly Copy[], alive: boolean): Copy | undefined {
     const all = this.of([...living, ...silent]);
     if (all === undefined || silent.length === 0) return all;
-    // In a signed group only the owner's latest version counts.
-    const isOwned = this.#parts.admission?.hasOwners === true;
+    // Of a signed id, only the owner's latest version counts.
+    const isOwned = this.#parts.admission?.hasOwner(all.contact.id) === true;
     if (living.length === 0 || (isOwned && silent.includes(all))) return { ...all, silent: 'host' };
     if (alive || !this.#parts.arbitration.isPart(all.contact)) return this.of(living);
     // A silent host's part counts until its lease ends. Its age says nothing about the others.
@@ -63,7 +63,7 @@ export class Values {
 
   /** Leaves out the versions that their hosts have replaced. A signed `seq` outranks a holder's stamp. */
   latestOf(copies: readonly Copy[]): readonly Copy[] {
-    if (copies.length <= 1 || this.#parts.admission?.hasOwners) return copies;
+    if (copies.length <= 1 || this.#parts.admission?.hasOwner((copies[0] as Copy).contact.id)) return copies;
     return copies.filter(
       (copy) => !copies.some((other) => other.stamp > copy.stamp && isSameHost(other, copy)),
     );
@@ -80,15 +80,35 @@ export class Values {
     return copies.reduce((worst, copy) => (this.of([worst, copy]) === worst ? copy : worst));
   }
 
+  /** The first of these held copies is the merge of the others, so they need not be merged into it again. */
+  onMergeStored(copies: readonly Copy[]): void {
+    const all = copies.map(({ contact }) => contact.bytes);
+    if (copies[0]?.isMerge) this.#contained.set(copies[0].contact.bytes, all);
+  }
+
   #decide(contacts: readonly EncodedContact[]): EncodedContact {
     const inputs = contacts.map(({ bytes }) => bytes);
     const [first] = inputs as [Uint8Array];
     const known = this.#decided.get(first);
     if (known?.inputs.length === inputs.length && known.inputs.every((bytes, i) => bytes === inputs[i]))
       return known.result;
-    const result = this.#inHalves(contacts);
+    const result = this.#fromStoredMerge(contacts) ?? this.#inHalves(contacts);
     if (inputs.length > 2) this.#decided.set(first, { inputs, result });
     return result;
+  }
+
+  /** Adds to a stored merge only what it lacks. Otherwise each write would cost one merge for every host. */
+  #fromStoredMerge(contacts: readonly EncodedContact[]): EncodedContact | undefined {
+    const { arbitration } = this.#parts;
+    const merge = contacts.find(({ bytes }) => this.#contained.has(bytes));
+    if (merge === undefined) return undefined;
+    const contained = new Set(this.#contained.get(merge.bytes));
+    const others = contacts.filter(({ bytes }) => !contained.has(bytes));
+    if (others.length === 0) return merge;
+    const added = this.#inHalves(others);
+    const result = arbitration.decide(merge, added);
+    // If the order matters to the arbiter, it must get all copies in the order of their registration.
+    return result.equals(arbitration.decide(added, merge)) ? result : undefined;
   }
 
   /** Merges by halves, so that most merges are of small sets. */
@@ -102,5 +122,11 @@ export class Values {
 
 /** The order of registration, then that of the bytes. */
 function inOrder(a: Copy, b: Copy): number {
-  return a.stamp - b.stamp || compareText(binaryText(a.contact.bytes), binaryText(b.contact.bytes));
+  return a.stamp - b.stamp || compareBytes(a.contact.bytes, b.contact.bytes);
+}
+
+function compareBytes(a: Uint8Array, b: Uint8Array): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a[at] ?? -1) - (b[at] ?? -1);
 }

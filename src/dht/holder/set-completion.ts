@@ -23,7 +23,7 @@ export class SetCompletion {
   /** Another holder has handed over a contact that may be a merge. */
   onOffered(contact: EncodedContact): void {
     const { arbitration, contacts } = this.#parts;
-    if (!arbitration.mayMerge) return;
+    if (!arbitration.mayMerge(contact.id)) return;
     this.#offered.set(contact.id, false);
     if (contacts.held.of(contact.id).length > 0) this.onHeld(contact.id);
   }

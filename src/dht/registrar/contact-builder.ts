@@ -31,6 +31,8 @@ export class ContactBuilder {
   constructor(parts: RegistrarParts, relays: Pick<Relays, 'addresses'>) {
     this.#parts = parts;
     this.#relays = relays;
+    for (const detail of parts.options.arbiter.warnings ?? [])
+      parts.reports.warn(new DisgoverError('BAD_OPTION', detail));
   }
 
   /**

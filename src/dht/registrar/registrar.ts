@@ -61,7 +61,7 @@ export class Registrar {
     this.standing = standing;
     this.#publisher = publisher;
     this.#startedAt = runtime.now();
-    this.versions = new ExactVersions(this.#parts);
+    this.versions = new ExactVersions(this.#parts, node);
     this.triggers = new RepublishTriggers({ runtime, routing, announcer, relayed });
   }
 

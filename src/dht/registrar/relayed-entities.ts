@@ -60,7 +60,7 @@ export class RelayedEntities {
     if (own === undefined || current === undefined || transport.length === 0) return false;
     const isStale =
       !isSameJson(own.contact.transport, transport) || (this.#announced.has(own) && this.#isEcho(own));
-    const isOutdated = isStale && (this.#parts.admission === undefined || current === own);
+    const isOutdated = isStale && (!this.#parts.admission?.screens(id) || current === own);
     own.forgetParsed(); // saves memory with many registrations
     return isOutdated;
   }
@@ -85,7 +85,7 @@ export class RelayedEntities {
     // The arbiter has no versions, or a newer one would outrank the rival. So only the addresses change.
     const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
     moved.stamp = own.stamp;
-    if (this.#parts.admission === undefined) contacts.revise(moved);
+    if (!this.#parts.admission?.screens(id)) contacts.revise(moved);
   }
 
   /**

@@ -1,22 +1,45 @@
 // Lets extensions register exact versions of contacts. Unlike `register`, it never creates a newer version.
 
+import { arbiterFor } from '../../base/arbiter/rules.js';
+import type { IdRules } from '../../base/contracts/arbiter.js';
 import type { Contact, ContactInput } from '../../base/contracts/contact.js';
 import type { PackedContact, Versions } from '../../base/contracts/extension.js';
+import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Caller } from './announce-queue.js';
 import type { CallParts } from './calls/call.js';
 import { registerVersion } from './calls/register-call.js';
 import { endRegistration } from './calls/unregister-call.js';
+import type { RegistrarParts } from './parts.js';
 
 const ignore = () => {};
 const NO_CALLER: Caller = { onDone: ignore, onAbort: ignore };
 
-export class ExactVersions implements Versions {
+export class ExactVersions implements Versions, IdRules {
   readonly #parts: CallParts;
+  readonly #node: RegistrarParts;
 
-  constructor(parts: CallParts) {
+  constructor(parts: CallParts, node: RegistrarParts) {
     this.#parts = parts;
+    this.#node = node;
+  }
+
+  ruleOf(id: string): object {
+    return arbiterFor(this.#node.options.arbiter, id);
+  }
+
+  isScreened(id: string): boolean {
+    return this.#node.admission?.screens(id) === true;
+  }
+
+  prove(statement: Contact['id'], about: string): Contact {
+    return this.#node.self.proofOf(statement, about).contact;
+  }
+
+  isProof(proof: Contact, about: string): boolean {
+    const how = { about, known: undefined, isWithdrawal: false, isAnnounced: false, isFromHost: false };
+    return !(this.#node.admission?.ask(EncodedContact.from(proof), how) instanceof Refusal);
   }
 
   latest(id: ContactId): Contact | undefined {

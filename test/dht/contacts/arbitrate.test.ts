@@ -226,13 +226,12 @@ describe('Arbitration', () => {
   describe('mayMerge', () => {
     it('is false only for the shipped arbiters that pick one of two contacts', () => {
       const arbiters = [vectorClock().arbiter, gSet({ path: 'workers' }).arbiter, () => incumbent.contact];
-      const mayMerge = arbiters.map(
-        (arbiter) =>
-          new Arbitration(
-            arbiter,
-            () => 0,
-            () => {},
-          ).mayMerge,
+      const mayMerge = arbiters.map((arbiter) =>
+        new Arbitration(
+          arbiter,
+          () => 0,
+          () => {},
+        ).mayMerge('YQ=='),
       );
       expect(mayMerge).to.deep.equal([false, true, true]);
     });

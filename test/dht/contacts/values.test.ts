@@ -89,7 +89,7 @@ describe('Values', () => {
     it('does not fall back to an earlier version of a signed id', () => {
       const values = new Values({
         arbitration: new AskedHosts().arbitration,
-        admission: { hasOwners: true },
+        admission: { hasOwner: () => true },
       });
       expect(values.among([low], [high], false)).to.deep.equal({ ...high, silent: 'host' });
     });

@@ -17,7 +17,7 @@ function held(facts: Finding['facts'], finding = new Finding({ start: [1, 2, 3] 
 /** Holders of an earlier release, in a group whose arbiter is known never to merge. */
 function released(): Finding {
   const finding = held(undefined);
-  Object.assign(finding.hosts.arbitration, { mayMerge: false });
+  Object.assign(finding.hosts.arbitration, { mayMerge: () => false });
   return finding;
 }
 
