@@ -134,7 +134,7 @@ describe('the documents', () => {
     const arbiter = program('docs/ARBITERS.md', 'incumbent && priorityOf');
     const [, samples] = /^```json\n(.*)\n```$/m.exec(readInRoot('docs/ARBITERS.md')) ?? [];
     const rest = `import { checkArbiter } from 'disgover/testing';
-      const { name, ...sample } = ${samples};
+      const sample = ${samples};
       console.log(checkArbiter(arbiter, { samples: [sample] }).text);`;
     const [, shown] =
       /mine\.mjs --samples contacts\.json\n(.*?)\n```/s.exec(readInRoot('docs/ARBITERS.md')) ?? [];

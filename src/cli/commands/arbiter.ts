@@ -63,5 +63,9 @@ async function readSamples(file: string): Promise<readonly ContactInput[]> {
   const where = `--samples ${quote(file)}`;
   const value = parseJson(await readFileBytes(file, 'FILE_UNREADABLE'), where);
   const contacts: readonly unknown[] = Array.isArray(value) ? value : [value];
-  return contacts.map((contact, i) => writtenContact(contact, `${where}: ${i}`));
+  // A sample keeps its name, as in `node.register`, because the arbiter may read it.
+  return contacts.map((contact, i) => ({
+    ...(contact as object),
+    ...writtenContact(contact, `${where}: ${i}`),
+  }));
 }

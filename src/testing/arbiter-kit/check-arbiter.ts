@@ -9,7 +9,8 @@ import type { Fields } from './fields.js';
 import { lawsOfOrder } from './laws.js';
 import { type ArbiterReport, reportOf } from './report.js';
 import { brokenOf, type Found, type SearchOptions, search } from './search.js';
-import { Subject } from './subject.js';
+import type { Subject } from './subject.js';
+import { subjectsOf } from './subjects.js';
 import { setAt, setPathsOf } from './write-once.js';
 
 export interface ArbiterCheckOptions {
@@ -20,7 +21,7 @@ export interface ArbiterCheckOptions {
   readonly samples?: readonly ContactInput[];
   /** The same seed generates the same contacts. An integer from 0, default 1. */
   readonly seed?: number;
-  /** How many sets of three contacts are tried. Default 200. */
+  /** How many sets of three contacts are tried for each id. Default 200. */
   readonly runs?: number;
   /** The time limit of the search. Milliseconds, default 10,000. */
   readonly timeMs?: number;
@@ -37,6 +38,8 @@ export interface ArbiterCheckOptions {
 const OPTIONS = ['samples', 'seed', 'runs', 'timeMs', 'strict', 'writeOnce'];
 /** The number of paths that are tried to suggest `writeOnce`. */
 const MAX_SUGGESTIONS = 8;
+/** Up to this many ids each get all runs. More ids share them. */
+const FULL_SEARCHES = 8;
 const MAX_MS = 3_600_000;
 
 /**
@@ -62,15 +65,36 @@ export function checkArbiter(
   checkBoolean('strict', strict);
   const runtime = new SystemRuntime();
   const endsAt = runtime.now() + timeMs;
-  const subject = new Subject(arbiter, samples);
+  const subjects = subjectsOf(arbiter, samples);
   const hasSet = (sample: Fields) => typeof writeOnce === 'string' && setAt(sample, writeOnce) !== undefined;
-  if (writeOnce !== undefined && !subject.samples.some(hasSet))
+  if (writeOnce !== undefined && !subjects.some((subject) => subject.samples.some(hasSet)))
     throw badOption(
       `writeOnce (--write-once) must be the dotted path of an object in the samples, not of an array, got ${shown(writeOnce)}`,
     );
-  const settings = { seed, runs, writeOnce, isLate: () => runtime.now() >= endsAt };
-  const found = search(subject, settings);
-  return reportOf(found, seed, strict, suggestWriteOnce(subject, found, settings));
+  const searched: { found: Found; label: string }[] = [];
+  let suggested: string | undefined;
+  for (const [i, subject] of subjects.entries()) {
+    // A slow rule must leave time for the later ones.
+    const until = runtime.now() + (endsAt - runtime.now()) / Math.min(subjects.length - i, FULL_SEARCHES);
+    const settings = {
+      seed,
+      runs: Math.ceil(runs * Math.min(1, FULL_SEARCHES / subjects.length)),
+      writeOnce: subject.samples.some(hasSet) ? writeOnce : undefined,
+      isLate: () => runtime.now() >= until,
+    };
+    const found = search(subject, settings);
+    searched.push({ found, label: subject.label });
+    suggested = suggestWriteOnce(subject, found, settings);
+    if (brokenOf(found).length > 0) break;
+  }
+  const { found, label } = searched.reduce((a, b) => (severityOf(b.found) > severityOf(a.found) ? b : a));
+  const checks = searched.reduce((sum, one) => sum + one.found.checks, 0);
+  return reportOf({ ...found, checks }, seed, strict, suggested, subjects.length > 1 ? label : undefined);
+}
+
+/** 2 for a broken law, 1 for notes, otherwise 0. */
+function severityOf(found: Found): number {
+  return brokenOf(found).length > 0 ? 2 : Math.sign(found.findings.length);
 }
 
 /** Returns a path with which `writeOnce` would make a failing arbiter pass, if there is one. */

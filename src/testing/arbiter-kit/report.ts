@@ -44,15 +44,21 @@ export interface ArbiterCall {
 
 const NAMES = ['a', 'b', 'c'] as const;
 
-/** `suggested` is a path with which the option `writeOnce` would make the arbiter pass. */
-export function reportOf(found: Found, seed: number, isStrict: boolean, suggested?: string): ArbiterReport {
+/** `suggested` is a path with which the option `writeOnce` would make the arbiter pass. `label` names the id. */
+export function reportOf(
+  found: Found,
+  seed: number,
+  isStrict: boolean,
+  suggested?: string,
+  label = 'the same id',
+): ArbiterReport {
   const { findings, clocks, checks, guessed, writeOnce } = found;
   const broken = brokenOf(found);
   const notes = findings.filter(({ among }) => among !== 'any');
   const isOk = broken.length === 0 && (notes.length === 0 || !isStrict);
   const fault = broken.length === 0 ? 'has notes, which count in a strict check' : 'breaks a law';
   const verdict = `The arbiter ${isOk ? 'keeps all laws' : fault}`;
-  const left = findings.length === 0 ? '' : ' All contacts below have the same id, which is left out.';
+  const left = findings.length === 0 ? '' : ` All contacts below have ${label}, which is left out.`;
   return {
     ok: isOk,
     seed,

@@ -1,5 +1,6 @@
-// The arbiter under test, its sample contacts, and the defaults that registration fills in.
+// The arbiter under test for one id, its sample contacts, and the defaults that registration fills in.
 
+import { admissionFor, arbiterFor } from '../../base/arbiter/rules.js';
 import { canonicalText } from '../../base/arbiter/text.js';
 import type {
   Arbiter,
@@ -8,13 +9,14 @@ import type {
   RegistrationContext,
   SharedArbiter,
 } from '../../base/contracts/arbiter.js';
-import type { Contact, ContactInput } from '../../base/contracts/contact.js';
-import { DisgoverError, quoteThrown, Refusal, typeName } from '../../base/errors.js';
-import { type ContactId, idOf, parseContactId } from '../../base/id/contact-id.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import { DisgoverError, quote, quoteThrown, Refusal } from '../../base/errors.js';
+import { type ContactId, idOf } from '../../base/id/contact-id.js';
+import { nameOf } from '../../base/id/name.js';
 import { Identity } from '../../base/identity/identity.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { copyOfJson } from '../../base/wire/json.js';
-import { badOption, checkArray, checkFunction } from '../check.js';
+import { badOption } from '../check.js';
 import type { Fields } from './fields.js';
 import { withFieldsRead } from './guess-fields.js';
 import { NOW, type Text, textOfContact } from './trial.js';
@@ -29,6 +31,12 @@ export const NODES: readonly Fields[] = ['10.0.0.1', '10.0.0.2'].map((host) => (
   transport: { type: 'tcp', host, port: 6742 },
 }));
 
+export interface Sample {
+  /** The position in the user's list. */
+  readonly index: number;
+  readonly fields: Fields;
+}
+
 export class Subject {
   readonly arbiter: ArbiterFunction;
   readonly samples: readonly Fields[];
@@ -36,31 +44,41 @@ export class Subject {
   readonly isGuessed: boolean;
   readonly isPart: ArbiterParts | undefined;
   readonly #defaults: Arbiter['arbiterDefaults'] | undefined;
-  readonly #id: ContactId;
+  readonly id: ContactId;
+  /** How a report refers to the id. */
+  readonly label: string;
+  /** The name that gives the id. A contact may lack it, but has no other. */
+  readonly #name: string | undefined;
   readonly #identity = new Identity(new Uint8Array(32).fill(1));
   /** Fields that only `arbiterDefaults` may set, because each signed contact builds on the previous one. */
   readonly #own: readonly string[];
 
-  /** @throws DisgoverError `ERR_BAD_OPTION`, and the codes of contacts for samples. */
-  constructor(given: ArbiterFunction | Partial<SharedArbiter>, samples: readonly ContactInput[] | undefined) {
-    const { arbiter, arbiterDefaults, arbiterAdmission, arbiterParts } =
-      typeof given === 'function' ? { arbiter: given } : Object(given);
-    checkFunction('arbiter', arbiter);
-    if (isFactory(arbiter)) throw badOption('arbiter: this function makes one: call it, as in vectorClock()');
-    if (arbiterDefaults !== undefined) checkFunction('arbiterDefaults', arbiterDefaults);
-    if (arbiterParts !== undefined) checkFunction('arbiterParts', arbiterParts);
-    this.arbiter = arbiter;
-    this.isPart = arbiterParts;
-    this.#defaults = arbiterDefaults;
+  /** `borrowed`: samples of other ids, used if they fit. @throws DisgoverError `ERR_BAD_OPTION`. */
+  constructor(
+    options: SharedArbiter,
+    id: ContactId,
+    samples?: readonly Sample[],
+    borrowed: readonly Sample[] = [],
+  ) {
+    this.arbiter = arbiterFor(options.arbiter, id);
+    if (isFactory(this.arbiter))
+      throw badOption('arbiter: this function makes one: call it, as in vectorClock()');
+    this.isPart = options.arbiterParts;
+    this.#defaults = options.arbiterDefaults;
     this.#own = [];
-    const list = checkArray('samples', samples ?? USUAL_SAMPLES);
-    if (list.length === 0) throw badOption('samples must hold a contact');
-    const [id] = list.flatMap((sample) => (sample as ContactInput | null)?.id ?? []);
-    this.#id = id === undefined ? idOf('thing') : parseContactId(id);
-    const isSigned = arbiterAdmission !== undefined;
+    this.id = id;
+    const name = nameOf(id);
+    this.label = name === undefined ? `the id ${id}` : `the name ${quote(name)}`;
+    this.#name = samples?.some(({ fields }) => fields.name === name) ? name : undefined;
+    const isSigned = admissionFor(options.arbiterAdmission, id) !== undefined;
     if (isSigned)
       this.#own = Object.keys(JSON.parse(this.#registered({}, 0))).filter((name) => name !== 'id');
-    const checked = list.map((sample, i) => this.#checked(sample, i));
+    const own =
+      samples?.map(({ fields, index }) => this.#checked(fields, `samples[${index}]`)) ??
+      USUAL_SAMPLES.map((fields) => this.#checked(fields, `${this.label} needs a sample: a guessed one`));
+    const others = borrowed.map(({ fields }) => fields).filter((fields) => this.fill([fields]));
+    // `register` adds the node's address.
+    const checked = [...own, ...others].map((fields, i) => ({ ...NODES[i % NODES.length], ...fields }));
     const read = this.#withFieldsRead(checked);
     this.isGuessed = samples === undefined;
     this.samples = this.isGuessed && read.length > 0 ? read : [...checked, ...read];
@@ -69,7 +87,7 @@ export class Subject {
   /** Returns two samples with the missing fields that the arbiter reads; none if nothing is missing. */
   #withFieldsRead(samples: readonly Fields[]): readonly Fields[] {
     const [a = {}, b = a] = samples;
-    const id = this.#id;
+    const id = this.id;
     const read = withFieldsRead(this.arbiter, [
       { ...a, id },
       { ...b, id },
@@ -90,24 +108,21 @@ export class Subject {
     }
   }
 
-  #checked(sample: unknown, i: number): Fields {
-    if (typeName(sample) !== 'object')
-      throw badOption(`samples[${i}] must be a contact, got ${typeName(sample)}`);
-    const { id: _, ...fields } = sample as ContactInput;
+  #checked(fields: Fields, which: string): Fields {
     try {
-      this.#registered(fields, i);
+      this.#registered(fields, 0);
+      return fields;
     } catch (cause) {
       if (!(cause instanceof DisgoverError)) throw cause;
-      throw badOption(`samples[${i}] cannot be registered: ${cause.message}`, cause);
+      throw badOption(`${which} cannot be registered: ${cause.message}`, cause);
     }
-    // `register` adds the node's address.
-    return { ...NODES[i % NODES.length], ...fields };
   }
 
   /** @throws DisgoverError if `register` would refuse the contact. */
   #registered(fields: Fields, second: number, before?: Text): Text {
     const given = Object.entries(fields).filter(([name]) => !this.#own.includes(name));
-    const contact: Contact = { id: this.#id, ...copyOfJson(Object.fromEntries(given)) };
+    const named = this.#name !== undefined && 'name' in fields && { name: this.#name };
+    const contact: Contact = { id: this.id, ...copyOfJson(Object.fromEntries(given)), ...named };
     const known: Contact | undefined = before && this.#own.length > 0 ? JSON.parse(before) : undefined;
     const context = { now: NOW + second * 1_000, known, identity: this.#identity };
     const filled = this.#filledIn(contact, context);
@@ -128,7 +143,7 @@ export class Subject {
 }
 
 /** Whether the function returns an arbiter instead of a contact. */
-function isFactory(given: (...contacts: readonly unknown[]) => unknown): boolean {
+function isFactory(given: ArbiterFunction): boolean {
   try {
     return (
       typeof (given(undefined, { id: idOf('thing') }) as Partial<Arbiter> | undefined)?.arbiter === 'function'

@@ -1,0 +1,60 @@
+// An arbiter may decide by the id or the name. So each id of the samples gets its own search, and so does each
+// rule of `byPrefix` that has no sample.
+
+import { arbiterFor } from '../../base/arbiter/rules.js';
+import type { ArbiterFunction, SharedArbiter } from '../../base/contracts/arbiter.js';
+import type { ContactInput } from '../../base/contracts/contact.js';
+import { typeName } from '../../base/errors.js';
+import { type ContactId, idOf, parseContactId } from '../../base/id/contact-id.js';
+import { idOfName } from '../../base/id/name.js';
+import { badOption, checkArray, checkFunction } from '../check.js';
+import { type Sample, Subject } from './subject.js';
+
+const USUAL_ID = idOf('thing');
+/** So many samples of other ids add their values to a search. */
+const MAX_BORROWED = 32;
+
+/** @throws DisgoverError `ERR_BAD_OPTION`, and the codes of contacts for samples. */
+export function subjectsOf(
+  given: ArbiterFunction | Partial<SharedArbiter>,
+  contacts: readonly ContactInput[] | undefined,
+): Subject[] {
+  const options = typeof given === 'function' ? { arbiter: given } : Object(given);
+  const { arbiter, arbiterDefaults, arbiterParts } = options as SharedArbiter;
+  checkFunction('arbiter', arbiter);
+  if (arbiterDefaults !== undefined) checkFunction('arbiterDefaults', arbiterDefaults);
+  if (arbiterParts !== undefined) checkFunction('arbiterParts', arbiterParts);
+  const ruleOf = (id: ContactId) => arbiterFor(arbiter, id);
+
+  const samples =
+    contacts === undefined ? [] : readSamples(contacts).map((one) => ({ ...one, rule: ruleOf(one.id) }));
+  const subjects = [...new Set(samples.map(({ id }) => id))].map((id) => {
+    const rule = ruleOf(id);
+    const own = samples.filter((sample) => sample.id === id);
+    const others = samples.filter((sample) => sample.id !== id && sample.rule === rule);
+    return new Subject(options, id, own, others.slice(0, MAX_BORROWED));
+  });
+  // The last id is not text, so it reaches the fallback whatever the prefixes are.
+  const ids = [
+    USUAL_ID,
+    ...(arbiter.prefixes ?? []).flatMap((prefix) => idOfName(prefix) ?? []),
+    parseContactId('/w=='),
+  ];
+  for (const id of ids)
+    if (!subjects.some((subject) => subject.arbiter === ruleOf(id))) subjects.push(new Subject(options, id));
+  return subjects;
+}
+
+/** A sample without an id or a name gets the first id of the others. */
+function readSamples(given: readonly ContactInput[]): (Sample & { readonly id: ContactId })[] {
+  const samples = checkArray('samples', given).map((sample, index) => {
+    if (typeName(sample) !== 'object')
+      throw badOption(`samples[${index}] must be a contact, got ${typeName(sample)}`);
+    const { id, ...fields } = sample as ContactInput;
+    const named = typeof fields.name === 'string' ? idOfName(fields.name) : undefined;
+    return { index, fields, id: id === undefined || id === null ? named : parseContactId(id) };
+  });
+  if (samples.length === 0) throw badOption('samples must hold a contact');
+  const first = samples.find(({ id }) => id !== undefined)?.id ?? USUAL_ID;
+  return samples.map((sample) => ({ ...sample, id: sample.id ?? first }));
+}
