@@ -7,8 +7,9 @@ import { type Choose, chooser } from '../test/histories/history.js';
 import { gate } from './agent/gates.js';
 import { enterNamespace } from './faults/namespace.js';
 import { Book } from './finds/book.js';
+import { measureCounter } from './finds/counter.js';
 import { Group, PROMISE_MS } from './finds/group.js';
-import { file, type Given, integer, seed, text } from './lib/parameters.js';
+import { file, flag, type Given, integer, seed, text } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { packagesOf } from './upgrade/released.js';
 
@@ -17,6 +18,7 @@ export const flags = {
   seconds: integer(10, 3_600, 'how long the faults go on', 300),
   k: integer(4, 20, 'holders of a name; where most nodes are holders, finds reach the host itself', 6),
   released: text('a built clone of an earlier release, which all nodes run instead'),
+  counter: flag('measures 30 writers of one merged counter instead, in virtual time'),
   seed: seed(1),
   json: file('where the figures and all steps are written'),
 };
@@ -29,6 +31,12 @@ const FAULT_MS = 6_000;
 const DURATIONS_MS = [2_000, 5_000, 15_000, 15_000, 40_000];
 
 export async function run(given: Given<typeof flags>): Promise<void> {
+  if (given.counter)
+    return record(given.json, {
+      bench: 'finds',
+      parameters: given,
+      results: await measureCounter(given.seed),
+    });
   const { nodes, seconds, released } = given;
   const folder =
     released === undefined ? fileURLToPath(new URL('..', import.meta.url)) : packagesOf(released, '').old;
