@@ -6,7 +6,9 @@ import { DisgoverError } from '../base/errors.js';
 import { Interrupted } from './output/failure.js';
 
 const GRACE_MS = { SIGINT: 2_000, SIGTERM: 5_000, SIGHUP: 5_000 } as const;
+const DIVERTED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 
+let isDiverted = false;
 let onHangUp: (() => void) | undefined;
 let isHangUpPending = false;
 
@@ -28,11 +30,28 @@ export function deferHangUp(): void {
   });
 }
 
+/**
+ * Until the returned function is called, signals go to `handle` and do not end this process. Ctrl-Z is ignored, since
+ * it would suspend only this process, and not the one that it supervises.
+ */
+export function divertSignals(handle: (signal: NodeJS.Signals) => void): () => void {
+  const ignore = () => {};
+  isDiverted = true;
+  process.on('SIGTSTP', ignore);
+  for (const name of DIVERTED) process.on(name, handle);
+  return () => {
+    isDiverted = false;
+    process.off('SIGTSTP', ignore);
+    for (const name of DIVERTED) process.off(name, handle);
+  };
+}
+
 /** Aborts with an `Interrupted`. Call it once per process. */
 export function interruption(): AbortSignal {
   const controller = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(name, () => {
+      if (isDiverted) return;
       if (name === 'SIGHUP' && onHangUp !== undefined) return onHangUp();
       const interrupted = new Interrupted(name);
       if (controller.signal.aborted) process.exit(interrupted.exitCode);

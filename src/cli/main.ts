@@ -10,11 +10,13 @@ import { Output } from './output/output.js';
 import { makeProgram } from './program.js';
 
 const args = process.argv.slice(2);
+// What follows `--` may be the flags of another program.
+const ownArgs = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
 const words = args.filter((arg) => !arg.startsWith('-'));
 // A reload may follow the start of a service at once.
 if (words[0] === 'agent') deferHangUp();
 // Looks for --json before parsing, so that parse errors are also printed as JSON.
-const output = new Output({ isJson: args.includes('--json') });
+const output = new Output({ isJson: ownArgs.includes('--json') });
 const program = makeProgram({ output, interruption: interruption() });
 
 /** Prints the error and returns the exit code. */
@@ -22,7 +24,7 @@ function report(error: unknown): number {
   const { exitCode, report, lines = [report?.message ?? ''], isInHelp } = failureOf(error);
   if (report !== undefined && (!isInHelp || output.isJson))
     output.failure(report, [...lines, ...(exitCode === exitCodes.usage ? [usage(program)] : [])]);
-  if (args.includes('--debug') && report !== undefined) console.error(error);
+  if (ownArgs.includes('--debug') && report !== undefined) console.error(error);
   return exitCode;
 }
 

@@ -19,6 +19,7 @@ const commands: readonly [name: string, summary: string, load: () => Promise<{ d
   ['resolve', 'list the endpoints of a service or a name', () => import('./commands/resolve.js')],
   ['register', 'register an entity while the command runs', () => import('./commands/register.js')],
   ['deregister', 'withdraw the contact of an id or a name', () => import('./commands/deregister.js')],
+  ['claim', 'run a command in one process at a time', () => import('./commands/claim.js')],
   ['maintenance', 'take an entity or an agent out of the lists', () => import('./commands/maintenance.js')],
   ['trace', 'show each node that a lookup asks', () => import('./commands/trace.js')],
   ['ping', 'check whether a node answers and hosts an id', () => import('./commands/ping.js')],

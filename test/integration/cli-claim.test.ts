@@ -23,6 +23,17 @@ describe('disgover register --claim and find --watch', () => {
     expect(await startQuickly('find', '--watch', ...target, '--json').firstLine).to.equal('null');
   });
 
+  it('let a command with --wait follow the owner, or time out', async () => {
+    const { address } = await startNodeQuickly('--no-cluster');
+    const claim = ['register', '--claim', '--wait', '--name', 'cart', '--seed', address, '--json'];
+    const owner = startQuickly(...claim);
+    await owner.firstLine;
+    const standby = startQuickly(...claim, '--data', '"second"');
+    expect(await runQuickly(...claim, '--timeout', '300ms')).to.include({ code: 75, stdout: '' });
+    owner.stop();
+    expect(JSON.parse(await standby.firstLine).data).to.equal('second');
+  });
+
   it('exit with 69 if no seed answers', async () => {
     const target = ['--name', 'cart', '--seed', `tcp://127.0.0.1:${await freePort()}`];
     const runs = [runQuickly('find', '--watch', ...target), runQuickly('register', '--claim', ...target)];
@@ -33,6 +44,7 @@ describe('disgover register --claim and find --watch', () => {
     for (const args of [
       ['find', '--watch'],
       ['register', '--claim'],
+      ['register', '--wait'],
       ['register', '--seed', 'tcp://127.0.0.1:1'],
     ]) {
       const { code, stderr } = await runQuickly(...args, '--name', 'cart');

@@ -12,7 +12,7 @@ import { writtenContact, writtenInstance } from '../input/registration.js';
 import { throwIfInterrupted } from '../interruption.js';
 import { contactLines, idText } from '../output/contact-text.js';
 import { failingText, healthAtAgent } from '../output/miss.js';
-import { holdClaim } from '../requests/claim.js';
+import { CLAIM_TTL_MS, holdClaim } from '../requests/claim.js';
 import { connectionNotices } from '../requests/cluster-source.js';
 import { type AskFlags, addAskFlags, askOnlyAgent, asksNetwork } from '../requests/question.js';
 
@@ -28,9 +28,8 @@ interface Flags extends AskFlags {
   readonly standby?: boolean;
   readonly detach?: boolean;
   readonly claim?: boolean;
+  readonly wait?: boolean;
 }
-
-const CLAIM_TTL_MS = 30_000;
 
 const NOTES = `
 With an id, --name or --service, --data is the field data of the contact.
@@ -73,14 +72,27 @@ export function define(command: Command, context: Context): void {
         'standby',
         'detach',
       ]),
-    );
+    )
+    .option('--wait', 'with --claim: wait until the id is free, without a limit unless --timeout is given');
   addAskFlags(command)
     .addHelpText('after', NOTES)
     .action(async (id: string | undefined, options: Flags) => {
-      const { name, service, data, ttl, check: checkFlags = [], standby, detach, claim, ...flags } = options;
+      const {
+        name,
+        service,
+        data,
+        ttl,
+        check: checkFlags = [],
+        standby,
+        detach,
+        claim,
+        wait = false,
+        ...flags
+      } = options;
+      if (wait && !claim) throw new DisgoverError('BAD_OPTION', '--wait needs --claim');
       const given = await contactOf(id, name, data, service !== undefined);
       if (claim)
-        return holdClaim(given, ttl ?? CLAIM_TTL_MS, flags, context).then(() =>
+        return holdClaim(given, { ttlMs: ttl ?? CLAIM_TTL_MS, wait }, flags, context).then(() =>
           throwIfInterrupted(interruption),
         );
       if (asksNetwork(flags, {}))

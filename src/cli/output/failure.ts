@@ -51,6 +51,17 @@ export class Interrupted extends Error {
   }
 }
 
+/** The program of `disgover claim` has failed. It has printed its own message. */
+export class JobFailed extends Error {
+  override readonly name = 'JobFailed';
+  readonly exitCode: number;
+
+  constructor(exitCode: number) {
+    super(`exit code ${exitCode}`);
+    this.exitCode = exitCode;
+  }
+}
+
 export interface Report {
   readonly code: string;
   readonly message: string;
@@ -82,7 +93,7 @@ export interface Failure {
 }
 
 export function failureOf(error: unknown): Failure {
-  if (error instanceof Interrupted) return { exitCode: error.exitCode };
+  if (error instanceof Interrupted || error instanceof JobFailed) return { exitCode: error.exitCode };
   if (error instanceof NegativeAnswer) return failure(exitCodes.negative, error.code, error.message);
   if (error instanceof SeedsRefused) return { exitCode: error.exitCode, report: reportOf(error.cause) };
   if (error instanceof ConfigurationError) return configurationFailure(error);
@@ -174,6 +185,7 @@ function usageFailure({ code, exitCode, message }: CommanderError): Failure {
 const commandAliases = {
   register: ['announce', 'add', 'put', 'publish'],
   deregister: ['unregister', 'withdraw', 'remove', 'rm', 'delete'],
+  claim: ['lock'],
   node: ['start', 'run', 'serve'],
   'node --seed': ['join'],
   find: ['get', 'lookup', 'search'],

@@ -1,0 +1,101 @@
+// `disgover claim NAME -- COMMAND`: runs a command while this process owns the name.
+
+import { hostname } from 'node:os';
+import { setTimeout } from 'node:timers/promises';
+import type { Command } from 'commander';
+import { parseAge, parseDuration } from '../../base/duration.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { idOf } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import type { Context } from '../context.js';
+import { flag, seedFlag } from '../input/flags.js';
+import { addGroupFlags } from '../input/group-flags.js';
+import { readJson } from '../input/json-input.js';
+import { aborted, divertSignals } from '../interruption.js';
+import { checkProgram } from '../job/check-program.js';
+import { ProcessGroup } from '../job/process-group.js';
+import { JobFailed } from '../output/failure.js';
+import { CLAIM_TTL_MS, claimAt, throwUnlessOwned } from '../requests/claim.js';
+import { askOnlyNetwork } from '../requests/question.js';
+import type { ClientFlags } from '../requests/temporary-node.js';
+
+interface Flags extends ClientFlags {
+  readonly data?: string;
+  readonly lease?: number;
+  readonly grace?: number;
+  readonly wait: boolean;
+}
+
+/** The holders must keep the contact of a silent owner until its lease has expired. */
+const LEASES_IN_TTL = 3;
+/** How long children may run after the command has exited. The name is still owned meanwhile. */
+const LEFTOVER_MS = 5_000;
+
+const NOTES = `
+Run the same line on several machines. One runs the command, and the others wait.
+
+  disgover claim scheduler --seed tcp://10.0.0.7:6742 -- ./scheduler --verbose
+
+Signals go to the command and its children. When they have exited, the name is
+released, and disgover exits with the command's exit code. If the name is lost,
+disgover kills them, and exits with 77. If disgover is killed, they are, too.
+`;
+
+export function define(command: Command, context: Context): void {
+  command
+    .description('Waits until this process owns a name, and runs a command for as long as it does.')
+    .usage('[options] <name> -- <command...>')
+    .argument('<name>', 'the name to own')
+    .argument('<command...>', 'a program and its arguments; no shell reads them')
+    .addOption(seedFlag())
+    .addOption(flag('--data <json>', "the contact's data: JSON or @FILE (default: hostname and pid)", String))
+    .addOption(
+      flag('--lease <duration>', 'give the name up when cut off for this long (default: 5s)', parseLease),
+    )
+    .addOption(
+      flag(
+        '--grace <duration>',
+        'time to exit when the name is lost; delays the start, too (default: 0)',
+        parseAge,
+      ),
+    )
+    .addOption(flag('--timeout <duration>', 'longest wait for the name (default: no limit)', parseDuration))
+    .option('--no-wait', 'exit with 77 if a living host has the name');
+  addGroupFlags(command)
+    .addHelpText('after', NOTES)
+    .action(async (name: string, [program, ...args]: [string, ...string[]], options: Flags) => {
+      const { data, lease: leaseMs = limits.claimDeadMs, grace: graceMs = 0, wait, ...flags } = options;
+      const given = {
+        id: idOf(name),
+        data: data === undefined ? { hostname: hostname(), pid: process.pid } : await readJson(data),
+      };
+      await checkProgram(program);
+      const terms = { wait, leaseMs, ttlMs: Math.max(CLAIM_TTL_MS, LEASES_IN_TTL * leaseMs) };
+      // The node closes afterwards, which releases the name.
+      await askOnlyNetwork('claim', flags, context, async (node, call) => {
+        const claim = await claimAt(node, given, { ...terms, ...call }, flags, context);
+        // A former owner that has lost the name may still be in its grace period.
+        const signal = AbortSignal.any([call.signal, claim.lost]);
+        await setTimeout(graceMs, undefined, { signal }).catch(() => {});
+        call.signal.throwIfAborted();
+        throwUnlessOwned(claim);
+
+        const job = new ProcessGroup();
+        void aborted(claim.lost).then(() => job.stop(graceMs));
+        const restoreSignals = divertSignals((received) => job.signal(received));
+        const exitCode = await job.run(program, args, Math.max(LEFTOVER_MS, graceMs)).finally(restoreSignals);
+        throwUnlessOwned(claim);
+        if (exitCode !== 0) throw new JobFailed(exitCode);
+      });
+    });
+}
+
+function parseLease(text: string): number {
+  const ms = parseDuration(text);
+  const [least, most] = [limits.claimLeaseLeastMs, limits.registrationMs / LEASES_IN_TTL];
+  if (ms >= least && ms <= most) return ms;
+  throw new DisgoverError(
+    'BAD_DURATION',
+    `--lease takes ${least / 1_000}s to ${most / 60_000}m, got ${quote(text)}`,
+  );
+}

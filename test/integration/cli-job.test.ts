@@ -1,0 +1,73 @@
+import { expect } from 'chai';
+import { built, Command } from '../support/command.js';
+import { endAll, runQuickly, startNodeQuickly } from '../support/quick-command.js';
+
+/** The child holds stdout, so `ended` resolves only when it is gone, too. */
+const STUBBORN = 'trap "" TERM; sleep 600 & echo started; wait';
+
+describe('disgover claim', () => {
+  let target: string[];
+  const start = (script: string, ...flags: string[]) =>
+    new Command(['claim', ...target, ...flags, '--', 'sh', '-c', script, 'sh', '--json', '--help']);
+  const tryOnce = () => runQuickly('claim', ...target, '--no-wait', '--', 'true');
+
+  before(built);
+  beforeEach(async () => {
+    // The long lease outlasts the pauses of a busy machine.
+    target = ['job', '--lease', '2m', '--seed', (await startNodeQuickly('--no-cluster')).address];
+  });
+  afterEach(endAll);
+
+  it('passes on arguments and the exit code, stops leftover children, and releases the name', async () => {
+    const { ended } = start('sleep 600 & echo "$@"; exit 3');
+    expect(await ended).to.include({ code: 3, stdout: '--json --help\n' });
+    expect(await tryOnce()).to.include({ code: 0 });
+  });
+
+  it('passes on signals, and starts a waiting command only after its own has exited', async () => {
+    const owner = start('trap "echo term" TERM; echo started; while :; do sleep 1; done');
+    await owner.line(/started/);
+    const [standby, impatient] = [start('echo second'), start('echo third')];
+    await Promise.all([standby.errorLine(/^waiting/), impatient.errorLine(/^waiting/)]);
+    impatient.signal('SIGTERM');
+    expect(await impatient.ended).to.include({ code: 143, stdout: '' });
+    for (let i = 0; i < 2; i++) {
+      owner.signal('SIGTERM');
+      await owner.line(/term/);
+    }
+    expect(await tryOnce()).to.include({ code: 77 });
+    owner.signal('SIGHUP');
+    expect(await owner.ended).to.include({ code: 129 });
+    expect(await standby.ended).to.include({ code: 0, stdout: 'second\n' });
+  });
+
+  it('kills the command and its children when the name is lost', async () => {
+    const owner = start(STUBBORN, '--grace', '100ms');
+    await owner.line(/started/);
+    await startNodeQuickly('--no-cluster', ...target.slice(-2), '--register', '{"name": "job"}');
+    const { code, stderr } = await owner.ended;
+    expect(code).to.equal(77);
+    expect(stderr).to.match(/^SUPERSEDED: /m);
+  });
+
+  it('takes the command and its children along when it is killed', async () => {
+    const owner = start(STUBBORN);
+    await owner.line(/started/);
+    expect(await tryOnce()).to.include({ code: 77 });
+    owner.signal('SIGKILL');
+    expect(await owner.ended).to.include({ code: null });
+  });
+
+  it('refuses bad input before it joins', async () => {
+    for (const [expected, ...args] of [
+      ['MISSING_ARGUMENT'],
+      ['BAD_OPTION', '--', 'true'],
+      ['BAD_DURATION', '--lease', '1s', '--', 'true'],
+      ['FILE_NOT_FOUND', '--', 'echo hello'],
+      ['FILE_NOT_FOUND', '--', '/'],
+    ]) {
+      const { stderr } = await runQuickly('claim', 'job', ...args);
+      expect(stderr.split(':')[0]).to.equal(expected);
+    }
+  });
+});
