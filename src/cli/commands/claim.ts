@@ -71,7 +71,6 @@ export function define(command: Command, context: Context): void {
       };
       await checkProgram(program);
       const terms = { wait, leaseMs, ttlMs: Math.max(CLAIM_TTL_MS, LEASES_IN_TTL * leaseMs) };
-      // The node closes afterwards, which releases the name.
       await askOnlyNetwork('claim', flags, context, async (node, call) => {
         const claim = await claimAt(node, given, { ...terms, ...call }, flags, context);
         // A former owner that has lost the name may still be in its grace period.
@@ -85,6 +84,7 @@ export function define(command: Command, context: Context): void {
         const restoreSignals = divertSignals((received) => job.signal(received));
         const exitCode = await job.run(program, args, Math.max(LEFTOVER_MS, graceMs)).finally(restoreSignals);
         throwUnlessOwned(claim);
+        await claim.release();
         if (exitCode !== 0) throw new JobFailed(exitCode);
       });
     });
