@@ -3,6 +3,7 @@
 import { figureNames, type HopsLookup } from '../../testing/hops/figures.js';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
 import { type HopsCell, holdersOf, parameterNames, parameters } from '../../testing/hops/parameters.js';
+import { trafficNames } from '../../testing/hops/traffic.js';
 import { type Origin, spelled } from './labels.js';
 
 type Value = string | number | boolean | undefined;
@@ -11,7 +12,7 @@ const ROWS_IN_PART = 1_000;
 
 /** A lookup has its own `target`, which may be `absent`. Newer parameters are last, so that no column moves. */
 const newer = ['replicas', 'rounds'] as const;
-const settings = parameterNames.filter((name) => !['target', ...newer].includes(name));
+const settings = parameterNames.filter((name) => !['target', ...newer, 'upkeep'].includes(name));
 const settingNames = ['version', 'mode', ...settings, 'latency', 'arbiter'];
 const measured = ['target', 'found', ...figureNames] as const;
 const statistics = ['mean', 'interval', 'p50', 'p95', 'p99', 'max'] as const;
@@ -19,12 +20,13 @@ const ideals = ['hops', 'requests', 'roundTrips'] as const;
 
 const headerOf = (names: readonly string[]) => rowOf(names.map((name) => spelled(name, '_')));
 const newerOf = (cell: HopsCell) => [holdersOf(cell), cell.mode === 'model' ? cell.rounds : undefined];
+const upkeepOf = (cell: HopsCell) => (cell.mode === 'engine' ? cell.upkeep : undefined);
 
 /** Yields the text in parts: the whole may not fit in memory. */
 export function* csvOf(results: readonly HopsResult[], origin: Origin): Generator<string> {
-  yield headerOf([...settingNames, 'network', 'lookup', ...measured, ...newer]);
+  yield headerOf([...settingNames, 'network', 'lookup', ...measured, ...newer, 'upkeep']);
   for (const { cell, lookups } of results) {
-    const [start, end] = [settingOf(cell, origin), newerOf(cell)];
+    const [start, end] = [settingOf(cell, origin), [...newerOf(cell), upkeepOf(cell)]];
     const rowAt = (lookup: HopsLookup, i: number) =>
       rowOf([...start, lookup.network, i, ...measured.map((name) => rounded(lookup[name])), ...end]);
     for (let first = 0; first < lookups.length; first += ROWS_IN_PART)
@@ -46,10 +48,20 @@ export function* summaryOf(results: readonly HopsResult[], origin: Origin): Gene
     'found_interval',
     ...names,
     ...idealNames,
+    'upkeep',
+    ...trafficNames.flatMap((name) => [`${name}_mean`, `${name}_interval`]),
   ]);
-  for (const { cell, found, foundInterval, figures, ideal } of results) {
+  for (const { cell, found, foundInterval, figures, ideal, traffic } of results) {
     const values = figureNames.flatMap((name) => statistics.map((statistic) => figures[name]?.[statistic]));
-    const all = [found / cell.lookups, foundInterval, ...values, ...ideals.map((name) => ideal[name])];
+    const sent = trafficNames.flatMap((name) => [traffic?.[name]?.mean, traffic?.[name]?.interval]);
+    const all = [
+      found / cell.lookups,
+      foundInterval,
+      ...values,
+      ...ideals.map((name) => ideal[name]),
+      upkeepOf(cell),
+      ...sent,
+    ];
     yield rowOf([...settingOf(cell, origin), cell.target, ...newerOf(cell), ...all.map(rounded)]);
   }
 }

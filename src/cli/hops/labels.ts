@@ -3,6 +3,7 @@
 import { type FigureName, figureNames } from '../../testing/hops/figures.js';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
 import { type HopsCell, parameterNames, parameters } from '../../testing/hops/parameters.js';
+import { trafficNames } from '../../testing/hops/traffic.js';
 
 /** What the results come from, beyond their cells. */
 export interface Origin {
@@ -41,6 +42,14 @@ const formats: Readonly<Record<FigureName, readonly [string, number, number]>> =
   recall: ['recall', 3, 2],
   table: ['routing table', 1, 0],
 };
+
+/** The label of each figure of the traffic, and its decimals. */
+const trafficFormats = {
+  joinBytes: ['join bytes', 0],
+  registerBytes: ['register bytes', 0],
+  upkeepBytes: ['upkeep bytes/min', 0],
+  upkeepDials: ['upkeep dials/min', 2],
+} as const;
 
 /** `hintBytes` → `hint-bytes`, with `-` as the separator. */
 export function spelled(name: string, separator: string): string {
@@ -102,7 +111,7 @@ export function foundText({ found, foundInterval, cell }: HopsResult): string {
 }
 
 /** A row for each figure of a cell. */
-export function figuresTable({ figures, ideal }: HopsResult): Table {
+export function figuresTable({ figures, ideal, traffic }: HopsResult): Table {
   const rows = figureNames.flatMap((name) => {
     const figure = figures[name];
     if (figure === undefined) return [];
@@ -112,7 +121,13 @@ export function figuresTable({ figures, ideal }: HopsResult): Table {
     const best = name in ideal ? digits(ideal[name as 'hops'], 2) : '';
     return [[label, digits(mean, ofMean), digits(interval, ofMean), best, ...quantiles]];
   });
-  return [['', 'mean', '±', 'ideal', 'p50', 'p95', 'p99', 'max'], ...rows];
+  const sent = trafficNames.flatMap((name) => {
+    const figure = traffic?.[name];
+    if (figure === undefined) return [];
+    const [label, decimals] = trafficFormats[name];
+    return [[label, digits(figure.mean, decimals), digits(figure.interval, decimals), '', '', '', '', '']];
+  });
+  return [['', 'mean', '±', 'ideal', 'p50', 'p95', 'p99', 'max'], ...rows, ...sent];
 }
 
 /** A row for each cell of a sweep. */
@@ -122,7 +137,10 @@ export function overviewTable(results: readonly HopsResult[]): Table {
   const means = (['requests', 'dials', 'roundTrips'] as const).filter((name) =>
     results.some(({ figures }) => name in figures),
   );
-  const rows = results.map(({ cell, found, figures, ideal }) => [
+  const sent = trafficNames.filter(
+    (name) => name !== 'upkeepDials' && results.some(({ traffic }) => traffic?.[name]),
+  );
+  const rows = results.map(({ cell, found, figures, ideal, traffic }) => [
     ...dimensions.map((field) => (field === 'nodes' ? digits(cell.nodes, 0) : String(cell[field]))),
     percent(found / cell.lookups),
     digits(figures.hops?.mean, 3),
@@ -131,8 +149,18 @@ export function overviewTable(results: readonly HopsResult[]): Table {
     digits(figures.hops?.p99, 0),
     ...means.map((name) => digits(figures[name]?.mean, 2)),
     digits(figures.table?.mean, 0),
+    ...sent.map((name) => digits(traffic?.[name]?.mean, 0)),
   ]);
-  const heads = ['found', 'hops', '±', 'ideal', 'p99', ...means.map((name) => formats[name][0]), 'table'];
+  const heads = [
+    'found',
+    'hops',
+    '±',
+    'ideal',
+    'p99',
+    ...means.map((name) => formats[name][0]),
+    'table',
+    ...sent.map((name) => trafficFormats[name][0]),
+  ];
   return [[...dimensions.map((field) => spelled(field, ' ')), ...heads], ...rows];
 }
 
@@ -160,6 +188,18 @@ export function glossaryOf(results: readonly HopsResult[]): Table {
     results.some(({ cell }) => cell.mode === 'engine' && cell.dead + cell.loss > 0) && [
       'dead, loss',
       'begin with the first lookup; the nodes react to them, so the means depend on the number of lookups',
+    ],
+    has('mode', 'engine') && [
+      'join',
+      'what a node sends until all have joined and filled their routing tables',
+    ],
+    results.some(({ traffic }) => traffic?.registerBytes !== undefined) && [
+      'register',
+      'what all nodes together send to register one entity',
+    ],
+    has('mode', 'engine') && [
+      'upkeep',
+      'what an idle node sends to keep its table and N entities alive; --upkeep N measures it',
     ],
     ['±', intervalText(results)],
     ['ideal', 'the textbook lookup over ideal routing tables, without dials or failures'],

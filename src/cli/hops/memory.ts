@@ -87,11 +87,12 @@ export function checkRoom(what: string, bytes: number): void {
 }
 
 /** The memory of a cell's thread, without `threadBytes` and the matrix. */
-export function bytesOf({ mode, nodes, k, lookups, absent }: HopsCell): number {
+export function bytesOf({ mode, nodes, k, replicas, lookups, absent, upkeep }: HopsCell): number {
   const base = THREAD_BYTES + (lookups + absent) * LOOKUP_BYTES;
   if (mode === 'model') return base + nodes * MODEL_NODE_BYTES;
   const entries = k * Math.log2(1 + nodes / k);
-  return base + nodes * (ENGINE_NODE_BYTES + entries * ENTRY_BYTES) + (lookups / 5) * k * REPLICA_BYTES;
+  const held = Math.max((lookups / 5) * k, upkeep * nodes * (replicas + 1));
+  return base + nodes * (ENGINE_NODE_BYTES + entries * ENTRY_BYTES) + held * REPLICA_BYTES;
 }
 
 /** @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY` if the results or the largest cell cannot fit. */
@@ -110,7 +111,8 @@ export function planOf(cells: readonly HopsCell[], maxJobs: number, memory: Memo
   const largest = cells.reduce((one, other) => (bytesOf(other) > bytesOf(one) ? other : one));
   const [bytes, room] = [bytesOf(largest) + sites ** 2 * PAIR_BYTES, memory.availableBytes - resultBytes];
   const ofCell = `${digits(largest.nodes, 0)} nodes with k ${largest.k}${sites ? ` at ${sites} sites` : ''}`;
-  const advice = largest.mode === 'engine' ? 'use --model, or fewer --nodes' : 'use fewer --nodes';
+  const smaller = largest.upkeep > 0 ? 'a smaller --upkeep' : '--model';
+  const advice = largest.mode === 'engine' ? `use ${smaller}, or fewer --nodes` : 'use fewer --nodes';
   checkFit(ofCell, bytes + memory.threadBytes, room, advice);
   if (memory.isHeapFixed)
     checkFit(ofCell, HEAP_SHARE * bytes, memory.heapBytes, `raise --max-old-space-size, or ${advice}`);

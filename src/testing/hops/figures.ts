@@ -106,7 +106,7 @@ export function histogramOf(lookups: readonly Outcome[]): number[] {
   return Array.from(counts, (count = 0) => count);
 }
 
-function meanOf(samples: readonly number[]): number {
+export function meanOf(samples: readonly number[]): number {
   return samples.reduce((sum, sample) => sum + sample, 0) / samples.length;
 }
 

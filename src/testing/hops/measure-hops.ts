@@ -2,12 +2,16 @@
 
 import { checkFields, checkFunction } from '../check.js';
 import { cellsOf, type HopsOptions, type HopsSetting } from './cells.js';
-import { measureInEngine } from './engine/in-engine.js';
+import { measureInEngine, measureUpkeep } from './engine/in-engine.js';
 import { delaysOf } from './engine/latency.js';
 import { figuresOf, foundIntervalOf, type HopsFigures, type HopsLookup, histogramOf } from './figures.js';
 import { type HopsIdeal, idealOf } from './ideal.js';
 import { measureInModel } from './model/in-model.js';
 import type { HopsCell } from './parameters.js';
+import { type HopsTraffic, type Traffic, trafficOf } from './traffic.js';
+
+/** Measuring the upkeep takes about as long as this many networks with lookups. */
+const UPKEEP_WORK = 3;
 
 /** What one cell has measured. A JSON value. */
 export interface HopsResult {
@@ -19,6 +23,8 @@ export interface HopsResult {
   /** Engine only: the median round trip, which is the unit of `roundTrips`. */
   readonly roundTripMs?: number;
   readonly figures: HopsFigures;
+  /** Engine only: what the nodes send besides the lookups. */
+  readonly traffic?: HopsTraffic;
   /** The number of found targets for each number of hops, from 0. */
   readonly histogram: readonly number[];
   readonly ideal: HopsIdeal;
@@ -56,6 +62,8 @@ export async function measureCell(
   onProgress: (share: number) => void,
 ): Promise<HopsResult> {
   const lookups: HopsLookup[] = [];
+  const networks: Traffic[] = [];
+  const work = cell.networks + (cell.upkeep > 0 ? UPKEEP_WORK : 0);
   for (let network = 0; network < cell.networks; network++) {
     const partOf = (whole: number) => Math.floor((whole + network) / cell.networks);
     const part = {
@@ -65,10 +73,17 @@ export async function measureCell(
       // A cell has at most 1,000 networks, so two seeds share none.
       seed: cell.seed * 1_000 + network,
     };
-    const onPart = (share: number) => onProgress((network + share) / cell.networks);
-    const outcomes =
-      cell.mode === 'model' ? measureInModel(part, onPart) : await measureInEngine(part, setting, onPart);
+    const onPart = (share: number) => onProgress((network + share) / work);
+    const { outcomes, traffic } =
+      cell.mode === 'model'
+        ? { outcomes: measureInModel(part, onPart), traffic: {} }
+        : await measureInEngine(part, setting, onPart);
     for (const outcome of outcomes) lookups.push({ network, ...outcome });
+    networks.push(traffic);
+  }
+  if (cell.upkeep > 0) {
+    const onPart = (share: number) => onProgress((cell.networks + UPKEEP_WORK * share) / work);
+    networks.push(await measureUpkeep(cell, setting, onPart));
   }
   const foundInterval = foundIntervalOf(lookups);
   return {
@@ -77,6 +92,7 @@ export async function measureCell(
     ...(foundInterval !== undefined && { foundInterval }),
     ...(cell.mode === 'engine' && { roundTripMs: delaysOf(setting.latency, cell.seed).roundTripMs }),
     figures: figuresOf(lookups),
+    ...(cell.mode === 'engine' && { traffic: trafficOf(networks) }),
     histogram: histogramOf(lookups),
     ideal: idealOf(cell),
     lookups,

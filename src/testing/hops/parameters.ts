@@ -32,6 +32,8 @@ export interface HopsParameters {
   readonly busy: number;
   /** Engine: further lookups, of ids that no node has. They measure a lookup to its end. */
   readonly absent: number;
+  /** Engine: also measures the upkeep traffic, with this many entities for each node. 0: it is not measured. */
+  readonly upkeep: number;
   /** Model: the random nodes that each node knows beyond its table. */
   readonly known: number;
   /** Model: a node also names these to others. */
@@ -134,6 +136,12 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
   absent: {
     about: 'further lookups, of ids that no node has',
     values: integer(0, MAX_LOOKUPS),
+    usual: 0,
+    mode: 'engine',
+  },
+  upkeep: {
+    about: 'also measure the traffic of an idle node that hosts this many entities',
+    values: integer(0, 1_000),
     usual: 0,
     mode: 'engine',
   },

@@ -27,6 +27,21 @@ const trends: readonly Trend[] = [
   trendOf('roundTrips', 'mean time (median round trips)'),
 ];
 
+const kilobytesOf = (name: 'upkeepBytes' | 'joinBytes' | 'registerBytes', label: string): Trend => ({
+  label,
+  measured: ({ traffic }) => {
+    const bytes = traffic?.[name];
+    return bytes && { mean: bytes.mean / 1_000, interval: (bytes.interval ?? 0) / 1_000 };
+  },
+});
+
+const trafficTrends: readonly Trend[] = [
+  kilobytesOf('upkeepBytes', 'upkeep (kB per node and minute)'),
+  { label: 'upkeep (dials per node and minute)', measured: ({ traffic }) => traffic?.upkeepDials },
+  kilobytesOf('joinBytes', 'join (kB per node)'),
+  kilobytesOf('registerBytes', 'register (kB per entity)'),
+];
+
 const found: Trend = {
   label: 'targets found (%)',
   measured: ({ found, foundInterval = 0, cell }) => ({
@@ -62,6 +77,7 @@ function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
         ...costs.map((plot) => ({ ...plot, title: `${plot.title}, found targets only` })),
       ]
     : costs;
+  const traffic = trafficTrends.flatMap((trend) => trendPlots(results, trend));
   const histograms = histogramPlots(results).map(figure);
   const cells = results.flatMap((result, i) => [
     element('h3', titleOf([result], origin)),
@@ -72,7 +88,7 @@ function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
     table(overviewTable(results)),
     element('h2', 'Plots'),
     element('p', `Error bars reach to each side by ${intervalText(results)}.`),
-    row([...means, ...timePlots(results)].map(figure)),
+    row([...means, ...traffic, ...timePlots(results)].map(figure)),
     element('h2', 'Each cell'),
     ...cells,
   ];

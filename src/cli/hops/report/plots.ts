@@ -23,6 +23,7 @@ const units: Partial<Record<CellField, string>> = {
   loss: 'share of lost frames',
   churn: 'churn (replacements per node and hour)',
   adversaries: 'share of nodes that lie',
+  upkeep: 'entities for each node',
   late: 'late after (median round trips)',
 };
 

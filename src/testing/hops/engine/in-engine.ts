@@ -1,13 +1,15 @@
-// The lookups of one network in the real engine: the nodes join, settle, register entities, and look them up.
+// One network of the real engine: the nodes join, settle, register entities, and look them up or stay idle.
 
 import { DisgoverError, detailOf } from '../../../base/errors.js';
 import { contactIdOfBytes } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
 import { MAX_RUN_MS } from '../../check.js';
 import type { ScenarioNode } from '../../scenario/scenario-node.js';
 import type { SeededRandom } from '../../seeded-random.js';
 import { checkHonest, type HopsSetting } from '../cells.js';
 import { ASKERS, type Outcome } from '../figures.js';
 import type { HopsCell } from '../parameters.js';
+import type { Traffic } from '../traffic.js';
 import { find, miss, type Target } from './look-up.js';
 import { HOUR_MS, type LiveNode, SimulatedNodes } from './simulated-nodes.js';
 
@@ -28,7 +30,7 @@ export function measureInEngine(
   cell: HopsCell,
   setting: HopsSetting,
   onProgress: OnProgress,
-): Promise<Outcome[]> {
+): Promise<{ outcomes: Outcome[]; traffic: Traffic }> {
   const nodes = new SimulatedNodes(cell, setting);
   const phase = (from: number, to: number) => (share: number) => onProgress(from + share * (to - from));
   const measure = async () => {
@@ -40,14 +42,50 @@ export function measureInEngine(
     const busy = nodes.spare(cell.busy, nodes.honest);
     // Busy nodes first make as many lookups as are counted.
     const warmUp = cell.busy > 0 ? cell.lookups : 0;
-    const entities = cell.target === 'entity' ? await register(nodes, cell, warmUp + cell.lookups) : [];
+    const askers = Math.min(ASKERS, cell.busy || ASKERS);
+    const count = Math.ceil((warmUp + cell.lookups) / askers);
+    const joined = nodes.sent;
+    const entities = cell.target === 'entity' ? await register(nodes, cell, count) : [];
+    const traffic = {
+      joinBytes: joined.bytes / cell.nodes,
+      ...(entities.length > 0 && { registerBytes: (nodes.sent.bytes - joined.bytes) / count }),
+    };
     if (cell.churn > 0) nodes.beginChurn();
     await wait(nodes, cell.churn > 0 ? HOUR_MS : QUIET_MS, phase(0.85, 0.95));
     await nodes.beginFaults();
     const all = { ...cell, lookups: warmUp + cell.lookups };
-    return (await lookUp(nodes, all, busy, entities, phase(0.95, 1))).slice(warmUp);
+    const targets = entities.flatMap((entity) => Array<Target>(askers).fill(entity));
+    const outcomes = await lookUp(nodes, all, busy, targets, phase(0.95, 1));
+    return { outcomes: outcomes.slice(warmUp), traffic };
   };
   // The nodes are not closed. They hold only memory, and their goodbyes would cost a fifth of the run.
+  return nodes.scenario.runtime.run(measure, { maxMs: MAX_RUN_MS });
+}
+
+/** Counts the traffic of a network without lookups, for one period of republishing. */
+export function measureUpkeep(
+  cell: HopsCell,
+  setting: HopsSetting,
+  onProgress: OnProgress,
+): Promise<Traffic> {
+  const nodes = new SimulatedNodes(cell, setting);
+  const third = (index: number) => (share: number) => onProgress((index + share) / 3);
+  const measure = async () => {
+    await nodes.join(third(0));
+    await nodes.scenario.sleep(SETTLE_MS);
+    await register(nodes, cell, cell.upkeep * cell.nodes);
+    if (cell.churn > 0) nodes.beginChurn();
+    // Fresh routing tables need no upkeep for this long. The republishing then falls in the middle of the count.
+    await wait(nodes, limits.republishMs / 2, third(1));
+    const before = nodes.sent;
+    await wait(nodes, limits.republishMs, third(2));
+    const { bytes, dials } = nodes.sent;
+    const nodeMinutes = (cell.nodes * limits.republishMs) / 60_000;
+    return {
+      upkeepBytes: (bytes - before.bytes) / nodeMinutes,
+      upkeepDials: (dials - before.dials) / nodeMinutes,
+    };
+  };
   return nodes.scenario.runtime.run(measure, { maxMs: MAX_RUN_MS });
 }
 
@@ -58,12 +96,11 @@ async function wait({ scenario }: SimulatedNodes, ms: number, onProgress: OnProg
   }
 }
 
-/** Registers entities at random nodes that are not busy. Returns the target of each lookup. */
-async function register(nodes: SimulatedNodes, cell: HopsCell, lookups: number): Promise<Target[]> {
+/** Registers entities at random nodes that are not busy. */
+async function register(nodes: SimulatedNodes, cell: HopsCell, count: number): Promise<Target[]> {
   const { scenario, unspared } = nodes;
   const hosts = cell.churn > 0 ? nodes.spare(Math.ceil(HOSTS * cell.nodes), unspared) : unspared;
-  const askers = Math.min(ASKERS, cell.busy || ASKERS);
-  const registerOne = async (): Promise<Target[]> => {
+  const registerOne = async (): Promise<Target> => {
     const host = anyOf(hosts, scenario.chance.entities);
     const { id } = await scenario.register(host).catch((cause) => {
       if (!(cause instanceof DisgoverError)) throw cause;
@@ -71,12 +108,12 @@ async function register(nodes: SimulatedNodes, cell: HopsCell, lookups: number):
         cause,
       });
     });
-    return Array<Target>(askers).fill({ id, host, askers: new Set() });
+    return { id, host, askers: new Set() };
   };
-  const targets: Target[] = [];
-  for (let left = Math.ceil(lookups / askers); left > 0; left -= BATCH)
-    targets.push(...(await Promise.all(Array.from({ length: Math.min(BATCH, left) }, registerOne))).flat());
-  return targets;
+  const entities: Target[] = [];
+  for (let left = count; left > 0; left -= BATCH)
+    entities.push(...(await Promise.all(Array.from({ length: Math.min(BATCH, left) }, registerOne))));
+  return entities;
 }
 
 async function lookUp(

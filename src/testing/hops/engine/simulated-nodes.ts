@@ -73,6 +73,13 @@ export class SimulatedNodes {
     return this.scenario.up.filter((node) => !this.#spared.has(node));
   }
 
+  /** What all nodes have sent so far, also those that have crashed. */
+  get sent(): { readonly bytes: number; readonly dials: number } {
+    const hosts = this.scenario.nodes.map(({ name }) => this.scenario.network.trafficOf(name));
+    const sumOf = (count: 'bytes' | 'dials') => hosts.reduce((sum, host) => sum + host[count], 0);
+    return { bytes: sumOf('bytes'), dials: sumOf('dials') };
+  }
+
   /** Draws nodes that will stay up. */
   spare(count: number, among: LiveNode[]): LiveNode[] {
     const chosen = drawn(among, count, this.scenario.chance.faults);
