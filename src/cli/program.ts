@@ -10,7 +10,7 @@ type Define = (command: Command, context: Context, load: (other: Command) => Pro
 
 /** In the order of the help. An empty summary hides a command. Only the typed command is loaded. */
 const commands: readonly [name: string, summary: string, load: () => Promise<{ define: Define }>][] = [
-  ['demo', 'start here: five agents that find each other', () => import('./commands/demo.js')],
+  ['demo', 'start here: a tour of actors, names, arbiters and hops', () => import('./commands/demo.js')],
   ['demo-agent', '', () => import('./demo/demo-agent.js')],
   ['demo-host', '', () => import('./demo/demo-host.js')],
   ['node', 'run a node until Ctrl-C or SIGTERM', () => import('./commands/node.js')],

@@ -8,20 +8,23 @@ import { endAll, runQuickly } from '../support/quick-command.js';
 import { until } from '../support/until.js';
 
 const steps = [
-  ['starts', 'oslo'],
+  ['starts', 'host-1', 'host-2', 'host-3', 'oslo'],
+  ['add to', 'all', 'others'],
+  ['fetches', 'caller', 'caller'],
+  ['closes', 'main'],
+  ['searches', 'model', 'model', 'model'],
   ['joins', 'lima', 'cairo', 'quito', 'delhi', 'lima'],
-  ['registers', 'oslo', 'lima', 'lima', 'cairo', 'quito', 'delhi', 'quito', 'cairo', 'oslo', 'delhi'],
-  ['asks for', 'quito', 'delhi', 'oslo'],
+  ['registers', 'blue', 'green', 'main', 'backup', 'lima', 'lima', 'cairo', 'oslo', 'delhi'],
+  ['asks for', 'delhi'],
   ['resolves', 'delhi'],
-  ['finds', 'quito', 'delhi'],
-  ['find', 'all', 'all', 'all', 'all', 'all'],
-  ['is killed', 'lima', 'owner'],
+  ['offers', 'cairo', 'quito', 'delhi'],
+  ['lists', 'oslo'],
+  ['finds', 'caller', 'caller', 'delhi'],
+  ['find', 'all', 'all', 'all', 'all'],
+  ['is killed', 'owner', 'lima'],
   ['miss', 'all'],
   ['fails', 'server'],
   ['recovers', 'server'],
-  ['start', 'hosts'],
-  ['claim', 'hosts'],
-  ['sees', 'caller', 'caller'],
 ];
 
 /** An orphan that has ended stays a zombie where process 1 reaps none, as in some containers. */
@@ -34,7 +37,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** The process ids of the next agents that start. */
+/** The process ids of the next hosts or agents that start. */
 async function nextPids(demo: Command, count: number): Promise<number[]> {
   const pids = [];
   while (pids.length < count) pids.push(Number(/process (\d+)/.exec(await demo.line(/process \d+/))?.[1]));
@@ -44,7 +47,7 @@ async function nextPids(demo: Command, count: number): Promise<number[]> {
 function expectEveryStep(stdout: string): void {
   const lines = stdout.slice(0, stdout.indexOf('The agents run on.')).split('\n');
   for (const [does = '', ...who] of steps) {
-    const found = lines.flatMap((line) => (line.includes(` ${does} `) ? /✓ (\w+) /.exec(line)?.[1] : []));
+    const found = lines.flatMap((line) => (line.includes(` ${does} `) ? /✓ (\S+) /.exec(line)?.[1] : []));
     expect(found.filter(Boolean), does).to.deep.equal(who);
   }
   expect(lines.filter((line) => line.includes('✗'))).to.deep.equal([]);
@@ -73,11 +76,12 @@ describe('disgover demo', () => {
     for (const step of objects)
       expect(step).to.include({ ok: true }).and.to.include.keys('chapter', 'who', 'does', 'ms');
     const hops = objects.filter(({ does }) => does === 'asks for').map(({ hops }) => hops);
-    expect(hops).to.deep.equal([1, 1, 1]);
+    expect(hops).to.deep.equal([1]);
   });
 
   it('shows the failed steps when an agent is killed, continues, and exits with 1', async () => {
     const demo = new Command(['demo', '--once']);
+    await demo.line(/Agents:/);
     // The second and the third agent join through oslo.
     const [oslo, ...others] = await nextPids(demo, 3);
     process.kill(oslo as number, 'SIGKILL');
@@ -87,7 +91,7 @@ describe('disgover demo', () => {
     for (const pid of others.filter(isAlive)) process.kill(pid, 'SIGKILL');
     const { code, stdout, stderr } = await demo.ended;
     expect(code).to.equal(1);
-    expect(stdout).to.match(/✗ oslo +registers +receptionist +the process of oslo has ended\n/);
+    expect(stdout).to.match(/✗ oslo +registers +shop\.example +the process of oslo has ended\n/);
     expect(stdout).to.match(/✓ lima +registers +db\.example/);
     expect(stdout).to.match(/\n\d+ steps went wrong\.\n$/);
     expect(stderr).to.match(/^DEMO_FAILED: \d+ steps went wrong\n$/);
@@ -103,7 +107,7 @@ describe('disgover demo', () => {
     });
 
     it('shows every step, and then answers the commands that it suggests until Ctrl-C', async () => {
-      pids.push(...(await nextPids(demo, 3)));
+      pids.push(...(await nextPids(demo, 6)));
       const [, host, port, name = ''] =
         /dig @(\S+) -p (\d+) (\S+) SRV$/.exec(await demo.line(/^ +dig /)) ?? [];
       const resolver = new Resolver();
@@ -137,7 +141,7 @@ describe('disgover demo', () => {
       await until(() => !pids.some(isAlive));
     });
 
-    it('ends its agents and exits with 130 at Ctrl-C during the tour', async () => {
+    it('ends its processes and exits with 130 at Ctrl-C during the tour', async () => {
       demo.signal('SIGINT');
       const { code, stdout, stderr } = await demo.ended;
       expect({ code, stderr }).to.deep.equal({ code: 130, stderr: '' });

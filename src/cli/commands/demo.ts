@@ -1,4 +1,4 @@
-// `disgover demo`: starts five agents, runs a guided tour, and leaves them running for the user.
+// `disgover demo`: runs a guided tour, and leaves its five agents running for the user.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ const STORY_MS = 180_000;
 export function define(command: Command, { output, interruption }: Context): void {
   command
     .description(
-      'Starts five agents and shows what they do. Afterwards you can try them from a browser and another terminal.',
+      'Shows actors, names, arbiters and hops. Then it starts five agents, which you can try from a browser and another terminal.',
     )
     .option('--once', 'end after the tour, with exit code 0 if every step succeeded')
     .action(async ({ once = false }: { readonly once?: boolean }) => {
@@ -29,7 +29,7 @@ export function define(command: Command, { output, interruption }: Context): voi
       const cast: Cast = Object.fromEntries(agents);
       const stage = new Stage(output, bounded(interruption, STORY_MS, 'the tour has not ended'));
       try {
-        stage.say(output.colors.bold('disgover: five agents, and no server between them'));
+        stage.say(output.colors.bold('disgover: find anything by its name, without a central server'));
         await runStory(cast, stage);
         stage.say(
           '',
@@ -53,22 +53,22 @@ function invitation({ cairo, quito }: Cast): string[] {
   const { http, dns } = cairo;
   const [dnsHost, dnsPort] = dns.split(':');
   return [
-    'The agents run on. Look at them in a browser:',
+    'The agents run on. Their page shows the service, its three workers, and the three names:',
     '',
     `   ${http}/`,
     '',
     'Ask them in any language:',
     '',
-    `   curl ${http}/v1/names/receptionist`,
+    `   curl ${http}/v1/names/db.example`,
     `   curl -X POST ${http}/v1/contacts -H 'content-type: application/json' -d '{"name":"mine"}'`,
     `   dig @${dnsHost} -p ${dnsPort} db.example.disgover SRV`,
     '',
     'Or from another terminal, in this folder:',
     '',
-    `   npx disgover find --name receptionist --agent ${http}`,
-    `   npx disgover resolve db.example --agent ${http}`,
+    `   npx disgover find --name shop.example --agent ${http}`,
+    `   npx disgover resolve image-resizer --agent ${http}`,
     `   npx disgover members --watch --agent ${http}`,
-    `   npx disgover trace --name image-resizer --seed ${quito.address}`,
+    `   npx disgover trace --name mail.example --seed ${quito.address}`,
     '',
     'Ctrl-C ends it.',
   ];

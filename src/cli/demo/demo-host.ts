@@ -1,8 +1,11 @@
-// `disgover demo-host SEED`: a plain node that claims each name that the demo sends, and ends with the demo.
+// `disgover demo-host SEED`: a plain node with an HTTP server for actors. It sends the demo its URL, and ends with it.
 
+import { createServer } from 'node:http';
 import type { Command } from 'commander';
 import { tcp } from '../../../transports/tcp/index.js';
+import { actors } from '../../actors/index.js';
 import { Disgover } from '../../index.js';
+import { listen } from './demo-server.js';
 
 export function define(command: Command): void {
   command.argument('<seed>').action(async (seed: string) => {
@@ -10,11 +13,16 @@ export function define(command: Command): void {
     if (process.connected === false) return;
     process.once('disconnect', () => process.kill(process.pid, 'SIGKILL'));
     const node = await Disgover.start({ transport: tcp(), seeds: [seed] });
-    process.on('message', async (name: string) => {
-      const { isMine, contact } = await node.claim({ name, data: { pid: process.pid } });
-      process.send?.({ isMine, pid: contact.data.pid });
-    });
-    process.send?.({});
+    const server = createServer();
+    const url = await listen(server);
+    const carts = actors(node, { prefix: 'carts/', url, activate: () => ({ pid: process.pid, items: 0 }) });
+    server.on('request', (request, response) =>
+      carts.route(request.url?.slice(1) ?? '', request, response, (cart) => {
+        cart.items++;
+        response.end(JSON.stringify(cart));
+      }),
+    );
+    process.send?.(url);
     await new Promise((resolve) => process.once('disconnect', resolve));
   });
 }

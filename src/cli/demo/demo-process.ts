@@ -8,9 +8,6 @@ import type { Readable } from 'node:stream';
 import { AgentClient } from '../../client/index.js';
 import type { Contact, ContactInput } from '../../index.js';
 
-/** Merges the sets in `data.workers`. For all other fields, the vector clock decides. */
-const ARBITER = 'g-set:workers,leases';
-
 /** The line that the agent prints when it is ready. */
 interface Ready {
   readonly id: string;
@@ -57,7 +54,7 @@ export class DemoProcess {
 
   /** Resolves when the agent answers. @throws Error if the process has ended. */
   async start(seeds: readonly string[]): Promise<void> {
-    const flags = ['--name', this.name, '--data', this.#folder, '--arbiter', ARBITER];
+    const flags = ['--name', this.name, '--data', this.#folder];
     const ports = ['--http', '127.0.0.1:0', '--dns', '127.0.0.1:0'];
     const args = [...flags, ...ports, ...seeds.flatMap((seed) => ['--seed', seed])];
     // Starts the same command file with the same Node.js flags.

@@ -1,7 +1,7 @@
 // A server for the demo's health check. It can fail and recover.
 
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 export class DemoServer {
@@ -11,7 +11,12 @@ export class DemoServer {
 
   /** Resolves to its URL. The server does not keep the process running. */
   async listen(): Promise<string> {
-    await once(this.#server.listen(0, '127.0.0.1').unref(), 'listening');
-    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/health`;
+    return `${await listen(this.#server)}/health`;
   }
+}
+
+/** Listens at a free port, without keeping the process running. Resolves to the server's origin. */
+export async function listen(server: Server): Promise<string> {
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }

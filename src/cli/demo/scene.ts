@@ -31,10 +31,10 @@ export class Scene {
     this.#stage = stage;
   }
 
-  /** Expects a contact that this agent hosts, with this clock or with any. */
-  at(host: DemoProcess, clock?: number): Expected {
+  /** Expects a contact that this agent hosts. */
+  at(host: DemoProcess): Expected {
     return ({ transport, vectorClock }) => {
-      const isRight = transportText(transport) === host.address && vectorClock === (clock ?? vectorClock);
+      const isRight = transportText(transport) === host.address;
       return isRight ? `at ${host.name}, ${host.endpoint}, clock ${vectorClock}` : undefined;
     };
   }
@@ -80,11 +80,22 @@ export class Scene {
     );
   }
 
-  finds(agent: DemoProcess, name: string, expected: Expected): Promise<void> {
-    return this.#stage.step({ who: agent.name, does: 'finds', what: name }, async () => {
-      const result = await findsSoon(agent, name, expected);
-      return { result, from: agent.name };
+  /** Registers an instance of the service. */
+  offers(host: DemoProcess, service: string, address: string): Promise<void> {
+    return this.#stage.step({ who: host.name, does: 'offers', what: service }, async () => {
+      await host.register({ id: idOf(`worker-${host.name}`), service, data: { address } });
+      return { result: `worker-${host.name} is ${address}` };
     });
+  }
+
+  lists(agent: DemoProcess, service: string, count: number): Promise<void> {
+    return this.#stage.step({ who: agent.name, does: 'lists', what: service }, () =>
+      soon(async () => {
+        const { length } = await agent.client.instances(service);
+        if (length !== count) throw new Error(`found ${length} instances`);
+        return { result: `${count} instances`, from: agent.name };
+      }),
+    );
   }
 
   /** Asks the DNS server of the agent, and no other, for the address and the port of the name. */

@@ -1,11 +1,14 @@
-// The guided tour of the demo: five agents that find the entities of the others.
+// The guided tour of the demo: the four uses of the library, and then five agents.
 
 import type { Contact } from '../../index.js';
 import type { DemoProcess } from './demo-process.js';
 import { DemoServer } from './demo-server.js';
-import { race } from './race.js';
 import { Scene } from './scene.js';
 import type { Stage } from './stage.js';
+import { showActors } from './uses/actors.js';
+import { showArbiter } from './uses/arbiter.js';
+import { showHops } from './uses/hops.js';
+import { showNames } from './uses/names.js';
 
 export const names = ['oslo', 'lima', 'cairo', 'quito', 'delhi'] as const;
 export type Cast = Readonly<Record<(typeof names)[number], DemoProcess>>;
@@ -13,45 +16,30 @@ export type Cast = Readonly<Record<(typeof names)[number], DemoProcess>>;
 const MAIL = '10.0.7.11:25';
 const DATABASE = '10.0.7.12:5432';
 const SHOP = { primary: '10.0.7.13:443', standby: '10.0.7.14:443' };
-const RECEPTIONIST = { path: '/user/receptionist' };
 
 /** Runs the chapters. Each one with agents builds on the state that the previous ones have left. */
 export async function runStory(cast: Cast, stage: Stage): Promise<void> {
+  for (const show of [showActors, showNames, showArbiter, showHops]) await show(stage);
   const scene = new Scene(
     names.map((name) => cast[name]),
     stage,
   );
-  for (const chapter of [meeting, receptionist, domainNames, service, move, crash, comeback, failover]) {
+  for (const chapter of [meeting, domainNames, service, crash, comeback, failover]) {
     await chapter(cast, stage, scene);
   }
-  await race(stage);
 }
 
 async function meeting({ oslo, lima, cairo, quito, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
   stage.chapter(
-    'Five agents meet',
-    'Each is a process with an SQLite file and ports for the others, for HTTP and for DNS. The first',
-    'starts alone, the others know the address of one agent.',
+    'Agents: for programs in any language',
+    'The nodes above used only the library, and have closed. An agent is an optional process with',
+    'HTTP, DNS and a web page. The first starts alone, and the others know the address of one agent.',
   );
   await scene.starts(oslo);
   await scene.joins(lima, oslo);
   await scene.joins(cairo, oslo);
   await scene.joins(quito, lima);
   await scene.joins(delhi, cairo);
-}
-
-async function receptionist({ oslo, quito }: Cast, stage: Stage, scene: Scene): Promise<void> {
-  stage.chapter(
-    'An actor receptionist',
-    'An actor lives at oslo. A process with a message for it asks any agent for the name of the actor.',
-  );
-  await scene.registers(oslo, 'receptionist', RECEPTIONIST, `at oslo, ${oslo.endpoint}`);
-  await scene.asks(quito, 'receptionist', scene.at(oslo, 0));
-  await scene.finds(quito, 'receptionist', scene.at(oslo, 0));
-  stage.explain(
-    '"asks" goes to other nodes, as a program does that is not a member: one hop, since the first one',
-    'knew. "finds" looks at home: members of a cluster all have the list of what is registered.',
-  );
 }
 
 async function domainNames({ lima, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
@@ -69,25 +57,12 @@ async function domainNames({ lima, delhi }: Cast, stage: Stage, scene: Scene): P
 async function service({ oslo, cairo, quito, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
   stage.chapter(
     'A service of three workers',
-    'All three register under one name. The arbiter, a function that you can write, decides what',
-    'is kept. This one merges the sets of workers: none is lost, and none has to ask the others.',
+    'Each worker registers as an instance at its own agent, and every agent lists all of them.',
   );
   const workers = [cairo, quito, delhi];
-  for (const worker of workers) {
-    const data = { workers: { [worker.name]: worker.address } };
-    await scene.registers(worker, 'image-resizer', data, `worker ${worker.name}`);
-  }
-  await scene.asks(oslo, 'image-resizer', withWorkers(workers));
-}
-
-async function move({ quito }: Cast, stage: Stage, scene: Scene): Promise<void> {
-  stage.chapter(
-    'The actor moves',
-    'quito registers the actor, which gets the next clock, 1. Every arbiter prefers the newer clock,',
-    'and oslo drops its registration.',
-  );
-  await scene.takesOver(quito, 'receptionist', RECEPTIONIST, scene.at(quito, 1));
-  await scene.allFind('receptionist', scene.at(quito, 1));
+  for (const [i, worker] of workers.entries())
+    await scene.offers(worker, 'image-resizer', `10.0.7.${21 + i}:8080`);
+  await scene.lists(oslo, 'image-resizer', workers.length);
 }
 
 async function crash({ lima, cairo, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
@@ -132,12 +107,4 @@ async function failover({ oslo, delhi }: Cast, stage: Stage, scene: Scene): Prom
 function withAddress(address: string) {
   return ({ data }: Contact) =>
     (data as { address?: unknown }).address === address ? `is ${address}` : undefined;
-}
-
-function withWorkers(workers: readonly DemoProcess[]) {
-  return ({ data }: Contact) => {
-    const set = (data as { workers?: object }).workers ?? {};
-    const isWhole = workers.every(({ name }) => Object.hasOwn(set, name));
-    return isWhole ? `workers ${Object.keys(set).sort().join(', ')}` : undefined;
-  };
 }

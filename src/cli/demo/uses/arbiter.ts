@@ -1,0 +1,50 @@
+// The demo's chapter on arbiters: a function of a few lines prefers a primary to its backup.
+
+import type { Contact, Disgover } from '../../../index.js';
+import { type ArbiterFunction, canonicalText, compareText } from '../../../plugin.js';
+import type { Stage } from '../stage.js';
+import { withThreeNodes } from './three-nodes.js';
+
+const NAME = 'db';
+
+const priorityOf = (contact: Contact | undefined): number =>
+  (contact?.data as { priority?: number } | undefined)?.priority ?? 0;
+
+/** The higher priority wins. A tie goes to the contact with the greater text. */
+const arbiter: ArbiterFunction = (incumbent, candidate) => {
+  if (!incumbent) return candidate;
+  const order =
+    priorityOf(incumbent) - priorityOf(candidate) ||
+    compareText(canonicalText(incumbent), canonicalText(candidate));
+  return order >= 0 ? incumbent : candidate;
+};
+
+export function showArbiter(stage: Stage): Promise<void> {
+  stage.chapter(
+    'Arbiters: your function settles a conflict',
+    'Two hosts register one name. By default the later one wins. These nodes have their own rule:',
+    '(a, b) => (a.data.priority > b.data.priority ? a : b), and a tie-breaker.',
+  );
+  return withThreeNodes({ arbiter, arbiterName: 'priority' }, async (caller, main, backup) => {
+    const registers = (who: string, node: Disgover, priority: number) =>
+      stage.step({ who, does: 'registers', what: NAME }, async () => {
+        await node.register({ name: NAME, data: { priority } });
+        return { result: `with priority ${priority}` };
+      });
+    const finds = (who: string, priority: number) =>
+      stage.step({ who: 'caller', does: 'finds', what: NAME }, async () => {
+        const contact = await caller.find({ name: NAME }, { alive: true });
+        if (priorityOf(contact) !== priority) throw new Error(`found ${JSON.stringify(contact)}`);
+        return { result: `at ${who}, priority ${priority}` };
+      });
+    await registers('main', main, 2);
+    await registers('backup', backup, 1);
+    await finds('main', 2);
+    await stage.step({ who: 'main', does: 'closes' }, async () => {
+      await main.close();
+      return { result: 'and withdraws its contact' };
+    });
+    await finds('backup', 1);
+    stage.explain('An arbiter can also merge contacts, as sets or counters. See docs/ARBITERS.md.');
+  });
+}
