@@ -1,7 +1,7 @@
 // Finds out where a call must go: to an actor of this host, or to another host.
 //
-// A remembered owner is only a hint. It counts if its node confirms the name. Otherwise a claim decides, which either
-// meets the living owner or starts the actor here.
+// The owner that this host remembers is only a hint, and so is the one that a holder names. A hint counts if its node
+// confirms the name. Otherwise a claim decides, which either meets the living owner or starts the actor here.
 
 import type { Contact } from '../base/contracts/contact.js';
 import { DisgoverError, quote, shown } from '../base/errors.js';
@@ -21,8 +21,8 @@ export interface LocatorParts {
 }
 
 const REMEMBERED_OWNERS = 20_000;
-/** If an owner takes longer to confirm its name, the claim begins. That starts the wait for a dead owner early. */
-const CONFIRM_MS = 200;
+/** A claim costs several times as much as a hint. But only a claim starts the wait for a dead owner. */
+const HINT_MS = 500;
 
 export class Locator {
   /** The number of calls that wait. */
@@ -40,17 +40,14 @@ export class Locator {
    */
   async step(name: string): Promise<Contact | undefined> {
     const { activations, otherHosts } = this.#parts;
-    const known = this.owners.get(name);
-    if (known !== undefined) {
-      if (await this.#confirms(known)) return known;
-      this.forget(name, known);
-      return undefined;
-    }
-    const change =
-      activations.changeOf(name) ?? (activations.takesActors ? activations.start(name) : undefined);
-    const owner = await (change ?? this.#find(name));
+    const hinted = activations.changeOf(name) === undefined ? await this.#confirmedHint(name) : undefined;
+    if (activations.isRunning(name)) return undefined;
+    // If another call has begun to start the actor meanwhile, the hint may be this very host.
+    const next = activations.changeOf(name) ?? hinted;
+    if (next === undefined && !activations.takesActors) return otherHosts.pick();
+    const owner = await (next ?? activations.start(name));
     if (owner !== undefined) this.owners.set(name, owner);
-    return owner ?? (change === undefined ? otherHosts.pick() : undefined);
+    return owner;
   }
 
   forget(name: string, owner: Contact): void {
@@ -80,23 +77,23 @@ export class Locator {
     }
   }
 
-  /** If the find cannot tell, the host that is asked to take the actor will find out. */
-  #find(name: string): Promise<Contact | undefined> {
-    const { node, settings } = this.#parts;
-    return node.find({ name: settings.prefix + name }, { fresh: true, alive: true }).catch((error) => {
+  /** @throws DisgoverError `ERR_BAD_ID`, `ERR_CLOSED`. */
+  #confirmedHint(name: string): Promise<Contact | undefined> {
+    const limit = { timers: this.#parts.node.runtime, ms: HINT_MS };
+    return withTimeout(limit, (late) => abortable(this.#tryHints(name), late)).catch((error) => {
       if (error?.code === 'ERR_BAD_ID' || error?.code === 'ERR_CLOSED') throw error;
       return undefined;
     });
   }
 
-  #confirms(owner: Contact): Promise<boolean> {
-    const { node } = this.#parts;
-    return withTimeout({ timers: node.runtime, ms: CONFIRM_MS }, (late) =>
-      abortable(node.ping(owner), late),
-    ).then(
-      (current) => isSameJson(current, owner),
-      () => false,
-    );
+  async #tryHints(name: string): Promise<Contact | undefined> {
+    const { node, settings } = this.#parts;
+    const confirms = async (hint: Contact) => isSameJson(await node.ping(hint).catch(() => undefined), hint);
+    const known = this.owners.get(name);
+    if (known !== undefined && (await confirms(known))) return known;
+    if (known !== undefined) this.forget(name, known);
+    const held = await node.find({ name: settings.prefix + name }, { fresh: true, maxAgeMs: Infinity });
+    return held !== undefined && !isSameJson(held, known) && (await confirms(held)) ? held : undefined;
   }
 }
 

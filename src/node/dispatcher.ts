@@ -71,8 +71,9 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   }
 
   onRemoved(node: EncodedContact): void {
-    const { reports, contacts, registrar, handOver, bootstrap } = this.#parts;
+    const { reports, peers, contacts, registrar, handOver, bootstrap } = this.#parts;
     reports.table('nodeRemoved', node);
+    peers.onRemoved(node);
     contacts.hostLeft(node);
     registrar.triggers.onTableChanged('removed');
     handOver.sender.left(node);

@@ -44,7 +44,7 @@ export function receiveParts(own: EncodedContact, given: Answering = {}): Parts 
     tickBudget: { next: turn },
     routing: { closest, isTooFarToHold, isBeyond },
     contacts: { held: { isDeclined } },
-    registrar: { standing: { current: hosted }, wordOn },
+    registrar: { leaveRelay: () => undefined, standing: { current: hosted }, wordOn },
     relayService: { hosts: { ping: passOn }, finds: { run: findFor } },
     reservations: { vote: unexpected },
     watchers: { add: unexpected, poll: unexpected },

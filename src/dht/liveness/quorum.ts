@@ -28,7 +28,7 @@ export interface QuorumParts {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'runtime'>;
   readonly alarms: Alarms;
   readonly self: Pick<OwnNode, 'contact' | 'isDialOnly'>;
-  readonly routing: Pick<Routing, 'size' | 'closest'>;
+  readonly routing: Pick<Routing, 'knowsNobody' | 'closest'>;
   readonly client: Pick<RpcClient, 'ping' | 'confirm'>;
   readonly liveness: Liveness;
   readonly bootstrap: { readonly state: string; readonly wasJoined: boolean };
@@ -65,7 +65,7 @@ export class Quorum {
   /** Whether the application allows a group of one, and this node is its first or its last. */
   get isAlone(): boolean {
     const { options, bootstrap, routing, liveness } = this.#parts;
-    const isOnItsOwn = routing.size === 0 && (bootstrap.state === 'alone' || bootstrap.wasJoined);
+    const isOnItsOwn = routing.knowsNobody && (bootstrap.state === 'alone' || bootstrap.wasJoined);
     return options.expected === 1 && isOnItsOwn && liveness.silent().length === 0;
   }
 

@@ -104,6 +104,11 @@ export class Registrar {
     return this.#parts.relays.connected;
   }
 
+  /** See `Relays.leave`. */
+  leaveRelay(closing: EncodedContact): Promise<unknown> | undefined {
+    return this.#parts.relays.leave(closing);
+  }
+
   /** A node has entered the routing table. */
   onNode(contact: EncodedContact): void {
     this.#parts.announcer.onNodes();
@@ -164,7 +169,16 @@ export class Registrar {
       meetNeighbours: () => selfLookup.hurry(),
       candidates: () => bridges.aheadOf(routing.closest(key, options.k), key),
       isBridge: (node) => isBridging(self.transportNames, node),
-      ping: (relay) => client.ping(relay, relay.idBytes, {}, (_pong, session) => session),
+      ping: (relay) =>
+        client.findNode(
+          relay,
+          { target: { id: relay.idBytes }, exactWillDo: true },
+          {},
+          ({ unsure }, session) => {
+            if (unsure === 'closing') throw new DisgoverError('CLOSED', 'the relay is closing');
+            return session;
+          },
+        ),
       announceAll: async (relay) => {
         await this.#publisher.announceAllTo(relay);
         this.triggers.onRelayReconnected();

@@ -19,7 +19,7 @@ import type { RelayedEntities } from './relayed-entities.js';
 interface RepublishTriggersParts {
   readonly runtime: Runtime;
   readonly routing: { readonly size: number };
-  readonly announcer: Pick<Announcer, 'republish' | 'republishThrottled' | 'republishAll'>;
+  readonly announcer: Pick<Announcer, 'announce' | 'republish' | 'republishThrottled' | 'republishAll'>;
   readonly relayed: Pick<RelayedEntities, 'ids' | 'isOutdated'>;
 }
 
@@ -71,8 +71,11 @@ export class RepublishTriggers {
   }
 
   /** Republishes all relayed contacts: they list their relays, so each needs a new version. */
-  onRelaysChanged(): void {
-    for (const id of this.#parts.relayed.ids) this.#parts.announcer.republish(id);
+  onRelaysChanged(): Promise<unknown> {
+    const { relayed, announcer } = this.#parts;
+    const announce = (id: ContactId) =>
+      new Promise<unknown>((done) => announcer.announce(id, { onDone: () => done(id), onAbort: done }));
+    return Promise.all(Array.from(relayed.ids, announce));
   }
 
   /** Republishes outdated contacts when a relay reconnects. It may have ignored signed ones as replays. */

@@ -6,11 +6,13 @@ import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Exact } from '../../base/wire/messages.js';
 import { reachOf } from '../../base/wire/reach.js';
+import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
 import { exactOf } from '../confirm/wire-copies.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { NodeParts } from '../parts.js';
 import { announceFor, withdraw } from '../registrar/publish/announce.js';
+import { times } from '../times.js';
 import { FindsForOthers } from './finds-for-others.js';
 import { Forwarder } from './forwarder.js';
 import { RelayedHosts } from './relayed-hosts.js';
@@ -25,11 +27,13 @@ export class RelayService {
   readonly #forwarder: Forwarder;
   readonly finds: FindsForOthers<Exact>;
   readonly #arbitration: Arbitration;
+  readonly #alarms: RelayServiceParts['alarms'];
 
   constructor(parts: RelayServiceParts) {
     const { alarms, arbitration, self } = parts;
     const { runtime } = parts.options;
     this.#arbitration = arbitration;
+    this.#alarms = alarms;
     this.hosts = new RelayedHosts(self.contact.id);
     this.finds = new FindsForOthers(async (id, { maxAgeMs, alive }, signal) => {
       const now = runtime.now();
@@ -72,6 +76,22 @@ export class RelayService {
   /** Called when the session has ended. */
   forget(session: Session): void {
     for (const part of [this.hosts, this.#forwarder, this.finds]) part.forget(session);
+  }
+
+  /**
+   * Tells the hosts that this relay is closing. Each answers when it can be reached without it. Returns `undefined` if
+   * there is no host. The promise never rejects.
+   */
+  dismissHosts(): Promise<unknown> | undefined {
+    const answers = this.hosts.sessions.map(({ peer, pending }) => {
+      const query = { target: { id: (peer as EncodedContact).idBytes }, closing: { withdrawsAll: false } };
+      return pending.request((requestId) => ({ ...findNodeOf(query), requestId }), 'nodes', {
+        extraMs: times.closeSilenceMs,
+      });
+    });
+    return answers.length === 0
+      ? undefined
+      : Promise.race([Promise.allSettled(answers), this.#alarms.sleep(times.closeSilenceMs)]);
   }
 
   sizes() {

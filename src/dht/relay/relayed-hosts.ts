@@ -35,6 +35,10 @@ export class RelayedHosts {
     return this.#hosts.size;
   }
 
+  get sessions(): readonly Session[] {
+    return [...this.#ids.keys()];
+  }
+
   /** Whether the contact names this relay, and the host has no address of its own. If so, it is remembered. */
   serves(contact: EncodedContact, session: Session): boolean {
     const peer = session.peer as EncodedContact;

@@ -23,12 +23,12 @@ export interface RelaysParts {
   readonly candidates: () => readonly EncodedContact[];
   /** Whether the node has a transport that we lack. */
   readonly isBridge: (node: EncodedContact) => boolean;
-  /** Resolves to the session over which the node has answered. Rejects if it does not answer. */
+  /** Resolves to the session over which the node has answered. Rejects if it does not answer, or is closing. */
   readonly ping: (relay: EncodedContact) => Promise<Session>;
   /** Announces all registrations to one relay. Does not reject. */
   readonly announceAll: (relay: EncodedContact) => Promise<unknown>;
-  /** Called when the relay addresses have changed, so that the registered contacts are updated. */
-  readonly onChanged: () => void;
+  /** Updates the registered contacts after the relay addresses have changed. May return a promise of their announce. */
+  readonly onChanged: () => unknown;
 }
 
 interface Relay {
@@ -53,6 +53,8 @@ export class Relays {
   #addresses: readonly TransportInfo[] = [];
   /** The addresses that the registered contacts name. */
   #named: readonly TransportInfo[] = [];
+  /** The last result of `onChanged`. */
+  #announced: unknown;
   #check: Promise<void> | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
   #changedAt = Number.NEGATIVE_INFINITY;
@@ -102,6 +104,18 @@ export class Relays {
 
   onSessionClosed(session: Session): void {
     for (const relay of this.#relays.values()) if (relay.session === session) this.#checkSoon();
+  }
+
+  /**
+   * Replaces a relay that is closing. Resolves when the holders know a way to this node without it. Returns
+   * `undefined` if the node is no relay. Does not reject.
+   */
+  leave({ id }: EncodedContact): Promise<unknown> | undefined {
+    if (!this.#relays.delete(id) && !this.#failed.has(id)) return undefined;
+    this.#fail(id);
+    return Promise.resolve(this.#check)
+      .then(() => this.#checkNow())
+      .then(() => this.#announced);
   }
 
   /** Releases the relays when nothing is registered any more. Their sessions close once they are idle. */
@@ -203,7 +217,7 @@ export class Relays {
     if (!isUrgent && now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);
     this.#named = this.#addresses;
     this.#changedAt = now;
-    this.#parts.onChanged();
+    this.#announced = this.#parts.onChanged();
   }
 
   #checkSoon(): void {

@@ -11,7 +11,12 @@ import { SimulatedNodes } from '../../support/simulated-nodes.js';
 
 function triggersWith(tableSize: number) {
   const runtime = new VirtualRuntime();
-  const announcer = { republish: sinon.spy(), republishThrottled: sinon.spy(), republishAll: sinon.spy() };
+  const announcer = {
+    announce: sinon.spy(),
+    republish: sinon.spy(),
+    republishThrottled: sinon.spy(),
+    republishAll: sinon.spy(),
+  };
   const relayed = { ids: [], isOutdated: () => false };
   const triggers = new RepublishTriggers({ runtime, routing: { size: tableSize }, announcer, relayed });
   return { runtime, triggers, republishAll: announcer.republishAll };

@@ -94,3 +94,18 @@ describe('nodes that close', () => {
       { count: 2, expect: 1 },
     ));
 });
+
+describe('a host that has released its names and closed', () => {
+  it('leaves no copy at former holders, which would delay claims once the group has shrunk again', () =>
+    amongOwners(
+      async (nodes) => {
+        const owned = await nodes.claimAll('node-1', names);
+        await Promise.all(nodes.range(4, 20).map((host) => nodes.start(host)));
+        await nodes.runtime.sleep(12_000);
+        await Promise.all(owned.map(({ release }) => release()));
+        for (const host of ['node-1', ...nodes.range(4, 20)]) await nodes.take(host).close();
+        expect(await nodes.msOf(nodes.claimAll('node-2', names))).to.be.below(1_000);
+      },
+      { count: 4 },
+    ));
+});

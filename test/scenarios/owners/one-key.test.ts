@@ -25,6 +25,24 @@ describe('two processes with one key', () => {
       expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal([undefined]);
     }));
 
+  // The arbiter gives the entry to one of the two, by their addresses.
+  for (const [first, second] of [
+    ['a', 'b'],
+    ['b', 'a'],
+  ] as const)
+    it(`share one entry of a routing table, which ${second} has when ${first} has closed`, () =>
+      amongOwners(
+        async (nodes) => {
+          await start(nodes, first);
+          const { contact } = await start(nodes, second);
+          await nodes.runtime.sleep(1_000);
+          await nodes.take(first).close();
+          await nodes.runtime.sleep(200);
+          expect(nodes.get('node-0').routing.contacts()).to.deep.equal([contact]);
+        },
+        { count: 1 },
+      ));
+
   it('each get the notices of their own watches', () =>
     amongOwners(async (nodes) => {
       const twins = await Promise.all([start(nodes, 'old'), start(nodes, 'new')]);

@@ -121,6 +121,20 @@ describe('an owner that only dials', () => {
       { count: 8 },
     ));
 
+  it('is found alive at the moment at which all its relays have closed', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.start('page', ['node-0'], { listen: false });
+        await nodes.claimAll('page', names);
+        await Promise.all(nodes.range(8, 16).map((host) => nodes.start(host)));
+        await nodes.runtime.sleep(2_000);
+        await Promise.all(nodes.range(0, 8).map((host) => nodes.take(host).close()));
+        const finds = names.map((name) => nodes.get('node-9').find({ name }, { fresh: true, alive: true }));
+        expect(await Promise.all(finds)).not.to.include(undefined);
+      },
+      { count: 8 },
+    ));
+
   it('keeps its names when its relays and most holders close together, twice', () =>
     amongOwners(
       async (nodes) => {

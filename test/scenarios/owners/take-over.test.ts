@@ -47,6 +47,18 @@ describe('a silent host', () => {
       expect(await nodes.msOf(nodes.claim('node-2'))).to.be.below(500);
     }));
 
+  it('loses the reservations of its unfinished claims before the deadline of other claims', () =>
+    amongOwners(
+      async (nodes) => {
+        const many = namesOf(300);
+        nodes.claimAll('node-1', many).catch(() => {});
+        await nodes.runtime.sleep(3);
+        const resume = nodes.network.startProcess('node-1').pause();
+        expect(await nodes.msOf(nodes.claimAll('node-2', many)).finally(resume)).to.be.below(11_000);
+      },
+      { count: 6 },
+    ));
+
   it('is not taken for dead by a claimant that was paused itself', () =>
     amongOwners(async (nodes) => {
       await nodes.claim('node-1');
