@@ -41,6 +41,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   actors: () => import('./actors.js'),
   owners: () => import('./owners.js'),
   rooms: () => import('./rooms.js'),
+  steady: () => import('./steady.js'),
   rolling: () => import('./rolling.js'),
   upgrade: () => import('./upgrade.js'),
 };

@@ -15,7 +15,7 @@ const ROUNDS = 3;
 
 export async function cost(): Promise<Figure[]> {
   const [nodes, etcd] = [await startNodes(20, { replicas: 5 }), await EtcdServers.start(3)];
-  await sleep(30_000); // until then the holders are new, and a claim asks all nodes
+  await sleep(30_000); // until the upkeep of the new routing tables has ended
   const agent = new Agent({ keepAlive: true });
   const data = { mailbox: 'http://127.0.0.1:9000/1' };
   let next = 0;
@@ -23,17 +23,7 @@ export async function cost(): Promise<Figure[]> {
     const result = await nodes[next % hosts]?.claim({ name: `cart-${next++}`, data });
     if (!result?.isMine) throw new Error('a claim of a new name has lost');
   };
-  const create = async () => {
-    const [key, value] = [`cart-${next++}`, JSON.stringify(data)].map((text) => btoa(text));
-    const compare = [{ key, target: 'CREATE', result: 'EQUAL', create_revision: 0 }];
-    const body = {
-      compare,
-      success: [{ request_put: { key, value } }],
-      failure: [{ request_range: { key } }],
-    };
-    const answer = await post(`${etcd.endpoints[next % 3]}/v3/kv/txn`, body, agent);
-    if (!JSON.parse(answer).succeeded) throw new Error(`etcd has answered ${answer}`);
-  };
+  const create = () => createAtEtcd(etcd, next++, data, agent);
   const usOf = async (call: () => Promise<void>, pids: readonly number[]) => {
     const cpuMs = () => pids.reduce((sum, pid) => sum + cpuMsOf(pid), cpuMsOf(process.pid));
     const before = cpuMs();
@@ -59,6 +49,24 @@ export async function cost(): Promise<Figure[]> {
     { name: 'a claim, at all 20 hosts in turn', value: ofAll, unit: 'µs' },
     { name: "etcd's over that", value: theirs / ofAll, unit: '', least: 1.5 },
   ];
+}
+
+/** Creates a key if it is absent, at each server in turn. */
+export async function createAtEtcd(
+  etcd: EtcdServers,
+  number: number,
+  data: object,
+  agent: Agent,
+): Promise<void> {
+  const [key, value] = [`cart-${number}`, JSON.stringify(data)].map((text) => btoa(text));
+  const compare = [{ key, target: 'CREATE', result: 'EQUAL', create_revision: 0 }];
+  const body = {
+    compare,
+    success: [{ request_put: { key, value } }],
+    failure: [{ request_range: { key } }],
+  };
+  const answer = await post(`${etcd.endpoints[number % 3]}/v3/kv/txn`, body, agent);
+  if (!JSON.parse(answer).succeeded) throw new Error(`etcd has answered ${answer}`);
 }
 
 function post(url: string, body: object, agent: Agent): Promise<string> {

@@ -36,6 +36,7 @@ export function partsOf(node: PlayedNode): LookupRunnerParts {
     routing: {
       isQuarantined: (id, contact) => isEligible?.(id, contact) === false,
       isCalm: true,
+      size: 0,
       networkSize,
       settled: async () => {},
       lookedUp: node.onLookup ?? (() => {}),

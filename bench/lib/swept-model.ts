@@ -71,7 +71,7 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
   await runtime.run(async () => {
     for (const id of holders.keys()) {
       const own = contacts.get(id) as EncodedContact;
-      for await (const _step of converge(lookupRunner, { target: { id: own.idBytes }, announced: [own] }));
+      await converge(lookupRunner, { target: { id: own.idBytes }, announced: [own] }, {}, () => false);
     }
   });
   const oneByOne = { requests, bytes };

@@ -19,7 +19,7 @@ export interface Run {
 export function printFigures(runs: Readonly<Record<string, Run>>): void {
   const rows = Object.entries(runs).flatMap(([run, { figures }]) =>
     figures.map((figure, i) => [
-      `${i === 0 ? run : ''}`.padEnd(10) + figure.name,
+      `${i === 0 ? run : ''} `.padEnd(10) + figure.name,
       text(figure.value, figure),
       gateOf(figure),
     ]),

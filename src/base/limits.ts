@@ -43,6 +43,7 @@ export const limits = Object.freeze({
   handshakeMs: 5_000,
   frameMs: 10_000,
   idleMs: 60_000,
+  idleMostMs: 86_400_000,
   sessions: 512,
   unprovedSessions: 64,
   dials: 32,

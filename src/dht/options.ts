@@ -5,7 +5,7 @@ import { type Cidr, parseCidr } from '../base/address/cidr.js';
 import { isPort } from '../base/address/host.js';
 import { arbiterText } from '../base/arbiter/described.js';
 import { vectorClock } from '../base/arbiter/vector-clock.js';
-import { checkInteger, checkType } from '../base/call-options.js';
+import { checkDuration, checkInteger, checkType } from '../base/call-options.js';
 import type {
   ArbiterAdmission,
   ArbiterDefaults,
@@ -170,6 +170,12 @@ export interface DisgoverOptions {
   readonly hintBytes?: number;
 
   /**
+   * How long an unused session stays open, in milliseconds from 60000 (the default) to a day. A longer time saves
+   * dials, and costs memory and sockets. Either end closes a session, so give all nodes the same.
+   */
+  readonly sessionIdleMs?: number;
+
+  /**
    * Whether `close` withdraws the node's registrations. With false they stay
    * findable until they expire, which suits a host that restarts at once. Default: true.
    */
@@ -212,6 +218,7 @@ export interface ResolvedOptions {
   readonly heldBytes: number;
   readonly alpha: number;
   readonly hintBytes: number;
+  readonly sessionIdleMs: number;
   readonly withdrawOnClose: boolean;
   readonly logger: Logger;
   /** Whether the application gave a logger. */
@@ -242,6 +249,7 @@ const KNOWN = [
   'heldBytes',
   'concurrency',
   'hintBytes',
+  'sessionIdleMs',
   'withdrawOnClose',
   'logger',
   'metrics',
@@ -279,6 +287,8 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
   checkInteger('heldBytes', heldBytes, limits.frameBytes, limits.heldBytesMost);
   const { hintBytes = isPage ? 0 : limits.hintBytes, withdrawOnClose = true, logger, metrics } = options;
   checkInteger('hintBytes', hintBytes, 0, limits.hintBytesMost);
+  const { sessionIdleMs = limits.idleMs } = options;
+  checkDuration('sessionIdleMs', sessionIdleMs, limits.idleMs, limits.idleMostMs);
   checkType('withdrawOnClose', withdrawOnClose, 'boolean');
   checkType('admit', options.admit, 'function');
   if (typeof group !== 'string' || group === '' || utf8(group).length > limits.groupBytes)
@@ -292,6 +302,7 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
     heldBytes,
     alpha: concurrency,
     hintBytes,
+    sessionIdleMs,
     withdrawOnClose,
     group,
     ...checkSeeds(seeds, transports),

@@ -7,7 +7,6 @@ import type {
   NodeExtensionHost,
   RegistrationChange,
   Registrations,
-  Versions,
 } from '../base/contracts/extension.js';
 import type { Runtime } from '../base/contracts/runtime.js';
 import { DisgoverError, Refusal } from '../base/errors.js';
@@ -40,7 +39,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     return this;
   }
 
-  get versions(): Versions {
+  get versions(): NodeExtensionHost['versions'] {
     return this.#engine.registrar.versions;
   }
 

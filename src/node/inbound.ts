@@ -42,6 +42,7 @@ export function sessionHostOf(parts: InboundParts): SessionHost {
   return {
     now: () => runtime.now(),
     alarms,
+    idleMs: options.sessionIdleMs,
     admit: options.admit,
     extensions,
     roundTrip,

@@ -11,6 +11,7 @@ export type { HopsFigure, HopsFigures, HopsLookup } from './hops/figures.js';
 export type { HopsIdeal } from './hops/ideal.js';
 export { type HopsResult, type MeasureHopsOptions, measureHops } from './hops/measure-hops.js';
 export type { HopsCell, HopsParameters } from './hops/parameters.js';
+export type { HopsTraffic } from './hops/traffic.js';
 export type { HostTraffic } from './host.js';
 export type { Latency } from './latency.js';
 export { type NetworkCounts, SimulatedNetwork, type SimulatedNetworkOptions } from './network.js';

@@ -154,6 +154,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       host: contactId,
       wanted,
       share,
+      known: fc.array(fc.nat(2 ** 32 - 1), { maxLength: 30 }),
       closing: fc.record({ withdrawsAll: fc.boolean() }),
     },
     { requiredKeys: ['type', 'requestId', 'target', 'announced', 'withdrawn'] },

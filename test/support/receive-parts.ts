@@ -42,7 +42,7 @@ export function receiveParts(own: EncodedContact, given: Answering = {}): Parts 
     },
     peers: { ready: nothing },
     tickBudget: { next: turn },
-    routing: { closest, isTooFarToHold, isBeyond },
+    routing: { isAmongClosest: () => true, closest, isTooFarToHold, isBeyond },
     contacts: { held: { isDeclined } },
     registrar: { leaveRelay: () => undefined, standing: { current: hosted }, wordOn },
     relayService: { hosts: { ping: passOn }, finds: { run: findFor } },

@@ -237,6 +237,8 @@ def frame(message, ending=NONE):
         leases = leases + [each.get('origin', {}).get('leaseMs', 0) for each in message.get('handedOver', [])]
         if any(leases):
             tagged.append((15, b''.join(claim_lease(ms) for ms in leases)))
+        if 'known' in message:
+            tagged.append((16, b''.join(u32(prefix) for prefix in message['known'])))
         if tagged:
             ending = parts(*tagged)
         return u8(0x11) + request_id + where + contacts16(message['announced']) + contacts16(message['withdrawn']) + ending
@@ -679,6 +681,7 @@ def frames():
         ('FIND-NODE that asks for two ids ahead of its share', {**FIND, 'wanted': WANTED, 'share': {**SHARE, 'ids': ['Zg==', 'Zm9v']}}),
         ('FIND-NODE of a closing node that hands over', {**FIND, 'closing': {'withdrawsAll': False}, 'handedOver': [
             {'contact': ACTOR, 'ttlSeconds': 2400, 'origin': ORIGIN}]}),
+        ('FIND-NODE with the closest nodes that its sender knows', {**FIND, 'known': [0x01020304, 0xfffffffe]}),
         ('FIND-NODE of a closing node that withdraws all', {**FIND, 'target': {'key': KEY}, 'closing': {'withdrawsAll': True}}),
         ('FIND-NODE that announces with the longest claim lease, and without one', {**FIND, 'announced': [ACTOR, NODE], 'leases': [3600000, 0]}),
         ('FIND-NODE that hands over a copy without a claim lease, and one with it', {**FIND, 'handedOver': [
@@ -824,6 +827,7 @@ def bad_frames():
         ('FIND-NODE with a share without its flag', frame(FIND, parts((13, share(SHARE)[:-1]))), 'BAD_FRAME', 'request', 2),
         ('FIND-NODE with a share whose id is cut', frame(FIND, parts((13, share({**SHARE, 'ids': ['Zm9v']})[:-1]))), 'BAD_FRAME', 'request', 2),
         ('FIND-NODE with a share of an empty id', frame(FIND, parts((13, share(SHARE) + short(b'')))), 'BAD_ID', 'request', 2),
+        ('FIND-NODE with a known node that is cut short', frame(FIND, parts((16, b'abc'))), 'BAD_FRAME', 'request', 2),
         ('FIND-NODE with closing without its flag', frame(FIND, parts((14, b''))), 'BAD_FRAME', 'request', 2),
         ('FIND-NODE with half a claim lease', frame({**FIND, 'announced': [ACTOR]}, parts((15, u8(50)))), 'BAD_FRAME', 'request', 2),
         ('NODES that is unsure without a reason', frame(NODES, parts((11, b''))), 'BAD_FRAME', 'reply', 2),

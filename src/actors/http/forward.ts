@@ -101,9 +101,16 @@ function relay(answer: IncomingMessage, incoming: Incoming): void {
     // The status line is invalid, or the application has answered meanwhile.
     return incoming.destroy();
   }
-  answer.on('error', () => incoming.destroy()).pipe(response);
-  // A stream of events may send its headers long before its first event.
-  if (answer.headers['content-length'] === undefined) response.flushHeaders();
+  answer.on('error', () => incoming.destroy());
+  // A short body is parsed just after its headers, and then needs no pipe (bench: `rooms`).
+  queueMicrotask(() => {
+    const bytes = answer.readableLength;
+    if (bytes > 0 && bytes === Number(answer.headers['content-length'])) response.end(answer.read());
+    else answer.pipe(response);
+    answer.resume();
+    // A stream of events may send its headers long before its first event.
+    if (bytes === 0) response.flushHeaders();
+  });
 }
 
 function tunnel(incoming: IncomingUpgrade, answer: IncomingMessage, remote: Socket, head: Buffer): void {

@@ -3,6 +3,7 @@
 
 import type { DisgoverError, FaultCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
+import type { IdRules } from './arbiter.js';
 import type { Contact, ContactInput } from './contact.js';
 import type { Runtime } from './runtime.js';
 
@@ -157,7 +158,7 @@ export interface NodeExtensionHost extends ExtensionHost {
   readonly refusalOf:
     | ((contact: Contact, known: Contact | undefined, isListed?: boolean) => FaultCode | undefined)
     | undefined;
-  readonly versions: Versions;
+  readonly versions: Versions & IdRules;
   /** Adds a warning to the node. Each warning is logged once. */
   warn(warning: DisgoverError): void;
 }

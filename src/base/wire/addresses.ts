@@ -61,18 +61,23 @@ export function haveSameAddresses(a: EncodedContact, b: EncodedContact): boolean
   return a === b || placeOf(a) === placeOf(b);
 }
 
+const TRANSPORT = '"transport":';
+/** The field `transport` of each node's contact, as encoded. */
+const transportFields = new WeakMap<EncodedContact, string>();
+
 /**
- * A quick test of many contacts, which parses none. It is true only if a contact's `transport` is that of the node,
+ * A quick test, which does not parse the contact. It is true only if the contact's `transport` is that of the node,
  * or if it has none. If it is false, `haveSameAddresses` must decide.
  */
-export function quickTestOfPlace(node: EncodedContact): (contact: EncodedContact) => boolean {
-  const name = '"transport":';
-  const field = binaryText(utf8(name + orThrow(canonicalJson(node.contact.transport ?? null))));
-  return ({ bytes }) => {
-    const text = binaryText(bytes);
-    const at = text.indexOf(name);
-    return text.startsWith(field, at) && !text.includes(name, at + 1);
-  };
+export function isSurelyAt({ bytes }: EncodedContact, node: EncodedContact): boolean {
+  let field = transportFields.get(node);
+  if (field === undefined) {
+    field = binaryText(utf8(TRANSPORT + orThrow(canonicalJson(node.contact.transport ?? null))));
+    transportFields.set(node, field);
+  }
+  const text = binaryText(bytes);
+  const at = text.indexOf(TRANSPORT);
+  return text.startsWith(field, at) && !text.includes(TRANSPORT, at + 1);
 }
 
 /** A map key for all addresses of a contact. Empty if it has none. */

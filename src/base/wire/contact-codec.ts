@@ -219,9 +219,15 @@ export class EncodedContact {
   /** For long storage: moves the contact out of the slab that it shares with short-lived ones. */
   keep(): void {
     this.forgetParsed();
+    if ((this.#marks & KEPT) === 0) this.#key = keptCopyOf(this.key) as Key;
+    this.keepBytes();
+  }
+
+  /** Like `keep`, for a contact that needs no key. */
+  keepBytes(): void {
     if ((this.#marks & KEPT) > 0) return;
     this.#marks |= KEPT;
-    this.#key = keptCopyOf(this.key) as Key;
+    this.#idBytes = undefined;
     this.bytes = keptCopyOf(this.bytes);
   }
 

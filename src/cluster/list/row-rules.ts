@@ -2,7 +2,7 @@
 // All rows are replicated either way.
 
 import type { IdRules } from '../../base/contracts/arbiter.js';
-import type { NodeExtensionHost, Versions } from '../../base/contracts/extension.js';
+import type { NodeExtensionHost } from '../../base/contracts/extension.js';
 import type { Timer } from '../../base/contracts/runtime.js';
 import { type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
@@ -40,7 +40,7 @@ export class RowRules {
   }
 
   get #idRules(): IdRules {
-    return this.#parts.host().versions as Versions & IdRules;
+    return this.#parts.host().versions;
   }
 
   /** Whether only signed contacts of the id are admitted. */

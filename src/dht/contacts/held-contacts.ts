@@ -6,14 +6,17 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import type { Key } from '../../base/id/key.js';
 import { prefixOf } from '../../base/id/prefix.js';
 import { limits } from '../../base/limits.js';
+import { isSurelyAt } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { keptCopyOf } from '../../base/wire/slab.js';
 import type { Copy } from './copy.js';
-import { type HostCopy, isHostCopy } from './copy.js';
+import { type HostCopy, isHostCopy, lifetimeMsOf } from './copy.js';
 import { Tombstones } from './tombstones.js';
 
 /** A copy in little memory. An `EncodedContact` takes twice as much, and twelve times when parsed. */
-interface Held extends Pick<Copy, 'until' | 'status' | 'seenAt' | 'stamp' | 'host' | 'leaseMs'> {
+interface Held extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
+  until: number;
+  seenAt: number | undefined;
   readonly bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
   readonly isMerge: boolean | undefined;
@@ -120,6 +123,21 @@ export class HeldContacts {
     this.#count(next, 1);
     this.onChange(id);
     this.#makeRoom();
+  }
+
+  /** Renews the only copy of the id, if that is this very registration and is confirmed. Returns whether it has. */
+  renew(contact: EncodedContact, host: EncodedContact): boolean {
+    const { id, bytes, stamp, leaseMs, lifetimeSeconds } = contact;
+    const held = this.#held.get(id);
+    const now = this.#now();
+    if (held?.status !== 'confirmed' || held.next !== undefined || held.until <= now) return false;
+    const hasSameTerms = held.leaseMs === leaseMs && held.lifetimeSeconds === lifetimeSeconds;
+    if (held.host !== host.id || held.stamp !== stamp || !hasSameTerms || !equalBytes(held.bytes, bytes))
+      return false;
+    if (!isSurelyAt(contact, host)) return false;
+    held.seenAt = now;
+    held.until = now + lifetimeMsOf(contact);
+    return true;
   }
 
   delete(id: ContactId): void {

@@ -3,45 +3,57 @@
 //
 // Only the burst carries announces and withdrawals. Otherwise nodes along the way would store replicas that
 // the next announce misses.
+//
+// A node that knows nearly its whole group leaves out the first step. The burst says which nodes it takes for the
+// closest, and their answers name any that it has missed.
 
 import type { ClosestList } from '../../base/id/closest-list.js';
-import { keyOf } from '../../base/id/key.js';
+import { type Key, keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { ANY_COPY, type Target } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 import type { LookupRunner, RunOptions } from './lookup-runner.js';
-import type { QueryStep } from './run-lookup.js';
+import type { Visit } from './run-lookup.js';
 
 export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | 'timeoutMs'> {
   /** Receives the start nodes and all nodes in replies, whether they are alive or not. */
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
   /** If given, the burst begins after this time at the latest. */
   readonly approachMs?: number;
-  /** The closest nodes, if they have just answered. They need no approach, and need not name others. */
+  /** The closest nodes, if they have just answered. They need no approach. */
   readonly start?: readonly EncodedContact[] | undefined;
 }
 
-/** Yields the answers and failures of the burst. `count`: default the holders. @throws as `LookupRunner.run`. */
-export async function* converge(
+/** Passes the answers and failures of the burst to `visit`. `count`: default the holders. @throws as `LookupRunner.run`. */
+export async function converge(
   lookupRunner: LookupRunner,
   query: NodesQuery,
-  { count = lookupRunner.replicas, ...options }: ConvergeOptions = {},
-): AsyncGenerator<QueryStep, void, undefined> {
-  if (options.start !== undefined) options.onNamed?.(options.start);
-  const start = options.start ?? (await closest(lookupRunner, query.target, count, options));
-  yield* lookupRunner.steps(options.start ? { ...query, exactWillDo: true } : query, {
-    ...options,
+  options: ConvergeOptions,
+  visit: Visit,
+): Promise<void> {
+  const { count = lookupRunner.replicas, signal, timeoutMs = limits.lookupMs, onNamed } = options;
+  const { target } = query;
+  const width = Math.max(count, lookupRunner.k);
+  const known =
+    options.start ??
+    (lookupRunner.knowsGroup ? lookupRunner.nearest(keyOfTarget(target), width).items : undefined);
+  const nodes = known ?? (await approach(lookupRunner, target, width, options)).items;
+  const eligible = nodes.length > count ? nodes.filter((node) => lookupRunner.isEligible(node)) : nodes;
+  if (known !== undefined) onNamed?.(known.slice(0, count));
+  const burst = {
+    signal,
+    timeoutMs,
     count,
-    start,
     concurrency: count,
-  });
+    start: eligible.slice(0, count),
+    spare: eligible.slice(count),
+  };
+  await lookupRunner.run(query, burst, visit);
 }
 
-/** All of a few holders may be dead. The next closest nodes then take their places. */
-async function closest(lookupRunner: LookupRunner, target: Target, count: number, options: ConvergeOptions) {
-  const { items } = await approach(lookupRunner, target, Math.max(count, lookupRunner.k), options);
-  return items.length > count ? items.filter((node) => lookupRunner.isEligible(node)).slice(0, count) : items;
+function keyOfTarget(target: Target): Key {
+  return 'key' in target ? target.key : keyOf(target.id);
 }
 
 /** The `count` closest nodes, as the alpha closest know them. Late nodes are among them. @throws as `converge`. */
@@ -51,7 +63,7 @@ export async function approach(
   count: number,
   { approachMs = limits.lookupMs, onNamed = () => {}, signal }: ConvergeOptions,
 ): Promise<ClosestList<EncodedContact>> {
-  const nearest = lookupRunner.nearest('key' in target ? target.key : keyOf(target.id), count);
+  const nearest = lookupRunner.nearest(keyOfTarget(target), count);
   onNamed(nearest.items);
   const options = { signal, count: lookupRunner.alpha, timeoutMs: approachMs, skipsLate: true };
   const lookup = lookupRunner.run({ target, wanted: ANY_COPY }, options, (step) => {

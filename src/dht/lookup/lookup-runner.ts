@@ -1,10 +1,11 @@
 // Starts every lookup of a node. Limits their concurrency, chooses the start nodes and sets the deadline.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { DisgoverError } from '../../base/errors.js';
+import { DisgoverError, isContactRefused } from '../../base/errors.js';
 import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { type Key, keyOf } from '../../base/id/key.js';
+import { prefixOf } from '../../base/id/prefix.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, type AbortScope, abortable, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
@@ -49,6 +50,11 @@ export interface RunOptions {
   readonly denials?: number | undefined;
   /** The nodes to ask first. Default: the closest nodes in the routing table. */
   readonly start?: readonly EncodedContact[];
+  /**
+   * Set if `start` should be the closest nodes, so that answers need to name only others. After a failure, the spare
+   * nodes become candidates, and answers name all nodes again.
+   */
+  readonly spare?: readonly EncodedContact[];
   /** Whether to ask nodes with other transports to search for the target after the lookup. Default false. */
   readonly onBehalf?: boolean;
   /** With `onBehalf`: whether to ask them even if `visit` has ended the lookup. Called at its end. */
@@ -80,7 +86,11 @@ export interface LookupRunnerParts {
   };
   /** The round-trip estimate over all peers. */
   readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
-  readonly routing: Pick<Routing, 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'lookedUp'>;
+  readonly routing: Pick<
+    Routing,
+    'size' | 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'lookedUp'
+  >;
+  readonly handOver?: { readonly share: { readonly isSettled: boolean } };
   readonly dispatcher?: Pick<ClientEvents, 'onFailed'>;
   /** `toldBy` is the node that returned the contact. It is absent for a start node. */
   findNode(
@@ -95,6 +105,8 @@ export interface LookupRunnerParts {
 
 /** A new session needs one round trip to connect, and one more if the handshake must end first. */
 const DIAL_ROUND_TRIPS = 2;
+/** The size of the group is an estimate, which is usually within a quarter of the truth. */
+const KNOWN_SHARE = 0.8;
 
 export class LookupRunner {
   readonly k: number;
@@ -126,6 +138,18 @@ export class LookupRunner {
 
   get size(): number {
     return this.#running.size;
+  }
+
+  /** Whether the routing table has nearly all nodes of the group, and so the closest of any key. */
+  get knowsGroup(): boolean {
+    const { routing, self, handOver } = this.#parts;
+    const isSettled = self.contact.addresses.length > 0 && handOver?.share.isSettled === true;
+    return (
+      isSettled &&
+      !this.#kinds &&
+      routing.networkSize > 0 &&
+      routing.size >= KNOWN_SHARE * routing.networkSize
+    );
   }
 
   /** Creates a list for the start nodes of a lookup, and fills it from the routing table. */
@@ -201,18 +225,29 @@ export class LookupRunner {
     lookup: Lookup | DisjointLookup,
     query: NodesQuery,
     target: Key,
-    { onBehalf, asksBridges, check }: RunOptions,
+    { onBehalf, asksBridges, check, start, spare }: RunOptions,
     stop: AbortScope,
     visit: Visit,
   ): Promise<LookupEnd | undefined> {
     const checked = (answer: Promise<Nodes>, from: EncodedContact) =>
       check === undefined ? answer : answer.then((nodes) => check(nodes, from)?.then(() => nodes) ?? nodes);
+    // Each transport has its own closest nodes.
+    let asked = spare && !this.#kinds ? { ...query, known: start?.map(({ key }) => prefixOf(key)) } : query;
     const findNode: DriverParts['findNode'] = ({ contact, toldBy, exactWillDo }, signal) => {
-      const request = exactWillDo ? { ...query, exactWillDo } : query;
+      const request = exactWillDo ? { ...asked, exactWillDo } : asked;
       return checked(this.#parts.findNode(contact, request, { signal }, toldBy?.contact), contact);
     };
     const lateMs = (peer: LookupPeer) => this.#lateMs(peer, peer.isLikely && check !== undefined);
     const deps = { ...this.#driver, findNode, lateMs };
+    if (spare !== undefined)
+      return runLookup(lookup, deps, stop, (step) => {
+        // A holder that refuses a contact is still its holder. The next node would accept what it must not.
+        if (step.type === 'failed' && !isContactRefused(step.error)) {
+          asked = query;
+          lookup.hear([...spare, ...this.#parts.peers.start(target, this.k)]);
+        }
+        return visit(step);
+      });
     if (!onBehalf) return runLookup(lookup, deps, stop, visit);
     const { self, bridges } = this.#parts;
     const others = new OnBehalf(target, {

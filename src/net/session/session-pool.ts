@@ -247,6 +247,10 @@ export class SessionPool {
     evicted.close('TOO_MANY_SESSIONS', `more than ${limits.sessions}`);
   }
 
+  get #idleMs(): number {
+    return this.#host.idleMs ?? limits.idleMs;
+  }
+
   /** Sets one alarm for the time when the least recently used session becomes idle. */
   #watchIdle(): void {
     if (this.#idleAlarm !== undefined || this.#isClosed) return;
@@ -254,7 +258,7 @@ export class SessionPool {
     let oldest = now;
     for (const { lastUsedAt } of this.#sessions) if (lastUsedAt < oldest) oldest = lastUsedAt;
     // An idle session with requests in flight is checked again later.
-    const at = Math.max(oldest + limits.idleMs, now + IDLE_CHECK_MS);
+    const at = Math.max(oldest + this.#idleMs, now + IDLE_CHECK_MS);
     this.#idleAlarm = this.#host.alarms.at(at, () => {
       this.#idleAlarm = undefined;
       this.#closeIdle();
@@ -266,9 +270,9 @@ export class SessionPool {
     const now = this.#host.now();
     for (const session of this.#sessions) {
       const unusedMs = now - session.lastUsedAt;
-      if (unusedMs < limits.idleMs) continue;
+      if (unusedMs < this.#idleMs) continue;
       // Relayed requests must not keep a silent session open for ever.
-      if (session.pending.size === 0 || unusedMs >= 2 * limits.idleMs)
+      if (session.pending.size === 0 || unusedMs >= 2 * this.#idleMs)
         session.close('IDLE', `unused for ${unusedMs} ms`);
     }
   }

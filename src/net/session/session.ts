@@ -55,6 +55,8 @@ export interface SessionHost {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly handshake: HandshakeContext;
+  /** How long an unused session stays open. Default limits.idleMs. */
+  readonly idleMs?: number;
   /** Default: every peer that completes the handshake is admitted. */
   readonly admit?: Admit | undefined;
   /** Whether to accept one more link from this address. Default: always. */

@@ -4,7 +4,7 @@ import {
   addressKey,
   haveSameAddresses,
   isRelayedOnly,
-  quickTestOfPlace,
+  isSurelyAt,
   relaysOf,
 } from '../../../src/base/wire/addresses.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
@@ -77,9 +77,9 @@ describe('haveSameAddresses', () => {
   });
 });
 
-describe('quickTestOfPlace', () => {
+describe('isSurelyAt', () => {
   const node = hostedAt('here');
-  const isThere = quickTestOfPlace(node);
+  const isThere = (contact: EncodedContact) => isSurelyAt(contact, node);
 
   it("accepts a contact with the node's transport, and no other", () => {
     expect([hostedAt('here', { data: 1 }), hostedAt('there')].map(isThere)).to.deep.equal([true, false]);

@@ -23,11 +23,11 @@ describe('converge', () => {
       },
     });
     await world.runtime.run(async () => {
-      const steps = converge(world.lookupRunner, {
-        target: { key: target },
-        announced: [encodedOf('thing')],
+      const query = { target: { key: target }, announced: [encodedOf('thing')] };
+      await converge(world.lookupRunner, query, {}, ({ type }) => {
+        expect(type).to.equal('answered');
+        return false;
       });
-      for await (const { type } of steps) expect(type).to.equal('answered');
     });
     expect(told).to.have.members(['at-1', 'at-8', 'at-9']);
   });

@@ -125,23 +125,25 @@ async function sendToHolders(
   const acks = new AckCounter(keyOf(query.target.id), lookupRunner.replicas, isOwn);
   const gone = new Set<ContactId>(); // bounded by the requests of a lookup
   const onNamed = (nodes: readonly EncodedContact[]) => acks.add(nodes);
-  try {
-    for await (const step of converge(lookupRunner, query, { ...options, onNamed })) {
-      const { contact } = step.peer;
-      if (step.type === 'answered') {
-        onNodes?.(step.nodes, contact);
-        acks.add([contact, ...step.nodes.contacts]);
-        // A closing holder passes the contact on, unless it arrives in its very last moment.
-        if (step.nodes.unsure === 'closing' && query.announced !== undefined) continue;
-      } else {
-        const { error } = step;
-        if (error instanceof RequestRefused) onRefused?.(contact, error);
-        else if (wasNotDialled(error)) acks.exclude(contact);
-        else if (isRefused(error)) gone.add(contact.id);
-        if (!isContactRefused(error)) continue;
-      }
-      acks.ack(contact);
+  const visit = (step: QueryStep) => {
+    const { contact } = step.peer;
+    if (step.type === 'answered') {
+      onNodes?.(step.nodes, contact);
+      acks.add([contact, ...step.nodes.contacts]);
+      // A closing holder passes the contact on, unless it arrives in its very last moment.
+      if (step.nodes.unsure === 'closing' && query.announced !== undefined) return false;
+    } else {
+      const { error } = step;
+      if (error instanceof RequestRefused) onRefused?.(contact, error);
+      else if (wasNotDialled(error)) acks.exclude(contact);
+      else if (isRefused(error)) gone.add(contact.id);
+      if (!isContactRefused(error)) return false;
     }
+    acks.ack(contact);
+    return false;
+  };
+  try {
+    await converge(lookupRunner, query, { ...options, onNamed }, visit);
   } catch (error) {
     // The lookup fails if some nodes are late or all refuse the contact. Here a refusal counts as an ack.
     const isIncomplete = /^ERR_(NO_NODES|LOOKUP_TIMEOUT)$/.test((error as DisgoverError).code);
