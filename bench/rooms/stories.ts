@@ -24,6 +24,7 @@ export function deploy(parameters: Parameters): Promise<Figure[]> {
     const [{ posts, gapsMs }, figures] = await site.play(parameters, async () => {
       for (let i = 0; i < FIRST_HOSTS; i++) {
         await site.add(1);
+        await sleep(PAUSE_MS);
         await site.remove(1);
         await sleep(PAUSE_MS);
       }
