@@ -9,6 +9,7 @@
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { Timer } from '../base/contracts/runtime.js';
+import { AbortScope, onAbort } from '../base/runtime/abort.js';
 import type { ClaimResult } from '../dht/claim/ownerships.js';
 import type { Disgover } from '../node/disgover.js';
 import { Calls, type Connection } from './calls.js';
@@ -43,6 +44,8 @@ export class Activations<Actor> {
   readonly #running = new Map<string, Running<Actor>>();
   readonly #changes = new Map<string, Change>();
   readonly #draining = new AbortController();
+  /** Aborts when a drain has lasted for `graceMs`. Actors that are still starting then lose their names. */
+  readonly #overdue = new AbortScope();
 
   constructor(parts: ActivationsParts<Actor>) {
     this.#parts = parts;
@@ -87,7 +90,10 @@ export class Activations<Actor> {
   async drain(): Promise<void> {
     this.#draining.abort();
     for (const [name, running] of this.#running) this.#stop(name, running, 'drain');
+    const { node, settings } = this.#parts;
+    const grace = node.runtime.setTimer(settings.graceMs, () => this.#overdue.abort(undefined));
     await Promise.allSettled(this.#changes.values());
+    grace.cancel();
   }
 
   #change(name: string, work: Change): Change {
@@ -120,12 +126,15 @@ export class Activations<Actor> {
   }
 
   async #activate(name: string, { lost, release }: ClaimResult): Promise<Actor> {
+    const forget = onAbort(this.#overdue, release);
     try {
       return await this.#parts.hooks.activate(name, { signal: lost });
     } catch (cause) {
       this.#parts.reports.fail(name, 'activate', cause);
       await release();
       throw new ActivationFailed('the actor has failed to start', { cause });
+    } finally {
+      forget();
     }
   }
 

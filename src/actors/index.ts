@@ -57,7 +57,11 @@ export function actors<Actor, Data extends object = object>(
         });
       if (contact !== undefined) return { isMine: false, contact } as Elsewhere<Data>;
     }
-    return activations.call(name, {}, work);
+    return new Promise<Result>((resolve, reject) => {
+      const destroy = () =>
+        reject(new DisgoverError('CLAIM_LOST', `the actor ${quote(name)} has stopped during the call`));
+      activations.call(name, { destroy }, work).then(resolve, reject);
+    });
   }
 
   async function drain(): Promise<void> {

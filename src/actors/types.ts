@@ -107,7 +107,10 @@ export interface Actors<Actor, Data extends object = object> {
     name: string,
     options?: CallOptions,
   ): Promise<{ readonly isMine: true; readonly actor: Actor } | Elsewhere<Data>>;
-  /** Like `locate`, but calls `handle` with a local actor, which stays active until that has ended. */
+  /**
+   * Like `locate`, but calls `handle` with a local actor, which stays active until that has ended.
+   * @throws DisgoverError `ERR_CLAIM_LOST` if the name is lost first, or `graceMs` is over; as `locate` and `handle`.
+   */
   call<Result>(
     name: string,
     handle: (actor: Actor) => Result | PromiseLike<Result>,

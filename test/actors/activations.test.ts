@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { expect } from 'chai';
 import { type ActorsOptions, actors } from '../../src/actors/index.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
@@ -121,10 +122,14 @@ describe('an actor', () => {
     withHosts(async ([one, two], log, nodes) => {
       await one.locate('a');
       await two.locate('a');
-      void one.call('a', () => new Promise(() => {}));
+      const call = expectCode(
+        one.call('a', () => new Promise(() => {})),
+        'ERR_CLAIM_LOST',
+      );
       nodes.cutOff('node-1');
       await two.locate('a');
       expect(log).to.deep.equal(['node-1 starts a', 'node-1 has stopped a: lost', 'node-2 starts a']);
+      await call;
     }),
   );
 
@@ -162,8 +167,26 @@ describe('a host that drains', () => {
     'waits for a call for at most `graceMs`',
     withHosts(async ([one], _log, nodes) => {
       await one.locate('a');
-      void one.call('a', () => new Promise(() => {}));
+      const call = expectCode(
+        one.call('a', () => new Promise(() => {})),
+        'ERR_CLAIM_LOST',
+      );
       expect(await nodes.msOf(one.drain())).to.be.within(11_000, 11_500);
+      await call;
+    }),
+  );
+
+  it(
+    'aborts the signal of an actor that is still starting after `graceMs`',
+    withHosts(async (_hosts, log, nodes) => {
+      const slow = hostAt(nodes, 'node-4', log, {
+        activate: (_name, { signal }) => once(signal, 'abort').then(() => 'late'),
+      });
+      const owner = ownerAt(slow);
+      await nodes.runtime.sleep(1_000);
+      expect(await nodes.msOf(slow.drain())).to.be.within(10_000, 10_500);
+      expect(log).to.deep.equal(['node-4 has stopped a: lost']);
+      expect(await owner).to.be.oneOf(nodes.range(1, 4));
     }),
   );
 

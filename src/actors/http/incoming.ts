@@ -11,7 +11,6 @@ export interface Incoming extends Connection {
   readonly response: ServerResponse;
   /** Resolves when the response has ended, or the connection has closed. */
   readonly closed: Promise<unknown>;
-  destroy(): void;
 }
 
 /** How long a client gets to close its side of a socket. What it has sent until then still reaches the actor. */
