@@ -40,6 +40,7 @@ export function receiveParts(own: EncodedContact, given: Answering = {}): Parts 
       isUnreached: no,
       isDeferred: no,
     },
+    pool: { msSinceFrameOf: nothing },
     peers: { ready: nothing },
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, isBeyond },

@@ -42,11 +42,13 @@ export function messageOf(vector: MessageVector): Message {
     claims,
     handedOver,
     word,
+    suspect,
     ...rest
   } = vector;
   return {
     ...rest,
     ...(contact !== undefined && { contact: EncodedContact.from(contact) }),
+    ...(suspect !== undefined && { suspect: EncodedContact.from(suspect) }),
     ...(announced !== undefined && { announced: announcedOf(announced, lifetimes, stamps, leases) }),
     ...(withdrawn !== undefined && { withdrawn: listOf(withdrawn) }),
     ...(contacts !== undefined && { contacts: listOf(contacts) }),

@@ -202,6 +202,8 @@ def frame(message, ending=NONE):
             tagged.append((2, host(message['question']) + u8(message['question']['isOutranked'])))
         if 'poll' in message:
             tagged.append((3, u32(message['poll']['lease']) + u32(message['poll']['number']) + id_list(message['poll']['ended'])))
+        if 'suspect' in message:
+            tagged.append((4, contacts16([message['suspect']])[2:]))
         if tagged:
             ending = parts(*tagged)
         return u8(0x10) + request_id + short(id_bytes(message['id'])) + ending
@@ -250,6 +252,8 @@ def frame(message, ending=NONE):
             ending = parts((2, word(message['word'])))
         if 'news' in message:
             ending = parts((3, u8(message['news']['isLeased']) + id_list(message['news']['changed'])))
+        if 'heardMs' in message:
+            ending = parts((4, u32(message['heardMs'])))
         return u8(0x90) + request_id + present + ending
     if kind == 'nodes':
         exact = u8(0)
@@ -674,6 +678,8 @@ def frames():
         ('NODES of a new node', {**NODES, 'isNew': True}),
         ('NODES with a lease', {**NODES, 'lease': 2**32 - 1}),
         ('PING that polls, and ends two watches', {**PING, 'poll': {'lease': 7, 'number': 8, 'ended': ['Zg==', 'Zm9v']}}),
+        ('PING about a suspect', {**PING, 'suspect': {'id': 'Zm9v', 'transport': {'host': '127.0.0.1', 'port': 6742, 'type': 'tcp'}}}),
+        ('PONG of a node that has heard from the suspect', {'type': 'pong', 'requestId': 1, 'heardMs': 1250}),
         ('PONG with a notice', {'type': 'pong', 'requestId': 1, 'news': {'isLeased': True, 'changed': ['Zm9v']}}),
         ('PONG for an unknown lease', {'type': 'pong', 'requestId': 1, 'news': {'isLeased': False, 'changed': []}}),
         ('FIND-NODE of a joining node that asks for its share', {**FIND, 'target': {'key': KEY}, 'isJoining': True, 'share': SHARE}),

@@ -16,7 +16,7 @@ export interface Timing {
   /** When the find has started. */
   readonly askedAt: number;
   readonly deadAfterMs: number;
-  /** The latest stamp that a voter has named, or 0, and when the claim first met it. */
+  /** The latest stamp that a voter or a find has named, or 0, and when the claim first met it. */
   readonly met: { readonly stamp: number; readonly at: number };
 }
 

@@ -10,6 +10,9 @@
 // Silence proves nothing while this node is on the smaller side of a partition: the host may be renewing its leases on
 // the other side. So silence counts only from the time since which this node has reached most nodes. And since a dial
 // that began during a partition may fail after it, one probe with a dial of its own must fail before the first take-over.
+//
+// If only some links are broken, both the host and this node reach most nodes. So while a lease runs, this node also asks
+// the nodes at which the host would renew it. The silence starts anew if one of them has heard from the host during it.
 
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -17,11 +20,12 @@ import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { addressesOf } from '../../base/wire/addresses.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { HostChecksParts } from '../confirm/host-checks.js';
 import { askAbout } from '../confirm/questions.js';
-import { type HostCopy, hostKeyOf } from '../contacts/copy.js';
+import { type HostCopy, hasOwnAddress, hostKeyOf } from '../contacts/copy.js';
 import type { Liveness } from '../liveness/liveness.js';
 import type { Quorum } from '../liveness/quorum.js';
 import type { NodeParts } from '../parts.js';
@@ -36,6 +40,8 @@ export type SilentHostsParts = HostChecksParts &
 interface SilentHost {
   /** The start of its silence. */
   since: number;
+  /** The longest lease of its copies that claims have met. */
+  leaseMs: number;
   /** When a claim last needed the record. */
   usedAt: number;
   /** False if this node may not or cannot dial the host. The finds of the claims are then its only probes. */
@@ -78,8 +84,9 @@ export class SilentHosts {
   met(copy: HostCopy): number {
     const key = keyOf(copy);
     const known = this.#hosts.get(key);
-    const host = known ?? { since: this.#now, usedAt: 0, canProbe: true, waiting: new Set() };
+    const host = known ?? { since: this.#now, leaseMs: 0, usedAt: 0, canProbe: true, waiting: new Set() };
     host.usedAt = this.#now;
+    host.leaseMs = Math.max(host.leaseMs, copy.leaseMs ?? 0);
     this.#hosts.set(key, host);
     if (known !== undefined) return host.since;
     void this.#probeAll(key, host, copy);
@@ -140,6 +147,7 @@ export class SilentHosts {
   /** Starts the host's silence anew whenever this node misses most nodes, and when it reaches them again. */
   async #followMajority(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
     for (let hadMost = true; this.#hosts.get(key) === host; ) {
+      if (this.#now < host.since + host.leaseMs) this.#askWitnesses(host, copy);
       const hasMost = await this.#reachesMost(copy);
       if (!hasMost || !hadMost) {
         host.since = this.#now;
@@ -148,6 +156,19 @@ export class SilentHosts {
       hadMost = hasMost;
       await this.#parts.alarms.sleep(hasMost ? MAJORITY_MS : times.probeMs);
     }
+  }
+
+  #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy): void {
+    const { routing, options, client } = this.#parts;
+    // A host that only dials needs a relay for its lease, and the probes ask those.
+    if (id === undefined || !hasOwnAddress(contact)) return;
+    const suspect = EncodedContact.from({ id, transport: addressesOf(contact) });
+    const askedAt = this.#now;
+    const onAnswer = (heardMs = Number.POSITIVE_INFINITY) => {
+      if (askedAt - heardMs > host.since) host.since = askedAt;
+    };
+    for (const witness of routing.closest(suspect.key, options.k))
+      if (witness.id !== id) client.askWitness(witness, suspect).then(onAnswer, () => {});
   }
 
   #reachesMost(copy: HostCopy, unheard: readonly EncodedContact[] = []): Promise<boolean> {

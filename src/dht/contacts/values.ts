@@ -55,7 +55,9 @@ export class Values {
     if (all === undefined || silent.length === 0) return all;
     // Of a signed id, only the owner's latest version counts.
     const isOwned = this.#parts.admission?.hasOwner(all.contact.id) === true;
-    if (living.length === 0 || (isOwned && silent.includes(all))) return { ...all, silent: 'host' };
+    const isLatestSilent =
+      isOwned && !living.some(({ contact }) => contact.equals(all.contact)) && silent.includes(all);
+    if (living.length === 0 || isLatestSilent) return { ...all, silent: 'host' };
     if (alive || !this.#parts.arbitration.isPart(all.contact)) return this.of(living);
     // A silent host's part counts until its lease ends. Its age says nothing about the others.
     return { ...all, ...weakestOf(living), silent: 'parts' };

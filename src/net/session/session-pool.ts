@@ -99,6 +99,15 @@ export class SessionPool {
     return undefined;
   }
 
+  /** The time since the node's process has last sent a frame, if it has an open session. */
+  msSinceFrameOf(node: EncodedContact): number | undefined {
+    const sessions = [...this.open()].filter(
+      (session) => session.peer?.id === node.id && isSameProcess(session, node),
+    );
+    if (sessions.length === 0) return undefined;
+    return Math.floor(this.now() - Math.max(...sessions.map(({ lastUsedAt }) => lastUsedAt)));
+  }
+
   /** Like `get`, but only sessions that we dialled at an address of the contact. */
   getAt({ id, addresses }: EncodedContact): Session | undefined {
     return this.#dialledAt(addresses, id, true);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, areLost, namesOf } from '../../support/owner-nodes.js';
+import { amongOwners, areLost, areMine, namesOf } from '../../support/owner-nodes.js';
 
 describe('an owner that is cut off', () => {
   for (const leaseMs of [2_000, 5_000, 13_000])
@@ -86,6 +86,21 @@ describe('a lease', () => {
         expect(await nodes.msOf(nodes.claim('node-10'))).to.be.within(20_000, 22_000);
       },
       { count: 3 },
+    ));
+
+  it('counts at holders that have joined during a long pause of the owner', () =>
+    amongOwners(
+      async (nodes) => {
+        const owned = await nodes.claimAll('node-1', namesOf(20), { leaseMs: 120_000 });
+        nodes.runtime.setTimer(55_000, nodes.network.startProcess('node-1').pause());
+        await Promise.all(nodes.range(7, 20).map((host) => nodes.start(host)));
+        await nodes.runtime.sleep(37_000);
+        expect([areMine(await nodes.claimAll('node-8', namesOf(20))), areLost(owned)]).to.deep.equal([
+          [false],
+          [false],
+        ]);
+      },
+      { count: 7 },
     ));
 
   it('is at least 2 s, and at most a third of `ttlMs`', () =>

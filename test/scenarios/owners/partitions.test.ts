@@ -1,5 +1,7 @@
 import { expect } from 'chai';
+import { signed } from '../../../arbiters/signed.js';
 import { joinCluster } from '../../../src/cluster/index.js';
+import { Identity } from '../../../src/index.js';
 import { amongOwners, areLost, areMine, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
 
 const names = namesOf(10);
@@ -47,6 +49,36 @@ describe('an owner with a lease on the larger side of a partition', () => {
       ));
 });
 
+describe('an owner with a lease that reaches most nodes', () => {
+  it('keeps its names, although its links to the claimant and to their holders are broken', () =>
+    amongOwners(
+      async (nodes) => {
+        const many = namesOf(100);
+        const owned = await nodes.claimAll('node-0', many, { leaseMs: 5_000 });
+        nodes.runtime.setTimer(25_000, nodes.network.partition(['node-0'], nodes.range(1, 4)));
+        await nodes.runtime.sleep(1_000);
+        const rivals = await nodes.claimAll('node-1', many, { timeoutMs: 60_000 });
+        expect([areMine(rivals), areLost(owned)]).to.deep.equal([[false], [false]]);
+      },
+      { count: 7 },
+    ));
+});
+
+describe('a signed owner', () => {
+  it('keeps its names if only the claimant, which is a holder, does not reach it', () =>
+    amongOwners(
+      async (nodes) => {
+        const identity = new Identity(new Uint8Array(32).fill(7));
+        for (const host of ['a', 'b', 'c'])
+          await nodes.start(host, host === 'a' ? [] : ['a'], signed({ identity }));
+        await nodes.claimAll('a', names);
+        nodes.network.partition(['a'], ['b']);
+        expect(await winsOf(nodes, 'b', 20_000)).to.equal(0);
+      },
+      { count: 0 },
+    ));
+});
+
 describe('a claimant that has been on the smaller side of a partition', () => {
   it('does not take the names that the other side has won with a single holder', () =>
     amongOwners(
@@ -90,6 +122,18 @@ describe('a member that its cluster has declared dead', () => {
         expect([await winsOf(nodes, 'node-2', 15_000), areLost(owned)]).to.deep.equal([0, [false]]);
       },
       { count: 5 },
+    ));
+
+  it('loses its names after one lease, if it was killed just before the claims', () =>
+    amongOwners(
+      async (nodes) => {
+        await joinAll(nodes);
+        await nodes.claimAll('node-1', names, { leaseMs: 5_000 });
+        await nodes.runtime.sleep(2_000);
+        nodes.kill('node-1');
+        expect(await nodes.msOf(nodes.claimAll('node-2', names))).to.be.within(5_000, 7_000);
+      },
+      { count: 7 },
     ));
 
   it('blocks no claim if it was killed, even with most other members', () =>

@@ -23,19 +23,21 @@ export interface PingParts {
       ping(id: ContactId, asker: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined;
     };
   };
+  readonly pool: { msSinceFrameOf(node: EncodedContact): number | undefined };
   readonly handOver: { isAnnounced(claim: Claim): boolean };
   readonly watchers: { poll(poll: Poll, watcher: Session): Promise<News> };
 }
 
 export function answerPing(
-  { requestId, id, claims, question, poll }: Ping,
+  { requestId, id, claims, question, poll, suspect }: Ping,
   asker: Session,
-  { self, registrar, relayService, handOver, watchers }: PingParts,
+  { self, registrar, relayService, handOver, watchers, pool }: PingParts,
 ): Pong | Refusal | Promise<Pong> {
   if (claims !== undefined)
     return { type: 'pong', requestId, confirmed: claims.map((claim) => handOver.isAnnounced(claim)) };
   if (poll !== undefined)
     return watchers.poll(poll, asker).then((news) => ({ type: 'pong', requestId, news }));
+  if (suspect !== undefined) return { type: 'pong', requestId, heardMs: pool.msSinceFrameOf(suspect) };
   const node = self.contact;
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
   const pong = (answer?: HostAnswer): Pong => ({ type: 'pong', requestId, ...answer });
