@@ -29,6 +29,7 @@ describe('disgover claim', () => {
     await owner.line(/started/);
     const [standby, impatient] = [start('echo second'), start('echo third')];
     await Promise.all([standby.errorLine(/^waiting/), impatient.errorLine(/^waiting/)]);
+    standby.signal('SIGUSR2');
     impatient.signal('SIGTERM');
     expect(await impatient.ended).to.include({ code: 143, stdout: '' });
     for (let i = 0; i < 2; i++) {

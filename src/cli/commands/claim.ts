@@ -39,6 +39,8 @@ Run the same line on several machines. One runs the command, and the others wait
 Signals go to the command and its children. When they have exited, the name is
 released, and disgover exits with the command's exit code. If the name is lost,
 disgover kills them, and exits with 77. If disgover is killed, they are, too.
+
+Processes with the same key count as one owner, so never share a --key-file.
 `;
 
 export function define(command: Command, context: Context): void {
@@ -70,6 +72,8 @@ export function define(command: Command, context: Context): void {
         data: data === undefined ? { hostname: hostname(), pid: process.pid } : await readJson(data),
       };
       await checkProgram(program);
+      // These ask a command to reload or to rotate its logs, so they must not end a standby, or start its debugger.
+      for (const name of ['SIGUSR1', 'SIGUSR2']) process.on(name, () => {});
       const terms = { wait, leaseMs, ttlMs: Math.max(CLAIM_TTL_MS, LEASES_IN_TTL * leaseMs) };
       await askOnlyNetwork('claim', flags, context, async (node, call) => {
         const claim = await claimAt(node, given, { ...terms, ...call }, flags, context);
