@@ -57,6 +57,7 @@ export class Leases {
   /** When the last round has started. */
   #askedAt = Number.NEGATIVE_INFINITY;
   #alarm: Alarm | undefined;
+  #reviewAt = Number.POSITIVE_INFINITY;
 
   constructor(parts: LeasesParts, endClaims: EndClaims) {
     this.#parts = parts;
@@ -101,7 +102,13 @@ export class Leases {
       if (dueAt <= now) this.#ask(now, isRepeat);
       nextAt = Math.min(nextAt, from + lastsMs, dueAt <= now ? now + repeatMs : dueAt);
     }
+    this.#reviewAt = nextAt;
     if (this.#groups.size > 0) this.#alarm = this.#parts.alarms.at(nextAt, () => this.review());
+  }
+
+  /** Does the work of an alarm that is late. */
+  reviewIfDue(): void {
+    if (this.#parts.options.runtime.now() > this.#reviewAt) this.review();
   }
 
   /** This node counts as one of its k closest, if others can dial it. */
