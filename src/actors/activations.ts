@@ -2,7 +2,8 @@
 //
 // A name is in one of three states here: absent, running, or changing. A change is a start (claim, then `activate`) or
 // a stop (finish the calls, `deactivate`, then release). Calls reach only a running actor, and otherwise wait for the
-// change and look again.
+// change and look again. But the calls that a stop waits for may call their actor once more, and would then wait for
+// themselves. So until they have ended, the actor still takes calls from its own process.
 //
 // Invariant: a name has one change at a time, and its claim lasts from before `activate` until after `deactivate`. So
 // two activations of a name overlap only if a claim is lost, and never in one process.
@@ -24,7 +25,7 @@ export interface ActivationsParts<Actor> {
   readonly reports: Reports;
 }
 
-interface Running<Actor> extends Pick<ClaimResult, 'lost' | 'release'> {
+interface Running<Actor> extends Pick<ClaimResult, 'lost' | 'release' | 'stillOwns'> {
   readonly actor: Actor;
   readonly calls: Calls;
   /** When its last call has ended. */
@@ -43,6 +44,8 @@ export class Activations<Actor> {
   // Together bounded by `maxActors`.
   readonly #running = new Map<string, Running<Actor>>();
   readonly #changes = new Map<string, Change>();
+  /** The stops that wait for the calls that ran when they began. */
+  readonly #finishing = new Map<string, Running<Actor>>();
   readonly #draining = new AbortController();
   /** Aborts when a drain has lasted for `graceMs`. Actors that are still starting then lose their names. */
   readonly #overdue = new AbortScope();
@@ -60,20 +63,27 @@ export class Activations<Actor> {
   }
 
   isRunning(name: string): boolean {
+    const running = this.#running.get(name);
+    // After a pause of this process, calls can arrive before the timer of the lease fires.
+    if (running?.stillOwns() === false) this.#stop(name, running, 'lost');
     return this.#running.has(name);
+  }
+
+  takesLocalCalls(name: string): boolean {
+    return this.isRunning(name) || this.#finishing.get(name)?.stillOwns() === true;
   }
 
   changeOf(name: string): Change | undefined {
     return this.#changes.get(name);
   }
 
-  /** Calls a running actor, which is not idle until `work` has settled. */
+  /** Calls an actor that takes the call. It is not idle until `work` has settled. */
   async call<Result>(
     name: string,
     connection: Connection,
     work: (actor: Actor) => Promise<Result>,
   ): Promise<Result> {
-    const running = this.#running.get(name) as Running<Actor>;
+    const running = (this.#running.get(name) ?? this.#finishing.get(name)) as Running<Actor>;
     try {
       return await running.calls.track(connection, work(running.actor));
     } finally {
@@ -113,11 +123,11 @@ export class Activations<Actor> {
         if (!signal.aborted) throw error;
       });
     if (!claim?.isMine) return claim?.contact;
-    const { lost, release } = claim;
+    const { lost, release, stillOwns } = claim;
     if (lost.aborted) return undefined;
     const actor = await this.#activate(name, claim);
     reports.emit('activated', { name });
-    const running = { actor, lost, release, calls: new Calls(), usedAt: node.runtime.now() };
+    const running = { actor, lost, release, stillOwns, calls: new Calls(), usedAt: node.runtime.now() };
     if (lost.aborted || signal.aborted) return this.#deactivateAndRelease(name, running, 'drain');
     this.#running.set(name, running);
     lost.addEventListener('abort', () => this.#stop(name, running, 'lost'));
@@ -159,11 +169,13 @@ export class Activations<Actor> {
 
   async #deactivateAndRelease(name: string, running: Running<Actor>, why: StopReason): Promise<undefined> {
     const { node, settings, hooks, reports } = this.#parts;
-    const { actor, calls, lost, release } = running;
+    const { actor, calls, lost, release, stillOwns } = running;
+    if (calls.size > 0) this.#finishing.set(name, running);
     // The stop may come from within a call, which counts only when its first step has returned.
     await undefined;
     await calls.finish(node.runtime, settings.graceMs, lost);
-    const reason = lost.aborted ? 'lost' : why;
+    if (this.#finishing.delete(name)) await calls.finish(node.runtime, settings.graceMs, lost);
+    const reason = stillOwns() ? why : 'lost';
     try {
       await hooks.deactivate?.(actor, { name, reason });
     } catch (error) {

@@ -6,7 +6,7 @@ import { LazyMap } from '../base/runtime/lazy-map.js';
 
 /** The connection of a call. */
 export interface Connection {
-  /** Asks it to close. Only a socket needs that, since a request ends by itself. */
+  /** Asks it to close, if it would not end by itself. */
   end?(): void;
   destroy(): void;
 }
@@ -37,7 +37,7 @@ export class Calls {
     for (const connection of connections) connection.end?.();
     await withTimeout({ timers: runtime, ms: graceMs, signal }, (late) => abortable(ended, late)).catch(
       () => {
-        for (const connection of connections) if (this.#running.has(connection)) connection.destroy();
+        for (const connection of connections) if (this.#running.delete(connection)) connection.destroy();
       },
     );
   }

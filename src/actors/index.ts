@@ -49,7 +49,7 @@ export function actors<Actor, Data extends object = object>(
     const { signal } = checkCall('actors', call);
     const since = node.runtime.now();
     signal?.throwIfAborted();
-    while (!activations.isRunning(name)) {
+    while (!activations.takesLocalCalls(name)) {
       const contact = await locator
         .wait(name, since, () => locator.step(name), signal)
         .catch((error) => {

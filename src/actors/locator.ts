@@ -22,7 +22,7 @@ export interface LocatorParts {
 
 const REMEMBERED_OWNERS = 20_000;
 /** A claim costs several times as much as a hint. But only a claim starts the wait for a dead owner. */
-const HINT_MS = 500;
+const HINT_MS = 250;
 
 export class Locator {
   /** The number of calls that wait. */

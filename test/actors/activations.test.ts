@@ -52,6 +52,32 @@ describe('an actor', () => {
   );
 
   it(
+    'can be called from within a call that its stop waits for',
+    withHosts(async ([one], log, { runtime }) => {
+      await one.locate('a');
+      const outer = one.call('a', async () => {
+        await runtime.sleep(100);
+        return one.call('a', () => runtime.sleep(100).then(() => log.push('inner')));
+      });
+      await Promise.all([one.drain(), outer]);
+      expect(log).to.deep.equal(['node-1 starts a', 'inner', 'node-1 has stopped a: drain']);
+    }),
+  );
+
+  it(
+    'takes no call when its host resumes from a pause that was longer than the lease',
+    withHosts(async ([one, two], _log, { network, runtime }) => {
+      await one.locate('a');
+      const resume = network.startProcess('node-1').pause();
+      await runtime.sleep(1_000);
+      expect(await ownerAt(two)).to.equal('node-2');
+      const owner = ownerAt(one);
+      resume();
+      expect(await owner).to.equal('node-2');
+    }),
+  );
+
+  it(
     'is one for all Unicode forms of its name',
     withHosts(async ([one], log) => {
       await Promise.all(['NFC', 'NFD'].map((form) => one.locate('café'.normalize(form))));

@@ -4,7 +4,7 @@
 // host or a local actor gets the whole request. A body that has already arrived in full is sent as a copy. Any other
 // waits until the host has answered with the status 102.
 
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { ClientRequest, IncomingMessage, OutgoingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -34,8 +34,8 @@ export function forward(incoming: Incoming, { name, owner, host, purpose }: Targ
   const outgoing = send(incoming, host, purpose);
   return new Promise((resolve, reject) => {
     let answer: IncomingMessage | undefined;
-    const abandon = () => (answer ? incoming.destroy() : outgoing.destroy(new Error('it is unresponsive')));
-    const exchange: Exchange = { name, owner, abandon };
+    let abandon: () => unknown = () => outgoing.destroy(new Error('it is unresponsive'));
+    const exchange: Exchange = { name, owner, abandon: () => abandon() };
     const end = () => {
       host.remove(exchange);
       if (!answer?.complete || !outgoing.writableEnded) outgoing.destroy();
@@ -50,17 +50,29 @@ export function forward(incoming: Incoming, { name, owner, host, purpose }: Targ
     });
     outgoing.once('response', (response) => {
       answer = response;
+      abandon = whenStalled(response, incoming);
       if (isMisdirected(response)) response.once('close', end).resume();
       else relay(response, incoming);
       resolve(!isMisdirected(response));
     });
     outgoing.once('upgrade', (response, socket, head) => {
       answer = response;
+      abandon = () => incoming.destroy();
       if (incoming instanceof IncomingUpgrade) tunnel(incoming, response, socket, head);
       else for (const connection of [socket, incoming]) connection.destroy();
       resolve(true);
     });
   });
+}
+
+/** A host may have exited while the rest of its response waits in buffers for a slow client. That is still delivered. */
+function whenStalled(answer: IncomingMessage, incoming: Incoming): () => void {
+  let bytesRead = 0;
+  return () => {
+    if (answer.complete || answer.readableLength > 0) return;
+    if (answer.socket.bytesRead === bytesRead) incoming.destroy();
+    bytesRead = answer.socket.bytesRead;
+  };
 }
 
 function send(incoming: Incoming, host: RemoteHost, purpose: Purpose): ClientRequest {
@@ -79,8 +91,13 @@ function send(incoming: Incoming, host: RemoteHost, purpose: Purpose): ClientReq
   const onInformation = ({ statusCode }: { statusCode: number }) => {
     if (statusCode === 102) request.pipe(outgoing.off('information', onInformation));
   };
-  outgoing.on('information', onInformation).flushHeaders();
+  flushHeaders(outgoing.on('information', onInformation));
   return outgoing;
+}
+
+/** The method of this name would encode the headers as UTF-8, and so change their bytes. */
+function flushHeaders(message: OutgoingMessage): void {
+  message.write('', 'latin1');
 }
 
 /** The buffered bytes of the stream, which stay in it. */
@@ -102,6 +119,7 @@ function relay(answer: IncomingMessage, incoming: Incoming): void {
     return incoming.destroy();
   }
   answer.on('error', () => incoming.destroy());
+  const mayHaveBody = request.method !== 'HEAD' && answer.statusCode !== 204 && answer.statusCode !== 304;
   // A short body is parsed just after its headers, and then needs no pipe (bench: `rooms`).
   queueMicrotask(() => {
     const bytes = answer.readableLength;
@@ -109,7 +127,7 @@ function relay(answer: IncomingMessage, incoming: Incoming): void {
     else answer.pipe(response);
     answer.resume();
     // A stream of events may send its headers long before its first event.
-    if (bytes === 0) response.flushHeaders();
+    if (bytes === 0 && mayHaveBody) flushHeaders(response);
   });
 }
 

@@ -19,23 +19,28 @@ const NOT_FORWARDED: ReadonlySet<string> = new Set([
   EXPECT,
 ]);
 
+/** It is sent last, since Node.js garbles a `content-disposition` that follows it. */
+const LENGTH = 'content-length';
+const isCopied = (name: string) => !NOT_FORWARDED.has(name) && name !== LENGTH;
+
 /** The headers as the client has sent them, since the owner runs the application's middleware again. */
 export function requestHeaders({ rawHeaders, headers, socket }: IncomingMessage, purpose: Purpose): string[] {
   const list: string[] = [FORWARDED, purpose];
   for (let i = 0; i < rawHeaders.length; i += 2) {
     const name = rawHeaders[i] as string;
-    if (!NOT_FORWARDED.has(name.toLowerCase())) list.push(name, rawHeaders[i + 1] as string);
+    if (isCopied(name.toLowerCase())) list.push(name, rawHeaders[i + 1] as string);
   }
   // HTTP/1.0 needs no host, but HTTP/1.1 does.
   if (headers.host === undefined) list.push('host', '');
   if (socket.remoteAddress !== undefined) list.push('x-forwarded-for', socket.remoteAddress);
+  if (headers[LENGTH] !== undefined) list.push(LENGTH, headers[LENGTH]);
   return list;
 }
 
 export function responseHeaders({ headers }: IncomingMessage): IncomingHttpHeaders {
   const kept: IncomingHttpHeaders = {};
-  for (const name in headers)
-    if (!NOT_FORWARDED.has(name) && name !== 'transfer-encoding') kept[name] = headers[name];
+  for (const name in headers) if (isCopied(name) && name !== 'transfer-encoding') kept[name] = headers[name];
+  if (headers[LENGTH] !== undefined) kept[LENGTH] = headers[LENGTH];
   return kept;
 }
 
@@ -45,5 +50,5 @@ export function isMisdirected({ statusCode, headers }: IncomingMessage): boolean
 
 /** The length of a request's body. A chunked one may have any length. */
 export function bodyBytes({ headers }: IncomingMessage): number {
-  return headers['transfer-encoding'] ? Number.POSITIVE_INFINITY : Number(headers['content-length'] ?? 0);
+  return headers['transfer-encoding'] ? Number.POSITIVE_INFINITY : Number(headers[LENGTH] ?? 0);
 }

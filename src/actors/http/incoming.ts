@@ -29,9 +29,16 @@ export class IncomingRequest implements Incoming {
       response.once('close', resolve);
       // A pipelined response has no socket yet, and gets no event if the connection closes before its turn.
       if (response.socket !== null) return;
-      request.socket.once('close', resolve);
-      response.once('socket', () => request.socket.off('close', resolve));
+      const close = () => response.destroy().emit('close');
+      request.socket.once('close', close);
+      response.once('socket', () => request.socket.off('close', close));
     });
+  }
+
+  /** The stream of an `EventSource` has no end, and its client reconnects by itself. */
+  end(): void {
+    const { method, headers, socket } = this.request;
+    if (method === 'GET' && headers.accept === 'text/event-stream') socket.destroySoon();
   }
 
   destroy(): void {

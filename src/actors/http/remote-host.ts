@@ -15,6 +15,8 @@ const FRESH_MS = 500;
 export const LINGER_MS = 3 * FRESH_MS;
 /** Well below the 5 s after which a server of Node.js closes an idle connection. */
 const IDLE_CONNECTION_MS = 2_000;
+/** Of a response. Browsers take as much. */
+const HEADER_BYTES = 256 * 1_024;
 
 const TICK_MS = 250;
 /** While requests or sockets are open, a host that has been quiet for this long is pinged. */
@@ -32,7 +34,7 @@ export interface RemoteHostParts {
 export interface Exchange {
   readonly name: string;
   readonly owner: Contact;
-  /** The host has been unresponsive for its whole lease, so it has stopped the actor. */
+  /** The host has been unresponsive for its whole lease, so it has stopped the actor. Called at each further tick. */
   abandon(): void;
 }
 
@@ -70,7 +72,7 @@ export class RemoteHost {
 
   /** The request gets its socket only when that is connected. Until then nothing of it is sent. */
   request(method: string | undefined, path: string | undefined, headers: string[]): ClientRequest {
-    return request({ agent: this.#agent, method, path, headers });
+    return request({ agent: this.#agent, method, path, headers, maxHeaderSize: HEADER_BYTES });
   }
 
   add(exchange: Exchange): void {

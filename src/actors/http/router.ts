@@ -18,6 +18,7 @@ import { originOf } from './connect.js';
 import { forward } from './forward.js';
 import { bodyBytes, EXPECT, FORWARDED, MISDIRECTED } from './headers.js';
 import { type Incoming, IncomingUpgrade } from './incoming.js';
+import { refuse } from './refuse.js';
 import { LINGER_MS, RemoteHost } from './remote-host.js';
 
 export interface RouterParts<Actor> {
@@ -40,6 +41,9 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
   ERR_BAD_OPTION: 500,
   ERR_LINK_LOST: 502,
 };
+
+/** Marks a request that an actor has got. A second actor could be at another host, so the first would see it twice. */
+const SERVED = Symbol('served');
 
 export class Router<Actor> {
   readonly #parts: RouterParts<Actor>;
@@ -81,6 +85,8 @@ export class Router<Actor> {
     const { request } = incoming;
     if (this.#parts.settings.url === undefined)
       throw new DisgoverError('BAD_OPTION', 'actors: route and upgrade need the option url');
+    if (SERVED in request)
+      throw new DisgoverError('BAD_OPTION', 'actors: this request has already reached an actor');
     if (
       (request.readableDidRead || request.readableFlowing || request.readableEncoding) &&
       bodyBytes(request) > 0
@@ -154,7 +160,7 @@ export class Router<Actor> {
   }
 
   #serve(name: string, incoming: Incoming, handle: Handler<Actor>): Promise<void> {
-    const { headers, socket } = incoming.request;
+    const { headers, socket } = Object.assign(incoming.request, { [SERVED]: true });
     return this.#parts.activations.call(name, incoming, async (actor) => {
       if (!socket.writable) return;
       if (FORWARDED in headers) {
@@ -200,17 +206,4 @@ export class Router<Actor> {
 
 function urlOf({ data }: Contact): unknown {
   return (data as { readonly url?: unknown } | null | undefined)?.url;
-}
-
-/** The text has no details, since the client may be a stranger. The event `failed` has them. */
-function refuse(incoming: Incoming, status: number, text: string): void {
-  const { request, response } = incoming;
-  if (response.writableEnded) return;
-  if (response.headersSent) return incoming.destroy();
-  const body = `${text}\n`;
-  const retry = status === 503 && { 'retry-after': '1' };
-  response
-    .writeHead(status, { 'content-type': 'text/plain', 'content-length': body.length, ...retry })
-    .end(body);
-  request.unpipe().resume();
 }

@@ -2,6 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
+import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import express from 'express';
 import fastify from 'fastify';
@@ -32,6 +34,8 @@ describe('actors over HTTP', () => {
     const response = await fetch(url + path, { method: 'POST', body, headers });
     return { status: response.status, host: response.headers.get('actor-host'), text: await response.text() };
   }
+
+  const connectTo = ({ url }: ActorHost) => connect(Number(new URL(url).port), '127.0.0.1');
 
   async function join({ url }: ActorHost, path = '/a') {
     const socket = new WebSocket(url + path);
@@ -147,6 +151,69 @@ describe('actors over HTTP', () => {
       const [, front] = await ownerAndFront(secure, { tls: { ca: pem('ca.crt') } });
       expect(await post(front, '/a')).to.include({ status: 200, host: '0' });
       expect(await post(await hosts.start(), '/a')).to.include({ status: 503, text: 'ERR_TLS_FAILED\n' });
+    });
+
+    it('and its response keep the bytes of their headers, also if the bodies come later', async () => {
+      const [, front] = await ownerAndFront();
+      hosts.handle = async ({ headers }, response) => {
+        response.writeHead(200, { echo: headers['content-disposition'] }).write('', 'latin1');
+        setTimeout(() => response.end(), 20);
+      };
+      const socket = connectTo(front);
+      socket.write(
+        'POST /a HTTP/1.1\r\nhost: a\r\ncontent-length: 1\r\ncontent-disposition: é\r\n\r\n',
+        'latin1',
+      );
+      expect((await once(socket, 'data'))[0].toString('latin1')).to.include('echo: é\r\n');
+      socket.destroy();
+    });
+
+    it('closes at the actor if its client leaves while it waits in a pipeline', async () => {
+      const [owner] = await ownerAndFront();
+      let open = 0;
+      hosts.handle = async (_request, response) => {
+        open++;
+        response.once('close', () => open--);
+      };
+      const socket = connectTo(owner);
+      socket.write('GET /a HTTP/1.1\r\nhost: a\r\n\r\n'.repeat(2));
+      await until(() => open === 2);
+      socket.destroy();
+      await until(() => open === 0);
+    });
+
+    it('of an `EventSource` does not delay a drain', async () => {
+      const [owner, front] = await ownerAndFront({ graceMs: 600_000 });
+      hosts.handle = async (_request, response) => response.write('data: 1\n\n');
+      const stream = await fetch(`${front.url}/a`, { headers: { accept: 'text/event-stream' } });
+      await owner.rooms.drain();
+      expect(await stream.text().catch(() => 'closed')).to.equal('closed');
+    });
+
+    it('gets its whole response if the client reads on after the owner has left', async () => {
+      const [owner, front] = await ownerAndFront({}, { leaseMs: 2_000 });
+      hosts.handle = async (_request, response) => response.end(Buffer.alloc(100_000));
+      const arrived = once(front.server, 'request');
+      front.server.once('request', ({ socket }) => socket.cork());
+      const answer = post(front, '/a');
+      await until(() => front.rooms.counters.forwarded === 1);
+      await owner.node.close();
+      await sleep(4_000);
+      (await arrived)[0].socket.uncork();
+      expect((await answer).text).to.have.length(100_000);
+    });
+
+    it('is not routed to a second actor', async () => {
+      const [owner] = await ownerAndFront();
+      hosts.handle = (request, response) => owner.rooms.route('b', request, response, () => response.end());
+      expect(await post(owner, '/a')).to.include({ status: 500, text: 'ERR_BAD_OPTION\n' });
+    });
+
+    it('gets a plain error, whatever a failed handler has set', async () => {
+      const [, front] = await ownerAndFront();
+      hosts.handle = async (_request, response) =>
+        response.setHeader('trailer', 'sum').setHeader('content-encoding', 'gzip').writeHead(404, '日本');
+      expect(await post(front, '/a')).to.include({ status: 500, text: 'the actor has failed\n' });
     });
 
     it('gets a status without details if its name, the start or the handler fails', async () => {
