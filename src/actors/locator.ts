@@ -7,6 +7,7 @@ import type { Contact } from '../base/contracts/contact.js';
 import { DisgoverError, quote, shown } from '../base/errors.js';
 import { type Abortable, abortable, withTimeout } from '../base/runtime/abort.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
+import { withResolvers } from '../base/runtime/with-resolvers.js';
 import { isSameJson } from '../base/wire/json.js';
 import type { Disgover } from '../node/disgover.js';
 import type { Activations } from './activations.js';
@@ -21,14 +22,20 @@ export interface LocatorParts {
 }
 
 const REMEMBERED_OWNERS = 20_000;
-/** A claim costs several times as much as a hint. But only a claim starts the wait for a dead owner. */
+/**
+ * Only a claim starts the wait for a dead owner, so a late hint is given up. But a claim costs several times as much,
+ * and in a busy group all hints are late. One claim starts that wait for all actors of the owner. So only one hint is
+ * given up within this time, and the others get SLOW_HINT_MS more.
+ */
 const HINT_MS = 250;
+const SLOW_HINT_MS = 3_000;
 
 export class Locator {
   /** The number of calls that wait. */
   waiting = 0;
   readonly owners = new LatestMap<string, Contact>(REMEMBERED_OWNERS);
   readonly #parts: LocatorParts;
+  #gaveUpAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: LocatorParts) {
     this.#parts = parts;
@@ -78,12 +85,22 @@ export class Locator {
   }
 
   /** @throws DisgoverError `ERR_BAD_ID`, `ERR_CLOSED`. */
-  #confirmedHint(name: string): Promise<Contact | undefined> {
-    const limit = { timers: this.#parts.node.runtime, ms: HINT_MS };
-    return withTimeout(limit, (late) => abortable(this.#tryHints(name), late)).catch((error) => {
-      if (error?.code === 'ERR_BAD_ID' || error?.code === 'ERR_CLOSED') throw error;
-      return undefined;
+  async #confirmedHint(name: string): Promise<Contact | undefined> {
+    const { runtime } = this.#parts.node;
+    const { promise: givenUp, resolve: giveUp } = withResolvers<undefined>();
+    let timer = runtime.setTimer(HINT_MS, () => {
+      const isFirst = runtime.now() - this.#gaveUpAt >= HINT_MS;
+      if (isFirst) this.#gaveUpAt = runtime.now();
+      timer = runtime.setTimer(isFirst ? 0 : SLOW_HINT_MS, () => giveUp(undefined));
     });
+    try {
+      return await Promise.race([this.#tryHints(name), givenUp]);
+    } catch (error) {
+      if (['ERR_BAD_ID', 'ERR_CLOSED'].includes((error as DisgoverError).code)) throw error;
+      return undefined;
+    } finally {
+      timer.cancel();
+    }
   }
 
   async #tryHints(name: string): Promise<Contact | undefined> {
