@@ -89,7 +89,7 @@ export class Locator {
     const { runtime } = this.#parts.node;
     const { promise: givenUp, resolve: giveUp } = withResolvers<undefined>();
     let timer = runtime.setTimer(HINT_MS, () => {
-      const isFirst = runtime.now() - this.#gaveUpAt >= HINT_MS;
+      const isFirst = this.#parts.activations.takesActors && runtime.now() - this.#gaveUpAt >= HINT_MS;
       if (isFirst) this.#gaveUpAt = runtime.now();
       timer = runtime.setTimer(isFirst ? 0 : SLOW_HINT_MS, () => giveUp(undefined));
     });

@@ -95,8 +95,11 @@ export class Router<Actor> {
         'BAD_OPTION',
         'actors: call route before a body parser or anything else reads the body',
       );
-    if (incoming instanceof IncomingUpgrade && !this.#takesSockets)
+    if (this.#takesSockets) return;
+    if (incoming instanceof IncomingUpgrade)
       throw new DisgoverError('CLOSED', 'this host has drained, and takes no sockets');
+    // An `EventSource` reconnects after a closed connection, but not after an error status.
+    incoming.end?.();
   }
 
   #deliver(name: string, incoming: Incoming, handle: Handler<Actor>): Promise<unknown> {

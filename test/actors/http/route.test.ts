@@ -188,6 +188,8 @@ describe('actors over HTTP', () => {
       const stream = await fetch(`${front.url}/a`, { headers: { accept: 'text/event-stream' } });
       await owner.rooms.drain();
       expect(await stream.text().catch(() => 'closed')).to.equal('closed');
+      const late = fetch(`${owner.url}/a`, { headers: { accept: 'text/event-stream' } });
+      expect(await late.catch(() => 'closed')).to.equal('closed');
     });
 
     it('gets its whole response if the client reads on after the owner has left', async () => {
