@@ -42,6 +42,8 @@ interface SilentHost {
   since: number;
   /** The longest lease of its copies that claims have met. */
   leaseMs: number;
+  /** When a new process in its place has first said that it is starting. */
+  restartedAt?: number;
   /** When a claim last needed the record. */
   usedAt: number;
   /** False if this node may not or cannot dial the host. The finds of the claims are then its only probes. */
@@ -97,6 +99,12 @@ export class SilentHosts {
   /** The host of the copy has answered a holder. */
   answered(copy: HostCopy): void {
     if (this.size > 0) this.#end(keyOf(copy));
+  }
+
+  /** Whether the time is over in which a new process may register the host's ids. A crash loop does not renew it. */
+  hasHadItsStart(copy: HostCopy): boolean {
+    const restartedAt = this.#hosts.get(keyOf(copy))?.restartedAt;
+    return restartedAt !== undefined && this.#now >= restartedAt + times.startingMs;
   }
 
   /** Waits until that time, or less long if the claim must look itself. Resolves to whether the host has answered. */
@@ -210,7 +218,10 @@ export class SilentHosts {
       });
       if (this.#hosts.get(key) !== host) return;
       if (word.type !== 'silent') this.#end(key);
-      else if (word.isStarting) host.since = this.#now;
+      else if (word.isStarting) {
+        host.since = this.#now;
+        host.restartedAt ??= this.#now;
+      }
     } catch (error) {
       if (!(error instanceof DisgoverError)) return this.#parts.reports.fault(error);
       if (!wasNotDialled(error) || !host.canProbe) return;

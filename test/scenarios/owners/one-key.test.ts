@@ -78,4 +78,24 @@ describe('two processes with one key', () => {
       expect(await nodes.msOf(claims)).to.be.below(1_000);
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
+
+  it('do not block the ids of the first by crashing again and again at its address', () =>
+    amongOwners(async (nodes) => {
+      await start(nodes, 'host');
+      await nodes.claimAll('host', names, { leaseMs: 5_000 });
+      const won: boolean[] = [];
+      const waiting = nodes
+        .claimAll('node-1', names, { wait: true })
+        .then((all) => won.push(...areMine(all)));
+      for (let crashes = 0; crashes < 4; crashes++) {
+        nodes.kill('host');
+        await nodes.runtime.sleep(500);
+        nodes.network.restart('host');
+        await start(nodes, 'host');
+        await nodes.runtime.sleep(5_000);
+      }
+      expect(won).to.deep.equal([true]);
+      await waiting;
+      expect(await nodes.ownersSeenBy('node-2', names)).to.deep.equal(['node-1']);
+    }));
 });
