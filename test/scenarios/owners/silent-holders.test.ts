@@ -17,6 +17,25 @@ describe('silent holders', () => {
       expect(areMine(await nodes.claimAll('node-2', names))).to.deep.equal([true]);
     }));
 
+  it('are replaced in an idle group, so that failures a minute apart do not add up', () =>
+    amongOwners(async (nodes) => {
+      await nodes.claim('node-1');
+      const holds = (host: string) =>
+        nodes
+          .get(host)
+          .snapshot()
+          .collections.some(({ name, size }) => name === 'held' && size > 0);
+      const others = ['node-0', ...nodes.range(2, 24)];
+      const holders = others.filter(holds);
+      expect(holders).to.have.length(3);
+      for (const holder of holders) {
+        nodes.cutOff(holder);
+        await nodes.runtime.sleep(60_000);
+      }
+      const rival = others.find((host) => !holds(host)) as string;
+      expect(await nodes.claim(rival)).to.include({ isMine: false });
+    }));
+
   it('let only one side of a partition win each name', () =>
     amongOwners(
       async (nodes) => {
