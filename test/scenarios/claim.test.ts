@@ -190,7 +190,10 @@ describe('claim', () => {
     await world({ expect: 1 }, async (nodes) => void (await race(nodes.all)), 1);
     await world(
       {},
-      (nodes) => expectCode(nodes.any().claim({ name }), 'ERR_CLAIM_UNDECIDED').then(() => {}),
+      async (nodes) => {
+        const { message } = await expectCode(nodes.any().claim({ name }), 'ERR_CLAIM_UNDECIDED');
+        expect(message).to.include(`"${name}"`).and.include('expect: 1');
+      },
       1,
     );
   });

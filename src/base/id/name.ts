@@ -1,5 +1,6 @@
 // Recovers the name from an id: the inverse of `idOf`.
 
+import { quote } from '../errors.js';
 import { equalBytes, utf8 } from './bytes.js';
 import { bytesOfContactId, type ContactId, idOf } from './contact-id.js';
 
@@ -12,6 +13,11 @@ export function nameOf(id: ContactId): string | undefined {
   if (/\p{Cc}/u.test(name) || name.normalize('NFC') !== name) return undefined;
   // The decoder replaces invalid bytes with U+FFFD.
   return name.includes('\ufffd') && !equalBytes(utf8(name), bytes) ? undefined : name;
+}
+
+/** The id for a message: its name if it has one, in quotes. */
+export function quoteId(id: ContactId): string {
+  return quote(nameOf(id) ?? id);
 }
 
 /** As `idOf`, but `undefined` for a text that cannot be a name. */

@@ -4,8 +4,9 @@
 // which node may win. Waiters form no queue: they race, and the losers watch the new owner.
 
 import type { ClaimOptions } from '../../base/call-options.js';
-import { DisgoverError, quote } from '../../base/errors.js';
+import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { quoteId } from '../../base/id/name.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, onAbort, withTimeout } from '../../base/runtime/abort.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -34,7 +35,7 @@ export function claimWhenFree(
   closed: Abortable,
 ): Promise<ClaimResult> {
   const reason = () =>
-    new DisgoverError('CLAIM_UNDECIDED', `this node has not got ${quote(given.id)} in ${ms} ms`);
+    new DisgoverError('CLAIM_UNDECIDED', `this node has not got ${quoteId(given.id)} in ${ms} ms`);
   return withTimeout({ timers: parts.alarms, ms, signal, reason }, (stop) => {
     const forget = onAbort(closed, () => stop.abort(closed.reason));
     return claimUntilWon(parts, given, terms, stop.toSignal()).finally(forget);
