@@ -29,9 +29,13 @@ const rooms = actors(node, {
 
 const sockets = new WebSocketServer({ noServer: true, maxPayload: 4_096 });
 server.on('upgrade', (request, socket, head) =>
-  rooms.upgrade(request.url?.slice(1) ?? '', request, socket, head, (room) =>
-    sockets.handleUpgrade(request, socket, head, room.join),
-  ),
+  rooms.upgrade(request.url?.slice(1) ?? '', request, socket, head, (room) => {
+    let visit: Promise<unknown> | undefined;
+    sockets.handleUpgrade(request, socket, head, (member) => {
+      visit = room.join(member);
+    });
+    return visit;
+  }),
 );
 
 for (const signal of ['SIGINT', 'SIGTERM'])

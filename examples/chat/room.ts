@@ -19,7 +19,8 @@ export async function openRoom(name: string) {
   const members = new Set<WebSocket>();
 
   return {
-    join(member: WebSocket): void {
+    /** Resolves after the member's last message. The room does not stop before that. */
+    join(member: WebSocket): Promise<unknown> {
       members.add(member);
       member.send(JSON.stringify({ process: process.pid, messages }));
       member.on('close', () => members.delete(member)).on('error', () => member.terminate());
@@ -27,6 +28,7 @@ export async function openRoom(name: string) {
         messages = [...messages, String(text)].slice(-KEPT_MESSAGES);
         for (const other of members) other.send(JSON.stringify({ messages: [String(text)] }));
       });
+      return new Promise((resolve) => member.once('close', resolve));
     },
 
     async save(): Promise<void> {

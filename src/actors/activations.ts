@@ -6,15 +6,18 @@
 // themselves. So until they have ended, the actor still takes calls from its own process.
 //
 // Invariant: a name has one change at a time, and its claim lasts from before `activate` until after `deactivate`. So
-// two activations of a name overlap only if a claim is lost, and never in one process.
+// two activations of a name overlap only if a claim is lost. A start that hangs gives its claim up, so that it does not
+// block its name for good.
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { Timer } from '../base/contracts/runtime.js';
-import { AbortScope, onAbort } from '../base/runtime/abort.js';
+import { DisgoverError } from '../base/errors.js';
+import { AbortScope, abortable, onAbort } from '../base/runtime/abort.js';
 import type { ClaimResult } from '../dht/claim/ownerships.js';
 import type { Disgover } from '../node/disgover.js';
 import { Calls, type Connection } from './calls.js';
 import type { Settings } from './options.js';
+import type { OtherHosts } from './other-hosts.js';
 import type { Reports } from './reports.js';
 import type { ActorsOptions, StopReason } from './types.js';
 
@@ -23,6 +26,7 @@ export interface ActivationsParts<Actor> {
   readonly settings: Settings;
   readonly hooks: Pick<ActorsOptions<Actor>, 'activate' | 'deactivate'>;
   readonly reports: Reports;
+  readonly otherHosts: Pick<OtherHosts, 'offer'>;
 }
 
 interface Running<Actor> extends Pick<ClaimResult, 'lost' | 'release' | 'stillOwns'> {
@@ -35,6 +39,9 @@ interface Running<Actor> extends Pick<ClaimResult, 'lost' | 'release' | 'stillOw
 
 /** Resolves to the owner's contact if a start has lost its claim. Rejects if a start has failed. */
 export type Change = Promise<Contact | undefined>;
+
+/** A start may take this long, or `timeoutMs` if that is longer. */
+const START_MS = 60_000;
 
 /** Its `cause` is what `activate` has thrown. */
 export class ActivationFailed extends Error {}
@@ -52,6 +59,7 @@ export class Activations<Actor> {
 
   constructor(parts: ActivationsParts<Actor>) {
     this.#parts = parts;
+    this.#updateOffer();
   }
 
   get size(): number {
@@ -99,6 +107,7 @@ export class Activations<Actor> {
   /** Resolves when all names are released. Never rejects. */
   async drain(): Promise<void> {
     this.#draining.abort();
+    this.#updateOffer();
     for (const [name, running] of this.#running) this.#stop(name, running, 'drain');
     const { node, settings } = this.#parts;
     const grace = node.runtime.setTimer(settings.graceMs, () => this.#overdue.abort(undefined));
@@ -107,14 +116,22 @@ export class Activations<Actor> {
   }
 
   #change(name: string, work: Change): Change {
-    // A stop may follow a start before the start has been removed.
-    const change = work.finally(() => this.#changes.get(name) === change && this.#changes.delete(name));
+    const change = work.finally(() => {
+      // A stop may follow a start before the start has been removed.
+      if (this.#changes.get(name) === change) this.#changes.delete(name);
+      this.#updateOffer();
+    });
     this.#changes.set(name, change);
+    this.#updateOffer();
     return change;
   }
 
+  #updateOffer(): void {
+    this.#parts.otherHosts.offer(this.takesActors);
+  }
+
   async #claimAndActivate(name: string): Change {
-    const { node, settings, reports } = this.#parts;
+    const { node, settings } = this.#parts;
     const { prefix, data, leaseMs } = settings;
     const { signal } = this.#draining;
     const claim = await node
@@ -123,9 +140,37 @@ export class Activations<Actor> {
         if (!signal.aborted) throw error;
       });
     if (!claim?.isMine) return claim?.contact;
-    const { lost, release, stillOwns } = claim;
-    if (lost.aborted) return undefined;
-    const actor = await this.#activate(name, claim);
+    return claim.lost.aborted ? undefined : this.#activate(name, claim);
+  }
+
+  /** Once the name is lost, nothing waits for `activate`. An actor that it still returns is stopped at once. */
+  #activate(name: string, claim: ClaimResult): Change {
+    const { node, settings, hooks, reports } = this.#parts;
+    const ms = Math.max(settings.timeoutMs, START_MS);
+    const timer = node.runtime.setTimer(ms, () => {
+      reports.fail(name, 'activate', new DisgoverError('TIMEOUT', `activate has not returned in ${ms} ms`));
+      void claim.release();
+    });
+    const forget = onAbort(this.#overdue, claim.release);
+    const activating = (async () => hooks.activate(name, { signal: claim.lost }))();
+    const run = (actor: Actor) => this.#run(name, actor, claim);
+    const fail = async (cause: unknown) => {
+      if (claim.lost.aborted) return void activating.then(run, () => {});
+      reports.fail(name, 'activate', cause);
+      await claim.release();
+      throw new ActivationFailed('the actor has failed to start', { cause });
+    };
+    const stopWaiting = () => {
+      timer.cancel();
+      forget();
+    };
+    return abortable(activating, claim.lost).finally(stopWaiting).then(run, fail);
+  }
+
+  /** The actor has started. It takes calls, unless its name is lost or this host drains. */
+  async #run(name: string, actor: Actor, { lost, release, stillOwns }: ClaimResult): Promise<undefined> {
+    const { node, settings, reports } = this.#parts;
+    const { signal } = this.#draining;
     reports.emit('activated', { name });
     const running = { actor, lost, release, stillOwns, calls: new Calls(), usedAt: node.runtime.now() };
     if (lost.aborted || signal.aborted) return this.#deactivateAndRelease(name, running, 'drain');
@@ -133,19 +178,6 @@ export class Activations<Actor> {
     lost.addEventListener('abort', () => this.#stop(name, running, 'lost'));
     this.#stopWhenIdle(name, running, settings.idleMs);
     return undefined;
-  }
-
-  async #activate(name: string, { lost, release }: ClaimResult): Promise<Actor> {
-    const forget = onAbort(this.#overdue, release);
-    try {
-      return await this.#parts.hooks.activate(name, { signal: lost });
-    } catch (cause) {
-      this.#parts.reports.fail(name, 'activate', cause);
-      await release();
-      throw new ActivationFailed('the actor has failed to start', { cause });
-    } finally {
-      forget();
-    }
   }
 
   /** The timer is not moved at each call. When it fires too early, it is set for the rest of the time. */

@@ -38,7 +38,7 @@ export function actors<Actor, Data extends object = object>(
   checkUrl(settings, node);
   const reports = new Reports();
   const otherHosts = new OtherHosts(node, settings, reports);
-  const activations = new Activations({ node, settings, hooks: options, reports });
+  const activations = new Activations({ node, settings, hooks: options, reports, otherHosts });
   const locator = new Locator({ node, settings, activations, otherHosts });
   const router = new Router({ node, settings, reports, activations, locator });
   prefixes.set(node, inUse.add(settings.prefix));
@@ -65,7 +65,6 @@ export function actors<Actor, Data extends object = object>(
   }
 
   async function drain(): Promise<void> {
-    otherHosts.withdraw();
     await activations.drain();
     await router.drain();
     inUse.delete(settings.prefix);

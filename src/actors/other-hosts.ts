@@ -1,7 +1,7 @@
 // Finds another host for a new actor, when this one is draining or full.
 //
-// Each host that takes actors registers a name made of the prefix and its node's id. A host in need asks the nodes of
-// its routing table for those names, so the group may also have nodes without these actors.
+// While a host takes actors, it has an offer: a registered name made of the prefix and its node's id. A host in need
+// asks the nodes of its routing table for those names, so the group may also have nodes without these actors.
 
 import type { Contact } from '../base/contracts/contact.js';
 import { DisgoverError, quote } from '../base/errors.js';
@@ -28,22 +28,29 @@ interface Survey {
 export class OtherHosts {
   readonly #node: Disgover;
   readonly #prefix: string;
+  readonly #reports: Reports;
+  readonly #offer: Contact;
+  #isOffered = false;
   #survey: Survey | undefined;
 
-  /** Offers this host to the others. @throws DisgoverError if the prefix or the data fit into no contact. */
-  constructor(node: Disgover, { prefix, data, maxActors }: Settings, reports: Reports) {
+  /** @throws DisgoverError if the prefix or the data fit into no contact. */
+  constructor(node: Disgover, { prefix, data }: Settings, reports: Reports) {
     this.#node = node;
     this.#prefix = prefix;
-    const { contact } = EncodedContact.from({ id: this.#offerOf(node), data });
-    if (maxActors === 0) return;
-    node.register(contact).catch((error) => {
-      if (error?.code !== 'ERR_CLOSED') reports.fail(HOST_PREFIX + node.id, 'route', error);
-    });
+    this.#reports = reports;
+    this.#offer = EncodedContact.from({ id: this.#offerOf(node), data }).contact;
   }
 
-  /** Ends the offer at once. Hosts are asked directly, so nothing needs to wait for the holders. */
-  withdraw(): void {
-    this.#node.unregister(this.#offerOf(this.#node)).catch(() => {});
+  /** Offers this host to the others, or ends the offer. Hosts are asked directly, so nothing waits for the holders. */
+  offer(takesActors: boolean): void {
+    if (takesActors === this.#isOffered) return;
+    this.#isOffered = takesActors;
+    const node = this.#node;
+    const call = takesActors ? node.register(this.#offer) : node.unregister(this.#offerOf(node));
+    call.catch((error) => {
+      if (takesActors && error?.code !== 'ERR_CLOSED')
+        this.#reports.fail(HOST_PREFIX + node.id, 'route', error);
+    });
   }
 
   /** A random host that has just confirmed its offer. @throws DisgoverError `ERR_NO_ENDPOINT`. */

@@ -110,6 +110,25 @@ describe('an actor', () => {
   );
 
   it(
+    'that hangs in its start loses its name after a minute, and is stopped if it still starts',
+    withHosts(async (_hosts, log, nodes) => {
+      const startsMs = [90_000, 0];
+      const slow = hostAt(nodes, 'node-4', log, {
+        activate: () => nodes.runtime.sleep(startsMs.shift() ?? 0).then(() => 'node-4'),
+      });
+      const failures: unknown[] = [];
+      slow.on('failed', ({ during, error }) => failures.push([during, (error as { code: string }).code]));
+      await expectCode(slow.locate('a'), 'ERR_TIMEOUT');
+      await nodes.runtime.sleep(41_000);
+      expect([await ownerAt(slow), failures]).to.deep.equal(['node-4', [['activate', 'ERR_TIMEOUT']]]);
+      await nodes.runtime.sleep(30_000);
+      expect(log).to.deep.equal(['node-4 has stopped a: lost']);
+      expect((await slow.locate('a')).isMine).to.equal(true);
+      expect(slow.counters).to.include({ active: 1, activated: 2, deactivated: 1 });
+    }),
+  );
+
+  it(
     'is idle only from the end of its last call',
     withHosts(async ([one], log, nodes) => {
       await one.call('a', () => nodes.runtime.sleep(100_000));
@@ -211,8 +230,8 @@ describe('a host that drains', () => {
       const owner = ownerAt(slow);
       await nodes.runtime.sleep(1_000);
       expect(await nodes.msOf(slow.drain())).to.be.within(10_000, 10_500);
-      expect(log).to.deep.equal(['node-4 has stopped a: lost']);
       expect(await owner).to.be.oneOf(nodes.range(1, 4));
+      expect(log).to.deep.equal(['node-4 has stopped a: lost']);
     }),
   );
 
@@ -238,6 +257,20 @@ describe('a host of actors', () => {
       async ([one]) => {
         expect(await ownerAt(one, 'a')).to.equal('node-1');
         expect(await ownerAt(one, 'b')).to.be.oneOf(['node-2', 'node-3']);
+      },
+      { maxActors: 1 },
+    ),
+  );
+
+  it(
+    'names no host that is full, until that has room again',
+    withHosts(
+      async ([one, two, three], _log, { runtime }) => {
+        await Promise.all([one.locate('a'), two.locate('b'), three.locate('c')]);
+        await expectCode(one.locate('d'), 'ERR_NO_ENDPOINT');
+        const work = () => runtime.sleep(70_000);
+        await Promise.all([one.call('a', work), two.call('b', work)]);
+        expect(await ownerAt(one, 'd')).to.equal('node-3');
       },
       { maxActors: 1 },
     ),

@@ -16,6 +16,11 @@ export interface Incoming extends Connection {
 /** How long a client gets to close its side of a socket. What it has sent until then still reaches the actor. */
 const CLOSE_MS = 250;
 
+/** An `EventSource` reconnects after a closed connection, but never after an error status. */
+export function isEventSource({ method, headers }: IncomingMessage): boolean {
+  return method === 'GET' && headers.accept === 'text/event-stream';
+}
+
 export class IncomingRequest implements Incoming {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -35,10 +40,11 @@ export class IncomingRequest implements Incoming {
     });
   }
 
-  /** The stream of an `EventSource` has no end, and its client reconnects by itself. */
+  /** The stream of an `EventSource` has no end. Without its headers, a proxy would turn the close into an error. */
   end(): void {
-    const { method, headers, socket } = this.request;
-    if (method === 'GET' && headers.accept === 'text/event-stream') socket.destroySoon();
+    if (!isEventSource(this.request)) return;
+    if (this.response.headersSent) this.response.write('', 'latin1');
+    this.request.socket.destroySoon();
   }
 
   destroy(): void {
@@ -52,6 +58,7 @@ export class IncomingUpgrade implements Incoming {
   readonly head: Uint8Array;
   readonly closed: Promise<unknown>;
   readonly #runtime: Runtime;
+  readonly #writtenBefore: number;
   #response: ServerResponse | undefined;
 
   constructor(request: IncomingMessage, socket: Socket, head: Uint8Array, runtime: Runtime) {
@@ -59,11 +66,17 @@ export class IncomingUpgrade implements Incoming {
     this.socket = socket;
     this.head = head;
     this.#runtime = runtime;
+    this.#writtenBefore = socket.bytesWritten;
     // The server has removed its listener. Without one, a reset would end the process.
     socket.on('error', () => {});
     this.closed = new Promise((resolve) =>
       socket.destroyed ? resolve(undefined) : socket.once('close', resolve),
     );
+  }
+
+  /** Whether the handshake has begun, so that no other response can follow. */
+  get isAnswered(): boolean {
+    return this.socket.bytesWritten > this.#writtenBefore;
   }
 
   get response(): ServerResponse {

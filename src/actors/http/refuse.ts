@@ -1,7 +1,7 @@
 // The response to a request that has failed. Its text has no details, since the client may be a stranger.
 
 import { STATUS_CODES } from 'node:http';
-import type { Incoming } from './incoming.js';
+import { type Incoming, isEventSource } from './incoming.js';
 
 /** A failed handler may have set these for its own body. Other headers stay, such as those for CORS. */
 const ABOUT_BODY =
@@ -10,6 +10,7 @@ const ABOUT_BODY =
 export function refuse(incoming: Incoming, status: number, text: string): void {
   const { request, response } = incoming;
   if (response.writableEnded) return;
+  if (status > 500 && isEventSource(request)) return incoming.destroy();
   try {
     for (const name of response.getHeaderNames()) if (ABOUT_BODY.test(name)) response.removeHeader(name);
     const body = `${text}\n`;

@@ -85,6 +85,8 @@ export class Router<Actor> {
     const { request } = incoming;
     if (this.#parts.settings.url === undefined)
       throw new DisgoverError('BAD_OPTION', 'actors: route and upgrade need the option url');
+    if (request.httpVersionMajor > 1)
+      throw new DisgoverError('BAD_OPTION', 'actors: route needs a server that speaks HTTP/1.1');
     if (SERVED in request)
       throw new DisgoverError('BAD_OPTION', 'actors: this request has already reached an actor');
     if (
@@ -98,7 +100,6 @@ export class Router<Actor> {
     if (this.#takesSockets) return;
     if (incoming instanceof IncomingUpgrade)
       throw new DisgoverError('CLOSED', 'this host has drained, and takes no sockets');
-    // An `EventSource` reconnects after a closed connection, but not after an error status.
     incoming.end?.();
   }
 
@@ -142,6 +143,10 @@ export class Router<Actor> {
           reports.counts.forwarded++;
           return incoming.closed;
         }
+        failure = new DisgoverError(
+          'TIMEOUT',
+          `${host.url} keeps refusing ${quote(name)}: is it its owner's url?`,
+        );
       } catch (error) {
         if ((error as DisgoverError).code !== 'ERR_DIAL_FAILED') throw error;
         failure = error;
@@ -165,7 +170,8 @@ export class Router<Actor> {
   #serve(name: string, incoming: Incoming, handle: Handler<Actor>): Promise<void> {
     const { headers, socket } = Object.assign(incoming.request, { [SERVED]: true });
     return this.#parts.activations.call(name, incoming, async (actor) => {
-      if (!socket.writable) return;
+      // The socket of an injected request, as in tests of Fastify, lacks this property.
+      if (socket.writable === false) return;
       if (FORWARDED in headers) {
         if (EXPECT in headers) incoming.response.writeProcessing();
         // The actor may pass its headers on to another actor.
@@ -175,7 +181,7 @@ export class Router<Actor> {
         await handle(actor);
       } catch (error) {
         this.#parts.reports.fail(name, 'handle', error);
-        if (incoming instanceof IncomingUpgrade) incoming.destroy();
+        if (incoming instanceof IncomingUpgrade && incoming.isAnswered) incoming.destroy();
         else refuse(incoming, 500, 'the actor has failed');
       }
       await incoming.closed;

@@ -192,6 +192,20 @@ describe('actors over HTTP', () => {
       expect(await late.catch(() => 'closed')).to.equal('closed');
     });
 
+    it('of an `EventSource` gets no error status if its owner drains before the first event', async () => {
+      const [owner, front] = await ownerAndFront();
+      hosts.handle = async ({ url }, response) => url === '/a/begun' && response.writeHead(200);
+      const outcomes = ['/a/begun', '/a/silent'].map((path) =>
+        fetch(front.url + path, { headers: { accept: 'text/event-stream' } }).then(
+          ({ status }) => status,
+          () => 'closed',
+        ),
+      );
+      await until(() => hosts.seen.length === 2);
+      await owner.rooms.drain();
+      expect(await Promise.all(outcomes)).to.deep.equal([200, 'closed']);
+    });
+
     it('gets its whole response if the client reads on after the owner has left', async () => {
       const [owner, front] = await ownerAndFront({}, { leaseMs: 2_000 });
       hosts.handle = async (_request, response) => response.end(Buffer.alloc(100_000));
@@ -240,6 +254,16 @@ describe('actors over HTTP', () => {
         expect((await join(host)).greeting).to.equal('hi at 0');
         expect(await join(host, '/a/private').catch(String)).to.include('401');
       }
+    });
+
+    it('gets the status 500 if its handler throws before the handshake', async () => {
+      const host = await hosts.start();
+      host.server
+        .removeAllListeners('upgrade')
+        .on('upgrade', (request, socket, head) =>
+          host.rooms.upgrade('a', request, socket, head, () => Promise.reject(new Error('no'))),
+        );
+      expect(await join(host).catch(String)).to.include('500');
     });
 
     it('keeps its actor from being idle', async () => {
@@ -307,7 +331,7 @@ describe('actors over HTTP', () => {
       return host;
     }
 
-    async function withFastify(): Promise<ActorHost> {
+    async function withFastify() {
       const app = fastify().decorateRequest('room');
       app.addHook<{ Params: { name: string } }>('onRequest', (request, reply, done) => {
         host.rooms.route(request.params.name, request.raw, reply.raw, (room) => {
@@ -320,8 +344,8 @@ describe('actors over HTTP', () => {
         room: request.getDecorator('room'),
       }));
       await app.ready();
-      const host = await hosts.start({ server: app.server });
-      return host;
+      const host: ActorHost = await hosts.start({ server: app.server });
+      return { ...host, app };
     }
 
     const say = (host: ActorHost) =>
@@ -334,6 +358,13 @@ describe('actors over HTTP', () => {
         void first.rooms.drain();
         for (const host of [second, first]) expect((await say(host)).text).to.equal('{"text":"hi","room":1}');
       });
+
+    it('can inject a request in its tests', async () => {
+      const { app, rooms } = await withFastify();
+      const response = await app.inject({ method: 'POST', url: '/rooms/a/say', payload: { text: 'hi' } });
+      expect(response.json()).to.deep.equal({ text: 'hi', room: 0 });
+      await rooms.drain();
+    });
 
     it('that has already read the body gets an error, even with a single host', async () => {
       expect(await say(await withExpress(true))).to.include({ status: 500, text: 'ERR_BAD_OPTION\n' });
