@@ -9,9 +9,9 @@ import { exitCodes } from '../output/exit-codes.js';
 
 /**
  * No handler runs at SIGKILL, but the system closes the pipes of a killed process. So a shell reads the id of the
- * group from a pipe, and kills the group when that pipe closes.
+ * group from a pipe, and kills the group when that pipe closes. It ignores the signals that ask it to exit.
  */
-const GUARD = 'read group || exit; read nothing; kill -s KILL -- "-$group"';
+const GUARD = 'trap "" HUP INT TERM; read group || exit; read nothing; kill -s KILL -- "-$group"';
 /** Only a parent is told when a process exits, so the rest of the group is polled. */
 const POLL_MS = 20;
 
@@ -27,7 +27,10 @@ export class ProcessGroup {
    */
   async run(program: string, args: readonly string[], leftoverMs: number): Promise<number> {
     // The guard has a group of its own, so a signal to this process's group spares it.
-    const guard = spawn('/bin/sh', ['-c', GUARD], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
+    const guard = spawn('/bin/sh', ['-c', GUARD, 'disgover-claim-guard'], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
     if (guard.pid === undefined) throw notStarted('/bin/sh', (await once(guard, 'error'))[0]);
     try {
       const child = spawn(program, args, { detached: true, stdio: 'inherit' });

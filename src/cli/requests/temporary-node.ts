@@ -65,7 +65,15 @@ export async function withTemporaryNode<Answer>(
     const left = timeout - (performance.now() - startedAt);
     return await ask(node, { signal: interruption, timeoutMs: Math.max(1, Math.ceil(left)) });
   } catch (error) {
-    if (!(error instanceof DisgoverError) || error.code !== 'ERR_NO_NODES') throw error;
+    if (!(error instanceof DisgoverError)) throw error;
+    // A dial whose packets are dropped can outlast the question.
+    if (
+      error.code === 'ERR_LOOKUP_TIMEOUT' &&
+      node.routing.contacts().length === 0 &&
+      node.state !== 'joined'
+    )
+      throw new DisgoverError('NO_NODES', 'no seed has answered', { cause: error });
+    if (error.code !== 'ERR_NO_NODES') throw error;
     // Without seeds, only the error of the source explains the failure.
     if (seedErrors.size === 0 && sourceError !== undefined)
       throw new DisgoverError('NO_NODES', sourceError, { cause: error });
