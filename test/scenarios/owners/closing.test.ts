@@ -73,6 +73,18 @@ describe('nodes that close', () => {
       expect(await nodes.msOf(nodes.take('node-1').close({ timeoutMs: 0 }))).to.be.at.most(50);
     }));
 
+  it('resolve a `close` that a listener of `lost` calls meanwhile', () =>
+    amongOwners(
+      async (nodes) => {
+        const { lost } = await nodes.claim('node-1');
+        const node = nodes.take('node-1');
+        const inner = new Promise((resolve) => lost.addEventListener('abort', () => resolve(node.close())));
+        await node.close();
+        expect(await nodes.msOf(inner)).to.equal(0);
+      },
+      { count: 3 },
+    ));
+
   it('stay open after a bad `timeoutMs`', () =>
     amongOwners(
       async (nodes) => {
