@@ -9,7 +9,8 @@
 // So in a group of up to k nodes the owner has stopped before its successor starts.
 //
 // A silent witness stays one, although the routing table drops it. Otherwise an owner that is cut off would soon be
-// content with the few nodes on its side. An owner that only dials must also reach one of its relays, since it is silent
+// content with the few nodes on its side. Witnesses that refuse connections stay while no node answers, unless the
+// application allows a group of one. An owner that only dials must also reach one of its relays, since it is silent
 // for claimants without them.
 
 import { closestOf } from '../../base/id/closest-list.js';
@@ -132,8 +133,9 @@ export class Leases {
     const { self, routing, liveness, options } = this.#parts;
     const { key } = self.contact;
     const count = Math.max(options.k, LEAST_NODES) - this.#own;
-    const stays = (node: EncodedContact) =>
-      !liveness.isGone(node) && !liveness.isWrittenOff(node, this.#reachedAt);
+    const hasLeft = (node: EncodedContact) =>
+      options.expected === 1 ? liveness.isGone(node) : liveness.isSurelyGone(node);
+    const stays = (node: EncodedContact) => !hasLeft(node) && !liveness.isWrittenOff(node, this.#reachedAt);
     const nodes = closestOf(key, [...routing.closest(key, count), ...this.#witnesses.filter(stays)], count);
     for (const node of nodes) liveness.follow(node);
     this.#witnesses = nodes.sort((a, b) => Math.sign(liveness.reachedAt(b) - liveness.reachedAt(a)) || 0);

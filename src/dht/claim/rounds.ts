@@ -9,6 +9,8 @@ export type Sighting =
   | { readonly type: 'living'; readonly contact: EncodedContact }
   /** `since`: the start of the unanswered probes of its host. */
   | { readonly type: 'silent'; readonly copy: HostCopy; readonly since: number }
+  /** The copy of an earlier process at this node's address, which has therefore ended. */
+  | { readonly type: 'predecessor'; readonly stamp: number }
   /** Only the cluster's list has it, or the cluster knows why its host is silent. */
   | { readonly type: 'listed'; readonly contact: EncodedContact };
 
@@ -43,6 +45,8 @@ export function afterFind(sighting: Sighting, { askedAt, deadAfterMs, met }: Tim
       return isOverdue ? { type: 'lose', owner: sighting.contact } : { type: 'findAgain' };
     case 'none':
       return { type: 'ballot', dead: { stamp: isOverdue ? met.stamp : 0 } };
+    case 'predecessor':
+      return { type: 'ballot', dead: { stamp: Math.max(sighting.stamp, isOverdue ? met.stamp : 1) } };
     case 'silent': {
       const { copy, since } = sighting;
       const until = since + waitMsOf(copy, deadAfterMs);

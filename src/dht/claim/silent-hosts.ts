@@ -13,6 +13,7 @@
 //
 // If only some links are broken, both the host and this node reach most nodes. So while a lease runs, this node also asks
 // the nodes at which the host would renew it. The silence starts anew if one of them has heard from the host during it.
+// So it does if a holder has: a host may return and win a name while all probes still wait for their dials.
 
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -90,6 +91,7 @@ export class SilentHosts {
     host.usedAt = this.#now;
     host.leaseMs = Math.max(host.leaseMs, copy.leaseMs ?? 0);
     this.#hosts.set(key, host);
+    if (copy.seenAt !== undefined && copy.seenAt > host.since) this.#restart(host);
     if (known !== undefined) return host.since;
     void this.#probeAll(key, host, copy);
     void this.#followMajority(key, host, copy);
@@ -157,13 +159,15 @@ export class SilentHosts {
     for (let hadMost = true; this.#hosts.get(key) === host; ) {
       if (this.#now < host.since + host.leaseMs) this.#askWitnesses(host, copy);
       const hasMost = await this.#reachesMost(copy);
-      if (!hasMost || !hadMost) {
-        host.since = this.#now;
-        host.test = undefined;
-      }
+      if (!hasMost || !hadMost) this.#restart(host);
       hadMost = hasMost;
       await this.#parts.alarms.sleep(hasMost ? MAJORITY_MS : times.probeMs);
     }
+  }
+
+  #restart(host: SilentHost): void {
+    host.since = this.#now;
+    host.test = undefined;
   }
 
   #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy): void {

@@ -78,10 +78,11 @@ export class Turn {
     this.#startClock();
   }
 
-  /** The claim is decided, so its deadline no longer applies. */
-  decided(): void {
+  /** The claim has ended. */
+  end(): void {
     this.#stopClock();
     this.#forgetSignal();
+    this.leaveQueue();
   }
 
   #startClock(): void {

@@ -26,6 +26,8 @@ interface NodeRecord {
   /** When the last request that the node has answered was sent. */
   reachedAt: number;
   state: 'answers' | 'gone' | Silence;
+  /** For a node that is gone without a goodbye: when its first request has failed. */
+  refusedAt?: number | undefined;
 }
 
 /** A node that no request has tested for this long may have been back meanwhile. */
@@ -62,6 +64,7 @@ export class Liveness {
   readonly #records = new LatestMap<ContactId, NodeRecord>(limits.silentHosts);
   // The nodes that have failed since the last answer of any node. Bounded by OUTAGE_NODES.
   #outage: { readonly since: number; readonly ids: Set<ContactId> } | undefined;
+  #answeredAt = Number.NEGATIVE_INFINITY;
 
   constructor(runtime: Pick<Runtime, 'now'>) {
     this.#runtime = runtime;
@@ -84,6 +87,7 @@ export class Liveness {
       record.reachedAt = Math.max(record.reachedAt, askedAt);
       record.state = 'answers';
     }
+    this.#answeredAt = this.#runtime.now();
     const outage = this.#outage;
     this.#outage = undefined;
     return outage && { ms: this.#runtime.now() - outage.since, nodes: outage.ids.size };
@@ -94,9 +98,9 @@ export class Liveness {
     const now = this.#runtime.now();
     const last = this.#silenceOf(node);
     const before = last !== undefined && now - last.at < UNTESTED_MS ? last : undefined;
-    if (!isSilence(error)) this.gone(node);
-    else
+    if (isSilence(error))
       this.#add(node, { since: before?.since ?? now, at: now, isKnown: isKnown || before?.isKnown === true });
+    else if (!this.isGone(node)) this.gone(node, now);
     if (wasNotDialled(error)) return;
     this.#outage ??= { since: now, ids: new Set() };
     if (this.#outage.ids.size < OUTAGE_NODES) this.#outage.ids.add(node.id);
@@ -108,13 +112,21 @@ export class Liveness {
     this.#add(node, { since: now, at: now, isKnown: true });
   }
 
-  gone({ id }: EncodedContact): void {
+  gone({ id }: EncodedContact, refusedAt?: number): void {
     const record = this.#records.get(id);
-    if (record !== undefined) record.state = 'gone';
+    if (record === undefined) return;
+    record.state = 'gone';
+    record.refusedAt = refusedAt;
   }
 
   isGone({ id }: EncodedContact): boolean {
     return this.#records.get(id)?.state === 'gone';
+  }
+
+  /** Whether the node has said goodbye, or another has answered since it was gone. A firewall can refuse them all. */
+  isSurelyGone(node: EncodedContact): boolean {
+    const refusedAt = this.#records.get(node.id)?.refusedAt;
+    return this.isGone(node) && (refusedAt === undefined || refusedAt < this.#answeredAt);
   }
 
   /** The time from which on a followed node is known to have been reachable. */

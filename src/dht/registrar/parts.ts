@@ -15,7 +15,7 @@ export interface RegistrarParts extends NodeParts {
     readonly ownerships: {
       has(id: ContactId): boolean;
       holdersOf(id: ContactId): readonly EncodedContact[] | undefined;
-      onAcked(sent: readonly EncodedContact[]): void;
+      onAcked(sent: readonly EncodedContact[], isClosing: boolean): void;
       onRejected(id: ContactId, code: FaultCode): void;
     };
   };

@@ -40,6 +40,35 @@ describe('an owner that is cut off', () => {
       expect(await nodes.ownersSeenBy('node-2', ['short', 'long'])).to.deep.equal([undefined, 'node-1']);
     }));
 
+  it('gives up if all others refuse its connections, as they do behind a firewall that rejects', () =>
+    amongOwners(
+      async (nodes) => {
+        const claim = await nodes.claim('node-0', { leaseMs: 5_000 });
+        for (const host of nodes.range(1, 5)) nodes.kill(host);
+        await nodes.runtime.sleep(5_000);
+        expect(claim.lost.aborted).to.equal(true);
+      },
+      { count: 5 },
+    ));
+
+  it('keeps a name that it has won between two outages, although a rival still takes it for dead', () =>
+    amongOwners(
+      async (nodes) => {
+        for (const [i, host] of nodes.range(2, 6).entries()) {
+          await nodes.claimAll(host, [`old ${i}`], { leaseMs: 5_000 });
+          const heal = nodes.cutOff(host);
+          await nodes.claimAll('node-1', [`old ${i}`]);
+          heal();
+          const owned = await nodes.claimAll(host, [`new ${i}`], { leaseMs: 5_000 });
+          nodes.runtime.setTimer(2_000, nodes.cutOff(host));
+          const rival = await nodes.claimAll('node-1', [`new ${i}`]);
+          expect([areMine(owned), areMine(rival)], host).to.deep.equal([[true], [false]]);
+          await nodes.runtime.sleep(40_000);
+        }
+      },
+      { count: 6 },
+    ));
+
   it('gives up at once after a pause that was longer than its lease', () =>
     amongOwners(async (nodes) => {
       const claim = await nodes.claim('node-1', { leaseMs: 5_000 });
@@ -64,6 +93,17 @@ describe('a lease', () => {
       await nodes.runtime.sleep(20_000);
       expect(claim.lost.aborted).to.equal(false);
     }));
+
+  it('lasts when all other nodes have said goodbye', () =>
+    amongOwners(
+      async (nodes) => {
+        const claim = await nodes.claim('node-0', { leaseMs: 3_000 });
+        await Promise.all(nodes.range(1, 5).map((host) => nodes.take(host).close()));
+        await nodes.runtime.sleep(20_000);
+        expect(claim.lost.aborted).to.equal(false);
+      },
+      { count: 5 },
+    ));
 
   it('costs the same few requests for one claim and for many', async () => {
     for (const count of [1, 500])

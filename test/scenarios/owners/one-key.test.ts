@@ -79,6 +79,18 @@ describe('two processes with one key', () => {
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
 
+  it('need not even share the key, if the second has the address of the first', () =>
+    amongOwners(async (nodes) => {
+      await start(nodes, 'host');
+      await nodes.claimAll('host', names);
+      nodes.kill('host');
+      nodes.network.restart('host');
+      await nodes.start('host');
+      const claims = nodes.claimAll('host', names);
+      expect(await nodes.msOf(claims)).to.be.below(2_000);
+      expect(areMine(await claims)).to.deep.equal([true]);
+    }));
+
   it('do not block the ids of the first by crashing again and again at its address', () =>
     amongOwners(async (nodes) => {
       await start(nodes, 'host');

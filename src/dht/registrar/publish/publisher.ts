@@ -71,7 +71,7 @@ export class Publisher {
       onBadAnswer: (from, refusal) => reports.refused(from.id, refusal),
       onNotHeld: (own, holder, code) => this.#reportRefusal(own, holder, code),
       admission: parts.admission,
-      onAcked: (sent) => parts.claims?.ownerships.onAcked(sent),
+      onAcked: (sent, isClosing) => parts.claims?.ownerships.onAcked(sent, isClosing),
       onRejected: (own, code) => this.#onRejected(own, code),
     };
     this.#lastSweep = new LastSweep(this.#sendParts);

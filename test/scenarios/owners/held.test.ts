@@ -1,0 +1,69 @@
+import { expect } from 'chai';
+import type { ClaimResult } from '../../../src/index.js';
+import { expectCode } from '../../support/expect-code.js';
+import { amongOwners, namesOf } from '../../support/owner-nodes.js';
+
+const [name] = namesOf(1) as [string];
+
+describe('a claimant that is cut off during its claim', () => {
+  for (const afterMs of [2, 6, 10, 14, 18, 22])
+    it(`does not own the name beside a rival, if that happens after ${afterMs} ms`, () =>
+      amongOwners(
+        async (nodes) => {
+          const claims: ClaimResult[] = [];
+          const claim = (host: string, wait: boolean) =>
+            nodes.claim(host, { leaseMs: 20_000, wait }).then(
+              (result) => {
+                claims.push(result);
+                return claims.filter(({ stillOwns }) => stillOwns()).length;
+              },
+              ({ code }) => code,
+            );
+          const first = claim('node-1', false);
+          await nodes.runtime.sleep(afterMs);
+          nodes.cutOff('node-1');
+          expect(await claim('node-2', true)).to.equal(1);
+          expect(await first).to.be.oneOf([1, 'ERR_CLAIM_UNDECIDED']);
+        },
+        { count: 6 },
+      ));
+});
+
+describe('a claim of a name that its node has registered', () => {
+  for (const side of [['node-1'], ['node-1', 'node-3', 'node-4']])
+    it(`rejects on the smaller side of a partition, with ${side.length} of 8 nodes, and keeps the registration`, () =>
+      amongOwners(
+        async (nodes) => {
+          await nodes.get('node-1').register({ name, data: 'node-1' });
+          const heal = nodes.cutOff(...side);
+          await nodes.runtime.sleep(5_000);
+          await expectCode(
+            nodes.claim('node-1', { leaseMs: 5_000, timeoutMs: 8_000 }),
+            'ERR_CLAIM_UNDECIDED',
+          );
+          heal();
+          await nodes.runtime.sleep(30_000);
+          expect(await nodes.ownersSeenBy('node-2')).to.deep.equal(['node-1']);
+        },
+        { count: 8 },
+      ));
+
+  it('has one winner if two nodes have registered it, and neither rejects', () =>
+    amongOwners(
+      async (nodes) => {
+        for (const name of namesOf(40)) {
+          const move = async (host: string) => {
+            await nodes.get(host).register({ name, data: host });
+            return nodes.get(host).claim({ name, data: host }, { leaseMs: 5_000 });
+          };
+          const claims = await Promise.all(['node-1', 'node-2'].map(move));
+          await nodes.runtime.sleep(1_000);
+          expect(
+            claims.filter(({ stillOwns }) => stillOwns()),
+            name,
+          ).to.have.length(1);
+        }
+      },
+      { count: 6 },
+    ));
+});
