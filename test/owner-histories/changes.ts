@@ -313,6 +313,31 @@ export const changes: Record<Change, Action> = {
     });
   },
 
+  /** A host is cut off in the middle of its claims of free names, each at another stage. A rival claims them, too. */
+  'cut in a claim'(scene, choose) {
+    const { runtime } = scene;
+    const [host] = absenteesOf(scene, choose, 1);
+    const rival = choose(scene.undisturbed.filter((one) => one !== host));
+    if (host === undefined) return;
+    const wanted = some(choose, names, 8);
+    scene.note(host, `is cut off while it claims ${wanted}`);
+    for (const actor of scene.actors)
+      if (wanted.includes(actor.claim.name)) scene.call(actor.machine, () => passivate(scene, actor));
+    const end = beginAbsence(scene, [host], 'cut');
+    scene.during(async () => {
+      await runtime.sleep(RELEASE_MS);
+      for (const name of wanted) {
+        scene.call(host, () => claim(scene, host, name, { leaseMs: 13_000 }));
+        await runtime.sleep(4);
+      }
+      const heal = scene.cut([host]);
+      claimAll(scene, choose, rival, wanted);
+      await runtime.sleep(18_000);
+      heal();
+      end();
+    });
+  },
+
   /** Two holders of some free names are cut off. Both sides claim those names around the end of the cut. */
   split(scene, choose) {
     const { model, runtime } = scene;

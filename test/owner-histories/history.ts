@@ -16,6 +16,7 @@ const changes = {
   busy: 2,
   pause: 2,
   cut: 4,
+  'cut in a claim': 1,
   split: 2,
 };
 
