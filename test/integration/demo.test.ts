@@ -53,10 +53,11 @@ function expectEveryStep(stdout: string): void {
   expect(lines.filter((line) => line.includes('✗'))).to.deep.equal([]);
   for (const line of lines) {
     expect(line.length, line).to.be.at.most(100);
+    // On a busy machine, the time of a step may need a further digit.
     if (line.includes('✓'))
       expect(line, line)
         .to.match(/\d\.\d ms$/)
-        .and.to.have.length(98);
+        .and.to.have.length.within(98, 99);
   }
   expect(lines.slice(-2)).to.deep.equal(['Every step went right.', '']);
 }
