@@ -63,11 +63,20 @@ export class OwnNode {
 
   /**
    * Completes a contact for registration: adds `transport` if it has none, then applies `arbiterDefaults`.
-   * `known`: the previous version of the contact. @throws as the constructor.
+   * `known`: the previous version of the contact. `now`: its time, if not the present. @throws as the constructor.
    */
-  fill(given: Contact, transport: Contact['transport'], known: EncodedContact | undefined): EncodedContact {
+  fill(
+    given: Contact,
+    transport: Contact['transport'],
+    known: EncodedContact | undefined,
+    now?: number,
+  ): EncodedContact {
     const at = given.transport ?? transport;
-    return this.#filled(at === undefined ? given : { ...given, transport: copyOfJson(at) }, known);
+    return this.#filled(
+      at === undefined ? given : { ...given, transport: copyOfJson(at) },
+      known,
+      now === undefined ? {} : { now },
+    );
   }
 
   /**
@@ -94,7 +103,7 @@ export class OwnNode {
   #filled(
     contact: Contact,
     known: EncodedContact | undefined,
-    more: Pick<RegistrationContext, 'isWithdrawal' | 'about'> = {},
+    more: Partial<Pick<RegistrationContext, 'isWithdrawal' | 'about' | 'now'>> = {},
   ): EncodedContact {
     const { runtime, arbiterDefaults, identity } = this.#options;
     // The user's function gets a copy, because it may change it.

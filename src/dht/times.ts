@@ -25,7 +25,7 @@ export const times = Object.freeze({
   silentHostMs: limits.claimDeadMs,
   /** How long it does so for a reader that wants the latest news. No longer than the least `deadAfterMs`. */
   silentHostLeastMs: 1_000,
-  /** For this long, a new process may yet register its predecessor's ids. A claim's default deadline is longer. */
+  /** For this long, a new process may yet register its predecessor's ids. A claim's deadline allows for that. */
   startingMs: 10_000,
   /** How long a host and a holder try to reach each other. A node that is away for longer notices that itself. */
   awayMs: 180_000,

@@ -103,6 +103,11 @@ export class SilentHosts {
     if (this.size > 0) this.#end(keyOf(copy));
   }
 
+  /** Whether a new process in the host's place has said that it is starting. */
+  hasRestarted(copy: HostCopy): boolean {
+    return this.#hosts.get(keyOf(copy))?.restartedAt !== undefined;
+  }
+
   /** Whether the time is over in which a new process may register the host's ids. A crash loop does not renew it. */
   hasHadItsStart(copy: HostCopy): boolean {
     const restartedAt = this.#hosts.get(keyOf(copy))?.restartedAt;

@@ -70,7 +70,7 @@ export class Turn {
     this.#release?.();
   }
 
-  /** The owner's lease makes the claim wait this long. The default deadline allows for that. */
+  /** The owner's lease or its restart makes the claim wait this long. The default deadline allows for that. */
   allowWait(ms: number): void {
     if (this.#deadline.timeoutMs !== undefined || limits.lookupMs + ms <= this.#ms) return;
     this.#stopClock();

@@ -69,7 +69,7 @@ export class ContactBuilder {
     const { self } = this.#parts;
     const { addresses } = this.#relays;
     const transport = self.contact.contact.transport ?? (addresses.length > 0 ? addresses : undefined);
-    return self.fill(given, transport, known);
+    return self.fill(given, transport, known, known && this.#timeOfClaim(known));
   }
 
   /**
@@ -110,6 +110,17 @@ export class ContactBuilder {
       this.#parts.reports.fault(error);
       return undefined;
     }
+  }
+
+  /**
+   * All signed versions of a claim have the time at which it was won. With the present time, the late update of a former
+   * owner would be the latest version, and nodes would refuse the successor's contact from then on.
+   */
+  #timeOfClaim(known: EncodedContact): number | undefined {
+    const { admission, claims, contacts } = this.#parts;
+    const { id } = known;
+    const isClaimed = claims?.ownerships.isEstablished(id) && known === contacts.registrations.own(id);
+    return isClaimed && admission?.screens(id) ? known.stamp : undefined;
   }
 
   /** The id of the name, or a random id. An invalid name only causes a warning: it may be plain data. */

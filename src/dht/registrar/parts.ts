@@ -14,6 +14,7 @@ export interface RegistrarParts extends NodeParts {
     isClaiming(id: ContactId): boolean;
     readonly ownerships: {
       has(id: ContactId): boolean;
+      isEstablished(id: ContactId): boolean;
       holdersOf(id: ContactId): readonly EncodedContact[] | undefined;
       onAcked(sent: readonly EncodedContact[], isClosing: boolean): void;
       onRejected(id: ContactId, code: FaultCode): void;

@@ -29,6 +29,25 @@ describe('a claimant that is cut off during its claim', () => {
       ));
 });
 
+describe('a claimant that only dials, and is paused during its claim', () => {
+  for (const afterMs of [20, 30, 40, 50, 60])
+    it(`does not end the claim of a rival that has won meanwhile, if that happens after ${afterMs} ms`, () =>
+      amongOwners(
+        async (nodes) => {
+          await nodes.start('client', ['node-0'], { listen: false });
+          await nodes.runtime.sleep(11_000);
+          const first = nodes.claim('client').catch(() => undefined);
+          await nodes.runtime.sleep(afterMs);
+          nodes.runtime.setTimer(12_000, nodes.network.startProcess('client').pause());
+          const second = await nodes.claim('node-2');
+          await first;
+          await nodes.runtime.sleep(15_000);
+          expect(second.stillOwns()).to.equal(true);
+        },
+        { count: 4 },
+      ));
+});
+
 describe('a claim of a name that its node has registered', () => {
   for (const side of [['node-1'], ['node-1', 'node-3', 'node-4']])
     it(`rejects on the smaller side of a partition, with ${side.length} of 8 nodes, and keeps the registration`, () =>
@@ -47,6 +66,18 @@ describe('a claim of a name that its node has registered', () => {
         },
         { count: 8 },
       ));
+
+  it('waits for the lease of an owner that has outranked the registration, and is cut off', () =>
+    amongOwners(
+      async (nodes) => {
+        for (const host of ['node-1', 'node-2']) await nodes.get(host).register({ name, data: host });
+        const owner = await nodes.claim('node-2', { leaseMs: 15_000 });
+        await nodes.runtime.sleep(20_000);
+        nodes.cutOff('node-2');
+        expect([(await nodes.claim('node-1')).isMine, owner.stillOwns()]).to.deep.equal([true, false]);
+      },
+      { count: 8 },
+    ));
 
   it('has one winner if two nodes have registered it, and neither rejects', () =>
     amongOwners(

@@ -91,6 +91,18 @@ describe('two processes with one key', () => {
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
 
+  it("do not use up a claim's deadline if the second starts just before the first counts as dead", () =>
+    amongOwners(async (nodes) => {
+      await start(nodes, 'host');
+      await nodes.claimAll('host', names);
+      nodes.kill('host');
+      const claims = nodes.claimAll('node-1', names);
+      await nodes.runtime.sleep(4_900);
+      nodes.network.restart('host');
+      await start(nodes, 'host');
+      expect(areMine(await claims)).to.deep.equal([true]);
+    }));
+
   it('do not block the ids of the first by crashing again and again at its address', () =>
     amongOwners(async (nodes) => {
       await start(nodes, 'host');

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { Identity } from '../../../src/index.js';
+import { namesOf } from '../../support/owner-nodes.js';
 import { SimulatedNodes, type StartOptions } from '../../support/simulated-nodes.js';
 import { SimulatedProcess } from '../../support/simulated-process.js';
 
@@ -26,6 +27,37 @@ function inSignedGroup(scenario: (nodes: SimulatedNodes) => Promise<void>): Prom
 }
 
 describe('a claim of a signed name', () => {
+  it('is not hidden by a late update of the owner that it has taken over', () =>
+    inSignedGroup(async (nodes) => {
+      const former = await nodes.get('node-2').claim({ name, data: 'former' });
+      const heal = nodes.network.partition(
+        ['node-2'],
+        [...nodes.byName.keys()].filter((host) => host !== 'node-2'),
+      );
+      const successor = await nodes.get('node-3').claim({ name, data: 'successor' });
+      await nodes.runtime.sleep(3_000);
+      heal();
+      await former.update('late').catch(() => {});
+      await nodes.runtime.sleep(30_000);
+      const found = await nodes.get('node-4').find({ name }, { fresh: true });
+      expect([former.stillOwns(), successor.stillOwns(), found?.data]).to.deep.equal([
+        false,
+        true,
+        'successor',
+      ]);
+    }));
+
+  for (const claimant of ['node-2', 'node-4'])
+    it(`wins at ${claimant} after a move and a release, although node-2 still has its old registration`, () =>
+      inSignedGroup(async (nodes) => {
+        for (const name of namesOf(8)) {
+          for (const host of ['node-2', 'node-3']) await nodes.get(host).register({ name, data: host });
+          await nodes.get('node-3').unregister({ name });
+          const { isMine, contact } = await nodes.get(claimant).claim({ name, data: 'claimed' });
+          expect([isMine, contact.data], name).to.deep.equal([true, 'claimed']);
+        }
+      }));
+
   it('is either held or rejected, after a host whose clock is ahead has released the name', () =>
     inSignedGroup(async (nodes) => {
       for (let i = 2; i < 12; i++) {

@@ -97,7 +97,10 @@ export class RegisterCall extends Call<Contact> implements Registering {
     if (announced === undefined) return this.#announceFirst();
     const mayRetry = this.#isLatest && this.#attempts < ATTEMPTS && !this.terms?.keepsStamp;
     const next = mayRetry ? this.#versionAfter(announced) : undefined;
-    if (next !== undefined) return this.#announce(next);
+    if (next !== undefined) {
+      this.terms?.check?.();
+      return this.#announce(next);
+    }
     const review = this.#isReviewed ? undefined : standing.reviewChange(announced.id, this.#replaced);
     if (review === undefined) return this.#currentContact(announced);
     this.#isReviewed = true;
