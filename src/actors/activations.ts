@@ -12,7 +12,7 @@
 import type { Contact } from '../base/contracts/contact.js';
 import type { Timer } from '../base/contracts/runtime.js';
 import { DisgoverError } from '../base/errors.js';
-import { AbortScope, abortable, onAbort } from '../base/runtime/abort.js';
+import { AbortScope, abortable, onAbort, withTimeout } from '../base/runtime/abort.js';
 import type { ClaimResult } from '../dht/claim/ownerships.js';
 import type { Disgover } from '../node/disgover.js';
 import { Calls, type Connection } from './calls.js';
@@ -200,20 +200,29 @@ export class Activations<Actor> {
   }
 
   async #deactivateAndRelease(name: string, running: Running<Actor>, why: StopReason): Promise<undefined> {
-    const { node, settings, hooks, reports } = this.#parts;
+    const { node, settings } = this.#parts;
     const { actor, calls, lost, release, stillOwns } = running;
     if (calls.size > 0) this.#finishing.set(name, running);
     // The stop may come from within a call, which counts only when its first step has returned.
     await undefined;
     await calls.finish(node.runtime, settings.graceMs, lost);
     if (this.#finishing.delete(name)) await calls.finish(node.runtime, settings.graceMs, lost);
-    const reason = stillOwns() ? why : 'lost';
+    const stopped = this.#deactivate(name, actor, stillOwns() ? why : 'lost');
+    // Once the name is lost, another host may run the actor. A `deactivate` that hangs must not keep calls from it.
+    const limit = { timers: node.runtime, ms: settings.graceMs };
+    await abortable(stopped, lost)
+      .catch(() => withTimeout(limit, (late) => abortable(stopped, late)))
+      .catch(() => {});
+    await release();
+  }
+
+  async #deactivate(name: string, actor: Actor, reason: StopReason): Promise<void> {
+    const { hooks, reports } = this.#parts;
     try {
       await hooks.deactivate?.(actor, { name, reason });
     } catch (error) {
       reports.fail(name, 'deactivate', error);
     }
     reports.emit('deactivated', { name, reason });
-    await release();
   }
 }

@@ -179,6 +179,20 @@ describe('an actor', () => {
   );
 
   it(
+    'is reached at its next host, although its `deactivate` hangs at the host that has lost it',
+    withHosts(
+      async ([one, two], _log, nodes) => {
+        await one.locate('a');
+        const heal = nodes.cutOff('node-1');
+        await two.locate('a');
+        heal();
+        expect(await ownerAt(one)).to.equal('node-2');
+      },
+      { deactivate: (host: string) => host === 'node-1' && new Promise(() => {}) },
+    ),
+  );
+
+  it(
     'stops when its node closes',
     withHosts(async ([one], log, nodes) => {
       await one.locate('a');
