@@ -5,11 +5,14 @@ import { explain, run } from './run.js';
 
 /** A history takes about a second. `npm run bench -- histories --plain --family owners` runs thousands. */
 const HISTORIES = 20;
+/** In this one, a claim is won while its announce goes on for longer than a reservation lasts. */
+const SLOW_ANNOUNCE = 33;
 
 describe('owners through deploys, scaling and stalls', function () {
   this.timeout(600_000);
 
-  for (const history of Array.from({ length: HISTORIES }, (_, i) => historyOf(first + i))) {
+  const seeds = new Set([...Array.from({ length: HISTORIES }, (_, i) => first + i), SLOW_ANNOUNCE]);
+  for (const history of Array.from(seeds, (seed) => historyOf(seed))) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       const [kind] = (await run(history)).failures.keys();
       if (kind !== undefined) expect.fail(await explain(history, kind));
