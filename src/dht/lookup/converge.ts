@@ -23,8 +23,6 @@ export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | '
   readonly approachMs?: number;
   /** The closest nodes, if they have just answered. They need no approach. */
   readonly start?: readonly EncodedContact[] | undefined;
-  /** Whether it would do harm if the burst reached a node that is no holder. It then never goes by the table alone. */
-  readonly needsHolders?: boolean;
 }
 
 /** Passes the answers and failures of the burst to `visit`. `count`: default the holders. @throws as `LookupRunner.run`. */
@@ -37,9 +35,9 @@ export async function converge(
   const { count = lookupRunner.replicas, signal, timeoutMs = limits.lookupMs, onNamed } = options;
   const { target } = query;
   const width = Math.max(count, lookupRunner.k);
-  const goesByTable = lookupRunner.knowsGroup && !options.needsHolders;
   const known =
-    options.start ?? (goesByTable ? lookupRunner.nearest(keyOfTarget(target), width).items : undefined);
+    options.start ??
+    (lookupRunner.knowsGroup ? lookupRunner.nearest(keyOfTarget(target), width).items : undefined);
   const nodes = known ?? (await approach(lookupRunner, target, width, options)).items;
   const eligible = nodes.length > count ? nodes.filter((node) => lookupRunner.isEligible(node)) : nodes;
   if (known !== undefined) onNamed?.(known.slice(0, count));

@@ -88,7 +88,7 @@ export interface LookupRunnerParts {
   readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
   readonly routing: Pick<
     Routing,
-    'size' | 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'lookedUp'
+    'size' | 'isCalm' | 'isQuarantined' | 'networkSize' | 'hasFullBucket' | 'settled' | 'lookedUp'
   >;
   readonly handOver?: { readonly share: { readonly isSettled: boolean } };
   readonly dispatcher?: Pick<ClientEvents, 'onFailed'>;
@@ -140,7 +140,10 @@ export class LookupRunner {
     return this.#running.size;
   }
 
-  /** Whether the routing table has nearly all nodes of the group, and so the closest of any key. */
+  /**
+   * Whether the routing table has nearly all nodes of the group, and so the closest of any key. The estimate alone may be
+   * far too low. Announces would then leave copies at nodes that are no holders, and that no withdrawal reaches.
+   */
   get knowsGroup(): boolean {
     const { routing, self, handOver } = this.#parts;
     const isSettled = self.contact.addresses.length > 0 && handOver?.share.isSettled === true;
@@ -148,7 +151,8 @@ export class LookupRunner {
       isSettled &&
       !this.#kinds &&
       routing.networkSize > 0 &&
-      routing.size >= KNOWN_SHARE * routing.networkSize
+      routing.size >= KNOWN_SHARE * routing.networkSize &&
+      !routing.hasFullBucket
     );
   }
 

@@ -183,6 +183,12 @@ export class RoutingTable {
     return this.closest(this.#options.own, count, { doubtful: true }).at(-1)?.bucket;
   }
 
+  /** Whether a bucket may have turned nodes away. */
+  get hasFullBucket(): boolean {
+    const { k } = this.#options;
+    return this.size >= k && this.#entries.some(({ bucket }) => this.sizeOf(bucket) >= k);
+  }
+
   sizeOf(bucket: number): number {
     let size = 0;
     for (const entry of this.#entries) if (entry.bucket === bucket) size++;

@@ -97,6 +97,10 @@ export class Routing implements CheckedTable {
     return this.#parts.runtime.now() - this.#failedAt >= CALM_MS;
   }
 
+  get hasFullBucket(): boolean {
+    return this.#table.hasFullBucket;
+  }
+
   /** An estimate of the number of nodes in the network. */
   get networkSize(): number {
     const { own, k } = this.#parts;

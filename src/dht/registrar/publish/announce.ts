@@ -63,9 +63,7 @@ export async function announce(
   const onMissed = (holder: EncodedContact) => parts.redelivery.toHolder(holder, own.id);
   // The next announce waits for this one, and must come before the copies expire.
   const timeoutMs = Math.min(limits.lookupMs, lifetimeMsOf(own) / 4);
-  // A node that is no holder does not know the key of a signed name, and would take ours for it.
-  const needsHolders = parts.admission?.screens(own.id) === true;
-  const timed = { ...options, timeoutMs, approachMs: timeoutMs, needsHolders };
+  const timed = { ...options, timeoutMs, approachMs: timeoutMs };
   try {
     const ackLevel = await sendToHolders(query, parts, timed, { onNodes, onRefused, onMissed });
     // A refusal does not carry the rival contact, so a lookup fetches it. The announce stands if that fails.
