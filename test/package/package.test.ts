@@ -130,6 +130,7 @@ describe('the package', function () {
       './cluster',
       './control',
       './resolve',
+      './actors',
       './bootstrap',
       './key-file',
       './testing',
