@@ -6,7 +6,7 @@ import { explain, run } from './run.js';
 /** A history takes about a second. `npm run bench -- histories --plain` runs thousands. */
 const HISTORIES = 30;
 /** Histories with rare cases: sweeps of sets, relays that host the id, bridges that know only one side, races. */
-const RARE = [58, 253, 350, 400, 1070, 1950, 880275, 20260398];
+const RARE = [38, 58, 253, 350, 400, 1070, 1950, 880275, 20260398];
 /** Priorities, and a set with leases, as rules of `byPrefix`. */
 const PREFIXED = [500_004, 500_012];
 

@@ -43,6 +43,8 @@ interface SilentHost {
   since: number;
   /** The longest lease of its copies that claims have met. */
   leaseMs: number;
+  /** The latest stamp of those copies. Registrations up to it were made before the silence. */
+  stamp: number;
   /** When a new process in its place has first said that it is starting. */
   restartedAt?: number;
   /** When a claim last needed the record. */
@@ -87,11 +89,20 @@ export class SilentHosts {
   met(copy: HostCopy): number {
     const key = keyOf(copy);
     const known = this.#hosts.get(key);
-    const host = known ?? { since: this.#now, leaseMs: 0, usedAt: 0, canProbe: true, waiting: new Set() };
+    const host = known ?? {
+      since: this.#now,
+      leaseMs: 0,
+      stamp: 0,
+      usedAt: 0,
+      canProbe: true,
+      waiting: new Set(),
+    };
     host.usedAt = this.#now;
     host.leaseMs = Math.max(host.leaseMs, copy.leaseMs ?? 0);
     this.#hosts.set(key, host);
-    if (copy.seenAt !== undefined && copy.seenAt > host.since) this.#restart(host);
+    // Only once for a registration, since a bridge gives every copy the age 0.
+    if (copy.stamp > host.stamp && (copy.seenAt ?? host.since) > host.since) this.#restart(host);
+    host.stamp = Math.max(host.stamp, copy.stamp);
     if (known !== undefined) return host.since;
     void this.#probeAll(key, host, copy);
     void this.#followMajority(key, host, copy);
