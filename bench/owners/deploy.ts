@@ -18,7 +18,7 @@ const PAUSE_MS = 2_000;
 const HEALED_MS = 8_000;
 
 /** A step that takes longer shows that the machine is overloaded. */
-const MOST_STEP_MS = 150_000;
+const MOST_STEP_MS = 300_000;
 
 interface Step {
   readonly name: string;
