@@ -36,6 +36,7 @@ export function partsOf(node: PlayedNode): LookupRunnerParts {
     routing: {
       isQuarantined: (id, contact) => isEligible?.(id, contact) === false,
       isCalm: true,
+      hasFullBucket: true,
       size: 0,
       networkSize,
       settled: async () => {},
