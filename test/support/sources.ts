@@ -49,7 +49,7 @@ export class Reading {
   }
 
   /** The seeds of the next update that has not been taken. Rejects with what the source threw, or after `withinMs`. */
-  async next(withinMs = 15_000): Promise<readonly Seed[]> {
+  async next(withinMs = 60_000): Promise<readonly Seed[]> {
     const untilMs = performance.now() + withinMs;
     for (;;) {
       const seeds = this.#updates.shift();
