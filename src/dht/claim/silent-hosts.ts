@@ -13,7 +13,8 @@
 //
 // If only some links are broken, both the host and this node reach most nodes. So while a lease runs, this node also asks
 // the nodes at which the host would renew it. The silence starts anew if one of them has heard from the host during it.
-// So it does if a holder has: a host may return and win a name while all probes still wait for their dials.
+// It also starts anew if a holder has got a new registration from the host. A host can return and win a name while all
+// probes still wait for their dials.
 
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
