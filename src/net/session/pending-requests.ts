@@ -67,6 +67,11 @@ class Pending implements Waiter {
     this.deadline = this.isCutShort ? this.#latest : deadline;
   }
 
+  /** Restarts the timeout at that time, within the latest possible deadline. */
+  restart(at: number, usualMs: number): void {
+    this.deadline = Math.max(this.deadline, Math.min(at + usualMs + this.#extraMs, this.#latest));
+  }
+
   get #extraMs(): number {
     return this.outgoing.extraMs + (this.outgoing.waitMs ?? 0);
   }
@@ -105,6 +110,9 @@ export class PendingRequests {
   // The number of abandoned requests that are still unanswered. Each allows one late reply.
   #unanswered = 0;
   #lastId = 0;
+  // The last reply: the id of its request, and its time.
+  #repliedId = 0;
+  #repliedAt = Number.NEGATIVE_INFINITY;
   #isHeld = false;
   // One alarm serves all deadlines. A reply does not reset the alarm, which saves time (bench: `rpc`).
   #alarm: Alarm | undefined;
@@ -167,8 +175,10 @@ export class PendingRequests {
     const { outgoing } = pending;
     if (reply.type !== outgoing.expects) return false;
     this.#remove(pending);
+    this.#repliedId = reply.requestId;
+    this.#repliedAt = this.#node.now();
     if (outgoing.extraMs === 0 && !(reply.type === 'nodes' && reply.waited)) {
-      const ms = this.#node.now() - pending.sentAt;
+      const ms = this.#repliedAt - pending.sentAt;
       this.#session.roundTrip.learn(ms);
       this.#node.roundTrip.learn(ms);
     }
@@ -188,7 +198,7 @@ export class PendingRequests {
     const now = this.#node.now();
     for (const pending of this.#all()) {
       pending.begin(now);
-      if (pending.requestId !== UNSENT) pending.sent(now, this.#session.roundTrip.deadlineMs);
+      if (pending.requestId !== UNSENT) pending.sent(now, this.#usualMs);
       this.#watch(pending.deadline);
     }
   }
@@ -227,6 +237,15 @@ export class PendingRequests {
     }
   }
 
+  /**
+   * The request timeout. If all peers have become slow, this one probably has, too. Timeouts would then close healthy
+   * sessions, and the new handshakes would add to the load.
+   */
+  get #usualMs(): number {
+    const { roundTrip: ofAll } = this.#node;
+    return Math.max(this.#session.roundTrip.deadlineMs, ofAll.ms === undefined ? 0 : ofAll.deadlineMs);
+  }
+
   #start(pending: Pending, now: number): void {
     if (this.#lastId === LAST_REQUEST_ID) {
       this.#remove(pending);
@@ -235,7 +254,7 @@ export class PendingRequests {
     }
     const requestId = ++this.#lastId;
     pending.requestId = requestId;
-    pending.sent(now, this.#session.roundTrip.deadlineMs);
+    pending.sent(now, this.#usualMs);
     this.#pending.push(pending);
     this.#watch(pending.deadline);
     this.#session.send(pending.outgoing.message(requestId));
@@ -282,6 +301,9 @@ export class PendingRequests {
   #onAlarm(): void {
     this.#cancelAlarm();
     const now = this.#node.now();
+    // A peer that still answers earlier requests is busy, not silent (RFC 6298 §5.3).
+    for (const pending of this.#pending)
+      if (pending.requestId > this.#repliedId) pending.restart(this.#repliedAt, this.#usualMs);
     const due = this.#all().filter(({ deadline }) => deadline <= now);
     if (due.some(isMissed)) this.#session.roundTrip.missed();
     for (const pending of due) {

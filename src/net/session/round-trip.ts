@@ -50,6 +50,11 @@ export class RoundTrip {
     return Math.min(this.#backOff * Math.max(usualMs, limits.requestFloorMs), limits.requestCeilingMs);
   }
 
+  /** The pause before a retry. It grows with the round trips, so that retries do not feed an overload. */
+  get pauseMs(): number {
+    return this.#smoothedMs === undefined ? limits.requestFloorMs : this.deadlineMs;
+  }
+
   /** After this time the peer counts as slow, and a lookup asks another node in parallel. */
   get lateMs(): number {
     if (this.#smoothedMs === undefined) return FIRST_LATE_MS;

@@ -104,6 +104,9 @@ const reasons: Partial<Record<FaultCode, string>> = {
   EPOCH_MISMATCH: 'it was away while another epoch began',
 };
 
+/** With the longest pause between retries, a dialler waits 30 seconds for a handshake. */
+const HANDSHAKE_PAUSES = 6;
+
 export class Session implements RequestChannel {
   /** The contact from the peer's HELLO. It is only a claim until `isProved`. */
   peer: EncodedContact | undefined;
@@ -173,15 +176,25 @@ export class Session implements RequestChannel {
 
   /** Starts reading. The dialling side sends HELLO at once, so its first request can leave with the HELLO. */
   start(): void {
-    this.#handshakeAlarm = this.#host.alarms.after(limits.handshakeMs, () => {
-      const missing = this.peer === undefined ? 'HELLO' : 'PROOF';
-      this.refuse('HANDSHAKE_TIMEOUT', `no ${missing} in ${limits.handshakeMs} ms`);
-    });
+    this.#awaitHandshake(0);
     if (this.isDialled) this.#sendHello();
     this.#link.open({
       onFrame: (frame) => this.#onFrame(frame),
       onPartialFrame: () => this.#onPartialFrame(),
       onClose: (reason) => this.#onClose(reason),
+    });
+  }
+
+  /**
+   * A dialler waits longer while all its peers are slow. A busy Node.js process accepts only one connection in each turn
+   * of its event loop. If diallers gave up and dialled again, its queue would soon hold only abandoned connections.
+   */
+  #awaitHandshake(waitedMs: number): void {
+    const { alarms, roundTrip } = this.#host;
+    const ms = waitedMs + limits.handshakeMs;
+    this.#handshakeAlarm = alarms.after(limits.handshakeMs, () => {
+      if (this.isDialled && ms < HANDSHAKE_PAUSES * roundTrip.pauseMs) return this.#awaitHandshake(ms);
+      this.refuse('HANDSHAKE_TIMEOUT', `no ${this.peer === undefined ? 'HELLO' : 'PROOF'} in ${ms} ms`);
     });
   }
 

@@ -346,3 +346,28 @@ describe('PendingRequests', () => {
     });
   });
 });
+
+describe('the requests to a busy peer', () => {
+  it('do not time out while it answers earlier ones, but at the ceiling', async () => {
+    const requests = new Requests();
+    requests.roundTrip.learn(1);
+    const [, , third] = [requests.ping(), requests.ping(), requests.ping()];
+    const last = Array.from({ length: 20 }, () => requests.ping()).at(-1) as Promise<Pong>;
+    for (let id = 1; id <= 13; id++) {
+      await requests.runtime.advance(400);
+      requests.pending.settle(pong(id));
+    }
+    expect(await reasonOf(third)).to.equal('resolved');
+    await expectCode(last, 'ERR_TIMEOUT');
+  });
+
+  it('get as long as requests to the other peers take', async () => {
+    const requests = new Requests();
+    requests.roundTrip.learn(1);
+    requests.roundTripOfAll.learn(1_000);
+    const request = requests.ping();
+    await requests.runtime.advance(2_000);
+    requests.pending.settle(pong(1));
+    expect(await reasonOf(request)).to.equal('resolved');
+  });
+});
