@@ -25,6 +25,16 @@ export class Firewall {
     }`);
   }
 
+  /** Lets the connections of each process come from the address at which it listens, as between real machines. */
+  static giveSources(sides: readonly Side[]): void {
+    nft(`table ip sources {
+      chain postrouting {
+        type nat hook postrouting priority 100;
+        ${sides.map(({ gid, host }) => `meta skgid ${gid} snat to ${host};`).join('\n')}
+      }
+    }`);
+  }
+
   /** Packets that the cuts have dropped. */
   get dropped(): number {
     return Number(/packets (\d+)/.exec(nft('list counter ip faults dropped'))?.[1]);

@@ -5,6 +5,12 @@ import { type ChildProcess, fork } from 'node:child_process';
 /** Characters of what a child wrote to its standard error, the last: for the row that says why it failed. */
 const TAIL = 2_000;
 
+/**
+ * For many short-lived processes on few cores. Each would spend nearly half of its processor time on optimizing the same
+ * code, in threads that take the cores from the event loops of all.
+ */
+export const CROWDED = ['--no-opt', '--single-threaded'];
+
 type Answer = { readonly result: unknown } | { readonly fault: string };
 
 export class Child {
@@ -16,11 +22,11 @@ export class Child {
   #stderr = '';
 
   /** `module`: one that calls `serve`. `gid`: the group of the process, by which a firewall can tell it. */
-  constructor(module: URL, args: readonly string[] = [], gid?: number) {
+  constructor(module: URL, args: readonly string[] = [], gid?: number, nodeFlags: readonly string[] = []) {
     const loader = module.pathname.endsWith('.ts') ? ['--import=tsx'] : [];
     this.#process = fork(module, [...args], {
       gid,
-      execArgv: [...loader, '--no-deprecation', '--expose-gc'],
+      execArgv: [...loader, '--no-deprecation', '--expose-gc', ...nodeFlags],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       // Where a test starts it: what it runs is not what the test covers.
       env: { ...process.env, NODE_V8_COVERAGE: '' },

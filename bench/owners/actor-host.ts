@@ -37,12 +37,12 @@ export class ActorHost {
     this.#leaseMs = leaseMs;
   }
 
-  claimAll(names: readonly string[]): Promise<void> {
-    return forEach(names, (name) => this.#claim(name));
+  claimAll(names: readonly string[], width?: number): Promise<void> {
+    return forEach(names, (name) => this.#claim(name), width);
   }
 
-  findAll(names: readonly string[]): Promise<void> {
-    return forEach(names, (name) => this.#find(name));
+  findAll(names: readonly string[], width?: number): Promise<void> {
+    return forEach(names, (name) => this.#find(name), width);
   }
 
   /** Makes calls until the host closes. Of ten calls, six are finds, three are claims and one is a release. */

@@ -1,5 +1,6 @@
 // Actors in real processes while their hosts grow in number, are replaced, killed and cut off, and shrink.
 
+import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printTable } from '../lib/report.js';
 import type { Parameters } from '../owners.js';
@@ -14,11 +15,12 @@ const LAST_HOSTS = 2;
 const WAVES = 5;
 /** How long only the load runs after each change. */
 const PAUSE_MS = 2_000;
+const MOST_PAUSES = 45;
 /** How long the load runs after the cut has healed. */
 const HEALED_MS = 8_000;
 
 /** A step that takes longer shows that the machine is overloaded. */
-const MOST_STEP_MS = 300_000;
+const MOST_STEP_MS = 600_000;
 
 interface Step {
   readonly name: string;
@@ -58,7 +60,7 @@ function storyOf(fleet: Fleet, { hosts, kills, cut }: Parameters): Record<string
   // Where it is known which hosts stay, these inherit the names. That spares the machine many claims.
   const recover = async (heirs: readonly Member[] = fleet.serving) => {
     await Promise.all([fleet.fill(heirs), fleet.probe()]);
-    await sleep(PAUSE_MS);
+    await untilCaughtUp();
   };
   return {
     async start() {
@@ -100,6 +102,16 @@ function storyOf(fleet: Fleet, { hosts, kills, cut }: Parameters): Record<string
       }
     },
   };
+}
+
+/** All hosts share one machine. If it is slow, the work of one change would pile up on that of the last. */
+async function untilCaughtUp(): Promise<void> {
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle + times.nice, 0);
+  for (let pauses = 0; pauses < MOST_PAUSES; pauses++) {
+    const before = idleMs();
+    await sleep(PAUSE_MS);
+    if (idleMs() - before >= PAUSE_MS / 4) return;
+  }
 }
 
 function withinLimit(step: string, playing: Promise<void>): Promise<void> {

@@ -15,6 +15,8 @@ import { machineTime } from './machine-time.js';
 const SEEDS = 3;
 /** After each step, this many drawn names are found, and as many others are claimed. */
 const DRAWN = 50;
+/** All hosts together make this many calls of one batch at once, since they share one machine. */
+const IN_FLIGHT = 256;
 
 export interface Member {
   readonly process: HostProcess;
@@ -46,6 +48,7 @@ export class Fleet {
       host: `127.0.1.${i + 1}`,
     }));
     this.#firewall = cut > 0 ? new Firewall(this.#sides) : undefined;
+    if (cut > 0) Firewall.giveSources(this.#sides);
   }
 
   get journals(): Journal[] {
@@ -142,5 +145,8 @@ function journalOf({ journal, killedAt }: Member): Journal {
 
 async function spread(members: readonly Member[], call: 'claimAll' | 'findAll', names: readonly string[]) {
   const hands = deal(names, members.length);
-  await Promise.all(members.map(({ process }, i) => process.call(call, hands[i] as string[])));
+  const width = Math.ceil(IN_FLIGHT / members.length);
+  await Promise.all(
+    members.map(({ process }, i) => process.call(call, { names: hands[i] as string[], width })),
+  );
 }

@@ -4,7 +4,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Contact } from '../../src/index.js';
 import { bundled } from '../../test/support/bundled.js';
 import type { Side } from '../faults/firewall.js';
-import { Child } from '../lib/child.js';
+import { Child, CROWDED } from '../lib/child.js';
 import type { Calls } from './program.js';
 
 const CALL_MS = 300_000;
@@ -25,7 +25,10 @@ export class HostProcess {
   static async spawn(side?: Side): Promise<HostProcess> {
     // Dozens of processes that compile their sources would starve the nodes that already run.
     const program = await bundled(fileURLToPath(new URL('program.ts', import.meta.url)));
-    const host = new HostProcess(new Child(pathToFileURL(program), [], side?.gid), side?.host ?? '127.0.0.1');
+    const host = new HostProcess(
+      new Child(pathToFileURL(program), [], side?.gid, CROWDED),
+      side?.host ?? '127.0.0.1',
+    );
     await host.call('load', { folder: root });
     return host;
   }

@@ -17,6 +17,12 @@ export interface Timed {
   readonly ms: number;
 }
 
+/** Names, and how many of their calls run at once. */
+interface Batch {
+  readonly names: readonly string[];
+  readonly width: number;
+}
+
 /** Timed calls of one kind that a process makes at once. */
 const IN_FLIGHT = 4;
 
@@ -60,8 +66,8 @@ const calls = {
     void actors.work({ ...given, names: namesOf(given.actors) });
   },
 
-  claimAll: async (names: readonly string[]) => actors?.claimAll(names),
-  findAll: async (names: readonly string[]) => actors?.findAll(names),
+  claimAll: async ({ names, width }: Batch) => actors?.claimAll(names, width),
+  findAll: async ({ names, width }: Batch) => actors?.findAll(names, width),
 
   own: (count: number) => own(node, namesOf(count)),
   timeFinds: (names: string[]) => timeEach(names, async (name) => (await node.find({ name })) !== undefined),

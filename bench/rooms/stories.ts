@@ -61,6 +61,7 @@ export function faults(parameters: Parameters): Promise<Figure[]> {
     host: `127.0.1.${i + 1}`,
   }));
   const firewall = new Firewall(sides);
+  Firewall.giveSources(sides);
   return withProcesses(sides, async (processes) => {
     const site = new Site(processes);
     /** Each fault hits the oldest host, which has the most rooms. */
