@@ -50,7 +50,7 @@ export class Finding extends LookupNetwork {
         isAlone: options.expected === 1 && options.start.length === 0,
         reachesMost: async () => false,
       },
-      handOver: { receiver: { inDoubt: () => [] }, prepareAnswer: () => undefined },
+      handOver: { receiver: { of: () => [] }, prepareAnswer: () => undefined },
       outOfReach: { isDivided: false, hasNodes: async () => false },
       roundTrip: { deadlineMs: 500 },
       notices: { tell: (loser) => this.told.push(loser) },

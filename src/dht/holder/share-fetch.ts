@@ -1,43 +1,68 @@
 // One attempt of a joining node to get its share of the copies. `share.ts` has the design.
 
-import type { DisgoverError } from '../../base/errors.js';
+import { DisgoverError } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { idsInPart } from '../../base/wire/frames.js';
 import { ANY_COPY, type Nodes, type Share } from '../../base/wire/messages.js';
+import { wasNotDialled } from '../../net/session/dial-policy.js';
 import { isSilence } from '../liveness/liveness.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
 import type { NodeParts } from '../parts.js';
+import { times } from '../times.js';
 
 export type ShareFetchParts = Pick<
   NodeParts,
   'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner' | 'findNode'
->;
+> & { readonly roundTrip: { readonly pauseMs: number } };
 
-/** How long a sender may hold back its answer while it has more. */
-const POLL_MS = 1_000;
-/** Bounds the wait for a sender that always has more: five minutes. */
+/** Bounds the wait for a sender that always has more: usually five minutes. */
 const MAX_POLLS = 300;
-/** A sender that fails this often in a row has gone. */
+/** A sender that fails this often in a row is silent. */
 const MAX_FAILURES = 3;
 /** The search for settled nodes goes on without a node that is this late. */
 const LATE_MS = limits.requestFirstMs;
+const MAX_SOURCES = 4 * limits.lookupCandidates;
+/** The search for settled nodes asks at most this many. */
+const MAX_ASKED = 2 * limits.lookupRequests;
+const MAX_AHEAD = 4_096;
+
+/** A node that may have copies for this one. `unasked` and `silent` ones have not said whether they do. */
+interface Source {
+  node: EncodedContact;
+  readonly key: Key;
+  state: 'unasked' | 'silent' | 'gone' | 'joining' | 'settled';
+  /** When the fetch has begun, or when the node has last sent copies. Its silence counts from then. */
+  since: number;
+}
+
+const isUnheard = ({ state }: Source) => state === 'unasked' || state === 'silent';
+const hasAnswered = ({ state }: Source) => state === 'joining' || state === 'settled';
 
 export class ShareFetch {
   /** For the requests of the self-lookup. */
   readonly part: Share;
   readonly #parts: ShareFetchParts;
-  // The nodes that were asked, with their answers. Bounded by twice limits.lookupRequests.
-  readonly #asked = new Map<ContactId, { readonly node: EncodedContact; isJoining?: boolean }>();
-  // The nodes that have more, each with the promise of its end. Bounded by `#asked`.
-  readonly #senders = new Map<EncodedContact, Promise<void>>();
+  // Bounded by MAX_SOURCES and the answers in flight.
+  readonly #sources = new Map<ContactId, Source>();
+  // The nodes that have more, each with the promise of its end. Bounded by `#sources`.
+  readonly #senders = new Map<Source, Promise<void>>();
+  // The ids that are fetched ahead, with the outcome. An asker that could not wait gets it when it asks again.
+  readonly #ahead = new LatestMap<ContactId, Promise<boolean>>(MAX_AHEAD);
+  // Those that wait for the next round. Bounded by MAX_AHEAD.
+  readonly #queued = new Set<ContactId>();
+  #lastRound = Promise.resolve(true);
+  readonly #startedAt: number;
   #knowsAllSenders = false;
 
   constructor(parts: ShareFetchParts) {
     this.#parts = parts;
+    this.#startedAt = parts.options.runtime.now();
     this.part = {
       number: Math.floor(randomFraction(parts.options.runtime) * 2 ** 32),
       wantsSettled: false,
@@ -47,90 +72,177 @@ export class ShareFetch {
 
   /** The nodes that have answered, and are not joining. */
   get settled(): readonly EncodedContact[] {
-    return [...this.#asked.values()].flatMap(({ node, isJoining }) => (isJoining === false ? node : []));
+    return [...this.#sources.values()].flatMap(({ node, state }) => (state === 'settled' ? node : []));
   }
 
   /** Takes a step of the self-lookup. */
   onStep(step: QueryStep): void {
-    const node = step.peer.contact;
-    if (step.type === 'answered') this.#onAnswer(node, step.nodes);
-    else if (!this.#asked.has(node.id)) this.#asked.set(node.id, { node });
+    const source = this.#sourceOf(step.peer.contact);
+    if (step.type === 'answered') this.#onAnswer(step.peer.contact, step.nodes);
+    else if (!hasAnswered(source)) source.state = stateAfter(step.error);
   }
 
   /** Runs after the self-lookup. Resolves to whether the share has arrived, or to false if no node has answered. */
   async finish(seeds: readonly EncodedContact[]): Promise<boolean> {
     const { self, options } = this.#parts;
-    const answered = [...this.#asked.values()].filter(({ isJoining }) => isJoining !== undefined);
-    const nodes = closestOf(
-      self.contact.key,
-      answered.map(({ node }) => node),
-      options.k,
-    );
-    const joining = nodes.find(({ id }) => this.#asked.get(id)?.isJoining);
-    const settled = nodes.find(({ id }) => !this.#asked.get(id)?.isJoining);
-    if (joining !== undefined) await this.#askSettled([...seeds, joining, ...(settled ? [settled] : [])]);
-    this.#knowsAllSenders = answered.length > 0;
-    await Promise.all(this.#senders.values());
-    return this.#knowsAllSenders;
+    const answered = closestOf(self.contact.key, [...this.#sources.values()].filter(hasAnswered), options.k);
+    if (answered.length === 0) return false;
+    const joining = answered.find(({ state }) => state === 'joining');
+    const settled = answered.find(({ state }) => state === 'settled');
+    if (joining !== undefined)
+      await this.#askSettled([...seeds, joining.node, ...(settled ? [settled.node] : [])]);
+    this.#knowsAllSenders = true;
+    await this.#awaitSources();
+    return true;
+  }
+
+  /** Waits for the senders. While unheard nodes could be most holders of an id, it asks them again: they may be busy. */
+  async #awaitSources(): Promise<void> {
+    const { options, alarms } = this.#parts;
+    for (let round = 0; round < MAX_POLLS; round++) {
+      const elders = this.#elders();
+      const unheard = elders.filter(isUnheard);
+      if (unheard.length > Math.min(elders.length, options.replicas) / 2) {
+        const isRetry = unheard.some(({ state }) => state === 'silent');
+        await Promise.all([
+          isRetry && alarms.sleep(this.#pollMs),
+          ...unheard.map(({ node }) => this.#ask(node)),
+        ]);
+      } else if (this.#senders.size > 0) await Promise.race(this.#senders.values());
+      else return;
+    }
+  }
+
+  /** The k closest nodes that were there before the newcomers came, or may have been. Long silent ones do not count. */
+  #elders(): readonly Source[] {
+    const { self, options } = this.#parts;
+    const since = options.runtime.now() - times.silentNodeMs;
+    const counts = (source: Source) =>
+      source.state === 'settled' || (isUnheard(source) && source.since > since);
+    return closestOf(self.contact.key, [...this.#sources.values()].filter(counts), options.k);
+  }
+
+  /** Whether most former holders of one of the ids have yet to answer. */
+  #lacksHolders(ids: readonly ContactId[]): boolean {
+    const elders = this.#elders();
+    if (!elders.some(isUnheard)) return false;
+    return ids.some((id) => {
+      const holders = closestOf(keyOfId(id), elders, this.#parts.options.replicas);
+      return holders.filter(isUnheard).length > holders.length / 2;
+    });
   }
 
   /**
    * Fetches the copies of these ids ahead of the others. Resolves to whether this node now has them all. Returns
-   * `undefined` while it does not know all nodes that may have them.
+   * `undefined` while it has not heard from the nodes that may have them.
    */
   fetchAhead(ids: readonly ContactId[]): Promise<boolean> | undefined {
-    if (!this.#knowsAllSenders) return undefined;
+    if (!this.#knowsAllSenders || this.#lacksHolders(ids)) return undefined;
+    const fetches = ids.map((id) => this.#ahead.get(id) ?? this.#enqueue(id));
+    return Promise.all(fetches).then((results) => !results.includes(false));
+  }
+
+  /** Each round asks every sender. So only one runs at a time, for all ids that have waited for it. */
+  #enqueue(id: ContactId): Promise<boolean> | false {
+    if (this.#queued.size >= MAX_AHEAD) return false;
+    if (this.#queued.size === 0) this.#lastRound = this.#lastRound.then(() => this.#fetchQueued());
+    this.#queued.add(id);
+    this.#ahead.set(id, this.#lastRound);
+    return this.#lastRound;
+  }
+
+  async #fetchQueued(): Promise<boolean> {
+    const ids = [...this.#queued];
     const requests: Promise<Nodes>[] = [];
-    for (const rest = new Set(ids); rest.size > 0; ) {
-      const share = { ...this.part, ids: idsInPart(rest) };
-      for (const node of this.#senders.keys()) requests.push(this.#request(node, share));
+    while (this.#queued.size > 0) {
+      const share = { ...this.part, ids: idsInPart(this.#queued) };
+      for (const { node } of this.#senders.keys()) requests.push(this.#request(node, share));
     }
-    return Promise.allSettled(requests).then((answers) =>
-      answers.every((answer) => answer.status === 'fulfilled' && !answer.value.hasMore),
-    );
+    const answers = await Promise.allSettled(requests);
+    const hasAll = answers.every((answer) => answer.status === 'fulfilled' && !answer.value.hasMore);
+    if (!hasAll) for (const id of ids) this.#ahead.delete(id);
+    return hasAll;
   }
 
   /** Asks the `start` nodes for settled nodes, and then the k closest of those. */
   async #askSettled(start: readonly EncodedContact[]): Promise<void> {
     const { self, options, alarms, lookupRunner } = this.#parts;
-    const named = new Map<ContactId, EncodedContact>();
-    const mayBeSettled = ({ id }: EncodedContact) =>
-      !this.#asked.has(id) || this.#asked.get(id)?.isJoining === false;
+    const named = new Set<Source>();
     const ask = async (node: EncodedContact) => {
-      if (!this.#asked.has(node.id)) this.#asked.set(node.id, { node });
-      const nodes = await this.#request(node, { ...this.part, wantsSettled: true }, 0);
-      this.#onAnswer(node, nodes);
-      for (const other of nodes.contacts) if (lookupRunner.isEligible(other)) named.set(other.id, other);
+      for (const other of await this.#ask(node))
+        if (lookupRunner.isEligible(other)) named.add(this.#sourceOf(other));
     };
     let next = closestOf(self.contact.key, start, start.length);
-    while (next.length > 0 && this.#asked.size < 2 * limits.lookupRequests) {
-      await Promise.race([Promise.allSettled(next.map(ask)), alarms.sleep(LATE_MS)]);
-      const closest = closestOf(self.contact.key, [...named.values()].filter(mayBeSettled), options.k);
-      next = closest.filter(({ id }) => !this.#asked.has(id));
+    for (let asked = 0; next.length > 0 && asked < MAX_ASKED; asked += next.length) {
+      await Promise.race([Promise.all(next.map(ask)), alarms.sleep(LATE_MS)]);
+      const candidates = [...named].filter(({ state }) => state === 'unasked' || state === 'settled');
+      const closest = closestOf(self.contact.key, candidates, options.k);
+      next = closest.flatMap(({ node, state }) => (state === 'unasked' ? node : []));
     }
   }
 
-  #onAnswer(node: EncodedContact, { unsure, hasMore }: Nodes): void {
-    const known = this.#asked.get(node.id)?.node ?? node;
-    this.#asked.set(node.id, { node: known, isJoining: unsure === 'joining' });
-    if (hasMore && !this.#senders.has(known)) this.#senders.set(known, this.#awaitRest(known));
+  /** Asks a node for the share. Resolves to the settled nodes that it names. Never rejects. */
+  async #ask(node: EncodedContact): Promise<readonly EncodedContact[]> {
+    const source = this.#sourceOf(node);
+    if (source.state === 'unasked') source.state = 'silent';
+    try {
+      const nodes = await this.#request(node, { ...this.part, wantsSettled: true }, 0);
+      this.#onAnswer(node, nodes);
+      return nodes.contacts;
+    } catch (error) {
+      if (!hasAnswered(source)) source.state = stateAfter(error);
+      return [];
+    }
   }
 
-  async #awaitRest(sender: EncodedContact): Promise<void> {
-    for (let polls = 0, failures = 0; polls < MAX_POLLS && failures < MAX_FAILURES; polls++) {
+  #sourceOf(node: EncodedContact): Source {
+    const source = this.#sources.get(node.id) ?? {
+      node,
+      key: node.key,
+      state: 'unasked',
+      since: this.#startedAt,
+    };
+    this.#sources.set(node.id, source);
+    return source;
+  }
+
+  #onAnswer(node: EncodedContact, { unsure, hasMore, contacts }: Nodes): void {
+    const source = this.#sourceOf(node);
+    // Other nodes may have named an old address.
+    source.node = node;
+    source.state = unsure === 'joining' ? 'joining' : 'settled';
+    if (hasMore && !this.#senders.has(source)) this.#senders.set(source, this.#awaitRest(source));
+    if (this.#sources.size >= MAX_SOURCES) return;
+    for (const other of contacts) if (other.id !== this.#parts.self.contact.id) this.#sourceOf(other);
+  }
+
+  async #awaitRest(sender: Source): Promise<void> {
+    for (let polls = 0, failures = 0; polls < MAX_POLLS && hasAnswered(sender); polls++) {
       try {
-        if (!(await this.#request(sender, this.part)).hasMore) break;
+        if (!(await this.#request(sender.node, this.part)).hasMore) break;
         failures = 0;
       } catch (error) {
-        failures = isSilence(error as DisgoverError) ? failures + 1 : MAX_FAILURES;
+        const state = stateAfter(error);
+        if (state === 'gone' || ++failures === MAX_FAILURES) sender.state = state;
       }
     }
+    sender.since = this.#parts.options.runtime.now();
     this.#senders.delete(sender);
   }
 
+  /** How long a sender may hold back its answer while it has more. */
+  get #pollMs(): number {
+    return Math.floor(Math.min(2 * this.#parts.roundTrip.pauseMs, limits.requestCeilingMs));
+  }
+
   /** The target is the receiver's own id, so that its answer lists no nodes but the settled ones. */
-  #request(node: EncodedContact, share: Share, waitMs = POLL_MS): Promise<Nodes> {
+  #request(node: EncodedContact, share: Share, waitMs = this.#pollMs): Promise<Nodes> {
     const query = { target: { id: node.idBytes }, exactWillDo: true, wanted: { ...ANY_COPY, waitMs }, share };
     return this.#parts.findNode(node, query, {});
   }
+}
+
+function stateAfter(error: unknown): 'silent' | 'gone' {
+  const isRunning = error instanceof DisgoverError && isSilence(error) && !wasNotDialled(error);
+  return isRunning ? 'silent' : 'gone';
 }

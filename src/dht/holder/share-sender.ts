@@ -45,8 +45,12 @@ const GATHERED_FROM = 256;
 const GATHER_MS = 250;
 /** After a scan, the next one waits this many times as long. So peers cannot keep this node scanning. */
 const SCAN_PAUSE = 3;
+/** A scan needs at most this time for an id. If it takes longer, this node was busy with other work. */
+const SCAN_MS_PER_ID = 0.05;
 /** A node enters the routing table within a minute or so of its request. It needs no second share then. */
 const SERVED_MS = 90_000;
+/** The extra time for a newcomer to take copies. It is busy, and a timeout would repeat the scan and the whole share. */
+const RECEIVER_MS = times.silentNodeMs / 2;
 /** A newcomer's first request arrives with its HELLO, a moment before its PROOF. */
 const PROOF_POLL_MS = 16;
 
@@ -169,7 +173,7 @@ export class ShareSender {
         newcomer.scan = 'done';
         if (!isOwed(newcomer)) newcomer.wake?.();
       }
-      const pauseMs = SCAN_PAUSE * (this.#now - startedAt);
+      const pauseMs = SCAN_PAUSE * Math.min(this.#now - startedAt, SCAN_MS_PER_ID * this.#holdings.size);
       if (pauseMs > 0) await this.#parts.alarms.sleep(pauseMs);
     }
     this.#isScanning = false;
@@ -237,7 +241,7 @@ export class ShareSender {
     const { node, session } = newcomer;
     const request: Route['request'] = (query) =>
       session.pending.request((requestId) => ({ ...findNodeOf(query), requestId }), 'nodes', {
-        extraMs: limits.requestFirstMs,
+        extraMs: RECEIVER_MS,
       });
     try {
       await sendCopies(this.#holdings.handedOver(ids), { to: node, request }, this.#parts.alarms);

@@ -45,6 +45,8 @@ export interface Collected {
   readonly hasDropped: boolean;
   /** A holder has been handed a copy whose host is silent. */
   readonly hasUnconfirmed: boolean;
+  /** Some node has a copy whose host is silent, although too few holders have it. */
+  readonly hasSilentCopy: boolean;
   /** Whether most of the k closest nodes answer, once they have been asked. */
   readonly hasQuorum?: boolean;
   /** This node is the only one of its group, and the application expects that. */
@@ -89,7 +91,10 @@ export function verdictOf(collected: Collected, asking: Asking): Verdict {
   if (value !== undefined && !(value.silent === 'host' && asking.alive)) return { type: 'found', value };
   if (collected.hasUnconfirmed && !asking.alive)
     return { type: 'unknown', why: 'a new holder has its contact, and its host does not answer' };
-  const areChanging = ({ changing, count, unheard }: Holders) => changing > (count - unheard) / 2;
+  // A silent host's copy counts if half of the holders have it. One that is joining may be about to get it.
+  const mayGetCopy = collected.hasSilentCopy && !asking.alive;
+  const areChanging = ({ changing, count, unheard }: Holders) =>
+    changing > (count - unheard) / 2 || (changing > 0 && mayGetCopy);
   if (!collected.isAlone && collected.holders().some(areChanging))
     return asking.hasTime
       ? { type: 'again', how: 'later' }

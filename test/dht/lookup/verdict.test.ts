@@ -16,6 +16,7 @@ function outcomeOf(given: Given): string {
     awaitsBridge: false,
     hasDropped: false,
     hasUnconfirmed: false,
+    hasSilentCopy: false,
     isAlone: false,
   };
   const asking = {
@@ -51,6 +52,11 @@ describe('the verdict of a find', () => {
     ['all holders are silent, also on the larger side', { unheard: 3, hasQuorum: true }, 'unknown'],
     ['a silent holder may complete the half that has a copy', { unheard: 1, withSilentCopy: 1 }, 'unknown'],
     ['one holder of three is joining', { changing: 1 }, 'absent'],
+    [
+      'a joining holder may yet get the copy of a silent host',
+      { changing: 1, hasSilentCopy: true },
+      'again: later',
+    ],
     ['most holders are joining or closing', { changing: 2 }, 'again: later'],
     ['the only holder that answers is joining', { changing: 1, unheard: 2, hasQuorum: true }, 'again: later'],
     ['most holders have left during the search', { replaced: 2 }, 'again: replaced'],

@@ -104,3 +104,23 @@ describe('nodes that join', () => {
     expect(await framesAfter(5_000)).to.be.at.most(1.2 * (await framesAfter(120_000)));
   });
 });
+
+describe('newcomers beside busy hosts', () => {
+  for (const blockedMs of [4_000, 12_000])
+    it(`neither deny nor grant the names of those that block for ${blockedMs} ms`, () =>
+      amongOwners(
+        async (nodes) => {
+          const names = namesOf(60);
+          await nodes.claimAll('node-1', names, { leaseMs: 30_000 });
+          for (const host of nodes.range(1, 6))
+            nodes.runtime.setTimer(blockedMs, nodes.network.startProcess(host).pause());
+          await Promise.all(nodes.range(6, 30).map((host) => nodes.start(host)));
+          for (let i = 0; i < 3; i++) {
+            expect(await nodes.ownersSeenBy('node-29', names)).not.to.include(undefined);
+            await nodes.runtime.sleep(3_000);
+          }
+          expect(areMine(await nodes.claimAll('node-28', names))).to.deep.equal([false]);
+        },
+        { count: 6 },
+      ));
+});
