@@ -5,7 +5,7 @@ import type { Choose } from '../histories/history.js';
 import { AT_ONCE_MS, claim, passivate, stopActor, termsOf } from './calls.js';
 import { type Absence, absencesOf, BUSY_MS } from './facts.js';
 import { type Change, lateNames, names } from './history.js';
-import { type Action, claimAll, slotsOf, some } from './operations.js';
+import { type Action, claimAll, findAt, slotsOf, some } from './operations.js';
 import type { Machine, Scene } from './scene.js';
 
 const MAX_RUNNING = 44;
@@ -277,6 +277,32 @@ export const changes: Record<Change, Action> = {
         resume();
         await scene.runtime.sleep(200);
       }
+      end();
+    });
+  },
+
+  /** A new host claims free names before it accepts connections, so no holder can verify its address. A rival follows. */
+  backlog(scene, choose) {
+    const rival = choose(scene.undisturbed);
+    if (!scene.model.isQuiet()) return;
+    const place = { ...scene.newPlace(), isDialOnly: false };
+    const [wanted, forMs] = [some(choose, names, 6), choose([1_000, 4_000, 12_000])];
+    scene.note(
+      undefined,
+      `node ${scene.machines.length} claims ${wanted}, and accepts nothing for ${forMs} ms`,
+    );
+    for (const actor of scene.actors)
+      if (wanted.includes(actor.claim.name)) scene.call(actor.machine, () => passivate(scene, actor));
+    scene.backlogged.add(place.address);
+    scene.during(async () => {
+      const host = await scene.start(place);
+      const end = beginAbsence(scene, [host], 'busy');
+      claimAll(scene, choose, host, wanted);
+      await scene.runtime.sleep(forMs);
+      for (const name of wanted.slice(3)) findAt(scene, rival, name, true);
+      claimAll(scene, choose, rival, wanted.slice(0, 3));
+      await scene.runtime.sleep(RELEASE_MS);
+      scene.backlogged.delete(place.address);
       end();
     });
   },

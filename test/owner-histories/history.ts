@@ -14,6 +14,7 @@ const changes = {
   kill: 3,
   'power loss': 1,
   busy: 2,
+  backlog: 1,
   pause: 2,
   cut: 4,
   'cut in a claim': 1,

@@ -30,7 +30,7 @@ export function claimAll(
   for (const name of wanted) scene.call(machine, () => claim(scene, machine, name, termsOf(scene, choose)));
 }
 
-function findAt(scene: Scene, machine: Machine | undefined, name: string, isFresh: boolean): void {
+export function findAt(scene: Scene, machine: Machine | undefined, name: string, isFresh: boolean): void {
   if (machine !== undefined) scene.call(machine, () => find(scene, machine, name, isFresh));
 }
 

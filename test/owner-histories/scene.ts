@@ -7,6 +7,7 @@ import { Disgover, type DisgoverOptions, Identity, idOf, type Runtime } from '..
 import { SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from '../../src/testing/index.js';
 import { memory } from '../../transports/memory/index.js';
 import type { Print } from '../histories/scene.js';
+import { backlogged, hostAttested } from '../support/unattested.js';
 import { type Absence, absencesOf, type Claim, type Host, isRunning, positionOf } from './facts.js';
 import { type History, K, lateNames, names } from './history.js';
 import { Model, REJOIN_MS } from './model.js';
@@ -62,6 +63,8 @@ export class Scene {
   /** The changes and the calls that have not ended. The call of a killed process never ends. */
   readonly changes = new Set<Promise<unknown>>();
   readonly calls = new Map<Promise<unknown>, Machine>();
+  /** The addresses at which new connections hang. */
+  readonly backlogged = new Set<string>();
   /** The names whose owners the last change has hit. Rivals prefer them. */
   hotNames: readonly string[] = names;
   /** `exact` counts the checks in which a promise allowed only one outcome. */
@@ -241,7 +244,9 @@ export class Scene {
   #optionsOf(machine: Machine): DisgoverOptions {
     const { arbiter, replicas, hasSkew, mayBeAlone } = this.history;
     const { address: host, isDialOnly, process, slot } = machine;
-    const inner = memory({ network: this.network, host, port: PORT, listen: !isDialOnly });
+    const plain = memory({ network: this.network, host, port: PORT, listen: !isDialOnly });
+    // As with TCP, a peer that accepts a link cannot tell whether its other end listens.
+    const inner = backlogged(hostAttested(plain), () => this.backlogged.has(host));
     const aheadMs = hasSkew && slot % 4 === 1 ? SKEW_MS : 0;
     const runtime: Runtime = {
       now: () => process.now(),

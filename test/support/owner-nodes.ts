@@ -1,13 +1,24 @@
 // A settled group with three replicas, whose processes can be paused, and the calls of their programs.
 
-import type { ClaimOptions, ClaimResult, Disgover } from '../../src/index.js';
+import type { ClaimOptions, ClaimResult, Disgover, Transport } from '../../src/index.js';
+import { memory } from '../../transports/memory/index.js';
 import { type NodeOptions, SimulatedNodes, type StartOptions } from './simulated-nodes.js';
+import { unattested } from './unattested.js';
 
 export const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `cart-${i}`);
 
 export class OwnerNodes extends SimulatedNodes {
+  hasNat = false;
+
   override start(name: string, seeds: readonly string[] = ['node-0'], options?: StartOptions) {
-    return super.start(name, seeds, { runtime: this.network.startProcess(name), ...options } as StartOptions);
+    const transport = this.hasNat ? { transport: this.behindNat(name) } : {};
+    const all = { runtime: this.network.startProcess(name), ...transport, ...options };
+    return super.start(name, seeds, all as StartOptions);
+  }
+
+  /** A transport whose links do not show where their other ends listen, so that holders must dial back. */
+  behindNat(host: string): Transport {
+    return unattested(memory({ network: this.network, host, port: 1 }));
   }
 
   /** Each claim has the name of its host as data. */
@@ -64,9 +75,10 @@ export class OwnerNodes extends SimulatedNodes {
 
 export function amongOwners(
   scenario: (nodes: OwnerNodes) => Promise<void>,
-  { count = 24, ...options }: NodeOptions & { count?: number } = {},
+  { count = 24, hasNat = false, ...options }: NodeOptions & { count?: number; hasNat?: boolean } = {},
 ): Promise<void> {
   const nodes = new OwnerNodes(1, { replicas: 3, ...options }, { latencyMs: { min: 2, max: 8 } });
+  nodes.hasNat = hasNat;
   return nodes.run(async () => {
     await nodes.startMany(count);
     await nodes.runtime.sleep(40_000);

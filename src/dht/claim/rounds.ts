@@ -1,5 +1,6 @@
 // The decisions of a claim, as pure functions of what it has heard. `contest.ts` does what they say.
 
+import { DisgoverError } from '../../base/errors.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HostCopy } from '../contacts/copy.js';
 
@@ -9,8 +10,6 @@ export type Sighting =
   | { readonly type: 'living'; readonly contact: EncodedContact }
   /** `since`: the start of the unanswered probes of its host. */
   | { readonly type: 'silent'; readonly copy: HostCopy; readonly since: number }
-  /** The copy of an earlier process at this node's address, which has therefore ended. */
-  | { readonly type: 'predecessor'; readonly stamp: number }
   /** Only the cluster's list has it, or the cluster knows why its host is silent. */
   | { readonly type: 'listed'; readonly contact: EncodedContact };
 
@@ -45,8 +44,6 @@ export function afterFind(sighting: Sighting, { askedAt, deadAfterMs, met }: Tim
       return isOverdue ? { type: 'lose', owner: sighting.contact } : { type: 'findAgain' };
     case 'none':
       return { type: 'ballot', dead: { stamp: isOverdue ? met.stamp : 0 } };
-    case 'predecessor':
-      return { type: 'ballot', dead: { stamp: Math.max(sighting.stamp, isOverdue ? met.stamp : 1) } };
     case 'silent': {
       const { copy, since } = sighting;
       const until = since + waitMsOf(copy, deadAfterMs);
@@ -85,4 +82,11 @@ export function countVoices(voices: readonly Voice[], isTakeOver: boolean, areAl
   if (areAll && silent >= voices.length / 2) return 'undecided';
   if (sure < unsure) return 'changing';
   return !areAll && (silent > 0 || isTakeOver) ? 'needsQuorum' : 'granted';
+}
+
+const TRANSIENT: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT', 'ERR_BUSY']);
+
+/** Whether the next round may succeed after this failure. */
+export function isTransient(error: unknown): error is DisgoverError {
+  return error instanceof DisgoverError && TRANSIENT.has(error.code);
 }

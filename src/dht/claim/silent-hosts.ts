@@ -36,6 +36,7 @@ import { times } from '../times.js';
 export type SilentHostsParts = HostChecksParts &
   Pick<NodeParts, 'options' | 'routing'> & {
     readonly quorum: Pick<Quorum, 'reachesMost' | 'pingMs'>;
+    readonly roundTrip: { readonly pauseMs: number };
     readonly liveness: Pick<Liveness, 'silent'>;
   };
 
@@ -48,6 +49,8 @@ interface SilentHost {
   stamp: number;
   /** When a new process in its place has first said that it is starting. */
   restartedAt?: number;
+  /** A node that has just said that it hears from the host. */
+  heardBy?: EncodedContact | undefined;
   /** When a claim last needed the record. */
   usedAt: number;
   /** False if this node may not or cannot dial the host. The finds of the claims are then its only probes. */
@@ -62,7 +65,7 @@ interface SilentHost {
 const LINGER_MS = 30_000;
 /** The test runs during the claims' wait, so that it does not add to it. */
 const TESTED_AFTER_MS = limits.claimDeadMs / 2;
-/** The pause between two checks that this node reaches most nodes. */
+/** The least pause between two checks that this node reaches most nodes. */
 const MAJORITY_MS = 3 * times.probeMs;
 /** Without probes, silence is known only while claims keep finding it. */
 const UNPROBED_MS = 6 * times.probeMs;
@@ -174,12 +177,23 @@ export class SilentHosts {
   /** Starts the host's silence anew whenever this node misses most nodes, and when it reaches them again. */
   async #followMajority(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
     for (let hadMost = true; this.#hosts.get(key) === host; ) {
-      if (this.#now < host.since + host.leaseMs) this.#askWitnesses(host, copy);
-      const hasMost = await this.#reachesMost(copy);
+      const { heardBy } = host;
+      host.heardBy = undefined;
+      if ((hadMost || heardBy) && this.#now < host.since + host.leaseMs)
+        this.#askWitnesses(host, copy, heardBy);
+      // While a witness hears from the host, no silence counts, and that one request is enough.
+      const hasMost = heardBy === undefined && (await this.#reachesMost(copy));
       if (!hasMost || !hadMost) this.#restart(host);
       hadMost = hasMost;
-      await this.#parts.alarms.sleep(hasMost ? MAJORITY_MS : times.probeMs);
+      await this.#parts.alarms.sleep(
+        hasMost || heardBy !== undefined ? this.#checkMs(host) : this.#parts.roundTrip.pauseMs,
+      );
     }
+  }
+
+  /** Each check asks k nodes. A busy group gets fewer of them, but still several in a lease. */
+  #checkMs({ leaseMs }: SilentHost): number {
+    return Math.max(MAJORITY_MS, Math.min(3 * this.#parts.roundTrip.pauseMs, leaseMs / 4));
   }
 
   #restart(host: SilentHost): void {
@@ -187,17 +201,21 @@ export class SilentHosts {
     host.test = undefined;
   }
 
-  #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy): void {
+  #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy, only?: EncodedContact): void {
     const { routing, options, client } = this.#parts;
     // A host that only dials needs a relay for its lease, and the probes ask those.
     if (id === undefined || !hasOwnAddress(contact)) return;
     const suspect = EncodedContact.from({ id, transport: addressesOf(contact) });
     const askedAt = this.#now;
-    const onAnswer = (heardMs = Number.POSITIVE_INFINITY) => {
-      if (askedAt - heardMs > host.since) host.since = askedAt;
+    const { since } = host;
+    const ask = async (witness: EncodedContact) => {
+      const heardMs = await client.askWitness(witness, suspect).catch(() => undefined);
+      if (heardMs === undefined || askedAt - heardMs <= since) return;
+      host.since = Math.max(host.since, askedAt);
+      host.heardBy ??= witness;
     };
-    for (const witness of routing.closest(suspect.key, options.k))
-      if (witness.id !== id) client.askWitness(witness, suspect).then(onAnswer, () => {});
+    for (const witness of only ? [only] : routing.closest(suspect.key, options.k))
+      if (witness.id !== id) void ask(witness);
   }
 
   #reachesMost(copy: HostCopy, unheard: readonly EncodedContact[] = []): Promise<boolean> {

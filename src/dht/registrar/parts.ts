@@ -4,6 +4,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HostCopy } from '../contacts/copy.js';
 import type { NodeParts } from '../parts.js';
 import type { Bridges } from '../relay/bridges.js';
+import type { Receipt } from './publish/acks.js';
 
 /** The parts of the node that the registrar uses. `Engine` creates all of them before the registrar. */
 export interface RegistrarParts extends NodeParts {
@@ -16,7 +17,7 @@ export interface RegistrarParts extends NodeParts {
       has(id: ContactId): boolean;
       isEstablished(id: ContactId): boolean;
       holdersOf(id: ContactId): readonly EncodedContact[] | undefined;
-      onAcked(sent: readonly EncodedContact[], isClosing: boolean): void;
+      onReceipt(sent: readonly EncodedContact[], from: ContactId, receipt: Receipt): void;
       onRejected(id: ContactId, code: FaultCode): void;
     };
   };

@@ -70,6 +70,11 @@ export class RepublishTriggers {
     this.#parts.announcer.republishThrottled(id);
   }
 
+  /** A claim waits for holders that were verifying this node's address. Only a new answer shows the result. */
+  onDeferred(id: ContactId): void {
+    this.#parts.announcer.republish(id);
+  }
+
   /** Republishes all relayed contacts: they list their relays, so each needs a new version. */
   onRelaysChanged(): Promise<unknown> {
     const { relayed, announcer } = this.#parts;

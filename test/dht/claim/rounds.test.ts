@@ -37,13 +37,6 @@ describe('the step of a claim after a find', () => {
     expect(afterFind(silent(copyOf(7)), timing)).to.deep.equal({ type: 'findAgain' });
   });
 
-  it("is to take the id of an earlier process at this node's address at once", () => {
-    expect(afterFind({ type: 'predecessor', stamp: 7 }, at(0))).to.deep.equal({
-      type: 'ballot',
-      dead: { stamp: 7 },
-    });
-  });
-
   it('counts a copy that finds miss as dead only after `deadAfterMs`', () => {
     expect(afterFind({ type: 'none' }, at(4_999))).to.deep.equal({ type: 'ballot', dead: { stamp: 0 } });
     expect(afterFind({ type: 'none' }, at(5_000))).to.deep.equal({ type: 'ballot', dead: { stamp: 7 } });

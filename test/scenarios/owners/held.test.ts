@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';
-import { amongOwners, namesOf } from '../../support/owner-nodes.js';
+import { amongOwners, areMine, namesOf } from '../../support/owner-nodes.js';
+import { backlogged } from '../../support/unattested.js';
 
 const [name] = namesOf(1) as [string];
 
@@ -27,6 +28,37 @@ describe('a claimant that is cut off during its claim', () => {
         },
         { count: 6 },
       ));
+});
+
+describe('a claimant whose address the holders have yet to verify', () => {
+  for (const forMs of [1_000, 20_000])
+    it(`is found as soon as it wins, if it accepts no connection for ${forMs} ms`, () =>
+      amongOwners(
+        async (nodes) => {
+          const until = nodes.runtime.now() + forMs;
+          const transport = backlogged(nodes.behindNat('busy'), () => nodes.runtime.now() < until);
+          await nodes.start('busy', ['node-0'], { transport });
+          const claim = await nodes.claim('busy').catch(({ code }) => code);
+          if (forMs > 15_000)
+            return void expect(claim).to.be.oneOf(['ERR_DIAL_FAILED', 'ERR_CLAIM_UNDECIDED']);
+          expect(claim.isMine).to.equal(true);
+          expect(nodes.runtime.now()).to.be.above(until);
+          expect(await nodes.ownersSeenBy('node-1')).to.deep.equal(['busy']);
+        },
+        { hasNat: true },
+      ));
+
+  it('wins over links that are so slow that no holder waits for its dial-back', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.start('far');
+        nodes.network.latencyMs = 150;
+        const claims = nodes.claimAll('far', namesOf(10));
+        expect(await nodes.msOf(claims)).to.be.below(4_000);
+        expect(areMine(await claims)).to.deep.equal([true]);
+      },
+      { hasNat: true },
+    ));
 });
 
 describe('a claimant that only dials, and is paused during its claim', () => {

@@ -79,16 +79,31 @@ describe('two processes with one key', () => {
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
 
-  it('need not even share the key, if the second has the address of the first', () =>
+  for (const hasNat of [false, true])
+    it(`need not even share the key, if the second has the address of the first${hasNat ? ' behind NAT' : ''}`, () =>
+      amongOwners(
+        async (nodes) => {
+          await start(nodes, 'host');
+          await nodes.claimAll('host', names);
+          nodes.kill('host');
+          nodes.network.restart('host');
+          await nodes.start('host');
+          const claims = nodes.claimAll('host', names);
+          expect(await nodes.msOf(claims)).to.be.below(2_000);
+          expect(areMine(await claims)).to.deep.equal([true]);
+        },
+        { hasNat },
+      ));
+
+  it('each keep their own copy of a name, so that the first counts again when the second unregisters', () =>
     amongOwners(async (nodes) => {
-      await start(nodes, 'host');
-      await nodes.claimAll('host', names);
-      nodes.kill('host');
-      nodes.network.restart('host');
-      await nodes.start('host');
-      const claims = nodes.claimAll('host', names);
-      expect(await nodes.msOf(claims)).to.be.below(2_000);
-      expect(areMine(await claims)).to.deep.equal([true]);
+      for (const host of ['old', 'new']) {
+        const node = await start(nodes, host);
+        for (const name of names) await node.register({ name, data: host });
+      }
+      expect(await nodes.ownersSeenBy('old', names)).to.deep.equal(['new']);
+      for (const name of names) await nodes.get('new').unregister({ name });
+      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal(['old']);
     }));
 
   it("do not use up a claim's deadline if the second starts just before the first counts as dead", () =>

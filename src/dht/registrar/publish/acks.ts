@@ -5,9 +5,22 @@ import { ClosestList } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import type { Key } from '../../../base/id/key.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Nodes } from '../../../base/wire/messages.js';
 
 /** How many of the intended holders have acknowledged an announce or a withdrawal. */
 export type AckLevel = 'enough' | 'few' | 'none';
+
+/**
+ * What a node has done with an announce.
+ * - `passedOn`: it is closing, and brings the contact to the nodes that stay.
+ * - `deferred`: it has not verified this node's address, and stores the contact only if that succeeds.
+ */
+export type Receipt = 'stored' | 'passedOn' | 'deferred';
+
+export function receiptOf({ deferred, unreached, unsure }: Nodes): Receipt {
+  if (deferred || unreached) return 'deferred';
+  return unsure === 'closing' ? 'passedOn' : 'stored';
+}
 
 /** Reports ids that a sweep has finished. */
 export type OnSwept = (ids: readonly ContactId[], ackLevel: AckLevel) => void;

@@ -19,7 +19,7 @@ import type { RelayedEntities } from '../relayed-entities.js';
 import type { Standing } from '../standing.js';
 import { LastSweep } from '../sweep/last-sweep.js';
 import { Sweep, type SweepParts, type SweepTask } from '../sweep/sweep.js';
-import type { AckLevel, OnSwept } from './acks.js';
+import { type AckLevel, type OnSwept, receiptOf } from './acks.js';
 import { type AnnounceParts, announce, announceQuery, withdraw } from './announce.js';
 import { Answers } from './answers.js';
 import { type Receiver, Redelivery } from './redelivery.js';
@@ -71,7 +71,7 @@ export class Publisher {
       onBadAnswer: (from, refusal) => reports.refused(from.id, refusal),
       onNotHeld: (own, holder, code) => this.#reportRefusal(own, holder, code),
       admission: parts.admission,
-      onAcked: (sent, isClosing) => parts.claims?.ownerships.onAcked(sent, isClosing),
+      onReceipt: (sent, from, receipt) => parts.claims?.ownerships.onReceipt(sent, from.id, receipt),
       onRejected: (own, code) => this.#onRejected(own, code),
     };
     this.#lastSweep = new LastSweep(this.#sendParts);
@@ -270,12 +270,12 @@ export class Publisher {
         const nodes = await this.#parts.findNode(to, query, {});
         answers.handle(nodes, to, announced, announced.length === 1);
         void this.#redelivery.flush();
-        return !nodes.deferred && !nodes.unreached;
+        return receiptOf(nodes) !== 'deferred';
       }
       // A host names its own contact among the conflicts. Only its verdict counts, or we would tell it again.
       return await this.#parts.client.findNode(to, query, {}, (nodes, { peer }) => {
         answers.handleExact(announced[0] as EncodedContact, nodes, peer as EncodedContact);
-        return !nodes.deferred && !nodes.unreached;
+        return receiptOf(nodes) !== 'deferred';
       });
     } catch (error) {
       return isContactRefused(error) || isRefused(error) || wasNotDialled(error as DisgoverError);

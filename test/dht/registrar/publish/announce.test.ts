@@ -43,7 +43,7 @@ class Announced extends LookupNetwork {
       onBadAnswer: (_from, refusal) => this.refusals.push(refusal),
       onNotHeld: () => {},
       onRejected: () => {},
-      onAcked: () => {},
+      onReceipt: () => {},
       admission: undefined,
     };
   }

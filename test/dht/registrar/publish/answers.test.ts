@@ -28,7 +28,7 @@ function announced() {
     holderCount: () => 4,
     onBadAnswer: () => {},
     admission: undefined,
-    onAcked: () => {},
+    onReceipt: () => {},
     onRejected: (own, code) => rejected.push([own.id, code]),
     onNotHeld: (own, _holder, code) => notHeld.push([own.id, code]),
   });
