@@ -59,6 +59,7 @@ export class ShareFetch {
   #lastRound = Promise.resolve(true);
   readonly #startedAt: number;
   #knowsAllSenders = false;
+  #isCancelled = false;
 
   constructor(parts: ShareFetchParts) {
     this.#parts = parts;
@@ -73,6 +74,11 @@ export class ShareFetch {
   /** The nodes that have answered, and are not joining. */
   get settled(): readonly EncodedContact[] {
     return [...this.#sources.values()].flatMap(({ node, state }) => (state === 'settled' ? node : []));
+  }
+
+  /** Another attempt has begun. A sender starts anew whenever the number changes, so this one must ask no more. */
+  cancel(): void {
+    this.#isCancelled = true;
   }
 
   /** Takes a step of the self-lookup. */
@@ -237,6 +243,7 @@ export class ShareFetch {
 
   /** The target is the receiver's own id, so that its answer lists no nodes but the settled ones. */
   #request(node: EncodedContact, share: Share, waitMs = this.#pollMs): Promise<Nodes> {
+    if (this.#isCancelled) return Promise.reject(new DisgoverError('CLOSED', 'another attempt has begun'));
     const query = { target: { id: node.idBytes }, exactWillDo: true, wanted: { ...ANY_COPY, waitMs }, share };
     return this.#parts.findNode(node, query, {});
   }

@@ -35,6 +35,12 @@ describe('FindTally', () => {
     expect([1, 1, 2].map((i) => tally.add(at(i), 'holder', copy))).to.deep.equal([false, false, true]);
   });
 
+  it('takes the second answer of a holder whose host was silent at first', () => {
+    const tally = tallyOf();
+    expect([silent, copy].map((each) => tally.add(at(1), 'holder', each))).to.deep.equal([false, true]);
+    expect(tally.living()).to.deep.equal([copy]);
+  });
+
   it('takes the copy of a node that is no holder as a hint', () => {
     const tally = tallyOf();
     expect(tally.add(at(9), 'other', copy)).to.equal(false);

@@ -334,6 +334,17 @@ describe('SessionPool', () => {
       ]);
     });
 
+    it('is closed after 30 s where it was dialled, if all peers are slow', async () => {
+      const { world, a } = await pair();
+      await world.raw('raw');
+      a.pool.roundTripOf(a.contact.id).learn(3_000);
+      await world.run(a.pool.dial(addressOf('raw')));
+      await world.runtime.advance(29_000);
+      expect(a.ends).to.deep.equal([]);
+      await world.runtime.advance(2_000);
+      expect(a.ends).to.deep.equal(['HANDSHAKE_TIMEOUT']);
+    });
+
     it('is closed after 5 s where it was dialled', async () => {
       const { world, a } = await pair();
       await world.raw('raw');
