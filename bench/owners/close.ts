@@ -44,6 +44,12 @@ export async function close({ claims, drawn, seed }: Parameters): Promise<Figure
       { name: `found afterwards, of ${finds.length} drawn`, value: findsWith('yes'), unit: '', most: 0 },
       { name: 'finds that rejected', value: findsWith('rejected'), unit: '', most: 0 },
       { name: `not claimed at once, of ${taken.length} drawn`, value: late.length, unit: '', most: 0 },
+      {
+        name: '  of these, lost or rejected',
+        value: late.filter(({ outcome }) => outcome !== 'yes').length,
+        unit: '',
+      },
+      { name: 'slowest claim', value: Math.max(...taken.map(({ ms }) => ms)) / 1_000, unit: 's' },
     ];
   } finally {
     for (const { child } of hosts) child.end();

@@ -24,7 +24,7 @@ interface Batch {
 }
 
 /** Timed calls of one kind that a process makes at once. */
-const IN_FLIGHT = 4;
+const IN_FLIGHT = 1;
 
 let loaded: Package;
 let node: Disgover;
