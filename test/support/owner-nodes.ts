@@ -1,6 +1,8 @@
 // A settled group with three replicas, whose processes can be paused, and the calls of their programs.
 
-import type { ClaimOptions, ClaimResult, Disgover, Transport } from '../../src/index.js';
+import { closestOf } from '../../src/base/id/closest-list.js';
+import { keyOfId } from '../../src/base/id/key.js';
+import { type ClaimOptions, type ClaimResult, type Disgover, idOf, type Transport } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { type NodeOptions, SimulatedNodes, type StartOptions } from './simulated-nodes.js';
 import { unattested } from './unattested.js';
@@ -45,6 +47,12 @@ export class OwnerNodes extends SimulatedNodes {
   /** The names of the nodes `from` up to below `to`. */
   range(from: number, to: number): string[] {
     return Array.from({ length: to - from }, (_, i) => `node-${from + i}`);
+  }
+
+  /** The hosts, the closest to the name of `claim` first. */
+  byDistance(): string[] {
+    const hosts = [...this.byName].map(([host, { id }]) => ({ host, key: keyOfId(id) }));
+    return closestOf(keyOfId(idOf('cart-0')), hosts, hosts.length).map(({ host }) => host);
   }
 
   /** Returns the function that ends the cut. */

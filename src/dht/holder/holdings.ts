@@ -46,10 +46,7 @@ export class Holdings {
   }
 
   /** Visits each id, and yields to the event loop now and then. Returns `undefined` if it has finished at once. */
-  scan(visit: (id: ContactId) => void): Promise<void> | undefined {
-    const { held, registrations } = this.#parts.contacts;
-    // A copy may move from one store to another during the scan, so the ids are listed first.
-    const ids = [...held.ids(), ...this.#receiver.ids(), ...registrations.ids()];
+  scan(visit: (id: ContactId) => void, ids = this.#ids()): Promise<void> | undefined {
     if (ids.length > SLICE) return this.#scanInSlices(ids, visit);
     for (const id of ids) visit(id);
     return undefined;
@@ -57,6 +54,12 @@ export class Holdings {
 
   close(): void {
     this.#isClosed = true;
+  }
+
+  /** A copy may move from one store to another during a scan, so the ids are listed first. */
+  #ids(): readonly ContactId[] {
+    const { held, registrations } = this.#parts.contacts;
+    return [...held.ids(), ...this.#receiver.ids(), ...registrations.ids()];
   }
 
   async #scanInSlices(ids: readonly ContactId[], visit: (id: ContactId) => void): Promise<void> {

@@ -120,6 +120,9 @@ export class ShareSender {
   }
 
   forget(session: Session): void {
+    const newcomer = this.#newcomers.get(session);
+    // It may have given up on this node, so it gets the rest unasked.
+    if (newcomer !== undefined && isOwed(newcomer)) this.#askedAt.delete(newcomer.node.id);
     this.#newcomers.delete(session);
   }
 

@@ -95,6 +95,17 @@ describe('two processes with one key', () => {
         { hasNat },
       ));
 
+  it('are two hosts if only one of them listens', () =>
+    amongOwners(async (nodes) => {
+      await nodes.start('old', ['node-0'], { id: undefined, identity, listen: false } as never);
+      await nodes.claimAll('old', names);
+      await start(nodes, 'new');
+      expect(areMine(await nodes.claimAll('new', names))).to.deep.equal([false]);
+      await nodes.claimAll('new', others);
+      await nodes.take('new').close();
+      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal(['old']);
+    }));
+
   it('each keep their own copy of a name, so that the first counts again when the second unregisters', () =>
     amongOwners(async (nodes) => {
       for (const host of ['old', 'new']) {

@@ -81,3 +81,31 @@ describe('silent holders', () => {
       expect(await wonBy(nodes, 'node-1')).to.deep.equal(names);
     }));
 });
+
+describe('the copies of a name', () => {
+  for (const cutMs of [2_000, 8_000, 25_000])
+    it(`reach the next holders, if these were cut off for ${cutMs} ms while the former ones closed`, () =>
+      amongOwners(async (nodes) => {
+        const hosts = nodes.byDistance();
+        const [rival, owner] = hosts.slice(-2) as [string, string];
+        await nodes.claim(owner);
+        nodes.runtime.setTimer(cutMs, nodes.cutOff(...hosts.slice(3, 6)));
+        await Promise.all(hosts.slice(0, 3).map((host) => nodes.take(host).close()));
+        await nodes.runtime.sleep(cutMs + 7_000);
+        expect(await nodes.ownersSeenBy(rival)).to.deep.equal([owner]);
+        expect(await nodes.claim(rival)).to.include({ isMine: false });
+      }));
+
+  it('outlast one crash after the other while their owner is paused within its lease', () =>
+    amongOwners(async (nodes) => {
+      const hosts = nodes.byDistance();
+      const [rival, owner] = hosts.slice(-2) as [string, string];
+      await nodes.claim(owner, { leaseMs: 60_000 });
+      nodes.runtime.setTimer(40_000, nodes.network.startProcess(owner).pause());
+      for (const holder of hosts.slice(0, 5)) {
+        nodes.kill(holder);
+        await nodes.runtime.sleep(6_000);
+      }
+      expect(await nodes.claim(rival)).to.include({ isMine: false });
+    }));
+});

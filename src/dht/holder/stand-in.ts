@@ -1,0 +1,74 @@
+// Passes on the copies that a closing node has brought here because their proper holders were silent (hinted handoff).
+//
+// Those holders may be back soon, and know nothing of the copies. So each is offered its copies until it has
+// taken them, or has gone. One that stays silent leaves the routing table, and `hand-over-sender.ts` serves it when it
+// enters again.
+
+import type { DisgoverError } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { keyOfId } from '../../base/id/key.js';
+import { limits } from '../../base/limits.js';
+import type { Alarm } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { NodesQuery } from '../../net/rpc/client.js';
+import { isSilence } from '../liveness/liveness.js';
+import type { NodeParts } from '../parts.js';
+import { times } from '../times.js';
+import { sendCopies } from './hand-over-frames.js';
+import type { Holdings } from './holdings.js';
+
+export type StandInParts = Pick<NodeParts, 'alarms' | 'options' | 'routing' | 'client'>;
+
+export class StandIn {
+  readonly #parts: StandInParts;
+  readonly #holdings: Holdings;
+  // Bounded by limits.heldEntries. Further ids wait for their republish.
+  readonly #ids: ContactId[] = [];
+  #alarm: Alarm | undefined;
+
+  constructor(parts: StandInParts, holdings: Holdings) {
+    this.#parts = parts;
+    this.#holdings = holdings;
+  }
+
+  /** A closing node has brought a copy. The routing table shows its holders only when that node has gone. */
+  onInherited(id: ContactId): void {
+    if (this.#ids.length >= limits.heldEntries) return;
+    this.#ids.push(id);
+    this.#alarm?.cancel();
+    this.#alarm = this.#parts.alarms.after(limits.closeMs / 2, () => void this.#offer());
+  }
+
+  async #offer(): Promise<void> {
+    const { routing, options } = this.#parts;
+    const lists = new Map<EncodedContact, ContactId[]>();
+    await this.#holdings.scan((id) => {
+      const key = keyOfId(id);
+      const host = this.#holdings.of(id)[0]?.host;
+      const closest = routing.closest(key, options.replicas);
+      // A host announces to other nodes, so one more of them is a holder.
+      if (routing.isAmongClosest(key, options.replicas + Number(closest.some((node) => node.id === host))))
+        return;
+      for (const holder of closest) {
+        const ids = lists.get(holder) ?? [];
+        ids.push(id);
+        lists.set(holder, ids);
+      }
+    }, this.#ids.splice(0));
+    for (const [holder, ids] of lists) void this.#deliver(holder, ids);
+  }
+
+  async #deliver(to: EncodedContact, ids: readonly ContactId[]): Promise<void> {
+    const { options, client, alarms } = this.#parts;
+    const request = (query: NodesQuery) => client.findNode(to, query);
+    const until = options.runtime.now() + times.silentNodeMs;
+    while (options.runtime.now() < until) {
+      try {
+        return await sendCopies(this.#holdings.handedOver(ids), { to, request }, alarms);
+      } catch (error) {
+        if (!isSilence(error as DisgoverError)) return;
+      }
+      await alarms.sleep(times.probeMs);
+    }
+  }
+}
