@@ -107,6 +107,8 @@ function checkUrl({ url }: Settings, node: Disgover): void {
   try {
     checkOrigin(origin, node.dialGuard);
   } catch (cause) {
+    // The node may share the server of the actors.
+    if ((cause as DisgoverError).code === 'ERR_SELF_CONNECT') return;
     const detail = `actors: other hosts may not call ${quote(url)}: ${detailOf(cause as DisgoverError)}`;
     throw new DisgoverError('BAD_URL', detail, { cause });
   }

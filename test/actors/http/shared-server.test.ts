@@ -1,0 +1,36 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect } from 'chai';
+import { actors } from '../../../src/actors/index.js';
+import { Disgover } from '../../../src/index.js';
+import { ws } from '../../../transports/ws/index.js';
+
+async function startHost(label: string, seed?: Disgover) {
+  const server = createServer();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const node = await Disgover.start({ transport: ws({ server }), ...(seed && { seeds: [seed.contact] }) });
+  const rooms = actors(node, { prefix: 'room/', url, activate: () => label });
+  server.on('request', (request, response) =>
+    rooms.route('lobby', request, response, (room) => response.end(room)),
+  );
+  const close = async () => {
+    await rooms.drain();
+    await node.close();
+    server.close().closeAllConnections();
+  };
+  return { node, url, close };
+}
+
+describe('actors on the server that their node shares', () => {
+  it('get the requests that another host forwards', async () => {
+    const first = await startHost('first');
+    const second = await startHost('second', first.node);
+    try {
+      for (const { url } of [second, first]) expect(await (await fetch(url)).text()).to.equal('second');
+    } finally {
+      await Promise.all([first.close(), second.close()]);
+    }
+  });
+});
