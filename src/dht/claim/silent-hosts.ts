@@ -65,7 +65,7 @@ interface SilentHost {
 const LINGER_MS = 30_000;
 /** The test runs during the claims' wait, so that it does not add to it. */
 const TESTED_AFTER_MS = limits.claimDeadMs / 2;
-/** The least pause between two checks that this node reaches most nodes. */
+/** The usual pause between two checks that this node reaches most nodes. */
 const MAJORITY_MS = 3 * times.probeMs;
 /** Without probes, silence is known only while claims keep finding it. */
 const UNPROBED_MS = 6 * times.probeMs;
@@ -185,15 +185,15 @@ export class SilentHosts {
       const hasMost = heardBy === undefined && (await this.#reachesMost(copy));
       if (!hasMost || !hadMost) this.#restart(host);
       hadMost = hasMost;
-      await this.#parts.alarms.sleep(
-        hasMost || heardBy !== undefined ? this.#checkMs(host) : this.#parts.roundTrip.pauseMs,
-      );
+      const isCutOff = !hasMost && heardBy === undefined;
+      await this.#parts.alarms.sleep(this.#stretched(isCutOff ? times.probeMs : MAJORITY_MS, host));
     }
   }
 
-  /** Each check asks k nodes. A busy group gets fewer of them, but still several in a lease. */
-  #checkMs({ leaseMs }: SilentHost): number {
-    return Math.max(MAJORITY_MS, Math.min(3 * this.#parts.roundTrip.pauseMs, leaseMs / 4));
+  /** The pause before the next check. Each asks k nodes, so a slow group gets fewer, but still four in a lease. */
+  #stretched(usualMs: number, { leaseMs }: SilentHost): number {
+    const slowness = this.#parts.roundTrip.pauseMs / limits.requestFloorMs;
+    return Math.max(usualMs, Math.min(slowness * usualMs, leaseMs / 4));
   }
 
   #restart(host: SilentHost): void {

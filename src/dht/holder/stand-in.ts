@@ -19,6 +19,9 @@ import type { Holdings } from './holdings.js';
 
 export type StandInParts = Pick<NodeParts, 'alarms' | 'options' | 'routing' | 'client'>;
 
+/** A closing node has usually gone this long after its last copy. */
+const GONE_MS = limits.closeMs / 2;
+
 export class StandIn {
   readonly #parts: StandInParts;
   readonly #holdings: Holdings;
@@ -36,7 +39,7 @@ export class StandIn {
     if (this.#ids.length >= limits.heldEntries) return;
     this.#ids.push(id);
     this.#alarm?.cancel();
-    this.#alarm = this.#parts.alarms.after(limits.closeMs / 2, () => void this.#offer());
+    this.#alarm = this.#parts.alarms.after(GONE_MS, () => void this.#offer());
   }
 
   async #offer(): Promise<void> {
@@ -47,8 +50,8 @@ export class StandIn {
       const host = this.#holdings.of(id)[0]?.host;
       const closest = routing.closest(key, options.replicas);
       // A host announces to other nodes, so one more of them is a holder.
-      if (routing.isAmongClosest(key, options.replicas + Number(closest.some((node) => node.id === host))))
-        return;
+      const count = options.replicas + Number(closest.some((node) => node.id === host));
+      if (routing.isAmongClosest(key, count)) return;
       for (const holder of closest) {
         const ids = lists.get(holder) ?? [];
         ids.push(id);

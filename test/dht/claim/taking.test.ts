@@ -1,0 +1,75 @@
+import { expect } from 'chai';
+import { Alarms } from '../../../src/base/runtime/alarms.js';
+import { Taking, type Win } from '../../../src/dht/claim/taking.js';
+import type { Receipt } from '../../../src/dht/registrar/publish/acks.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+import { hostedAt } from '../../support/asked-hosts.js';
+import { idOf } from '../../support/ids.js';
+
+interface Story {
+  /** The receipts of up to three holders, and those for a repeated announce. */
+  readonly first: readonly Receipt[];
+  readonly repeated?: readonly Receipt[];
+  readonly announceMs?: number;
+  readonly reachesMost?: boolean;
+  readonly isGrantedAgain?: boolean;
+}
+
+function isHeld({
+  first,
+  repeated = first,
+  announceMs = 10,
+  reachesMost = false,
+  isGrantedAgain = false,
+}: Story) {
+  const runtime = new VirtualRuntime();
+  const contact = hostedAt('claimant');
+  const receive = (receipts: readonly Receipt[]) => {
+    for (const [i, receipt] of receipts.entries()) taking.onReceipt(idOf(`holder-${i}`), receipt);
+  };
+  const parts = {
+    options: { runtime, replicas: 3 },
+    alarms: new Alarms(runtime),
+    roundTrip: { deadlineMs: 500 },
+    quorum: { isAlone: false, reachesMost: async () => reachesMost },
+    registrar: { triggers: { onDeferred: () => receive(repeated) } },
+  };
+  const win: Win = {
+    type: 'win',
+    dead: { stamp: 0 },
+    holders: [contact, contact, contact],
+    at: runtime.now(),
+    voteAgain: async () => isGrantedAgain,
+  };
+  const taking = new Taking(parts as never, win);
+  const announce = runtime.sleep(announceMs).then(() => receive(first));
+  return runtime.run(() => taking.isHeldAfter(announce, contact, new AbortController().signal));
+}
+
+describe('a claim that has won its ballot', () => {
+  const all = ['stored', 'stored', 'stored'] as const;
+  const one = ['stored', 'deferred', 'deferred'] as const;
+  const cases: [when: string, story: Story, expected: boolean][] = [
+    ['all holders store its contact', { first: all }, true],
+    ['no holder answers', { first: [], reachesMost: true }, false],
+    ['one holder defers it', { first: ['stored', 'stored', 'deferred'] }, true],
+    ['most holders keep deferring it', { first: one, reachesMost: true }, false],
+    ['they store it when it is repeated', { first: one, repeated: all }, true],
+    [
+      'two holders are silent on the larger side',
+      { first: ['stored'], announceMs: 3_000, reachesMost: true },
+      true,
+    ],
+    ['two holders are silent on the smaller side', { first: ['stored'], announceMs: 3_000 }, false],
+    [
+      'its reservations have expired, and are granted again',
+      { first: all, announceMs: 6_000, isGrantedAgain: true },
+      true,
+    ],
+    ['a rival has got its expired reservations', { first: all, announceMs: 6_000, reachesMost: true }, false],
+  ];
+  for (const [when, story, expected] of cases)
+    it(`is ${expected ? 'held' : 'not held'} if ${when}`, async () => {
+      expect(await isHeld(story)).to.equal(expected);
+    });
+});
