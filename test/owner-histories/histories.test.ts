@@ -7,11 +7,17 @@ import { explain, run } from './run.js';
 const HISTORIES = 20;
 /** In this one, a claim is won while its announce goes on for longer than a reservation lasts. */
 const SLOW_ANNOUNCE = 33;
+/** In this one, a new host claims names while no holder can verify its address. */
+const UNVERIFIED_HOST = 133;
 
 describe('owners through deploys, scaling and stalls', function () {
   this.timeout(600_000);
 
-  const seeds = new Set([...Array.from({ length: HISTORIES }, (_, i) => first + i), SLOW_ANNOUNCE]);
+  const seeds = new Set([
+    ...Array.from({ length: HISTORIES }, (_, i) => first + i),
+    SLOW_ANNOUNCE,
+    UNVERIFIED_HOST,
+  ]);
   for (const history of Array.from(seeds, (seed) => historyOf(seed))) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       const [kind] = (await run(history)).failures.keys();

@@ -159,13 +159,16 @@ export class ShareFetch {
 
   async #fetchQueued(): Promise<boolean> {
     const ids = [...this.#queued];
+    // Senders may have dropped out while the ids have waited.
+    const asksEnough = !this.#isCancelled && !this.#lacksHolders(ids);
     const requests: Promise<Nodes>[] = [];
     while (this.#queued.size > 0) {
       const share = { ...this.part, ids: idsInPart(this.#queued) };
       for (const { node } of this.#senders.keys()) requests.push(this.#request(node, share));
     }
     const answers = await Promise.allSettled(requests);
-    const hasAll = answers.every((answer) => answer.status === 'fulfilled' && !answer.value.hasMore);
+    const hasAll =
+      asksEnough && answers.every((answer) => answer.status === 'fulfilled' && !answer.value.hasMore);
     if (!hasAll) for (const id of ids) this.#ahead.delete(id);
     return hasAll;
   }

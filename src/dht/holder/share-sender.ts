@@ -45,7 +45,7 @@ const GATHERED_FROM = 256;
 const GATHER_MS = 250;
 /** After a scan, the next one waits this many times as long. So peers cannot keep this node scanning. */
 const SCAN_PAUSE = 3;
-/** A scan needs at most this time for an id. If it takes longer, this node was busy with other work. */
+/** At most this time for each id counts towards that pause, since a busy node does other work during a scan. */
 const SCAN_MS_PER_ID = 0.05;
 /** A node enters the routing table within a minute or so of its request. It needs no second share then. */
 const SERVED_MS = 90_000;

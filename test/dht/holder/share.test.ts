@@ -80,6 +80,17 @@ describe('the share of a joining node', () => {
     expect([...new Set(requests.map(({ number }) => number))]).to.deep.equal([second]);
   });
 
+  it('lacks an id whose senders have fallen silent while it waited for its request', async () => {
+    const { runtime, share, behaviours } = newcomerBeside('has more', 'has more');
+    behaviours.fill('is silent');
+    await runtime.advance(250);
+    void share.fetchAhead([idOf('first')]);
+    await runtime.advance(10);
+    const queued = share.fetchAhead([idOf('second')]);
+    await runtime.advance(300);
+    expect(await queued).to.equal(false);
+  });
+
   it('has ids fetched ahead in shared requests, and each only once', async () => {
     const { runtime, share, requests } = newcomerBeside('has more');
     const fetches = [];
