@@ -64,3 +64,16 @@ export async function namedAtAgent(
   const other = listed.includes(name) ? name : otherCase(name, listed);
   return other === undefined ? found : contactsNamed(source, other);
 }
+
+/** As `Source.hasFailing`. @throws as the client. */
+export async function isFailingAtAgent(
+  client: AgentClient,
+  name: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  // The answer only improves the message of an error, so it is not worth a long wait.
+  const call = { signal, timeoutMs: 1_000, health: 'failing' } as const;
+  const services = await client.services(call);
+  if (services.some((service) => service.name.toLowerCase() === name.toLowerCase())) return true;
+  return (await client.find({ name }, { ...call, onMiss: () => {} })) !== undefined;
+}

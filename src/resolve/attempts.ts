@@ -1,11 +1,14 @@
 // The endpoints that one call tries, one after the other.
 
-import { DisgoverError, quote, shown } from '../base/errors.js';
+import { tracer } from '#platform';
+import { DisgoverError, shown } from '../base/errors.js';
+import { abortable } from '../base/runtime/abort.js';
 import type { Endpoint } from './endpoint.js';
 import { markFailed, markWorking, type Slot } from './pool.js';
 import type { Pools } from './pools.js';
 
 const MAX_ATTEMPTS = 10;
+const calls = tracer('disgover.call');
 
 export class Attempts {
   readonly #pools: Pools;
@@ -39,6 +42,46 @@ export class Attempts {
     return this.next();
   }
 
+  /** The error for a call whose first `next` gave no endpoint. */
+  whyNone(): Promise<DisgoverError> {
+    return this.#pools.whyEmpty(this.#name);
+  }
+
+  /** Runs the call, and publishes it on `diagnostics_channel`. */
+  trace<Result>(call: () => Promise<Result>): Promise<Result> {
+    if (!calls.hasSubscribers) return call();
+    const tried = this.#tried;
+    return calls.tracePromise(call, {
+      name: this.#name,
+      key: this.#key,
+      get endpoints() {
+        return tried.map(({ endpoint }) => endpoint);
+      },
+    });
+  }
+
+  /**
+   * Calls `open` with one endpoint after the other, until it resolves.
+   * @throws DisgoverError `ERR_NO_ENDPOINT`; the error of the last endpoint; or the signal's reason.
+   */
+  async connect<Socket>(
+    open: (endpoint: Endpoint) => Promise<Socket>,
+    signal?: AbortSignal,
+  ): Promise<Socket> {
+    let failure: unknown;
+    for (;;) {
+      const endpoint = await abortable(this.next(), signal);
+      if (endpoint === undefined) throw failure ?? (await abortable(this.whyNone(), signal));
+      try {
+        return await open(endpoint);
+      } catch (error) {
+        if (!signal?.aborted || isTimeout(signal.reason)) this.failed();
+        signal?.throwIfAborted();
+        failure = error;
+      }
+    }
+  }
+
   get hasKey(): boolean {
     return this.#key !== undefined;
   }
@@ -51,11 +94,6 @@ export class Attempts {
   worked(): void {
     markWorking(this.#tried.at(-1) as Slot);
   }
-}
-
-export function noEndpoint(name: string, hint = ''): DisgoverError {
-  const detail = `no healthy instance or entity with an address has the name ${quote(name)}${hint}`;
-  return new DisgoverError('NO_ENDPOINT', detail);
 }
 
 /** The time limit of a caller ends its call. Later calls avoid the endpoint that hung. */

@@ -5,9 +5,9 @@ import { connect as connectTls } from 'node:tls';
 import { isPort } from '../base/address/host.js';
 import { checkDuration, checkSignal } from '../base/call-options.js';
 import { DisgoverError, quote, shown } from '../base/errors.js';
-import { abortable, onAbort } from '../base/runtime/abort.js';
-import { Attempts, isTimeout, noEndpoint } from './attempts.js';
-import { type Endpoint, targetOf } from './endpoint.js';
+import { Attempts } from './attempts.js';
+import { connected } from './connected.js';
+import type { Endpoint } from './endpoint.js';
 import type { Pools } from './pools.js';
 
 export interface ConnectOptions {
@@ -41,27 +41,18 @@ export async function connect(pools: Pools, name: string, options: ConnectOption
   if (port !== undefined && !isPort(port))
     throw new DisgoverError('BAD_OPTION', `port must be an integer from 1 to 65535, got ${shown(port)}`);
   const attempts = new Attempts(pools, name, key);
-  let failure: unknown;
-  for (;;) {
-    const endpoint = await abortable(attempts.next(), signal);
-    if (endpoint === undefined) throw failure ?? noEndpoint(name);
-    try {
-      const socket = await open(pools, name, endpoint, options);
-      attempts.worked();
-      return socket as NodeSocket;
-    } catch (error) {
-      if (!signal?.aborted || isTimeout(signal.reason)) attempts.failed();
-      signal?.throwIfAborted();
-      failure = error;
-    }
-  }
+  const socket = await attempts.trace(() =>
+    attempts.connect((endpoint) => open(pools, name, endpoint, options), signal),
+  );
+  attempts.worked();
+  return socket as NodeSocket;
 }
 
 function open(
   { runtime }: Pools,
   name: string,
   endpoint: Endpoint,
-  { tls, timeoutMs = 2_000, signal, ...options }: ConnectOptions,
+  { tls, timeoutMs, signal, ...options }: ConnectOptions,
 ): Promise<Socket> {
   const { host, port = options.port } = endpoint;
   if (port === undefined)
@@ -69,16 +60,5 @@ function open(
   const socket = tls
     ? connectTls({ servername: name, ...(tls !== true && tls), host, port })
     : connectTcp({ host, port });
-  const timer = runtime.setTimer(timeoutMs, () => {
-    const detail = `no connection to ${targetOf({ host, port })} within ${timeoutMs} ms`;
-    socket.destroy(new DisgoverError('TIMEOUT', detail));
-  });
-  const removeAbort = onAbort(signal, () => socket.destroy(new Error('aborted')));
-  return new Promise<Socket>((resolve, reject) => {
-    socket.once('error', reject);
-    socket.once(tls ? 'secureConnect' : 'connect', () => resolve(socket.off('error', reject)));
-  }).finally(() => {
-    timer.cancel();
-    removeAbort();
-  });
+  return connected(socket, { host, port }, { runtime, timeoutMs, signal });
 }

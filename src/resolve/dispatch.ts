@@ -2,8 +2,8 @@
 
 import { abortable, onAbort } from '../base/runtime/abort.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
-import { type Attempts, isTimeout, noEndpoint } from './attempts.js';
-import { type Endpoint, targetOf } from './endpoint.js';
+import { type Attempts, isTimeout } from './attempts.js';
+import { type Endpoint, pathAt, targetOf, wantsTls } from './endpoint.js';
 import { RequestBody } from './request-body.js';
 import { type Failure, fail, type Handler, watch } from './watcher.js';
 
@@ -51,39 +51,43 @@ const firstNames = new LatestMap<string, string>(10_000);
 
 /** Never rejects: the handler gets the error. */
 export async function dispatchByName(call: Call): Promise<void> {
-  const { url, request, handler, attempts } = call;
-  const body = new RequestBody(request.body);
-  const signal = call.signal instanceof AbortSignal ? call.signal : undefined;
+  const body = new RequestBody(call.request.body);
   try {
-    signal?.throwIfAborted();
-    let endpoint = await abortable(attempts.next(), signal);
-    if (endpoint === undefined && call.isStrict) throw noEndpoint(url.hostname);
-    if (endpoint === undefined) return void call.dispatch(request, handler);
-    for (let sends = 0; ; ) {
-      const sending = send(call, endpoint, body);
-      // Undici does not report an abort while it connects.
-      const failure = await (signal === undefined
-        ? sending
-        : sending.finally(onAbort(signal, () => isTimeout(signal.reason) && attempts.failed())));
-      if (failure === undefined) return attempts.worked();
-      body.stop();
-      const { error, isSent } = failure;
-      const isOfEndpoint = !failure.isAborted && !body.hasFailed && isBroken(failure);
-      const { code, socket } = Object(error);
-      const mayBeIdle = isSent && LOST.test(code) && (sends === 0 || socket?.bytesRead > 0);
-      if (isOfEndpoint || isTimeout(error)) attempts.failed(mayBeIdle);
-      const isIdempotent = request.idempotent ?? IDEMPOTENT.has(request.method);
-      const mayRepeat = !isSent || (isIdempotent && body.canRepeat && ++sends < MAX_SENDS);
-      if (!isOfEndpoint || !mayRepeat) throw error;
-      // The endpoint of a key gets another try, and so does the only one.
-      if (mayBeIdle && attempts.hasKey) continue;
-      const next = await abortable(attempts.next(), signal);
-      if (next !== undefined) endpoint = next;
-      else if (!mayBeIdle) throw error;
-    }
+    await call.attempts.trace(() => sendUntilAnswered(call, body));
   } catch (error) {
     body.destroy();
-    fail(handler, error);
+    fail(call.handler, error);
+  }
+}
+
+async function sendUntilAnswered(call: Call, body: RequestBody): Promise<void> {
+  const { request, handler, attempts } = call;
+  const signal = call.signal instanceof AbortSignal ? call.signal : undefined;
+  signal?.throwIfAborted();
+  let endpoint = await abortable(attempts.next(), signal);
+  if (endpoint === undefined && call.isStrict) throw await abortable(attempts.whyNone(), signal);
+  if (endpoint === undefined) return void call.dispatch(request, handler);
+  for (let sends = 0; ; ) {
+    const sending = send(call, endpoint, body);
+    // Undici does not report an abort while it connects.
+    const failure = await (signal === undefined
+      ? sending
+      : sending.finally(onAbort(signal, () => isTimeout(signal.reason) && attempts.failed())));
+    if (failure === undefined) return attempts.worked();
+    body.stop();
+    const { error, isSent } = failure;
+    const isOfEndpoint = !failure.isAborted && !body.hasFailed && isBroken(failure);
+    const { code, socket } = Object(error);
+    const mayBeIdle = isSent && LOST.test(code) && (sends === 0 || socket?.bytesRead > 0);
+    if (isOfEndpoint || isTimeout(error)) attempts.failed(mayBeIdle);
+    const isIdempotent = request.idempotent ?? IDEMPOTENT.has(request.method);
+    const mayRepeat = !isSent || (isIdempotent && body.canRepeat && ++sends < MAX_SENDS);
+    if (!isOfEndpoint || !mayRepeat) throw error;
+    // The endpoint of a key gets another try, and so does the only one.
+    if (mayBeIdle && attempts.hasKey) continue;
+    const next = await abortable(attempts.next(), signal);
+    if (next !== undefined) endpoint = next;
+    else if (!mayBeIdle) throw error;
   }
 }
 
@@ -101,7 +105,7 @@ function send(
   endpoint: Endpoint,
   body: RequestBody,
 ): Promise<Failure | undefined> {
-  const isSecure = url.protocol === 'https:' || endpoint.scheme === 'https' || endpoint.scheme === 'wss';
+  const isSecure = url.protocol === 'https:' || wantsTls(endpoint);
   const port = endpoint.port === undefined && url.port !== '' ? `:${url.port}` : '';
   const address = `${targetOf(endpoint)}${port}`;
   const origin = isSecure ? secureOrigin(address, url.hostname) : `http://${address}`;
@@ -109,7 +113,7 @@ function send(
   const addressed = Object.assign({}, request, {
     origin,
     [ENDPOINT]: origin,
-    path: `${endpoint.path.replace(/\/$/, '')}${request.path}`,
+    path: pathAt(endpoint, request.path),
     // Undici takes the TLS name from the header `Host`.
     headers: withHost(request.headers ?? {}, url.host),
     body: body.open(),

@@ -14,7 +14,7 @@ export interface Endpoint {
   readonly port?: number;
   /** Begins with `/`, or is empty. */
   readonly path: string;
-  /** Its share of the calls: `data.weight`, an integer from 1 to 65,535. Default 1. */
+  /** Its share of the calls: `data.weight`, an integer from 0 to 65,535. Default 1. With 0, it is the last resort. */
   readonly weight: number;
 }
 
@@ -47,9 +47,21 @@ export function endpointOf(contact: Contact): Endpoint | undefined {
   const scheme = writtenScheme?.toLowerCase();
   const port = portOf(writtenPort) ?? portOf(data.port) ?? PORTS.get(scheme ?? '');
   // Weights have the range of ports, as in SRV records.
-  const weight = portOf(data.weight) ?? 1;
+  const weight = data.weight === 0 || data.weight === '0' ? 0 : (portOf(data.weight) ?? 1);
   return { ...(scheme && { scheme }), host, ...(port && { port }), path, weight, contact };
 }
+
+/** Leaves out the endpoints of weight 0, unless no other one is left. Returns `items` itself if it leaves out none. */
+export function withoutDrained<Item>(
+  items: readonly Item[],
+  endpointOf: (item: Item) => Endpoint,
+): readonly Item[] {
+  const hasWeight = (item: Item) => endpointOf(item).weight > 0;
+  return items.every(hasWeight) || !items.some(hasWeight) ? items : items.filter(hasWeight);
+}
+
+/** The weight among the result of `withoutDrained`. If all have weight 0, they share the calls equally. */
+export const shareOf = ({ weight }: Endpoint): number => weight || 1;
 
 /** The strings in `data.tags`. Callers store them, so the usual result is the contact's own array. */
 export function tagsOf({ data }: Contact): readonly string[] {
@@ -63,6 +75,12 @@ export function tagsOf({ data }: Contact): readonly string[] {
 export function targetOf({ host, port }: Pick<Endpoint, 'host' | 'port'>): string {
   return port === undefined ? hostInUrl(host) : endpoint(host, port);
 }
+
+export const wantsTls = ({ scheme }: Endpoint): boolean => scheme === 'https' || scheme === 'wss';
+
+/** The path of an endpoint comes before that of each request. */
+export const pathAt = (endpoint: Endpoint, path: string): string =>
+  `${endpoint.path.replace(/\/$/, '')}${path}`;
 
 /** A name whose last label is a number is a mistyped IP address. */
 const isHost = (host: string) =>

@@ -1,7 +1,7 @@
 // Turns a name into endpoints. DNS, the resolver, the exports and the command all use this rule.
 
 import type { Contact } from '../base/contracts/contact.js';
-import { type Endpoint, endpointOf, targetOf } from './endpoint.js';
+import { type Endpoint, endpointOf, targetOf, withoutDrained } from './endpoint.js';
 
 /** Where names are looked up. Both functions leave out entities that fail their check or are in maintenance. */
 export interface NameSource {
@@ -13,6 +13,7 @@ export interface NameSource {
 
 // Lists of instances are never changed, so their endpoints are read once.
 const known = new WeakMap<readonly Contact[], readonly Endpoint[]>();
+const serving = new WeakMap<readonly Endpoint[], readonly Endpoint[]>();
 
 /**
  * The healthy instances of the service of this name, or else the entity of this name. The result is a promise
@@ -43,6 +44,16 @@ export function endpointsOf(contacts: readonly Contact[]): readonly Endpoint[] {
     known.set(contacts, endpoints);
   }
   return endpoints;
+}
+
+/** The endpoints to hand to a client that chooses by itself: `withoutDrained`. The same list gives the same array. */
+export function servingOf(endpoints: readonly Endpoint[]): readonly Endpoint[] {
+  let result = serving.get(endpoints);
+  if (result === undefined) {
+    result = withoutDrained(endpoints, (endpoint) => endpoint);
+    serving.set(endpoints, result);
+  }
+  return result;
 }
 
 /** As `endpointsOf`, for a caller that pauses within a long list. */

@@ -3,8 +3,8 @@
 import type { Timer } from '../base/contracts/runtime.js';
 import { DisgoverError, shown } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
-import { noEndpoint } from './attempts.js';
-import type { Endpoint } from './endpoint.js';
+import { type Endpoint, shareOf } from './endpoint.js';
+import { servingOf } from './endpoints.js';
 import type { Pools } from './pools.js';
 
 /** The module `@grpc/grpc-js`, from 1.10 on. */
@@ -81,18 +81,19 @@ export function registerGrpc(pools: Pools, grpc: GrpcModule, options: GrpcOption
       const isFar = pools.runtime.now() < (run.farUntil ?? 0);
       const found = await pools
         .get(this.#name)
-        .then((pool) => listOf(isFar ? pool.endpoints : pool.nearest), String);
+        .then((pool) => listOf(isFar ? servingOf(pool.endpoints) : pool.nearest), String);
+      const text = JSON.stringify(found);
+      const why = found.length === 0 && text !== run.last ? await pools.whyEmpty(this.#name) : undefined;
       if (run !== this.#run) return;
       // A name without endpoints is not cached, so each poll is a lookup.
       const pauseMs = typeof found === 'string' || found.length === 0 ? 5 * POLL_MS : POLL_MS;
       if (pools.isClosed) this.#run = undefined;
       else run.timer = pools.runtime.setTimer(pauseMs, () => void this.#poll());
-      const text = JSON.stringify(found);
       if (text === run.last) return;
       run.last = text;
       this.#report(found);
       // With an empty list alone, the channel lets calls wait without a limit.
-      if (found.length === 0) this.#report(String(noEndpoint(this.#name)));
+      if (why !== undefined) this.#report(String(why));
     }
 
     /** A text is the message of an error. */
@@ -114,7 +115,7 @@ export function registerGrpc(pools: Pools, grpc: GrpcModule, options: GrpcOption
 
 /** `round_robin` knows no weights, so an endpoint is listed several times. Its entries share one connection. */
 function listOf(endpoints: readonly Endpoint[]): object[] {
-  const weights = endpoints.map(({ weight }) => weight);
+  const weights = endpoints.map(shareOf);
   const unit = Math.max(weights.reduce(gcd, 0), weights.reduce((a, b) => Math.max(a, b), 0) / MAX_COPIES);
   return endpoints.flatMap(({ host, port = DEFAULT_PORT, weight }) =>
     Array.from({ length: Math.round(weight / unit) || 1 }, () => ({ addresses: [{ host, port }] })),

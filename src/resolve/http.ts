@@ -5,7 +5,7 @@ import { checkType } from '../base/call-options.js';
 import { DisgoverError, quote } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
-import { Attempts, noEndpoint } from './attempts.js';
+import { Attempts } from './attempts.js';
 import { type Dispatch, dispatchByName, ENDPOINT, type HttpRequest, type Origin } from './dispatch.js';
 import type { Pools } from './pools.js';
 import { type Handler, isOfUndici8 } from './watcher.js';
@@ -37,7 +37,11 @@ const origins = new LatestMap<string, ParsedOrigin>(1_000);
 
 const CAPITAL_IN_HOST = /^\w+:\/\/[^/?#]*[A-Z]/;
 
-const hasNoDot = (host: string) => !host.includes('.');
+export const hasNoDot = (host: string): boolean => !host.includes('.');
+
+/** Such a host is never looked up. */
+export const isAddress = (host: string): boolean =>
+  host === 'localhost' || host.startsWith('[') || isIP(host) !== 0;
 
 export function interceptor(pools: Pools, options: InterceptorOptions): Interceptor {
   checkOptionNames('interceptor', options, ['isName', 'key']);
@@ -66,7 +70,7 @@ export async function fetchByName(
       throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(input)}`);
     const { cause } = Object(error);
     if (cause?.code === 'ERR_NO_ENDPOINT' && typeof input === 'string' && CAPITAL_IN_HOST.test(input))
-      throw noEndpoint(new URL(input).hostname, ' (a URL turns its host into lower case)');
+      throw new DisgoverError('NO_ENDPOINT', `${cause.detail} (a URL turns its host into lower case)`);
     throw error instanceof TypeError && cause instanceof DisgoverError ? cause : error;
   }
 }
@@ -108,8 +112,7 @@ function parseOrigin(text: string): ParsedOrigin {
   let origin = origins.get(text);
   if (origin === undefined) {
     const { protocol, host, hostname, port } = new URL(text);
-    const isAddress = hostname === 'localhost' || hostname.startsWith('[') || isIP(hostname) !== 0;
-    origin = { protocol, host, hostname, port, isAddress };
+    origin = { protocol, host, hostname, port, isAddress: isAddress(hostname) };
     origins.set(text, origin);
   }
   return origin;

@@ -15,11 +15,21 @@ import {
   type InterceptorOptions,
   interceptor,
 } from './http.js';
+import { httpAgent } from './http-agent.js';
+import type { HttpAgent, HttpAgentOptions, HttpsAgent, HttpsAgentOptions } from './http-agent-types.js';
 import { checkPrefer } from './nearness.js';
 import { Pools } from './pools.js';
 import type { Directory } from './sources.js';
 
-export type { ConnectOptions, Directory, Endpoint, GrpcOptions, InterceptorOptions };
+export type {
+  ConnectOptions,
+  Directory,
+  Endpoint,
+  GrpcOptions,
+  HttpAgentOptions,
+  HttpsAgentOptions,
+  InterceptorOptions,
+};
 
 export interface ResolverOptions {
   /**
@@ -41,6 +51,10 @@ export interface Resolver {
   connect(name: string, options?: ConnectOptions): Promise<NodeSocket>;
   /** For undici: `new Agent().compose(names.interceptor())`. */
   interceptor(options?: InterceptorOptions): Interceptor;
+  /** For axios, got and `http.request`. It balances each request, also over kept connections. */
+  httpAgent(options?: HttpAgentOptions): HttpAgent;
+  /** The same for `https:` URLs. The certificate must be valid for the name. */
+  httpsAgent(options?: HttpsAgentOptions): HttpsAgent;
   /** Lets the clients of this module take the target `disgover:NAME`. */
   grpc(module: GrpcModule, options?: GrpcOptions): void;
   /** Ends lookups; later calls reject with `ERR_CLOSED`. Open connections and the directory stay. */
@@ -60,6 +74,8 @@ export function resolver(directory: Directory, options: ResolverOptions = {}): R
     fetch: (input, init) => fetchByName(pools, input, init),
     connect: (name, call = {}) => connect(pools, name, call),
     interceptor: (given = {}) => interceptor(pools, given),
+    httpAgent: (given = {}) => httpAgent(pools, false, given),
+    httpsAgent: (given = {}) => httpAgent(pools, true, given) as HttpsAgent,
     grpc: (module, given = {}) => registerGrpc(pools, module, given),
     close: () => pools.close(),
   };

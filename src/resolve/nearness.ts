@@ -3,7 +3,7 @@
 import type { Contact } from '../base/contracts/contact.js';
 import { DisgoverError, shown } from '../base/errors.js';
 import type { Cluster } from '../cluster/index.js';
-import type { Endpoint } from './endpoint.js';
+import { type Endpoint, shareOf } from './endpoint.js';
 
 /** For a list of tag names such as `['zone', 'region']`, the narrowest first. */
 export interface Nearness {
@@ -51,17 +51,32 @@ export function nearnessOf(
 /**
  * Returns a function that selects the nearest of some working endpoints that can carry the load. It assumes
  * that each place has as many callers.
+ *
+ * `tried` are the endpoints at which this call has failed. Instances of one place often fail together, so a retry
+ * leaves the narrowest place that the caller shares with each of them, if it can.
  */
 export function nearestBy({ near, places }: Nearness) {
   const levels = near.map((ids) => new Set(ids));
-  return <Item>(items: readonly Item[], endpointOf: (item: Item) => Endpoint): readonly Item[] => {
-    const weightOf = (some: readonly Item[]) => some.reduce((sum, item) => sum + endpointOf(item).weight, 0);
+  return <Item>(
+    items: readonly Item[],
+    endpointOf: (item: Item) => Endpoint,
+    tried: readonly Item[] = [],
+  ): readonly Item[] => {
+    const isIn = (ids: ReadonlySet<string>, item: Item) => ids.has(endpointOf(item).contact.id);
+    const weightOf = (some: readonly Item[]) =>
+      some.reduce((sum, item) => sum + shareOf(endpointOf(item)), 0);
     const total = weightOf(items);
+    let left = items;
+    for (const failed of tried) {
+      const place = levels.find((ids) => isIn(ids, failed));
+      const elsewhere = place === undefined ? left : left.filter((item) => !isIn(place, item));
+      if (elsewhere.length > 0) left = elsewhere;
+    }
     for (const [level, ids] of levels.entries()) {
-      const local = items.filter((item) => ids.has(endpointOf(item).contact.id));
+      const local = left.filter((item) => isIn(ids, item));
       if (MAX_LOAD * weightOf(local) * (places[level] ?? 1) >= total) return local;
     }
-    return items;
+    return left;
   };
 }
 

@@ -1,7 +1,8 @@
 // The endpoints of one name, and the choice among them.
 
 import { createHash } from 'node:crypto';
-import { type Endpoint, targetOf } from './endpoint.js';
+import { type Endpoint, shareOf, targetOf, withoutDrained } from './endpoint.js';
+import { servingOf } from './endpoints.js';
 import { type Nearness, nearestBy } from './nearness.js';
 
 export interface Slot {
@@ -38,7 +39,7 @@ export class Pool {
       const known = before.get(id);
       if (known?.endpoint.weight === endpoint.weight) return Object.assign(known, { endpoint });
       const hash = hashOf(endpoint.contact.id);
-      const turn = this.#turn + mix(hash ^ (random * 2 ** 32)) / endpoint.weight;
+      const turn = this.#turn + mix(hash ^ (random * 2 ** 32)) / shareOf(endpoint);
       const slot = known ?? { id, hash, backoffMs: 0, failedUntil: 0, keepsKeys: false };
       return Object.assign(slot, { endpoint, turn });
     });
@@ -53,7 +54,8 @@ export class Pool {
 
   /** The endpoints that take the calls while none fails. */
   get nearest(): readonly Endpoint[] {
-    return this.#nearest?.(this.endpoints, (endpoint) => endpoint) ?? this.endpoints;
+    const serving = servingOf(this.endpoints);
+    return this.#nearest?.(serving, (endpoint) => endpoint) ?? serving;
   }
 
   /** Takes endpoints out that are known to have ended, while the rest of a lookup may be slow or fail. */
@@ -62,14 +64,15 @@ export class Pool {
     this.update(left, 0);
   }
 
-  /** Takes an endpoint that has failed only if no other one is left. */
+  /** Takes an endpoint that has failed only if no other one is left. Those of weight 0 come after that. */
   choose(now: number, tried: readonly Slot[], key: string | undefined): Slot | undefined {
-    const left = tried.length === 0 ? this.#slots : this.#slots.filter((slot) => !tried.includes(slot));
+    const untried = tried.length === 0 ? this.#slots : this.#slots.filter((slot) => !tried.includes(slot));
+    const left = withoutDrained(untried, endpointOf);
     const good = left.filter((slot) => slot.failedUntil <= now || (slot.keepsKeys && key !== undefined));
     const slots = good.length > 0 ? good : left;
-    if (key === undefined) return this.#nextInTurn(this.#nearest?.(slots, endpointOf) ?? slots);
+    if (key === undefined) return this.#nextInTurn(this.#nearest?.(slots, endpointOf, tried) ?? slots);
     const keyHash = hashOf(key);
-    return highest(slots, ({ endpoint, hash }) => -endpoint.weight / Math.log(mix(hash ^ keyHash)));
+    return highest(slots, ({ endpoint, hash }) => -shareOf(endpoint) / Math.log(mix(hash ^ keyHash)));
   }
 
   #nextInTurn(slots: readonly Slot[]): Slot | undefined {
@@ -77,7 +80,7 @@ export class Pool {
     if (chosen === undefined) return undefined;
     // An endpoint does not make up for the turns that it has missed.
     this.#turn = Math.max(this.#turn, chosen.turn);
-    chosen.turn = this.#turn + 1 / chosen.endpoint.weight;
+    chosen.turn = this.#turn + 1 / shareOf(chosen.endpoint);
     return chosen;
   }
 }

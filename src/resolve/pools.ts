@@ -1,10 +1,12 @@
 // Keeps the pools of the latest names up to date, and keeps them while the source is away.
 
+import type { Contact } from '../base/contracts/contact.js';
 import type { Runtime } from '../base/contracts/runtime.js';
-import { DisgoverError, shown } from '../base/errors.js';
+import { DisgoverError, quote, shown } from '../base/errors.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import { randomFraction } from '../base/runtime/random.js';
 import type { Endpoint } from './endpoint.js';
+import { endpointsOf } from './endpoints.js';
 import { Pool } from './pool.js';
 import { type Directory, type Source, sourceOf } from './sources.js';
 
@@ -12,6 +14,8 @@ interface Entry {
   readonly pool: Pool;
   version?: number | undefined;
   validUntil: number;
+  /** Whether the last lookup has found contacts, with or without addresses. */
+  hasContacts?: boolean;
   /** The lookup under way. All calls share it. */
   loading?: Loading | undefined;
 }
@@ -71,6 +75,22 @@ export class Pools {
     return hasAnswer || isOptional ? exact.catch((error) => lastList(pool, error)) : exact;
   }
 
+  /** The error for a name whose pool is empty. Never rejects. */
+  async whyEmpty(name: string): Promise<DisgoverError> {
+    const detail = await this.#explain(name).catch(() => 'is unknown, or has no healthy instance');
+    return new DisgoverError('NO_ENDPOINT', `${quote(name)} ${detail}`);
+  }
+
+  async #explain(name: string): Promise<string> {
+    if (this.#entries.get(name)?.hasContacts)
+      return 'is registered, but has no usable address in data.url, data.address or data.host';
+    if (this.source.hasFailing === undefined)
+      return 'is not the name of an entity. A plain node finds no services: for those, give resolver() a cluster or an AgentClient';
+    return (await this.source.hasFailing(name))
+      ? 'is registered, but all its instances fail their checks or are in maintenance'
+      : 'is unknown: no service or entity has this name';
+  }
+
   close(): void {
     this.#closed.abort(new DisgoverError('CLOSED', 'the resolver is closed'));
     this.#entries.clear();
@@ -81,16 +101,17 @@ export class Pools {
     const { pool } = entry;
     entry.version = this.source.version?.(name, pool.endpoints);
     const found = this.source.lookUp(name, fresh, pool);
-    if (!(found instanceof Promise)) return void this.#keep(entry, found);
-    const exact = found.then(
-      (endpoints) => this.#keep(entry, endpoints),
-      (error) => {
-        const isLasting = LASTING.has(error?.code);
-        this.#keep(entry, isLasting ? [] : pool.endpoints);
-        if (isLasting) entry.validUntil = 0;
-        throw error;
-      },
-    );
+    const keep = (contacts: readonly Contact[]) => {
+      entry.hasContacts = contacts.length > 0;
+      return this.#keep(entry, endpointsOf(contacts));
+    };
+    if (!(found instanceof Promise)) return void keep(found);
+    const exact = found.then(keep, (error) => {
+      const isLasting = LASTING.has(error?.code);
+      this.#keep(entry, isLasting ? [] : pool.endpoints);
+      if (isLasting) entry.validUntil = 0;
+      throw error;
+    });
     const timely = new Promise<Pool>((resolve, reject) => {
       const timer = this.runtime.setTimer(PATIENCE_MS, () => resolve(pool));
       void exact

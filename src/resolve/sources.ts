@@ -1,13 +1,14 @@
 // Looks names up in a cluster, through a plain node, or at an agent.
 
+import type { Contact } from '../base/contracts/contact.js';
 import type { Runtime } from '../base/contracts/runtime.js';
 import { DisgoverError, typeName } from '../base/errors.js';
 import { idOf } from '../base/id/contact-id.js';
 import type { AgentClient } from '../client/agent-client.js';
 import type { Cluster } from '../cluster/index.js';
-import { namedAtAgent } from './at-agent.js';
+import { isFailingAtAgent, namedAtAgent } from './at-agent.js';
 import type { Endpoint } from './endpoint.js';
-import { endpointsOf, missIfAlone, type NameSource, otherCase, resolveName } from './endpoints.js';
+import { contactsNamed, missIfAlone, type NameSource, otherCase } from './endpoints.js';
 import { nearnessOf } from './nearness.js';
 import type { Pool } from './pool.js';
 import { watchNames } from './watched-names.js';
@@ -19,7 +20,9 @@ export type Directory = Cluster | Node | AgentClient;
 
 export interface Source {
   /** `fresh`: all known endpoints have failed, so a cached entity may have moved. `last`: the last result. */
-  lookUp(name: string, fresh: boolean, last: Pool): readonly Endpoint[] | Promise<readonly Endpoint[]>;
+  lookUp(name: string, fresh: boolean, last: Pool): readonly Contact[] | Promise<readonly Contact[]>;
+  /** Whether entries of this name fail their checks or are in maintenance. A plain node knows no health. */
+  hasFailing?(name: string): boolean | Promise<boolean>;
   /** How long a result is used. */
   readonly maxAgeMs: number;
   /** A fresh lookup asks the hosts. A silent one delays it, and then it may find another, so calls wait. */
@@ -64,17 +67,26 @@ function ofCluster(cluster: Cluster, { signal, prefer = [] }: SourceOptions): So
     const listed = cluster.get(id);
     // An entity that fails its check is not listed, but caches of the network may still have it.
     if (listed !== undefined || cluster.healthOf(id) !== undefined) return listed;
-    last.drop(({ contact }) => String(contact.service).toLowerCase() === name.toLowerCase());
+    last.drop(({ contact }) => isInstanceOf(contact, name));
     return cluster.node.find(id, { fresh, signal }).catch(missIfAlone);
   };
   return {
     lookUp: (name, fresh, last) =>
-      resolveName({ instances: () => instances(name, last), entity: () => entity(name, fresh, last) }, name),
+      contactsNamed(
+        { instances: () => instances(name, last), entity: () => entity(name, fresh, last) },
+        name,
+      ),
+    hasFailing: (name) =>
+      cluster.healthOf({ name }) !== undefined ||
+      cluster.unhealthy().some(({ contact }) => isInstanceOf(contact, name)),
     maxAgeMs: MAX_AGE_MS,
     version: (name, [first]) =>
       first?.contact.service === name ? services.number(name) : cluster.changes.last,
   };
 }
+
+const isInstanceOf = ({ service }: Contact, name: string) =>
+  typeof service === 'string' && service.toLowerCase() === name.toLowerCase();
 
 function ofNode(node: Node, { signal, runtime }: SourceOptions): Source {
   const markUsed = watchNames(node, signal, runtime);
@@ -84,7 +96,7 @@ function ofNode(node: Node, { signal, runtime }: SourceOptions): Source {
     return contact;
   };
   return {
-    lookUp: (name, fresh) => resolveName({ instances: () => [], entity: () => entity(name, fresh) }, name),
+    lookUp: (name, fresh) => contactsNamed({ instances: () => [], entity: () => entity(name, fresh) }, name),
     // The node answers for a watched name without a request.
     maxAgeMs: 0,
     asksHosts: true,
@@ -94,8 +106,8 @@ function ofNode(node: Node, { signal, runtime }: SourceOptions): Source {
 /** Asks on use. A watch would keep a finished program running, since `fetch` cannot unref its socket. */
 function ofAgent(client: AgentClient, { signal, prefer }: SourceOptions): Source {
   return {
-    lookUp: (name, fresh, last) =>
-      namedAtAgent(client, name, { signal, prefer }, fresh, last).then(endpointsOf),
+    lookUp: (name, fresh, last) => namedAtAgent(client, name, { signal, prefer }, fresh, last),
+    hasFailing: (name) => isFailingAtAgent(client, name, signal),
     maxAgeMs: MAX_AGE_MS,
     host: new URL(client.url).hostname,
   };

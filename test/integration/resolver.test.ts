@@ -1,14 +1,23 @@
 // Calls by name over real sockets.
 
+import { tracingChannel } from 'node:diagnostics_channel';
 import { once } from 'node:events';
-import { createServer, type RequestListener } from 'node:http';
+import {
+  createServer,
+  type Agent as HttpAgent,
+  request as httpRequest,
+  type RequestListener,
+  type RequestOptions,
+} from 'node:http';
 import { constants, createSecureServer as createHttp2Server } from 'node:http2';
 import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from 'node:net';
 import { PassThrough, Readable, Stream } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import * as grpc from '@grpc/grpc-js';
+import axios from 'axios';
 import { expect } from 'chai';
+import got from 'got';
 import { Agent, FormData, request, fetch as undiciFetch } from 'undici';
 import type { Agent as DisgoverAgent } from '../../src/agent/index.js';
 import { SystemRuntime } from '../../src/base/runtime/system-runtime.js';
@@ -438,6 +447,159 @@ describe('the resolver', () => {
       for (const origin of [...others, 'http://web']) dispatch({ origin, path: '/' } as never, {});
       await until(() => origins.length === 5);
       expect(origins).to.have.members([...others, `http://${host}:${port}`]);
+    });
+  });
+
+  it('says why a name has no endpoint', async () => {
+    const put = (name: string, body: object) =>
+      fetch(`${agent.http}/v1/names/${name}`, {
+        method: 'PUT',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify(body),
+      });
+    const check = { tcp: `${host}:${await freePort()}` };
+    await put('sick-1', { service: 'sick', check });
+    await put('ill', { check });
+    await register('lost', { url: '/path' });
+    const why = (directory: Parameters<typeof resolver>[0], name: string) => {
+      const { fetch, close } = resolver(directory);
+      return fetch(`http://${name}/`)
+        .then(String, ({ code, message }) => `${code} ${message}`)
+        .finally(close);
+    };
+    for (const directory of [agent.cluster, client]) {
+      expect(await why(directory, 'nobody')).to.match(/^ERR_NO_ENDPOINT .* no service or entity/);
+      expect(await why(directory, 'lost')).to.match(/^ERR_NO_ENDPOINT .* no usable address/);
+      for (const name of ['sick', 'ill'])
+        expect(await why(directory, name)).to.match(/^ERR_NO_ENDPOINT .* fail their checks/);
+    }
+    const other = await startBeside(agent);
+    ends.push(() => other.close());
+    expect(await why(agent.node, 'lost')).to.match(/^ERR_NO_ENDPOINT .* plain node finds no services/);
+  });
+
+  it('publishes calls, finds and claims on diagnostics_channel', async () => {
+    const other = await startBeside(agent);
+    ends.push(() => other.close());
+    const ports = [await freePort(), await echoing('a')];
+    await register('web', { port: ports[0], ...first });
+    await register('web', { port: ports[1] });
+    const ended: object[] = [];
+    const note = (context: unknown) => void ended.push({ ...Object(context) });
+    for (const name of ['call', 'find', 'claim']) {
+      const { asyncEnd } = tracingChannel(`disgover.${name}`);
+      asyncEnd.subscribe(note);
+      ends.push(() => asyncEnd.unsubscribe(note));
+    }
+    await get('http://web/');
+    await agent.node.claim({ name: 'job' });
+    await agent.node.find({ name: 'job' });
+    await failureOf(agent.node.find('no id'));
+    expect(ended).to.have.length(4);
+    expect(ended[0]).to.nested.include({
+      name: 'web',
+      'endpoints[0].port': ports[0],
+      'endpoints[1].port': ports[1],
+    });
+    expect(ended[1]).to.nested.include({ node: agent.node, 'contact.name': 'job', 'result.isMine': true });
+    expect(ended[2]).to.nested.include({ 'id.name': 'job', 'result.name': 'job' });
+    expect(ended[3]).to.nested.include({ 'error.code': 'ERR_BAD_ID' });
+  });
+
+  describe('the HTTP agent', () => {
+    const closing = <One extends { destroy(): void }>(one: One) => {
+      ends.push(() => one.destroy());
+      return one;
+    };
+    const send = async (url: string, options: RequestOptions, body?: string | Buffer) =>
+      text((await once(httpRequest(url, options).end(body), 'response'))[0]);
+    const clients = {
+      axios: (httpAgent: HttpAgent) =>
+        axios.get('http://web/', { httpAgent, proxy: false }).then(({ data }) => data),
+      got: (http: HttpAgent) => got('http://web/', { agent: { http }, retry: { limit: 0 } }).text(),
+    };
+
+    for (const [library, call] of Object.entries(clients))
+      it(`keeps the weights and the connections of ${library} through a rolling deploy`, async () => {
+        const http = closing(names.httpAgent());
+        let connections = 0;
+        const start = async (weight: number) => {
+          const server = createServer(echo(String(weight))).on('connection', () => connections++);
+          return { server, weight, contact: await register('web', { port: await listen(server), weight }) };
+        };
+        const old = [await start(1), await start(2), await start(3)];
+        const answers: string[] = [];
+        const load = (calls: number) =>
+          Promise.all(
+            [1, 2, 3].map(async () => {
+              for (let i = 0; i < calls; i++) answers.push(await call(http));
+            }),
+          );
+        for (const { server, weight, contact } of old) {
+          await Promise.all([load(40), start(weight).then(() => agent.node.unregister(contact))]);
+          await Promise.all([load(40), once(server.close(), 'close')]);
+        }
+        for (const { weight } of old)
+          expect(answers.filter((answer) => answer === `${weight} web/`).length).to.be.closeTo(
+            120 * weight,
+            12 * weight,
+          );
+        expect(connections).to.be.at.most(6 * 3);
+      });
+
+    it('sends a POST to the next endpoint if one refuses, also from the queue of the pool', async () => {
+      await register('web', { port: await freePort(), ...first });
+      await register('web', { url: `${host}:${await echoing('a')}/api/` });
+      const options = { method: 'POST', agent: closing(names.httpAgent({ maxSockets: 1 })) };
+      const answers = await Promise.all(
+        ['1', Buffer.from('2'), undefined].map((body) => send('http://web/x', options, body)),
+      );
+      expect(answers).to.deep.equal(['a web/api/x 1', 'a web/api/x 2', 'a web/api/x']);
+    });
+
+    it('does not repeat a request that was sent, and avoids its endpoint afterwards', async () => {
+      await register('web', { port: await dropping(), ...first });
+      await register('web', { port: await echoing('a') });
+      names = resolver(agent.cluster, { runtime: stoppedClock });
+      const options = { agent: closing(names.httpAgent()) };
+      expect(await failureOf(send('http://web/', options))).to.equal('ECONNRESET');
+      expect([await send('http://web/', options), dropped]).to.deep.equal(['a web/', 1]);
+    });
+
+    it('chooses by key, calls addresses directly, and fails for an unknown name', async () => {
+      const port = await echoing('a');
+      await register('web', { port });
+      await register('web', { port: await echoing('b') });
+      const options = { agent: closing(names.httpAgent({ keyOf: ({ path }) => path })) };
+      expect(await send('http://web/k', options)).to.equal(await send('http://web/k', options));
+      expect(await send(`http://${host}:${port}/`, options)).to.equal(`a ${host}:${port}/`);
+      await expectCode(send('http://nobody/', options), 'ERR_NO_ENDPOINT');
+    });
+
+    it('checks the certificate against the name, and uses TLS if only the endpoint asks for it', async () => {
+      const url = `https://${host}:${await listen(createSecureServer(pair('server'), echo('a')))}`;
+      for (const name of [SECURE, 'other']) await register(name, { url });
+      const options = { ca: pem('ca.crt'), isName: () => true };
+      const { get } = axios.create({
+        httpAgent: closing(names.httpAgent(options)),
+        httpsAgent: closing(names.httpsAgent(options)),
+        proxy: false,
+      });
+      for (const scheme of ['https', 'https', 'http', 'http'])
+        expect((await get(`${scheme}://${SECURE}/`)).data).to.equal(`a ${SECURE}/`);
+      expect(await failureOf(get('https://other/'))).to.equal('ERR_TLS_CERT_ALTNAME_INVALID');
+    });
+
+    it('ends a handshake at its time limit, or with the signal of the request', async () => {
+      const stop = new AbortController();
+      await register('web', {
+        url: `https://${host}:${await listen(createTcpServer(() => stop.abort('stopped')))}`,
+      });
+      const within = (connectTimeoutMs: number) => closing(names.httpAgent({ connectTimeoutMs }));
+      expect(await failureOf(send('http://web/', { agent: within(600_000), signal: stop.signal }))).to.equal(
+        'ABORT_ERR',
+      );
+      await expectCode(send('http://web/', { agent: within(20) }), 'ERR_TIMEOUT');
     });
   });
 

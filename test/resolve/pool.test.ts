@@ -54,6 +54,25 @@ describe('the pool of a name', () => {
     expect(used()).to.match(/^[abc]def$/);
   });
 
+  it('leaves the zone with the first retry, and the region with the second', () => {
+    const pool = poolOf({ a: 1, b: 1, c: 1, d: 1, e: 1, f: 1, g: 1, h: 1, i: 1 });
+    pool.setNearness({ near: ['abc', 'abcdef'].map((names) => [...names].map(idOf)), places: [3, 2] });
+    const tried: Slot[] = [];
+    for (let i = 0; i < 9; i++) tried.push(pool.choose(0, tried, undefined) as Slot);
+    expect(hosts(9, (i) => tried[i] as Slot).join('')).to.match(/^[a-c][d-f][g-i]{3}[d-f]{2}[a-c]{2}$/);
+  });
+
+  it('chooses an endpoint of weight 0 only when no other one is left', () => {
+    const pool = poolOf({ a: 0, b: 1 });
+    const other = choose(pool);
+    markFailed(other, 0);
+    expect(hosts(8, (i) => choose(pool, 0, i % 2 ? `key-${i}` : undefined)).join('')).to.equal('bbbbbbbb');
+    expect(pool.nearest).to.deep.equal([other.endpoint]);
+    expect(pool.choose(0, [other], undefined)?.endpoint.host).to.equal('a');
+    const drained = poolOf({ a: 0, b: 0 });
+    expect(sorted(hosts(4, () => choose(drained)))).to.equal('aabb');
+  });
+
   it('spreads keys by weight, and moves only the keys of an endpoint that ends', () => {
     const ownersIn = (pool: Pool) => hosts(4_000, (i) => choose(pool, 0, `key-${i}`));
     const before = ownersIn(poolOf({ a: 1, b: 1, c: 2 }));

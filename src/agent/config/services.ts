@@ -50,7 +50,7 @@ const tableOfTexts: Read = (value, where) => {
 };
 
 const ofService: Readonly<Record<string, Read>> = {
-  ...{ name: text.read, id: text.read, address, url: address, port, weight: port },
+  ...{ name: text.read, id: text.read, address, url: address, port, weight: integer(0, 65_535).read },
   ...{ tags: texts, meta: table, locality: tableOfTexts, data: table, check: (value) => value },
 };
 const TIMES = ['ttl', 'interval', 'timeout', 'endAfterCritical'];

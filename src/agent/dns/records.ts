@@ -3,7 +3,7 @@
 import packet, { type Answer } from 'dns-packet';
 import { canonicalIp, parseIp } from '../../base/address/ip.js';
 import { limits } from '../../base/limits.js';
-import type { Endpoint } from '../../resolve/endpoint.js';
+import { type Endpoint, shareOf } from '../../resolve/endpoint.js';
 import { HEADER_BYTES, types } from './query.js';
 
 /** Type, class, TTL and length of a record. */
@@ -132,7 +132,7 @@ export class ZoneRecords {
     const hosts = new Map<string, Host>();
     const records = new Map<string, DnsRecord>();
     for (const endpoint of endpoints) {
-      const { host: text, port, weight } = endpoint;
+      const { host: text, port } = endpoint;
       const second = type === types.SRV ? undefined : otherFamilyOf(endpoint);
       const other = second === undefined ? undefined : this.#hostOf(second);
       if (other?.type === type) records.set(other.name, other.address as DnsRecord);
@@ -141,7 +141,7 @@ export class ZoneRecords {
       const { name, address } = host;
       if (host.type === type) records.set(name, address ?? new DnsRecord('CNAME', this.#ttl, name));
       if (type !== types.SRV || port === undefined) continue;
-      const data = { priority: 1, weight, port, target: name };
+      const data = { priority: 1, weight: shareOf(endpoint), port, target: name };
       records.set(`${name} ${port}`, new DnsRecord('SRV', this.#ttl, data, address));
     }
     return [...records.values()];

@@ -3,6 +3,7 @@
 import { nameOf } from '../../base/id/name.js';
 import type { Contact } from '../../index.js';
 import type { Endpoint } from '../../resolve/endpoint.js';
+import { servingOf } from '../../resolve/endpoints.js';
 import type { Lookups } from './lookups.js';
 import type { NameIndex } from './name-index.js';
 import { type Found, Names } from './names.js';
@@ -72,7 +73,7 @@ export class Zones {
       return answerOf(zone, type, type === types.PTR ? this.#pointers(zone, name) : []);
     }
     const answer = (endpoints: Found) => {
-      const found = endpoints && this.#recordsOf(zone, endpoints, type);
+      const found = endpoints && this.#recordsOf(zone, servingOf(endpoints), type);
       const [first] = found ?? [];
       if (found === undefined || first?.target === undefined) return answerOf(zone, type, found);
       if (type === types.CNAME) return answerOf(zone, type, [first]);

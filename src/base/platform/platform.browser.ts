@@ -19,3 +19,11 @@ export function mayHoldProxy(_object: object): boolean {
 export function warn(message: string, _code: string, detail: string | undefined): void {
   console.warn(`disgover: ${message}`, ...(detail === undefined ? [] : [detail]));
 }
+
+/** Browsers have no `diagnostics_channel`. */
+export function tracer(_name: string) {
+  return {
+    hasSubscribers: false,
+    tracePromise: <Result>(call: () => Result, _context: object): Result => call(),
+  };
+}

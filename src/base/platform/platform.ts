@@ -1,6 +1,7 @@
 // Everything that differs between Node and browsers. Browsers use platform.browser.ts.
 
 import { hash } from 'node:crypto';
+import { tracingChannel } from 'node:diagnostics_channel';
 import { types } from 'node:util';
 
 export * from './crypto.js';
@@ -36,4 +37,14 @@ export function mayHoldProxy(object: object): boolean {
 /** Emits a warning for a node without a logger. `--no-warnings` and `process.on('warning')` apply. */
 export function warn(message: string, code: string, detail: string | undefined): void {
   process.emitWarning(message, { type: 'DisgoverWarning', code, ...(detail !== undefined && { detail }) });
+}
+
+/** The part of Node's `TracingChannel` that is used. */
+interface Tracer {
+  readonly hasSubscribers: boolean;
+  tracePromise<Result>(call: () => Promise<Result>, context: object): Promise<Result>;
+}
+
+export function tracer(name: string): Tracer {
+  return tracingChannel(name) as unknown as Tracer;
 }

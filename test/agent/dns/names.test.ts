@@ -270,6 +270,23 @@ describe('DNS: a service', () => {
   );
 
   it(
+    'leaves out an instance of weight 0 while there is another one, except for Prometheus',
+    served(async ({ host, put, dig }) => {
+      await put('a', web('10.0.0.1:81', { weight: 0 }));
+      expect(await dig('web.service.disgover', 'SRV')).to.equal('1 81 0a000001.addr.disgover');
+      await put('b', web('10.0.0.2:82'));
+      expect(await dig('web.service.disgover', 'SRV')).to.equal('1 82 0a000002.addr.disgover');
+      expect(await dig('web.disgover')).to.equal('A 10.0.0.2');
+      const exported = async (tool: string) =>
+        JSON.stringify((await host.ask('GET', `/v1/export/${tool}`)).json);
+      expect(await exported('traefik'))
+        .to.include('10.0.0.2')
+        .and.not.to.include('10.0.0.1');
+      expect(await exported('prometheus')).to.include('10.0.0.1');
+    }),
+  );
+
+  it(
     'has its healthy instances under all of its names',
     served(
       async ({ host, world, put, dig }) => {

@@ -20,7 +20,9 @@ export const exportRoutes: readonly Route[] = [
       listOf(object({ targets: listOf(textSchema), labels: texts })),
     ),
     run: (call, parts) =>
-      longJson(exportedInstances(parts, call.query), (instance) => JSON.stringify(targetGroup(instance))),
+      longJson(exportedInstances(parts, { ...call.query, withDrained: true }), (instance) =>
+        JSON.stringify(targetGroup(instance)),
+      ),
   }),
   route('GET', '/v1/export/traefik', {
     summary: 'All services with their servers, for the `http` provider of Traefik.',

@@ -5,7 +5,7 @@ import { idOfName } from '../../../base/id/name.js';
 import type { Cluster } from '../../../cluster/index.js';
 import type { Contact, ContactId } from '../../../index.js';
 import { type Endpoint, targetOf } from '../../../resolve/endpoint.js';
-import { contactsNamed, eachEndpoint, type NameSource } from '../../../resolve/endpoints.js';
+import { contactsNamed, eachEndpoint, type NameSource, servingOf } from '../../../resolve/endpoints.js';
 import type { AgentParts } from '../../parts.js';
 import { inTurns } from '../long-list.js';
 import { meetsShown } from '../shown.js';
@@ -21,6 +21,8 @@ export interface ServiceInstance {
 export interface InstanceQuery {
   readonly service?: string;
   readonly where?: readonly Condition[];
+  /** Keeps the instances of weight 0, for a tool that monitors instances and sends them no calls. */
+  readonly withDrained?: boolean;
 }
 
 /**
@@ -29,7 +31,7 @@ export interface InstanceQuery {
  */
 export async function* exportedInstances(
   { cluster, runtime, whyNotReady }: Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>,
-  { service, where = [] }: InstanceQuery = {},
+  { service, where = [], withDrained = false }: InstanceQuery = {},
 ): AsyncGenerator<ServiceInstance, undefined> {
   const error = whyNotReady();
   if (error !== undefined) throw error;
@@ -37,13 +39,14 @@ export async function* exportedInstances(
   for await (const name of inTurns(service === undefined ? cluster.services.names : [service], runtime)) {
     const contacts = (await contactsNamed(list, name)).filter((contact) => meetsShown(contact, where));
     // These tools ignore paths, so endpoints that differ only in their path count once.
-    const targets = new Set<string>();
+    const byTarget = new Map<string, Endpoint>();
     for await (const endpoint of inTurns(eachEndpoint(contacts), runtime)) {
       const target = targetOf(endpoint);
-      if (endpoint.port !== undefined && !targets.has(target))
-        yield { id: endpoint.contact.id, service: name, endpoint, details: detailsOf(endpoint.contact) };
-      targets.add(target);
+      if (endpoint.port !== undefined && !byTarget.has(target)) byTarget.set(target, endpoint);
     }
+    const all = [...byTarget.values()];
+    for await (const endpoint of inTurns(withDrained ? all : servingOf(all), runtime))
+      yield { id: endpoint.contact.id, service: name, endpoint, details: detailsOf(endpoint.contact) };
   }
 }
 

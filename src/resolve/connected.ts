@@ -1,0 +1,37 @@
+// Waits for a new socket to an endpoint.
+
+import type { Socket } from 'node:net';
+import type { Runtime } from '../base/contracts/runtime.js';
+import { DisgoverError } from '../base/errors.js';
+import { onAbort } from '../base/runtime/abort.js';
+import { type Endpoint, targetOf } from './endpoint.js';
+
+interface Wait {
+  readonly runtime: Runtime;
+  readonly timeoutMs: number | undefined;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Resolves after the TCP or TLS handshake. If it rejects, the socket is destroyed. */
+export function connected(
+  socket: Socket,
+  address: Pick<Endpoint, 'host' | 'port'>,
+  { runtime, timeoutMs = 2_000, signal }: Wait,
+): Promise<Socket> {
+  const timer = runtime.setTimer(timeoutMs, () => {
+    const detail = `no connection to ${targetOf(address)} within ${timeoutMs} ms`;
+    socket.destroy(new DisgoverError('TIMEOUT', detail));
+  });
+  const removeAbort = onAbort(signal, () => socket.destroy(new Error('aborted')));
+  return new Promise<Socket>((resolve, reject) => {
+    const onClose = () =>
+      reject(new DisgoverError('CLOSED', `the socket to ${targetOf(address)} was destroyed`));
+    socket.once('error', reject).once('close', onClose);
+    socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () =>
+      resolve(socket.off('error', reject).off('close', onClose)),
+    );
+  }).finally(() => {
+    timer.cancel();
+    removeAbort();
+  });
+}

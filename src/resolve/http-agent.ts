@@ -1,0 +1,120 @@
+// An `http.Agent` that calls by name, for axios, got and `http.request`.
+//
+// Node.js hands each request to `agent.addRequest`, and sends nothing until the agent calls `request.onSocket`. This
+// agent chooses an endpoint in between, and lets Node's own pool find or open a socket to it. So connections are kept
+// for each endpoint, and each request is balanced. The request gets a new socket only after its handshake. Until
+// then no byte is sent, so a request of any method can go on to the next endpoint.
+
+import { errorMonitor } from 'node:events';
+import { Agent, type ClientRequest, type RequestOptions } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
+import type { Socket } from 'node:net';
+import { checkDuration, checkType } from '../base/call-options.js';
+import { Attempts } from './attempts.js';
+import { connected } from './connected.js';
+import { type Endpoint, pathAt, wantsTls } from './endpoint.js';
+import { hasNoDot, isAddress } from './http.js';
+import type { HttpsAgentOptions } from './http-agent-types.js';
+import type { Pools } from './pools.js';
+
+/** What agents such as `http-proxy-agent` use of a request, beyond Node's documentation. */
+interface Request extends ClientRequest {
+  onSocket(socket?: Socket, error?: unknown): void;
+  /** The response, once it has begun. */
+  readonly res: unknown;
+  /** The request line and the headers, once they are fixed. The first write queues them in `outputData`. */
+  _header: string | null;
+  readonly outputData: { data: unknown }[];
+  outputSize: number;
+}
+
+type AddRequest = (this: Agent, request: Request, options: RequestOptions) => void;
+
+const addToPool = Reflect.get(Agent.prototype, 'addRequest') as AddRequest;
+
+/** Those of Node's global agent. The timeout closes the idle connections to instances that have left. */
+const DEFAULTS = { keepAlive: true, timeout: 5_000 };
+
+export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOptions): Agent {
+  const { isName = hasNoDot, keyOf, connectTimeoutMs: timeoutMs, ...ofNode } = options;
+  checkType('isName', isName, 'function');
+  checkType('keyOf', keyOf, 'function');
+  checkDuration('connectTimeoutMs', timeoutMs);
+  // An endpoint can ask for TLS although the URL does not.
+  const secure = new HttpsAgent({ ...DEFAULTS, ...ofNode });
+  const agent = isSecure ? secure : new Agent({ ...DEFAULTS, ...ofNode });
+
+  async function send(request: Request, given: RequestOptions, attempts: Attempts): Promise<void> {
+    const signal = signalOfDestroy(request);
+    const open = async (endpoint: Endpoint) => {
+      const address = { host: endpoint.host, port: endpoint.port ?? Number(given.port) };
+      const socket = await socketFrom(wantsTls(endpoint) ? secure : agent, request, { ...given, ...address });
+      if (socket.connecting) await connected(socket, address, { runtime: pools.runtime, timeoutMs, signal });
+      setPath(request, pathAt(endpoint, request.path));
+      return socket;
+    };
+    try {
+      request.onSocket(await attempts.trace(() => attempts.connect(open, signal)));
+      // Listeners of `error` and `response` would change what Node.js does if the caller has none.
+      request.once(
+        errorMonitor,
+        () => request.res || attempts.failed(request.reusedSocket || signal.aborted),
+      );
+      request.once('close', () => request.res && attempts.worked());
+    } catch (error) {
+      // A destroyed request has its own error.
+      request.onSocket(undefined, signal.aborted ? undefined : error);
+    }
+  }
+
+  return Object.assign(agent, {
+    addRequest(request: Request, given: RequestOptions) {
+      const host = String(given.host);
+      if (given.socketPath || isAddress(host) || !isName(host)) addToPool.call(agent, request, given);
+      else void send(request, given, new Attempts(pools, host, keyOf?.(request)));
+    },
+    destroy() {
+      for (const pool of [agent, secure]) Agent.prototype.destroy.call(pool);
+    },
+  });
+}
+
+/** The socket that the pool means for the request. The request does not get it yet. */
+function socketFrom(pool: Agent, request: Request, options: RequestOptions): Promise<Socket> {
+  const { onSocket } = request;
+  return new Promise<Socket>((resolve, reject) => {
+    // A dial can fail in the next tick, before the promise is handled. The socket keeps the error.
+    request.onSocket = (socket, error) => (socket ? resolve(socket.once('error', ignore)) : reject(error));
+    addToPool.call(pool, request, options);
+  })
+    .then((socket) => (socket.errored ? Promise.reject(socket.errored) : socket.off('error', ignore)))
+    .finally(() => Object.assign(request, { onSocket }));
+}
+
+function ignore(): void {}
+
+/** A request that has no socket yet emits no event when its caller destroys it. */
+function signalOfDestroy(request: Request): AbortSignal {
+  const controller = new AbortController();
+  const { destroy } = request;
+  request.destroy = (error) => {
+    destroy.call(request, error);
+    if (!request.res) controller.abort(error);
+    return request;
+  };
+  if (request.destroyed) controller.abort();
+  return controller.signal;
+}
+
+function setPath(request: Request, path: string): void {
+  const before = request.path;
+  if (path === before) return;
+  request.path = path;
+  const start = `${request.method} `;
+  const rewrite = (head: string) => `${start}${path}${head.slice(start.length + before.length)}`;
+  request._header &&= rewrite(request._header);
+  const [first] = request.outputData;
+  if (first === undefined) return;
+  first.data = rewrite(first.data as string);
+  request.outputSize += path.length - before.length;
+}
