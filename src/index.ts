@@ -37,6 +37,7 @@ export type {
   Link,
   LinkCloseReason,
   LinkHandlers,
+  ListeningTransport,
   Transport,
   TransportInfo,
 } from './base/contracts/transport.js';

@@ -65,6 +65,7 @@ export type {
   Link,
   LinkCloseReason,
   LinkHandlers,
+  ListeningTransport,
   Transport,
   TransportInfo,
 } from './base/contracts/transport.js';

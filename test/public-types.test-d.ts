@@ -299,3 +299,16 @@ export async function askAgent(agent: AgentClient): Promise<void> {
     else change.contact;
   }
 }
+
+// A node's own address, and the name of a found contact, need no narrowing.
+export async function withoutNarrowing(other: Disgover): Promise<void> {
+  const node = await Disgover.start({ transport: tcp() });
+  const port: number = node.contact.transport.port;
+  const dialler = await Disgover.start({ transport: tcp({ listen: false }), seeds: [`127.0.0.1:${port}`] });
+  // @ts-expect-error: it has no address
+  dialler.contact.transport.port;
+  [node].push(other, dialler);
+  [other].push(node);
+  [tcp()].push(tcp({ listen: false }));
+  (await node.find({ name: 'billing' }))?.name?.toUpperCase();
+}

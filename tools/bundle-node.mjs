@@ -39,17 +39,20 @@ const chunks = {
 };
 const sourceOf = (id) => relative(root, id).replaceAll('\\', '/');
 
-await build({
+// Two small packages are development dependencies, and so become part of the bundle. `k-bucket` calls `require`, which
+// fails inside an application's ES module bundle. `multiformats` has no export for `require`, so Jest cannot find it.
+const { output } = await build({
   cwd: root,
   input: Object.fromEntries(Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)])),
   // For `node`, each entry would load `node:module`.
   platform: 'neutral',
   external: [/^node:/, ...packages.map((name) => new RegExp(`^${name}(/|$)`))],
+  plugins: [esmExternalRequirePlugin({ external: ['crypto', 'events'] })],
   resolve: { conditionNames: ['disgover-source', 'node', 'import'], mainFields: ['main'] },
   output: {
     dir: directory,
     chunkFileNames: 'chunks/[name].js',
-    paths: { 'k-bucket': '#k-bucket' },
+    paths: { crypto: 'node:crypto', events: 'node:events' },
     codeSplitting: {
       groups: Object.entries(chunks).map(([name, sources]) => ({
         name,
@@ -64,15 +67,5 @@ await build({
   },
 });
 
-// `k-bucket` calls `require`, which fails inside an application's ES module bundle. So `#k-bucket` gives
-// bundlers this copy, and Node the installed package.
-const { output } = await build({
-  cwd: root,
-  input: 'k-bucket',
-  platform: 'neutral',
-  plugins: [esmExternalRequirePlugin({ external: ['crypto', 'events'] })],
-  resolve: { mainFields: ['main'] },
-  output: { file: join(directory, 'chunks', 'k-bucket.js') },
-});
 const inputs = output.flatMap(({ moduleIds = [] }) => moduleIds.map(sourceOf));
 writeNotices(join(directory, 'chunks'), inputs);

@@ -32,6 +32,8 @@ export interface Call {
   readonly signal: unknown;
   /** Whether a name without endpoints is an error. Otherwise the request goes on unchanged. */
   readonly isStrict: boolean;
+  /** Gets the error before the handler does. */
+  readonly onFailed: ((error: unknown) => void) | undefined;
 }
 
 /** A request that crashes its server must not reach all instances. */
@@ -56,6 +58,7 @@ export async function dispatchByName(call: Call): Promise<void> {
     await call.attempts.trace(() => sendUntilAnswered(call, body));
   } catch (error) {
     body.destroy();
+    call.onFailed?.(error);
     fail(call.handler, error);
   }
 }

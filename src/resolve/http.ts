@@ -1,12 +1,20 @@
 // `fetch` by name, and the interceptor for undici. Both decide which hosts are names.
 
 import { isIP } from 'node:net';
+import { runInThisContext } from 'node:vm';
 import { checkType } from '../base/call-options.js';
 import { DisgoverError, quote } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import { Attempts } from './attempts.js';
-import { type Dispatch, dispatchByName, ENDPOINT, type HttpRequest, type Origin } from './dispatch.js';
+import {
+  type Call,
+  type Dispatch,
+  dispatchByName,
+  ENDPOINT,
+  type HttpRequest,
+  type Origin,
+} from './dispatch.js';
 import type { Pools } from './pools.js';
 import { type Handler, isOfUndici8 } from './watcher.js';
 
@@ -29,6 +37,9 @@ export type FetchByName = (
 // All copies of undici keep the global dispatcher under these symbols.
 const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
 const DISPATCHER_8 = Symbol.for('undici.globalDispatcher.2');
+
+/** The global object of `fetch`. Jest gives each test another one. */
+const outer: object = runInThisContext('globalThis');
 
 type ParsedOrigin = Origin & { readonly isAddress: boolean };
 
@@ -62,16 +73,22 @@ export async function fetchByName(
   const send: Dispatch = (request, handler) =>
     (given ?? globalDispatcher(handler)).dispatch(request, handler);
   const signal = init?.signal === undefined ? Object(input).signal : init.signal;
-  const dispatcher = { dispatch: intercept(pools, send, { key: () => init?.key, signal }, true) };
+  // `fetch` wraps our error. Under Jest it keeps only the text, because the error is of another realm.
+  let cause: DisgoverError | undefined;
+  const onFailed = (error: unknown) => {
+    if (error instanceof DisgoverError) cause = error;
+  };
+  const dispatcher = { dispatch: intercept(pools, send, { key: () => init?.key, signal, onFailed }, true) };
   try {
     return await fetch(input, withDispatcher(init ?? {}, dispatcher));
   } catch (error) {
     if (typeof input === 'string' && !URL.canParse(input))
       throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(input)}`);
-    const { cause } = Object(error);
+    const { name, cause: wrapped } = Object(error);
+    onFailed(wrapped);
     if (cause?.code === 'ERR_NO_ENDPOINT' && typeof input === 'string' && CAPITAL_IN_HOST.test(input))
       throw new DisgoverError('NO_ENDPOINT', `${cause.detail} (a URL turns its host into lower case)`);
-    throw error instanceof TypeError && cause instanceof DisgoverError ? cause : error;
+    throw name === 'TypeError' && cause !== undefined ? cause : error;
   }
 }
 
@@ -88,10 +105,10 @@ function withDispatcher(init: RequestInit, dispatcher: object): RequestInit {
 function intercept(
   pools: Pools,
   dispatch: Dispatch,
-  options: InterceptorOptions & { readonly signal?: unknown },
+  options: InterceptorOptions & Partial<Pick<Call, 'signal' | 'onFailed'>>,
   isOneFetch = false,
 ): Dispatch {
-  const { isName = hasNoDot, key } = options;
+  const { isName = hasNoDot, key, onFailed } = options;
   let required: string | undefined;
   return (request, handler) => {
     if (Reflect.get(request, ENDPOINT) === request.origin) return dispatch(request, handler);
@@ -103,7 +120,7 @@ function intercept(
       return dispatch(request, handler);
     const attempts = new Attempts(pools, host, key?.(request), !isStrict);
     const signal = options.signal ?? request.signal;
-    void dispatchByName({ url, request, handler, dispatch, attempts, isStrict, signal });
+    void dispatchByName({ url, request, handler, dispatch, attempts, isStrict, signal, onFailed });
     return true;
   };
 }
@@ -119,5 +136,5 @@ function parseOrigin(text: string): ParsedOrigin {
 }
 
 function globalDispatcher(handler: Handler): { dispatch: Dispatch } {
-  return (isOfUndici8(handler) && Reflect.get(global, DISPATCHER_8)) || Reflect.get(global, DISPATCHER);
+  return (isOfUndici8(handler) && Reflect.get(outer, DISPATCHER_8)) || Reflect.get(outer, DISPATCHER);
 }

@@ -22,7 +22,7 @@ describe('disgover loads', () => {
     it(`no engine to ask an agent: ${args.join(' ')}`, async () => {
       const nobody = `http://127.0.0.1:${await freePort()}`;
       const parts = await partsLoadedBy(...args, '--agent', nobody);
-      expect(parts).to.deep.equal(['commander', 'multiformats', 'picocolors']);
+      expect(parts).to.deep.equal(['commander', 'picocolors']);
     });
   }
 

@@ -23,7 +23,7 @@ describe('the bundle for Node', () => {
     const program = `import 'disgover'; import 'disgover/transports/tcp';`;
     const { files, packages } = await loadedBy((env) => run(program, env));
     expect(files).to.include('chunks/engine.js').and.to.have.length.at.most(7);
-    expect(packages).to.have.members(['k-bucket', 'lru-cache', 'multiformats', 'randombytes']);
+    expect(packages).to.have.members(['lru-cache']);
   });
 
   it('loads no engine for the client of an agent', async () => {
@@ -31,13 +31,12 @@ describe('the bundle for Node', () => {
     expect(files).to.include('src/client/index.js').and.not.to.include('chunks/engine.js');
   });
 
-  it('contains each source file once, and none of a package', () => {
+  it('contains each source file once', () => {
     const dist = join(root, 'dist');
     const sources = readdirSync(dist, { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.js.map') && !/^(browser|page)\b/.test(file))
       .flatMap((file) => JSON.parse(readFileSync(join(dist, file), 'utf8')).sources as string[])
       .map((source) => source.replace(/^(\.\.\/)+/, ''));
-    expect(sources.filter((source) => source.includes('node_modules'))).to.deep.equal([]);
     expect(sources).to.include.members(['src/base/errors.ts', 'src/cli/main.ts']);
     expect(sources.filter((source, i) => sources.indexOf(source) !== i)).to.deep.equal([]);
   });
@@ -45,7 +44,7 @@ describe('the bundle for Node', () => {
   it('comes with the licence of each package that it contains', () => {
     const notices = readFileSync(join(root, 'dist/chunks/NOTICES.txt'), 'utf8');
     const packages = notices.match(/^[a-z-]+(?= \d+\.\d+\.\d+$)/gm);
-    expect(packages).to.deep.equal(['k-bucket', 'randombytes']);
+    expect(packages).to.deep.equal(['k-bucket', 'multiformats', 'randombytes']);
   });
 
   it('works within the bundle of an application', async () => {
@@ -63,6 +62,7 @@ describe('the bundle for Node', () => {
       bundle: true,
       platform: 'node',
       format: 'esm',
+      conditions: ['production'],
       write: false,
       logLevel: 'error',
     });

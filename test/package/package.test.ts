@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { build } from 'esbuild';
+import { codeIn } from '../support/manual.js';
 import { suiteNeeds } from '../support/needs.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -314,6 +315,91 @@ describe('the package', function () {
       expect(await run('npx', ['--no', 'disgover', 'demo', '--once'], consumer)).to.include(WENT_RIGHT);
     });
   });
+
+  context('under a test runner', () => {
+    let project: string;
+
+    const imports = Object.entries({
+      'node:http': 'createServer',
+      disgover: 'Disgover',
+      'disgover/agent': 'startAgent',
+      'disgover/client': 'AgentClient',
+      'disgover/resolve': 'resolver',
+      'disgover/testing': 'SimulatedNetwork, VirtualRuntime',
+      'disgover/transports/memory': 'Hub, memory',
+      'disgover/transports/tcp': 'tcp',
+      'disgover/transports/ws': 'ws',
+    });
+    const imported = imports.map(([from, names]) => `import { ${names} } from '${from}';`);
+    const required = imports.map(([from, names]) => `const { ${names} } = require('${from}');`);
+    const jest = 'node_modules/jest/bin/jest.js';
+
+    async function expectToPass(
+      file: string,
+      head: readonly string[],
+      command: readonly string[],
+    ): Promise<void> {
+      const body = await readFile(new URL('fixtures/application-test.js', import.meta.url), 'utf8');
+      await writeFile(join(project, file), [...head, body].join('\n'));
+      await runNode([...command, file, '--outputFile=result.json'], project);
+      const result = JSON.parse(await readFile(join(project, 'result.json'), 'utf8'));
+      expect(result).to.include({ numPassedTests: 8, numFailedTests: 0 });
+    }
+
+    before(async () => {
+      project = join(folder, 'tested');
+      await mkdir(project);
+      await writeFile(join(project, 'package.json'), '{ "private": true }');
+      await npm(
+        [
+          'install',
+          '--ignore-scripts',
+          tarball,
+          'jest@30',
+          '@babel/preset-env@7',
+          'babel-plugin-transform-import-meta@2',
+          'vitest@4',
+        ],
+        project,
+      );
+    });
+
+    it('works in Vitest', async () => {
+      const head = ["import { afterEach, expect, test, vi as runner } from 'vitest';", ...imported];
+      await expectToPass('vi.test.mjs', head, [
+        'node_modules/vitest/vitest.mjs',
+        'run',
+        '--reporter=json',
+        '--reporter=dot',
+      ]);
+    });
+
+    it('works in Jest with ES modules', async () => {
+      const head = ["import { jest as runner } from '@jest/globals';", ...imported];
+      await expectToPass('esm.test.mjs', head, ['--experimental-vm-modules', jest, '--json', '--forceExit']);
+    });
+
+    it('works in Jest with CommonJS, as the manual sets it up', async () => {
+      await writeFile(join(project, 'commonjs.json'), codeIn('docs/TESTING.md', 'transformIgnorePatterns'));
+      await expectToPass(
+        'cjs.test.js',
+        ['const runner = jest;', ...required],
+        [jest, '--json', '--forceExit', '--config=commonjs.json'],
+      );
+    });
+  });
+
+  for (const [version, ...more] of [['1.0.0'], ['2', 'node@24']])
+    it(`installs beside @kubernetes/client-node ${version}, and reads a kubeconfig with it`, async () => {
+      const project = join(folder, `kubernetes-${version}`);
+      await install(`@kubernetes/client-node@${version}`, project);
+      await npm(['install', tarball, ...more], project);
+      await cp(new URL('fixtures/kubeconfig.js', import.meta.url), join(project, 'program.js'));
+      const node = more.length > 0 ? join(project, 'node_modules/.bin/node') : process.execPath;
+      expect(await run(node, ['program.js', join(root, 'test/fixtures/tls')], project)).to.equal(
+        'Bearer mine\n',
+      );
+    });
 
   it('is built by npm where a project depends on a git URL', async () => {
     const project = join(folder, 'of-git');

@@ -1,6 +1,7 @@
 // The simplest memory network: every frame arrives at once and in order. For tests and examples.
 
 import type { Attach, MemoryAddress, MemoryNetwork, Wire, WireEnd } from '../../src/plugin.js';
+import { microtask } from './microtask.js';
 
 /** Connects the nodes of one process: `memory({ network: hub })`. */
 export class Hub implements MemoryNetwork {
@@ -8,7 +9,7 @@ export class Hub implements MemoryNetwork {
 
   connect(from: MemoryAddress, to: MemoryAddress, attach: Attach, onRefused: () => void): () => void {
     let isGivenUp = false;
-    queueMicrotask(() => {
+    microtask(() => {
       if (isGivenUp) return;
       const accept = this.listeners.get(`${to.host}:${to.port}`);
       if (accept === undefined) return onRefused();
@@ -41,10 +42,10 @@ class HubWire implements Wire {
 
   // Deliver in a microtask, so that the receiver never runs inside the sender's call.
   send(frame: Uint8Array): void {
-    queueMicrotask(() => this.other?.attached?.onFrame(frame));
+    microtask(() => this.other?.attached?.onFrame(frame));
   }
 
   end(): void {
-    queueMicrotask(() => this.other?.attached?.onEnd());
+    microtask(() => this.other?.attached?.onEnd());
   }
 }

@@ -10,6 +10,7 @@ import {
   type WireEnd,
 } from '../../src/plugin.js';
 import { copyOf } from './frame-copies.js';
+import { microtask } from './microtask.js';
 
 export class MemoryLink implements Link, WireEnd {
   readonly remote: string;
@@ -42,7 +43,7 @@ export class MemoryLink implements Link, WireEnd {
 
   open(handlers: LinkHandlers): void {
     this.#handlers = handlers;
-    if (this.#end === undefined) queueMicrotask(() => this.#readWaiting());
+    if (this.#end === undefined) microtask(() => this.#readWaiting());
     else this.#reportEnd(this.#end.reason);
   }
 
@@ -74,7 +75,7 @@ export class MemoryLink implements Link, WireEnd {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    queueMicrotask(() => this.#readWaiting());
+    microtask(() => this.#readWaiting());
   }
 
   attests({ type, host, port }: TransportInfo): boolean {
@@ -116,6 +117,6 @@ export class MemoryLink implements Link, WireEnd {
 
   /** Asynchronous, as with a socket: `onClose` never runs inside `close`. */
   #reportEnd(reason: LinkCloseReason | undefined): void {
-    queueMicrotask(() => this.#handlers?.onClose(reason));
+    microtask(() => this.#handlers?.onClose(reason));
   }
 }

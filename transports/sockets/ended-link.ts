@@ -1,5 +1,6 @@
 // A link that is closed from the start. It reports a rejected connection and its reason to the engine.
 import type { Link, LinkCloseReason, LinkHandlers } from '../../src/plugin.js';
+import { nextTick } from './next-tick.js';
 
 export class EndedLink implements Link {
   readonly remote: string;
@@ -13,7 +14,7 @@ export class EndedLink implements Link {
   }
 
   open(handlers: LinkHandlers): void {
-    process.nextTick(() => handlers.onClose(this.#reason));
+    nextTick(() => handlers.onClose(this.#reason));
   }
 
   send(): boolean {

@@ -1,5 +1,5 @@
 // The entry `disgover/transports/tcp`.
-import type { Transport } from '../../src/plugin.js';
+import type { ListeningTransport, Transport } from '../../src/plugin.js';
 import { checkTls } from '../sockets/check-tls.js';
 import { checkListenOptions } from '../sockets/listen-options.js';
 import { checkFields } from '../sockets/option-checks.js';
@@ -15,6 +15,8 @@ export type { TcpOptions, TlsOptions };
  * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_HOST`, `ERR_BAD_PORT`, `ERR_TLS_KEY_MISMATCH`,
  * `ERR_TLS_EXPIRED`.
  */
+export function tcp(options?: TcpOptions & { readonly listen?: true }): ListeningTransport;
+export function tcp(options?: TcpOptions): Transport;
 export function tcp(options: TcpOptions = {}): Transport {
   checkFields('tcp: options', options, ['host', 'port', 'listen', 'advertise', 'tls']);
   const checked = checkListenOptions('tcp', options);

@@ -9,6 +9,7 @@ import {
   type TransportInfo,
 } from '../../src/plugin.js';
 import { HTTP_ANSWER, looksLikeHttp } from '../sockets/first-bytes.js';
+import { nextTick } from '../sockets/next-tick.js';
 import { isAttested, remoteHostOf, remoteOf } from '../sockets/remote.js';
 import { isTlsError, tlsRefusal } from '../sockets/tls-errors.js';
 import { Turn } from '../sockets/turn.js';
@@ -54,7 +55,7 @@ export class TcpLink implements Link {
   open(handlers: LinkHandlers): void {
     this.#handlers = handlers;
     if (this.#isClosed) {
-      process.nextTick(() => handlers.onClose(this.#reason));
+      nextTick(() => handlers.onClose(this.#reason));
       return;
     }
     // The socket buffers its input until it has a `data` listener.
@@ -73,7 +74,7 @@ export class TcpLink implements Link {
   send(frame: Uint8Array): boolean {
     if (this.#hasEnded) return false;
     // Flush after the promises of this turn, so that their frames leave in the same write.
-    if (this.#outbox.bytes === 0) process.nextTick(() => this.#flush());
+    if (this.#outbox.bytes === 0) nextTick(() => this.#flush());
     this.#outbox.add(frame);
     // Flush early, so that the peer can start while this side continues (bench: `rpc`). Also, only bytes that
     // the kernel refuses show a slow peer.
@@ -109,7 +110,7 @@ export class TcpLink implements Link {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    process.nextTick(() => this.#continueReading());
+    nextTick(() => this.#continueReading());
   }
 
   attests(info: TransportInfo): boolean {

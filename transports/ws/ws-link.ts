@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import WebSocket from 'ws';
 import { type LinkCloseReason, limits, MessageLink, quote, type TransportInfo } from '../../src/plugin.js';
+import { nextTick } from '../sockets/next-tick.js';
 import { isAttested, remoteHostOf, remoteOf } from '../sockets/remote.js';
 import { isTlsError, tlsRefusal } from '../sockets/tls-errors.js';
 import { Turn } from '../sockets/turn.js';
@@ -112,7 +113,7 @@ export class WsLink extends MessageLink {
       this.#isCorked = true;
       this.#socket.cork();
       // Flush after the promises of this turn, so that their frames leave in the same write.
-      process.nextTick(this.#flush);
+      nextTick(this.#flush);
     }
     // Copy the frame: the package writes the given bytes later.
     this.#webSocket.send(Buffer.from(frame), this.#onSent);

@@ -14,6 +14,8 @@ export type Json = null | boolean | number | string | readonly Json[] | { readon
 export interface Contact<Data = unknown> {
   /** Canonical padded base64 of 1 to 255 bytes. */
   readonly id: ContactId;
+  /** Present if the contact was registered by its name. */
+  readonly name?: string;
   /** Application data. Keep it small: a contact says where to find something and does not store it. */
   readonly data?: Data;
   /** The hosting node's addresses. Absent for a node that only dials, and for plain data such as a set. */

@@ -131,3 +131,9 @@ export interface Link {
    */
   attests?(info: TransportInfo): boolean;
 }
+
+/** A transport that listens at a host and a port. A node that has only this one has exactly one such address. */
+export interface ListeningTransport extends Transport {
+  /** Exists only as a type. */
+  readonly '~address'?: TransportInfo & { readonly host: string; readonly port: number };
+}

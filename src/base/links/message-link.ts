@@ -3,6 +3,7 @@
 
 import type { Link, LinkCloseReason, LinkHandlers } from '../contracts/transport.js';
 import { limits } from '../limits.js';
+import { microtask } from '../microtask.js';
 import { WaitingFrames } from './waiting-frames.js';
 
 /** The connection beneath a `MessageLink`. */
@@ -48,7 +49,7 @@ export class MessageLink implements Link {
 
   open(handlers: LinkHandlers): void {
     this.#handlers = handlers;
-    queueMicrotask(() => this.continueReading());
+    microtask(() => this.continueReading());
   }
 
   send(frame: Uint8Array): boolean {
@@ -65,7 +66,7 @@ export class MessageLink implements Link {
     this.#reason = reason;
     this.#waiting.clear();
     this.#carrier.close(reason);
-    queueMicrotask(() => this.#reportEnd());
+    microtask(() => this.#reportEnd());
   }
 
   pause(): void {
@@ -75,7 +76,7 @@ export class MessageLink implements Link {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    queueMicrotask(() => this.continueReading());
+    microtask(() => this.continueReading());
   }
 
   /** The transport calls it for each incoming message. The bytes are copied if they must wait. */

@@ -11,13 +11,26 @@ let used = POOL_BYTES;
 /** The longest delay of `setTimeout`. With a longer one, the timer would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
+/** Timers up to this are no deadlines, but pauses within a call: it yields, or gathers a batch. */
+const MAX_PAUSE_MS = 100;
+
+type Timers = Pick<typeof globalThis, 'setTimeout' | 'clearTimeout'>;
+
+/** A test of the application may later replace the global timers with fake ones. */
+const realTimers: Timers = { setTimeout, clearTimeout };
+
 export class SystemRuntime implements Runtime {
-  readonly #origin = performance.timeOrigin;
+  #origin = performance.timeOrigin;
+  #elapsed = 0;
   /** The offset from `now()` to the wall clock. */
   #correction = 0;
 
   now(): number {
-    return this.#origin + performance.now();
+    const elapsed = performance.now();
+    // A fake clock starts at 0. The engine relies on a time that never runs backwards.
+    if (elapsed < this.#elapsed) this.#origin += this.#elapsed - elapsed;
+    this.#elapsed = elapsed;
+    return this.#origin + elapsed;
   }
 
   /** `Date.now()` with a fraction, so that two events of one millisecond keep their order. */
@@ -30,10 +43,20 @@ export class SystemRuntime implements Runtime {
   }
 
   setTimer(ms: number, run: () => void): Timer {
-    const handle: unknown = setTimeout(run, Math.min(Math.max(ms, 0), MAX_TIMER_MS));
-    // A timer without a delay continues work in progress, so it must keep the process alive.
-    if (ms > 0 && typeof handle === 'object') (handle as { unref?(): void }).unref?.();
-    return { cancel: () => clearTimeout(handle as number) };
+    if (ms > MAX_PAUSE_MS || setTimeout === realTimers.setTimeout) return startTimer(globalThis, ms, run);
+    // A call would hang if its pause had to wait for a fake clock. So the first of two timers ends it.
+    const dueAt = this.now() + ms;
+    const cancel = () => {
+      for (const timer of both) timer.cancel();
+    };
+    const both = [globalThis, realTimers].map((timers) =>
+      startTimer(timers, ms, () => {
+        cancel();
+        this.#origin += Math.max(0, dueAt - this.now());
+        run();
+      }),
+    );
+    return { cancel };
   }
 
   randomBytes(count: number): Uint8Array {
@@ -48,4 +71,11 @@ export class SystemRuntime implements Runtime {
     used += count;
     return bytes;
   }
+}
+
+function startTimer({ setTimeout, clearTimeout }: Timers, ms: number, run: () => void): Timer {
+  const handle: unknown = setTimeout(run, Math.min(Math.max(ms, 0), MAX_TIMER_MS));
+  // A timer without a delay continues work in progress, so it must keep the process alive.
+  if (ms > 0 && typeof handle === 'object') (handle as { unref?(): void }).unref?.();
+  return { cancel: () => clearTimeout(handle as number) };
 }

@@ -136,8 +136,8 @@ function write(value: unknown, path: string, depth: number, above: object[]): st
 
 function writeArray(items: readonly unknown[], path: string, depth: number, above: object[]): string {
   checkCount(items.length, limits.jsonItems, 'items', path);
-  const isPlain =
-    Object.getPrototypeOf(items) === Array.prototype && Object.keys(items).length === items.length;
+  // In each realm, `Array.prototype` is itself an array. The prototype of a subclass is not.
+  const isPlain = Array.isArray(Object.getPrototypeOf(items)) && Object.keys(items).length === items.length;
   if (!isPlain) throw new Refusal('NOT_PLAIN', `${shown(path)} is not a plain array`);
   let text = '[';
   for (let i = 0; i < items.length; i++) {
@@ -185,6 +185,8 @@ function textOfKey(key: string, path: string): string {
 function checkPlain(value: object, path: string): void {
   const prototype = Object.getPrototypeOf(value);
   if (prototype === null || prototype === Object.prototype) return;
+  // The `Object.prototype` of another realm. Under Jest, `response.json()` returns such objects.
+  if (Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, 'isPrototypeOf')) return;
   const name = typeName(value);
   const code = ['Date', 'Map', 'Set', 'RegExp', 'Promise', 'WeakMap', 'WeakSet'].includes(name)
     ? 'NOT_SERIALIZABLE'

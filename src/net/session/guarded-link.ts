@@ -2,6 +2,7 @@
 
 import type { Link, LinkHandlers, TransportInfo } from '../../base/contracts/transport.js';
 import { quoteThrown } from '../../base/errors.js';
+import { microtask } from '../../base/microtask.js';
 import { catchRejection } from '../../base/runtime/catch-rejection.js';
 
 export class GuardedLink implements Link {
@@ -77,7 +78,7 @@ export class GuardedLink implements Link {
     // The failed link's socket may still be open.
     this.close();
     // Report the end later, as transports do, so that the session does not end while it is calling the link.
-    queueMicrotask(() =>
+    microtask(() =>
       this.#handlers?.onClose({ code: 'LINK_LOST', detail: `the transport failed: ${quoteThrown(error)}` }),
     );
   }

@@ -15,7 +15,7 @@ export interface Access extends AgentSettings {
 /** Kubernetes mounts the service account here by default. */
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** The part of `@kubernetes/client-node` 1.x that is used. The package is optional, and so are its types. */
+/** The part of `@kubernetes/client-node` 1.x and 2.x that is used. The package is optional, and so are its types. */
 interface KubeConfig {
   readonly clusters: readonly Cluster[];
   readonly contexts: readonly { readonly user?: string }[];

@@ -39,6 +39,20 @@ describe('SystemRuntime', () => {
     expect(moment).to.be.within(before - 100, after + 100);
   });
 
+  it('neither runs backwards nor stops yielding when a test turns on fake timers', async () => {
+    clock.restore();
+    const runtime = new SystemRuntime();
+    const before = runtime.now();
+    const ran: string[] = [];
+    const earlier = runtime.setTimer(0, () => ran.push('cancelled'));
+    clock = sinon.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    earlier.cancel();
+    expect(runtime.now()).to.be.at.least(before);
+    await new Promise((resolve) => runtime.setTimer(0, () => resolve(ran.push('yielded'))));
+    clock.tick(10);
+    expect(ran).to.deep.equal(['yielded']);
+  });
+
   it('runs a due timer once', () => {
     let runs = 0;
     new SystemRuntime().setTimer(100, () => runs++);

@@ -1,3 +1,4 @@
+import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import { Refusal } from '../../../src/base/errors.js';
 import { utf8 } from '../../../src/base/id/bytes.js';
@@ -5,6 +6,12 @@ import { canonicalJson, parseJson } from '../../../src/base/wire/json.js';
 import { expectRefusal } from '../../support/expect-code.js';
 
 describe('canonicalJson', () => {
+  it('takes plain data of another realm, but no instances of its classes', () => {
+    expect(canonicalJson(runInNewContext('({ tags: [{}] })'))).to.equal('{"tags":[{}]}');
+    for (const code of ['new (class {})()', 'new (class extends Array {})()', 'new Date()'])
+      expect(canonicalJson(runInNewContext(`({ data: ${code} })`)), code).to.be.instanceOf(Refusal);
+  });
+
   it('leaves out what is undefined, and writes -0 as 0', () => {
     expect(canonicalJson({ b: undefined, a: -0 })).to.equal('{"a":0}');
   });
