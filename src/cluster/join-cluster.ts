@@ -369,7 +369,7 @@ export class Cluster {
 
   /** Leaves the cluster. The node keeps running, and the lists no longer change. */
   async leave(): Promise<void> {
-    await this.#exchange.leave();
+    await this.#exchange.leave(true);
   }
 
   /** Asks for admission, once. */

@@ -5,6 +5,7 @@ import type { Admission, Extension, SessionEnd, Staleness } from '../base/contra
 import { DisgoverError, quoteThrown, Refusal } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
+import { microtask } from '../base/microtask.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import { extensionTags, isAnnouncing, type Part, type Reply, type Request } from '../base/wire/messages.js';
@@ -183,7 +184,7 @@ export class Extensions {
   #notify(session: Session, call: (hooks: Extension, peer: Contact) => void): void {
     if (this.isEmpty) return;
     const { contact } = session.peer as EncodedContact;
-    queueMicrotask(() => {
+    microtask(() => {
       for (const extension of this.#attached)
         if (!ignoresVisit(extension, session)) this.#guard(extension.tag, () => call(extension, contact));
     });

@@ -96,7 +96,9 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     const counts = routing.known(node) !== undefined || liveness.silent().some(({ id }) => id === node.id);
     routing.left(node);
     contacts.hostDied(node, isSilent);
-    if (isSilent && counts) void quorum.presumeSilent(node);
+    // The member may have restarted as a plain node, which answers, but never tells the cluster that it lives.
+    if (isSilent && counts)
+      void quorum.presumeSilent(node).then((answers) => answers && contacts.hostAnswered(node));
   }
 
   answered(contact: Contact): void {

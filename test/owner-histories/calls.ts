@@ -187,13 +187,16 @@ export async function passivate(
     scene.fail('a release does not end its claim', machine, text);
 
   if (next === undefined) return;
-  const found = await find(scene, next, name, true);
-  if (found?.value !== undefined && mustBeFree())
-    scene.fail('a released name is found', next, `finds ${found.value} after ${text}`);
+  // These are calls of the next host, which never end if it is killed.
+  scene.call(next, async () => {
+    const found = await find(scene, next, name, true);
+    if (found?.value !== undefined && mustBeFree())
+      scene.fail('a released name is found', next, `finds ${found.value} after ${text}`);
 
-  const own = await claim(scene, next, name, terms);
-  if (own === undefined || !mustBeFree(own) || model.mayBeOutdated(name)) return;
-  scene.count(true);
-  if (own.wonAt - own.calledAt > AT_ONCE_MS)
-    scene.fail('a released name is not won at once', next, `claim ${own.value} after ${text}`);
+    const own = await claim(scene, next, name, terms);
+    if (own === undefined || !mustBeFree(own) || model.mayBeOutdated(name)) return;
+    scene.count(true);
+    if (own.wonAt - own.calledAt > AT_ONCE_MS)
+      scene.fail('a released name is not won at once', next, `claim ${own.value} after ${text}`);
+  });
 }

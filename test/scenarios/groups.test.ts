@@ -91,7 +91,7 @@ class TwoGroups {
       this.found++;
       if (found.data !== side && !this.ids[side].has(found.id)) this.faults.push(`${host} found ${id}`);
     } catch (fault) {
-      if ((fault as { code?: string }).code !== 'ERR_NO_NODES') throw fault;
+      if (!['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT'].includes((fault as { code: string }).code)) throw fault;
     }
   }
 

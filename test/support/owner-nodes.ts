@@ -2,12 +2,23 @@
 
 import { closestOf } from '../../src/base/id/closest-list.js';
 import { keyOfId } from '../../src/base/id/key.js';
-import { type ClaimOptions, type ClaimResult, type Disgover, idOf, type Transport } from '../../src/index.js';
+import {
+  type ClaimOptions,
+  type ClaimResult,
+  type Disgover,
+  Identity,
+  idOf,
+  type Transport,
+} from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { type NodeOptions, SimulatedNodes, type StartOptions } from './simulated-nodes.js';
 import { unattested } from './unattested.js';
 
 export const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `cart-${i}`);
+
+/** The options of a node that has the key with this number. */
+export const withKey = (key: number): StartOptions =>
+  ({ id: undefined, identity: new Identity(new Uint8Array(32).fill(key)) }) as never;
 
 export class OwnerNodes extends SimulatedNodes {
   hasNat = false;

@@ -41,7 +41,7 @@ export function receiveParts(own: EncodedContact, given: Answering = {}): Parts 
       isDeferred: no,
     },
     pool: { msSinceFrameOf: nothing },
-    peers: { ready: nothing },
+    peers: { latestProcessOf: (node) => node, ready: nothing },
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, isBeyond },
     contacts: { held: { isDeclined } },

@@ -8,6 +8,7 @@ import type { ClientRequest, IncomingMessage, OutgoingMessage } from 'node:http'
 import type { Socket } from 'node:net';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
+import { microtask } from '../../base/microtask.js';
 import {
   bodyBytes,
   EXPECT,
@@ -121,7 +122,7 @@ function relay(answer: IncomingMessage, incoming: Incoming): void {
   answer.on('error', () => incoming.destroy());
   const mayHaveBody = request.method !== 'HEAD' && answer.statusCode !== 204 && answer.statusCode !== 304;
   // A short body is parsed just after its headers, and then needs no pipe (bench: `rooms`).
-  queueMicrotask(() => {
+  microtask(() => {
     const bytes = answer.readableLength;
     if (bytes > 0 && bytes === Number(answer.headers['content-length'])) response.end(answer.read());
     else answer.pipe(response);

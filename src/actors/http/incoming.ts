@@ -15,6 +15,7 @@ export interface Incoming extends Connection {
 
 /** How long a client gets to close its side of a socket. What it has sent until then still reaches the actor. */
 const CLOSE_MS = 250;
+const UNAVAILABLE = 'HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n';
 
 /** An `EventSource` reconnects after a closed connection, but never after an error status. */
 export function isEventSource({ method, headers }: IncomingMessage): boolean {
@@ -89,7 +90,9 @@ export class IncomingUpgrade implements Incoming {
     return response;
   }
 
+  /** An upgrade that still waits gets a status, so that a proxy or the client tries another host. */
   end(): void {
+    if (!this.isAnswered && this.socket.writable) this.socket.write(UNAVAILABLE);
     this.socket.end();
     this.#runtime.setTimer(CLOSE_MS, () => this.destroy());
   }

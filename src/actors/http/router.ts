@@ -172,6 +172,8 @@ export class Router<Actor> {
     return this.#parts.activations.call(name, incoming, async (actor) => {
       // The socket of an injected request, as in tests of Fastify, lacks this property.
       if (socket.writable === false) return;
+      // The client has left during the activation. `ws` would drop its socket without calling back.
+      if (incoming instanceof IncomingUpgrade && !socket.readable) return incoming.destroy();
       if (FORWARDED in headers) {
         if (EXPECT in headers) incoming.response.writeProcessing();
         // The actor may pass its headers on to another actor.

@@ -136,7 +136,10 @@ export class JoinRequester {
     // The host throws if the node has closed meanwhile.
     const answer = await this.#answer(only).catch(() => undefined);
     this.#last = answer;
-    if (answer === undefined) return isDeciding() ? 'member' : undefined;
+    // The admission can arrive with the decisions, and the leader can be lost before this node asks again.
+    const isAdmitted =
+      this.#lastDenial?.position !== undefined && outranks({ position: admittedAt() }, this.#lastDenial);
+    if (answer === undefined) return isDeciding() || isAdmitted ? 'member' : undefined;
     const { standing, leader } = answer;
     if (standing !== 'member') return standing === 'refused' ? standing : 'guest';
     if (await onAdmitted(leader as ContactId | undefined)) return 'member';

@@ -342,15 +342,16 @@ export class Exchange implements Extension {
   }
 
   closing(isLeaving: boolean): Promise<void> | void {
-    return isLeaving || this.graceMs ? this.leave() : this.stop();
+    return isLeaving || this.graceMs ? this.leave(false) : this.stop();
   }
 
-  /** Notifies the members with an open session. They gossip it to the others. */
-  async leave(): Promise<void> {
+  /** Notifies the members with an open session. They gossip it to the others. `stays`: the node runs on. */
+  async leave(stays: boolean): Promise<void> {
     if (hasStates(this.members.me) && this.twins.isPlaced && !this.#isQuiet) await this.#sendLastRows();
     const { id, contact } = this.members.me.contact;
     const grace = this.graceMs ?? this.#list.runs.graces.get(id)?.ms;
-    this.members.leave(grace ? EncodedContact.from({ ...contact, grace }) : undefined);
+    const fields = grace ? { grace } : stays && { stays };
+    this.members.leave(fields ? EncodedContact.from({ ...contact, ...fields }) : undefined);
     const notified = this.host.peers().filter(({ id }) => this.#isLiving(id));
     await Promise.all(notified.map((peer) => this.#sendGossip(peer.id)));
     await this.stop();

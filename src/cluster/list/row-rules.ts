@@ -54,8 +54,8 @@ export class RowRules {
   }
 
   /** An agent keeps its stamps when it gets a new key, so the exact stamp is deleted at every origin. */
-  isDeleted(origin: ContactId, contact: EncodedContact, stamp: number): boolean {
-    return this.tombstones.of(contact.id).some((tombstone) => {
+  isDeleted(origin: ContactId, contact: EncodedContact, stamp: number, id = contact.id): boolean {
+    return this.tombstones.of(id).some((tombstone) => {
       const isCovered = tombstone.origin === origin ? tombstone.stamp >= stamp : tombstone.stamp === stamp;
       return isCovered && ownerOf(tombstone) === this.ownerOf(contact);
     });

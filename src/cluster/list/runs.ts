@@ -127,7 +127,8 @@ export class Runs {
     if (isLiving(member) || !this.#places.has(place)) this.#places.set(place, id);
     if (hasEnded(member)) {
       this.#restarted.delete(id);
-      if (!wasOver && !this.#isInGrace(id)) this.#vacate(member.contact);
+      // A node that has only left the cluster keeps its registrations and claims in the network.
+      if (!wasOver && !this.#isInGrace(id) && contact.stays !== true) this.#vacate(member.contact);
     } else {
       const hasMoved = !wasOver && run !== (runOf(before) ?? 0) && place !== placeOf(before.contact);
       if (hasMoved) this.#vacate(before.contact);

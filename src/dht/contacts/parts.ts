@@ -28,6 +28,7 @@ export interface ContactsParts {
     find(id: ContactId): EncodedContact | undefined;
     latest(id: ContactId): EncodedContact | undefined;
     vet(copy: EncodedContact): Staleness | undefined;
+    withheld(id: ContactId): EncodedContact | undefined;
     covers(node: ContactId): boolean;
   };
   readonly reports: {

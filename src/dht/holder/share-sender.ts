@@ -98,6 +98,12 @@ export class ShareSender {
     });
   }
 
+  /** Hands the peer its share unasked, since it may have missed announces. */
+  sendAgain(session: Session): void {
+    if ((session.peer as EncodedContact).addresses.length === 0) return;
+    this.#begin(this.#newcomers.get(session)?.number ?? 0, session);
+  }
+
   /** The closest nodes of the routing table that are not known to be joining. */
   settledAround({ key }: EncodedContact, reach: Reach): readonly EncodedContact[] {
     const { routing, options } = this.#parts;

@@ -137,8 +137,11 @@ export class Quorum {
     });
   }
 
-  /** A cluster has declared the node dead. It counts as silent, unless its address shows that its process has ended. */
-  async presumeSilent(node: EncodedContact): Promise<void> {
+  /**
+   * A cluster has declared the node dead. It counts as silent, unless its address shows that its process has ended.
+   * Resolves to whether it answers.
+   */
+  async presumeSilent(node: EncodedContact): Promise<boolean> {
     const { client, liveness } = this.#parts;
     liveness.reportedSilent(node);
     const error = await client.confirm(node, { id: node.idBytes }).then(
@@ -146,6 +149,7 @@ export class Quorum {
       (reason) => reason,
     );
     if (error instanceof DisgoverError && !isSilence(error)) liveness.gone(node);
+    return error === undefined;
   }
 
   /** Pings the node, unless a PING is under way. `Liveness` then has the outcome. Never rejects. */

@@ -44,12 +44,19 @@ const CHECK_MS = 1_000;
 /** The usual minimum time between `onChanged` calls, so that a flapping relay does not cause constant announces. */
 const CHANGE_MS = limits.relayKeepAliveMs / 2;
 
+/** For this long, a node that lacks relays looks for the restart of a former one. */
+const RESTART_MS = 30_000;
+/** A closing relay waits this long for the answers of restarted ones. */
+const RECALL_MS = 250;
+
 export class Relays {
   readonly #parts: RelaysParts;
   // Bounded by limits.relays.
   readonly #relays = new LazyMap<ContactId, Relay>();
   // Failed relays, each with the time until which it is skipped.
   readonly #failed = new LatestMap<ContactId, number>(limits.relaysFailed);
+  // Relays that have closed or failed, each with the time until which it may restart.
+  readonly #former = new LatestMap<EncodedContact, number>(limits.relays);
   #addresses: readonly TransportInfo[] = [];
   /** The addresses that the registered contacts name. */
   #named: readonly TransportInfo[] = [];
@@ -111,9 +118,14 @@ export class Relays {
    * `undefined` if the node is no relay. Does not reject.
    */
   leave({ id }: EncodedContact): Promise<unknown> | undefined {
-    if (!this.#relays.delete(id) && !this.#failed.has(id)) return undefined;
-    this.#fail(id);
-    return Promise.resolve(this.#check)
+    const relay = this.#relays.get(id);
+    if (relay === undefined && !this.#failed.has(id)) return undefined;
+    const recalled =
+      this.#former.size > 0 && Promise.race([this.#recall(), this.#parts.alarms.sleep(RECALL_MS)]);
+    if (relay === undefined) this.#fail(id);
+    else this.#drop(relay);
+    return Promise.resolve(recalled)
+      .then(() => this.#check)
       .then(() => this.#checkNow())
       .then(() => this.#announced);
   }
@@ -124,6 +136,7 @@ export class Relays {
     this.#alarmAt = Number.POSITIVE_INFINITY;
     this.#relays.clear();
     this.#failed.clear();
+    this.#former.clear();
     this.#addresses = [];
   }
 
@@ -135,7 +148,8 @@ export class Relays {
   #checkNow(): Promise<void> {
     this.#check ??= this.#checkAll().finally(() => {
       this.#check = undefined;
-      this.#checkAt(this.#checkedAt + limits.relayKeepAliveMs);
+      void this.#recall();
+      this.#checkAt(this.#checkedAt + (this.#former.size > 0 ? CHECK_MS : limits.relayKeepAliveMs));
       for (const { session } of this.#relays.values()) if (session.endedBy !== undefined) this.#checkSoon();
     });
     return this.#check;
@@ -170,11 +184,7 @@ export class Relays {
     if (this.#relays.get(contact.id) !== relay || session === relay.session) return;
     // Drop a relay that is silent or whose sessions keep ending.
     const now = this.#parts.now();
-    if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs) {
-      this.#relays.delete(contact.id);
-      this.#fail(contact.id);
-      return;
-    }
+    if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs) return this.#drop(relay);
     relay.session = session;
     relay.renewedAt = now;
     await this.#parts.announceAll(contact);
@@ -197,6 +207,23 @@ export class Relays {
     } catch {
       return undefined;
     }
+  }
+
+  #drop({ contact }: Relay): void {
+    this.#relays.delete(contact.id);
+    this.#fail(contact.id);
+    this.#former.set(contact, this.#parts.now() + RESTART_MS);
+  }
+
+  /**
+   * Pings the former relays while others are lacking. One that restarts cannot dial this node, and lookups avoid its
+   * contact for a while. Its answer puts it back into the routing table. Does not reject.
+   */
+  #recall(): Promise<unknown> {
+    for (const [contact, until] of this.#former)
+      if (until <= this.#parts.now() || this.#relays.has(contact.id) || this.size >= limits.relays)
+        this.#former.delete(contact);
+    return Promise.all(Array.from(this.#former.keys(), (contact) => this.#sessionWith(contact)));
   }
 
   #fail(id: ContactId): void {

@@ -163,7 +163,7 @@ export class Watchers {
       const since = options.runtime.now() - limits.cacheMs;
       for (const copy of isSteady ? held : []) if (!isYoung(copy, since)) void hostChecks.ask(copy);
       const needs = { maxAgeMs: isSteady ? limits.republishMs : 0, waitMs: WAIT_MS, alive: true };
-      const value = await confirmer.valueOf(contacts.copiesOf(id), needs);
+      const value = contacts.orKept(id, await confirmer.valueOf(contacts.copiesOf(id), needs));
       if (watched.told !== undefined)
         this.#compare(id, watched, textOf(value?.contact, value?.silent === 'host'));
     };

@@ -45,6 +45,39 @@ describe('actors over HTTP', () => {
     return { socket, closed, greeting: String((await once(socket, 'message'))[0]) };
   }
 
+  describe('an upgrade that waits for its actor', () => {
+    it('gets 503 when the host that forwards it has drained', async () => {
+      const [begun, activated] = [withResolvers(), withResolvers<number>()];
+      const activate = () => {
+        begun.resolve();
+        return activated.promise;
+      };
+      const [owner, front] = [await hosts.start({ activate }), await hosts.start()];
+      const located = owner.rooms.locate('a');
+      await begun.promise;
+      const joining = join(front).catch(String);
+      await once(owner.server, 'upgrade');
+      await front.rooms.drain();
+      expect(await joining).to.include('503');
+      activated.resolve(0);
+      await located;
+    });
+
+    it('does not reach it if the client has left', async () => {
+      const activated = withResolvers<number>();
+      const { server, url, rooms } = await hosts.start({ activate: () => activated.promise });
+      const client = new WebSocket(`${url}/a`).on('error', () => {});
+      const [request, socket, head] = await once(server.removeAllListeners('upgrade'), 'upgrade');
+      let calls = 0;
+      const upgraded = rooms.upgrade('a', request, socket, head, () => socket.destroy(void calls++));
+      client.terminate();
+      await once(socket, 'end');
+      activated.resolve(0);
+      await upgraded;
+      expect(calls).to.equal(0);
+    });
+  });
+
   describe('a request', () => {
     it('reaches the owner with its method, path and headers, and gets its whole response', async () => {
       const [, front] = await ownerAndFront();

@@ -1,12 +1,19 @@
 import { expect } from 'chai';
 import { Identity } from '../../../src/index.js';
-import { amongOwners, areLost, areMine, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
+import {
+  amongOwners,
+  areLost,
+  areMine,
+  namesOf,
+  type OwnerNodes,
+  withKey,
+} from '../../support/owner-nodes.js';
+import { sizeOf } from '../../support/size-of.js';
 
 const names = namesOf(30);
 const others = names.map((name) => `other ${name}`);
 const identity = new Identity(new Uint8Array(32).fill(3));
-const start = (nodes: OwnerNodes, host: string) =>
-  nodes.start(host, ['node-0'], { id: undefined, identity } as never);
+const start = (nodes: OwnerNodes, host: string) => nodes.start(host, ['node-0'], withKey(3));
 
 describe('two processes with one key', () => {
   it('are two hosts while both answer', () =>
@@ -42,6 +49,47 @@ describe('two processes with one key', () => {
         },
         { count: 1 },
       ));
+
+  for (const [first, second] of [
+    ['a', 'b'],
+    ['b', 'a'],
+  ] as const)
+    it(`lose no replica that ${first} has got during their overlap`, () =>
+      amongOwners(
+        async (nodes) => {
+          await start(nodes, first);
+          await nodes.runtime.sleep(35_000);
+          await start(nodes, second);
+          await nodes.runtime.sleep(1_000);
+          await nodes.claimAll('node-0', names);
+          await nodes.take(first).close();
+          await nodes.runtime.sleep(500);
+          expect(sizeOf(nodes.get(second), 'held')).to.equal(names.length);
+        },
+        { count: 1 },
+      ));
+
+  it('stay one group if all nodes get such a successor at once, and then close', () =>
+    amongOwners(
+      async (nodes) => {
+        const places = [1, 2, 3, 4, 5];
+        const startAll = (colour: string, seedOf: (place: number) => string) =>
+          Promise.all(
+            places.map((place) => nodes.start(`${colour}-${place}`, [seedOf(place)], withKey(place))),
+          );
+        await startAll('blue', () => 'node-0');
+        await nodes.runtime.sleep(35_000);
+        await nodes.take('node-0').close();
+        await startAll('green', (place) => `blue-${(place % 5) + 1}`);
+        await nodes.runtime.sleep(1_000);
+        await nodes.claimAll('green-1', names, { leaseMs: 5_000 });
+        await Promise.all(places.map((place) => nodes.take(`blue-${place}`).close()));
+        await nodes.runtime.sleep(1_000);
+        expect(nodes.all.map(({ routing }) => routing.size)).to.deep.equal([4, 4, 4, 4, 4]);
+        expect(areMine(await nodes.claimAll('green-2', names))).to.deep.equal([false]);
+      },
+      { count: 1 },
+    ));
 
   it('each get the notices of their own watches', () =>
     amongOwners(async (nodes) => {

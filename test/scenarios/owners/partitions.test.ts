@@ -2,7 +2,14 @@ import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { joinCluster } from '../../../src/cluster/index.js';
 import { Identity } from '../../../src/index.js';
-import { amongOwners, areLost, areMine, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
+import {
+  amongOwners,
+  areLost,
+  areMine,
+  namesOf,
+  type OwnerNodes,
+  withKey,
+} from '../../support/owner-nodes.js';
 
 const names = namesOf(10);
 
@@ -163,6 +170,32 @@ describe('an owner that only dials', () => {
         expect([await wins, areLost(owned)]).to.deep.equal([0, [false]]);
       },
       { count: 8 },
+    ));
+
+  it('keeps its lease while its relays restart in turn with their keys', () =>
+    amongOwners(
+      async (nodes) => {
+        const relays = ['a', 'b', 'c'];
+        const start = (relay: string) =>
+          nodes.start(
+            relay,
+            [...nodes.byName.keys()].filter((name) => name !== 'page'),
+            withKey(relays.indexOf(relay)),
+          );
+        for (const relay of relays) await start(relay);
+        await nodes.take('node-0').close();
+        await nodes.start('page', relays, { listen: false });
+        const owned = await nodes.claimAll('page', names, { leaseMs: 2_000 });
+        for (const relay of [...relays, ...relays, ...relays]) {
+          await nodes.take(relay).close();
+          await nodes.runtime.sleep(300);
+          expect(
+            await (await start(relay)).find({ name: 'cart-0' }, { fresh: true, alive: true }),
+          ).to.include({ data: 'page' });
+        }
+        expect(areLost(owned)).to.deep.equal([false]);
+      },
+      { count: 1 },
     ));
 
   it('is found alive at the moment at which all its relays have closed', () =>

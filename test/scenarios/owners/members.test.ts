@@ -1,0 +1,67 @@
+// The end of a membership is not the end of a process.
+
+import { expect } from 'chai';
+import { type Cluster, joinCluster } from '../../../src/cluster/index.js';
+import {
+  amongOwners,
+  areLost,
+  areMine,
+  namesOf,
+  type OwnerNodes,
+  withKey,
+} from '../../support/owner-nodes.js';
+
+const names = namesOf(20);
+const start = (nodes: OwnerNodes, host: string) => nodes.start(host, ['node-0'], withKey(3));
+
+const amongMembers = (scenario: (nodes: OwnerNodes, owner: Cluster) => Promise<void>) => () =>
+  amongOwners(
+    async (nodes) => {
+      await Promise.all(nodes.all.map((node) => joinCluster(node)));
+      const owner = await joinCluster(await start(nodes, 'owner'));
+      await nodes.runtime.sleep(5_000);
+      await scenario(nodes, owner);
+    },
+    { count: 5 },
+  );
+
+describe('an owner whose membership ends', () => {
+  it(
+    'keeps its names if it has only left the cluster',
+    amongMembers(async (nodes, owner) => {
+      const owned = await nodes.claimAll('owner', names);
+      await owner.leave();
+      await nodes.runtime.sleep(1_000);
+      expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal(['owner']);
+      expect([areMine(await nodes.claimAll('node-2', names)), areLost(owned)]).to.deep.equal([
+        [false],
+        [false],
+      ]);
+    }),
+  );
+
+  it(
+    'has its whole lease if it is cut off, and a process with its key takes its place',
+    amongMembers(async (nodes) => {
+      const owned = await nodes.claim('owner', { leaseMs: 15_000 });
+      nodes.network.partition(['owner'], [...nodes.range(0, 5), 'successor']);
+      await joinCluster(await start(nodes, 'successor'));
+      await nodes.runtime.sleep(3_000);
+      expect([(await nodes.claim('node-1')).isMine, owned.stillOwns()]).to.deep.equal([true, false]);
+    }),
+  );
+
+  it(
+    'is found if it has restarted as a plain node before the cluster declares it dead',
+    amongMembers(async (nodes) => {
+      nodes.kill('owner');
+      await nodes.runtime.sleep(100);
+      nodes.network.restart('owner');
+      await start(nodes, 'owner');
+      await nodes.claimAll('owner', names);
+      await nodes.runtime.sleep(20_000);
+      for (const member of nodes.range(0, 5))
+        expect(await nodes.ownersSeenBy(member, names)).to.deep.equal(['owner']);
+    }),
+  );
+});
