@@ -93,6 +93,21 @@ describe('disgover hops', () => {
     expect(stderr).to.match(/'priority'.*mine\.mjs/);
   });
 
+  it('ends if the arbiter never returns', async () => {
+    writeFileSync(path('mine.mjs'), 'export const arbiter = () => { for (;;); };');
+    const { code, stderr } = await run(
+      'hops',
+      '--nodes',
+      '3',
+      '--lookups',
+      '1',
+      '--arbiter',
+      path('mine.mjs'),
+    );
+    expect(stderr).to.match(/^ARBITER_BAD_RESULT: .*endless loop.*mine\.mjs/m);
+    expect(code).to.equal(70);
+  });
+
   it('refuses a link to a missing file', async () => {
     symlinkSync(path('missing.csv'), path('a.csv'));
     const { stderr } = await run('hops', '--model', '--nodes', '5', '--csv', path('a.csv'));

@@ -8,6 +8,7 @@ import type { HopsSetting } from '../../testing/hops/cells.js';
 import { measureCell } from '../../testing/hops/measure-hops.js';
 import type { HopsCell } from '../../testing/hops/parameters.js';
 import { answerParent } from '../thread.js';
+import { counted } from './watchdog.js';
 
 export interface CellRequest {
   readonly cell: HopsCell;
@@ -16,7 +17,7 @@ export interface CellRequest {
   readonly arbiter: string | undefined;
 }
 
-const { cell, latency, arbiter } = workerData as CellRequest;
+const { cell, latency, arbiter, calls } = workerData as CellRequest & { readonly calls: Int32Array };
 
 /** A node passes on the errors of `arbiterDefaults` as they are, and they would look like a bug of ours. */
 function guarded(module: ArbiterModule): ArbiterModule {
@@ -32,10 +33,18 @@ function guarded(module: ArbiterModule): ArbiterModule {
   return { ...module, arbiterDefaults: fill };
 }
 
+/** Loading the module counts as a call. */
+async function load(name: string): Promise<ArbiterModule> {
+  Atomics.add(calls, 0, 1);
+  const module = await arbiterNamed(name);
+  Atomics.add(calls, 0, 1);
+  return counted(guarded(module), calls);
+}
+
 await answerParent(async (onProgress) => {
   const setting = {
     ...(latency && { latency }),
-    ...(arbiter && { arbiter: guarded(await arbiterNamed(arbiter)) }),
+    ...(arbiter && { arbiter: await load(arbiter) }),
   };
   let sentShare = 0;
   return measureCell(cell, setting, (share) => {

@@ -6,6 +6,7 @@ import { askThread } from '../thread.js';
 import type { CellRequest } from './hops-worker.js';
 import { digits } from './labels.js';
 import { CODE_BYTES, MIB, YOUNG_BYTES } from './memory.js';
+import { MAX_CALL_SECONDS, newCallCounter, watchCalls } from './watchdog.js';
 
 export const workerUrl = new URL('./hops-worker.js', import.meta.url);
 
@@ -25,12 +26,30 @@ export async function measureInThread(
     maxYoungGenerationSizeMb: YOUNG_BYTES / MIB,
     codeRangeSizeMb: CODE_BYTES / MIB,
   };
+  const calls = newCallCounter();
+  const endless = new AbortController();
+  const stopWatching = watchCalls(calls, () =>
+    endless.abort(
+      new DisgoverError(
+        'ARBITER_BAD_RESULT',
+        `no result for ${MAX_CALL_SECONDS} s: it may have an endless loop`,
+      ),
+    ),
+  );
   try {
     const { arbiter = '' } = request;
-    return await askThread(workerUrl, { workerData: request, resourceLimits, arbiter, signal, onProgress });
+    return await askThread(workerUrl, {
+      workerData: { ...request, calls },
+      resourceLimits,
+      arbiter,
+      signal: AbortSignal.any([signal, endless.signal]),
+      onProgress,
+    });
   } catch (cause) {
     signal.throwIfAborted();
-    throw explained(cause, request);
+    throw explained(endless.signal.reason ?? cause, request);
+  } finally {
+    stopWatching();
   }
 }
 

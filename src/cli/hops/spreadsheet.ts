@@ -42,7 +42,9 @@ export function readSheet(saved: Uint8Array): Sheet {
     saved.reduce((sum, byte) => sum + (costs[byte] as number), 0),
   );
   const { text, fault } = decodeText(escaped(saved));
+  // Some systems write an accented letter as two characters, and a file can have rows from several.
   const lines = text
+    .normalize()
     .split('\n')
     .map((text, i) => ({ text, line: i + 1 }))
     .filter(({ text }) => !/^\s*(?:$|# |"?sep=.)/.test(text));

@@ -16,6 +16,7 @@ const PAIRS = 'eu,us,80.5\neu,ap,1200\nus,ap,150\n';
 describe('parseMatrix', () => {
   const forms: Record<string, string | Uint8Array> = {
     ...Object.fromEntries(savedForms(NAMED)),
+    'one name in two Unicode forms': PAIRS.replace('eu', 'Z\u00fcrich').replace('eu', 'Zu\u0308rich'),
     'no names': '0,80.5,1200\n80.5,0,150\n1200,150,0',
     'names of columns alone': 'eu,us,ap\n0,80.5,1200\n80.5,0,150\n1200,150,0',
     'names of rows alone': 'eu,0,80.5,1200\nus,80.5,0,150\nap,1200,150,0',
