@@ -1,5 +1,6 @@
 // What the agent does in a second, and how soon: one file a figure.
 
+import { measureBoot } from './agent/boot.js';
 import { measureBesideConsul, measureGrowth } from './agent/costs.js';
 import { measureDeclared } from './agent/declared.js';
 import { measureDeploys } from './agent/deploys.js';
@@ -27,6 +28,7 @@ const names = [
   'deploys',
   'outage',
   'declared',
+  'boot',
   'zones',
   'consul',
   'growth',
@@ -70,6 +72,7 @@ const figures = {
   deploys: measureDeploys,
   outage: measureOutage,
   declared: measureDeclared,
+  boot: measureBoot,
   zones: measureZones,
   consul: measureBesideConsul,
   growth: measureGrowth,

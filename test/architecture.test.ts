@@ -88,7 +88,13 @@ const nodeOnlySources = [
   'src/sources/serf/',
 ];
 
-const base = ['src/base/contracts/', 'src/base/platform/', 'src/base/errors.ts', 'src/base/limits.ts'];
+const base = [
+  'src/base/contracts/',
+  'src/base/platform/',
+  'src/base/errors.ts',
+  'src/base/limits.ts',
+  'src/base/microtask.ts',
+];
 
 /** From the bottom up. */
 const layers =
@@ -357,10 +363,14 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       !isType &&
       !/^(?:src\/plugin|transports\/ws\/(?:.+\.browser|url|closing))\.ts$/.test(to),
   ],
-  // Files for browsers are bundled with the packages that they need; nobody installs those.
+  // Bundled packages are not installed: two for Node.js, and all that the files for browsers need.
   'packages are dependencies': [
     'src/node/disgover.ts → mocha',
-    ({ from, to }) => isPackage(to) && !Object.hasOwn(dependencies, to) && !from.endsWith('.browser.ts'),
+    ({ from, to }) =>
+      isPackage(to) &&
+      !Object.hasOwn(dependencies, to) &&
+      !['k-bucket', 'multiformats'].includes(to) &&
+      !from.endsWith('.browser.ts'),
   ],
   'lru-cache is for maps that say their bound': [
     'src/base/wire/contact-codec.ts → lru-cache',

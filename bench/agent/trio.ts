@@ -10,19 +10,23 @@ export type Trio = readonly [AgentProcess, AgentProcess, AgentProcess];
 /** `tomlOf` gives the configuration file of each. `use` begins when the last one is ready. */
 export async function withTrio<Result>(
   tomlOf: (slot: number) => string,
-  use: (agents: Trio) => Promise<Result>,
+  use: (agents: Trio, startAgain: (slot: number) => Promise<AgentProcess>) => Promise<Result>,
 ): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), 'disgover-trio-'));
   const agents: AgentProcess[] = [];
+  const fileOf = (slot: number) => join(folder, `${slot}.toml`);
+  const start = async (slot: number) => {
+    const seed = agents[0] ? ['--seed', agents[0].listen] : [];
+    const agent = await AgentProcess.start('--config', fileOf(slot), ...seed);
+    agents[slot] = agent;
+    return agent;
+  };
   try {
     for (let slot = 0; slot < 3; slot++) {
-      const file = join(folder, `${slot}.toml`);
-      writeFileSync(file, `data_dir = "${slot}"\n${tomlOf(slot)}`);
-      agents.push(
-        await AgentProcess.start('--config', file, ...(agents[0] ? ['--seed', agents[0].listen] : [])),
-      );
+      writeFileSync(fileOf(slot), `data_dir = "${slot}"\n${tomlOf(slot)}`);
+      await start(slot);
     }
-    return await use(agents as unknown as Trio);
+    return await use(agents as unknown as Trio, start);
   } finally {
     await Promise.all(agents.map((agent) => agent.end()));
     rmSync(folder, { recursive: true });

@@ -2,11 +2,12 @@
 
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { renewTls } from '../../transports/sockets/renew-tls.js';
+import { renewTls, tlsOf } from '../../transports/sockets/renew-tls.js';
 import { DisgoverError, detailOf, shown } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
+import type { Reloaded } from '../client/operations.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
 import { type Cluster, joinAs } from '../cluster/join-cluster.js';
 import {
@@ -20,6 +21,7 @@ import { Disgover, type DisgoverOptions, type Logger, type Runtime, type Seed } 
 import { openIdentity } from '../io/key-file.js';
 import { checkPrefer } from '../resolve/nearness.js';
 import { startBeacon } from './beacon.js';
+import { type CertificateEnd, certificateEnds } from './certificate-ends.js';
 import { defined } from './defined.js';
 import { type DnsAddress, type DnsOptions, parseNetwork, settingsOf } from './dns/options.js';
 import type { DnsServer } from './dns/server.js';
@@ -34,8 +36,11 @@ import { checkServices, Declared, type DeclaredService } from './registry/declar
 import { Instances } from './registry/instances.js';
 import { type Probe, probe } from './registry/probe.js';
 import { Registry } from './registry/registry.js';
+import { Reloads } from './reloads.js';
+import { diskSpaceOf } from './store/disk-space.js';
 import { FileStore } from './store/file-store.js';
 import { noStore, type Store } from './store/store.js';
+import { logWarnings } from './warnings.js';
 
 export interface AgentOptions {
   /** `identity` defaults to the key in the data folder, so that the node keeps its id, and `dial.names` to true. */
@@ -80,6 +85,8 @@ export interface AgentOptions {
   readonly checkNetworks?: readonly string[];
   /** The agent registers these itself, and ends those that an earlier start had and this one lacks. */
   readonly services?: readonly DeclaredService[];
+  /** Serves `disgover reload`: reads the configuration again, and calls `agent.reload`. A rejection refuses it. */
+  readonly onReload?: (agent: Agent) => Promise<Reloaded>;
   readonly http: HttpOptions;
   /** Starts a DNS server, and gives this member the role `dns`. */
   readonly dns?: DnsOptions;
@@ -115,12 +122,13 @@ export function startAgent(
   options: AgentOptions,
   { signal }: { readonly signal?: AbortSignal } = {},
 ): Promise<Agent> {
-  return startAgentOn({ openStore: FileStore.open, probe, serveHttp }, options, signal);
+  return startAgentOn({ openStore: FileStore.open, diskSpaceOf, probe, serveHttp }, options, signal);
 }
 
 /** The agent's use of files and sockets. Simulations replace it. */
 export interface AgentPlatform {
   readonly openStore: (folder: string, runtime: Runtime, log: Logger) => Promise<Store>;
+  readonly diskSpaceOf?: typeof diskSpaceOf;
   readonly probe: Probe;
   readonly serveHttp: typeof serveHttp;
   /** Opens the store of the control plane. Default: `backendOfUrl`. */
@@ -128,13 +136,13 @@ export interface AgentPlatform {
 }
 
 export async function startAgentOn(
-  { openStore, probe, serveHttp, openControl = backendOfUrl }: AgentPlatform,
+  { openStore, diskSpaceOf, probe, serveHttp, openControl = backendOfUrl }: AgentPlatform,
   options: AgentOptions,
   signal?: AbortSignal,
 ): Promise<Agent> {
   const call = signal === undefined ? {} : { signal };
   const { roles = [], requires = [], needs = [], automatic = true, requireControl = false } = options;
-  const { dataDir, dns, probeMs, compareMs, beaconMs } = options;
+  const { dataDir, dns, probeMs, compareMs, beaconMs, onReload } = options;
   // Invalid options must fail before this member joins.
   if (dns !== undefined) settingsOf(dns);
   checkServices(options.services ?? []);
@@ -153,16 +161,15 @@ export async function startAgentOn(
   let registry: Registry | undefined;
   let server: HttpServer | undefined;
   let dnsServer: DnsServer | undefined;
-  let endBeacon = () => {};
-  let endPeers = () => {};
+  /** They stop the periodic work. */
+  const stops: (() => void)[] = [];
   const store = dataDir === undefined ? noStore : await openStore(dataDir, runtime, log);
   /** After a failed start, `graceMs` is absent, and the grace time of the last run goes on. */
   const end = async (graceMs?: number) => {
     if (graceMs !== undefined) rows?.setGrace(graceMs);
     state = 'closing';
     dnsServer?.close();
-    endBeacon();
-    endPeers();
+    for (const stop of stops) stop();
     await registry?.close();
     // HTTP still answers reads while the node closes. Waiting requests end with the node.
     await node?.close(graceMs ? { withdraw: false } : {});
@@ -223,9 +230,11 @@ export async function startAgentOn(
     const expectsNone = options.node.expect === 1 || !automatic;
     const mayBeAlone = expectsNone || (isFirst && formerMembers.length === 0);
     const restored = registry as Registry;
-    if (beaconMs !== undefined) endBeacon = startBeacon(node, runtime, beaconMs);
-    endPeers = keepPeers({ node, cluster, store, runtime, registry: restored }, rows as AgentRows);
+    if (beaconMs !== undefined) stops.push(startBeacon(node, runtime, beaconMs));
+    stops.push(keepPeers({ node, cluster, store, runtime, registry: restored }, rows as AgentRows));
     tellOfStore(store, cluster, rows as AgentRows);
+    const servicesProblem = () => declared.problem;
+    let certificates: readonly CertificateEnd[] | undefined;
     const parts: AgentParts = {
       node,
       cluster,
@@ -234,6 +243,15 @@ export async function startAgentOn(
       instances: new Instances({ node, cluster, registry: restored }),
       store,
       dataDir,
+      diskSpace: () => (dataDir === undefined ? undefined : diskSpaceOf?.(dataDir)),
+      certificates: () =>
+        (certificates ??= certificateEnds(server?.tls, tlsOf(options.node.transport)?.server)),
+      reloads: new Reloads({
+        reload: onReload && (async () => onReload(agent)),
+        servicesProblem,
+        onRefused: (message) => log.warn({ code: 'ERR_RELOAD_FAILED' }, message),
+      }),
+      servicesProblem,
       log,
       metrics,
       name: tags.name,
@@ -249,11 +267,13 @@ export async function startAgentOn(
     if (dns !== undefined) dnsServer = await (await import('./dns/server.js')).serveDns(parts, dns);
     server = await serveHttp(parts, options.http);
     state = 'ready';
+    stops.push(logWarnings(parts));
     const { url, reload: reloadHttp } = server;
     const reload: Agent['reload'] = ({ node: { transport, seeds = [], secret = [] }, http, services }) => {
       checkServices(services ?? []);
       // HTTP first, as it may throw: a public address without tokens is refused.
       reloadHttp(http);
+      certificates = undefined;
       parts.node.setSeeds(seeds.filter((seed): seed is Seed => !('seeds' in Object(seed))));
       parts.node.setSecret(secret);
       renewTls(options.node.transport, transport);
@@ -262,7 +282,8 @@ export async function startAgentOn(
     // `close` may be used as an event handler, so the argument can be anything.
     const close: Agent['close'] = async (given) => end(graceIn(Object(given)) ?? graceMs);
     const own = { id: node.id, http: url, dns: dnsServer?.address, reload, close };
-    return Object.assign(Object.create(parts) as AgentParts, own);
+    const agent: Agent = Object.assign(Object.create(parts) as AgentParts, own);
+    return agent;
   } catch (error) {
     await end();
     throw error;

@@ -3,9 +3,12 @@
 import type { Cluster } from '../cluster/index.js';
 import type { Controller } from '../control/index.js';
 import type { Disgover, DisgoverError, Logger, Runtime } from '../index.js';
+import type { CertificateEnd } from './certificate-ends.js';
 import type { AgentMetrics } from './metrics/agent-metrics.js';
 import type { Instances } from './registry/instances.js';
 import type { Registry } from './registry/registry.js';
+import type { Reloads } from './reloads.js';
+import type { DiskSpace } from './store/disk-space.js';
 import type { Store } from './store/store.js';
 
 /** While `starting` and `closing`, the agent answers reads and refuses writes. */
@@ -21,6 +24,13 @@ export interface AgentParts {
   readonly instances: Instances;
   readonly store: Store;
   readonly dataDir: string | undefined;
+  /** `undefined` without a data folder. */
+  readonly diskSpace: () => DiskSpace | undefined;
+  /** Those in use, which may be older than their files. */
+  readonly certificates: () => readonly CertificateEnd[];
+  readonly reloads: Reloads;
+  /** Why services differ from the configuration, if they do. */
+  readonly servicesProblem: () => string | undefined;
   readonly log: Logger;
   readonly metrics: AgentMetrics;
   readonly name: string;

@@ -1,8 +1,8 @@
-// Parses durations such as `500ms`, `10s`, `2m` and `1h`.
+// Parses durations such as `500ms`, `10s`, `1m30s` and `1h`.
 
 import { DisgoverError, quote } from './errors.js';
 
-const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
+const PARTS = /^(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
 const MAX_MS = 2 ** 31 - 1;
 const MIN_BARE_MS = 100;
 
@@ -12,8 +12,7 @@ const MIN_BARE_MS = 100;
  * @throws DisgoverError `ERR_BAD_DURATION`.
  */
 export function parseDuration(text: string): number {
-  const [, count, unit = 'ms'] = /^(\d+)(ms|s|m|h)?$/.exec(text) ?? [];
-  const ms = Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
+  const ms = /^\d+$/.test(text) ? Number(text) : msOfUnits(text);
   if (ms < MIN_BARE_MS && /^[1-9]\d*$/.test(text)) {
     throw new DisgoverError('BAD_DURATION', `give the unit, ${text}s or ${text}ms, got ${quote(text)}`);
   }
@@ -24,4 +23,10 @@ export function parseDuration(text: string): number {
 /** Like `parseDuration`, but an age may be 0. */
 export function parseAge(text: string): number {
   return /^0(ms|s|m|h)?$/.test(text) ? 0 : parseDuration(text);
+}
+
+/** The milliseconds of whole numbers with units, the largest first. 0 for any other text. */
+export function msOfUnits(text: string): number {
+  const [, h = 0, m = 0, s = 0, ms = 0] = PARTS.exec(text) ?? [];
+  return ((Number(h) * 60 + Number(m)) * 60 + Number(s)) * 1_000 + Number(ms);
 }

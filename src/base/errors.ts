@@ -182,6 +182,7 @@ export const faultCodes = [
   'CONFIG_UNREADABLE',
   'CONFIG_IS_DIRECTORY',
   'CONFIG_EMPTY',
+  'RELOAD_FAILED',
   'CONFIG_SYNTAX',
   'UNKNOWN_OPTION',
   'BAD_ENV',

@@ -33,6 +33,7 @@ const commands: readonly [name: string, summary: string, load: () => Promise<{ d
   ['orders', 'list the replica groups of the members', () => import('./commands/orders.js')],
   ['where', 'find the replica group that is responsible for a name', () => import('./commands/where.js')],
   ['doctor', 'explain why a node joins or does not join', () => import('./commands/doctor.js')],
+  ['reload', 'make the agent read its configuration again', () => import('./commands/reload.js')],
   ['backup', 'copy the data and the keys of an agent', () => import('./commands/backup.js')],
   ['arbiter', 'check an arbiter that you have written', () => import('./commands/arbiter.js')],
   ['hops', 'measure what lookups cost in a simulated network', () => import('./commands/hops.js')],
@@ -55,7 +56,7 @@ export function makeProgram(context: Context): Command {
     .addHelpText('after', NOTES)
     // Names only: the arguments of a command are unknown until it is loaded.
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
-    // Commander prints nothing, because main.ts reports all errors.
+    // Commander prints nothing, because run.ts reports all errors.
     .configureOutput({
       outputError: () => {},
       // The help for a command line without a command. With --json, an error is printed instead.

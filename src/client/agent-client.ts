@@ -21,6 +21,7 @@ import {
 import type { Control, Decision, Orders, Place } from './control.js';
 import type { AgentChange, Entry, HealthFilter } from './entry.js';
 import { warnOfMiss } from './miss.js';
+import type { AgentWarning, Reloaded } from './operations.js';
 import { type CheckResult, type PutOptions, put, type Report } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
 import { type WatchOptions, watch } from './watch.js';
@@ -98,6 +99,8 @@ export interface Health {
   readonly message?: string;
   /** Present while the agent reaches less than half of the members that it knows. */
   readonly warning?: string;
+  /** Absent if there are none. They do not change `status`. */
+  readonly warnings?: readonly AgentWarning[];
   readonly id: ContactId;
   readonly name?: string;
   /** Whether the node has joined others: `joining`, `joined`, `alone`, `isolated`. */
@@ -115,8 +118,8 @@ export interface Health {
   readonly version: string;
   /** Seconds. */
   readonly uptime: number;
-  /** Bytes of the file system that holds the data folder. Absent without a data folder. */
-  readonly disk?: { readonly free: number; readonly size: number };
+  /** Bytes: `used` by the data folder, `free` and `size` of its file system. Absent without a data folder. */
+  readonly disk?: { readonly used?: number; readonly free: number; readonly size: number };
 }
 
 /** The agent's share of the time of a lookup. In the rest it can answer that the lookup has timed out. */
@@ -220,6 +223,11 @@ export class AgentClient {
   /** Contacts with a maintenance of their own stay in it. */
   async endAgentMaintenance(call: CallOptions = {}): Promise<void> {
     await this.#connection.json('maintenance', { ...call, method: 'DELETE' });
+  }
+
+  /** Makes the agent read its configuration again. Needs the scope `admin`. @throws AgentError `ERR_RELOAD_FAILED`. */
+  async reload(call: CallOptions = {}): Promise<Reloaded> {
+    return this.#connection.json<Reloaded>('reload', { ...call, method: 'POST', field: 'needsRestart' });
   }
 
   /** The checks of a contact. Undefined unless this agent hosts it. */

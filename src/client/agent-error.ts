@@ -25,3 +25,6 @@ export function isTransient(error: unknown): boolean {
   if (error instanceof AgentError) return error.status >= 500 || error.status === 429;
   return error instanceof DisgoverError && (error.fault === 'AGENT_NOT_RUNNING' || error.fault === 'TIMEOUT');
 }
+
+/** Codes of Node.js for a certificate that is refused, and for a server without TLS. */
+export const TLS_CODES = /CERT|^ERR_(?:O?SSL|TLS)_|^EPROTO$|^UNABLE_TO_/;

@@ -1,7 +1,7 @@
 // HTTP requests to an agent: its URL, the token, and the mapping of its responses to errors.
 
 import { checkNotEmpty, DisgoverError, type FaultCode, quote, typeName } from '../base/errors.js';
-import { AgentError } from './agent-error.js';
+import { AgentError, TLS_CODES } from './agent-error.js';
 import { Deadline } from './timing.js';
 
 /** The part of `fetch` that the client uses. */
@@ -60,8 +60,6 @@ export interface Request extends CallOptions {
 const LOCAL = 'http://127.0.0.1:8642';
 const DEFAULT_MS = 10_000;
 const NO_CONTENT = 204;
-/** Codes of Node.js for a certificate that is refused, and for a server without TLS. */
-const OF_TLS = /CERT|^ERR_(?:O?SSL|TLS)_|^EPROTO$|^UNABLE_TO_/;
 /** An agent with HTTPS closes the connection of a client that it cannot accept. */
 const CLOSED = /^(?:ECONNRESET|EPIPE|UND_ERR_SOCKET)$/;
 
@@ -147,7 +145,7 @@ export class Connection {
     } catch (cause) {
       signal.throwIfAborted();
       const reason = reasonOf(cause);
-      let advice = OF_TLS.test(reason)
+      let advice = TLS_CODES.test(reason)
         ? 'check the scheme and the certificates'
         : 'start with "disgover agent"';
       if (CLOSED.test(reason)) advice = 'the agent has stopped, or it needs https:// or another certificate';

@@ -23,6 +23,7 @@ export { AgentError } from './agent-error.js';
 export type { AgentClientOptions, CallOptions, Fetch, FetchAnswer } from './connection.js';
 export type { Control, Decision, Orders, Place } from './control.js';
 export type { AgentChange, Entry, EntryHealth, HealthFilter } from './entry.js';
+export type { AgentWarning, Reloaded } from './operations.js';
 export type { Check, CheckResult, CheckStatus, PutOptions, Report } from './put.js';
 export type { RegisterOptions, Registration } from './registration.js';
 export type { WatchOptions } from './watch.js';

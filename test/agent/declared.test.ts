@@ -235,9 +235,81 @@ describe('the services of an agent’s configuration', () => {
     );
 
   it(
+    'keep the ids of their checks when a reload adds, moves or removes others',
+    story(async ({ a }) => {
+      const [beat, tcp] = [{ ttl: 600 }, { tcp: '127.0.0.1:80' }];
+      const idsWith = async (...checks: object[]) => {
+        await reload(a, [{ ...web, checks }]);
+        return [...a.agent.registry.records()][0]?.checks?.map(({ check }) => check.id);
+      };
+      expect(await idsWith(beat)).to.deep.equal(['service:web']);
+      await a.ask('PUT', '/v1/agent/check/pass/service:web');
+      expect(await idsWith(beat, tcp)).to.deep.equal(['service:web', 'service:web:2']);
+      expect(await idsWith(tcp, { ttl: 300 })).to.deep.equal(['service:web:2', 'service:web']);
+      expect(await idsWith(tcp, { tcp: '127.0.0.1:81' })).to.deep.equal(['service:web:2', 'service:web:3']);
+      expect(listed(a)).to.deep.equal(['web:80']);
+    }),
+  );
+
+  it(
+    'are named in a warning while a reload would give one too many checks',
+    story(async ({ a }) => {
+      await reload(a, [web]);
+      await a.ask('PUT', '/v1/agent/check/register', { Name: 'added', ServiceID: 'web', TTL: '10m' });
+      const warnings = async () => (await a.ask('GET', '/v1/health')).json.warnings;
+      await reload(a, [{ ...web, checks: Array.from({ length: 16 }, (_, i) => ({ id: `c${i}`, ttl: 9 })) }]);
+      expect((await warnings())[0].message).to.match(/"web": BAD_CHECK/);
+      await reload(a, [web]);
+      expect(await warnings()).to.equal(undefined);
+    }),
+  );
+
+  it(
+    'return after a boot only when their checks have passed again',
+    story(async ({ world, a, b, sleep }) => {
+      const services = [80, 81].map((port) => ({
+        name: `app-${port}`,
+        checks: [{ tcp: `127.0.0.1:${port}`, interval: 600 }],
+      }));
+      await a.declare(services);
+      await sleep(1_000);
+      await a.stop();
+      await sleep(20_000);
+      world.failing.add('127.0.0.1:81');
+      // Longer than the start waits.
+      world.probeMs = 1_900;
+      const { last } = b.cluster.changes;
+      await a.start();
+      expect(listed(a)).to.deep.equal([]);
+      await sleep(2_000);
+      const returned = b.cluster.changes
+        .after(last)
+        ?.flatMap((change) => (change.type === 'registered' ? change.contact.service : []));
+      expect(returned).to.deep.equal(['app-80']);
+    }),
+  );
+
+  it(
+    'stay listed through a quick restart if their checks pass',
+    story(async ({ a, b, sleep }) => {
+      await a.declare([web]);
+      await sleep(1_000);
+      const { last } = b.cluster.changes;
+      await a.stop();
+      await a.start();
+      expect(listed(a)).to.deep.equal(['web:80']);
+      await sleep(5_000);
+      expect(b.cluster.changes.after(last)?.map(({ type }) => type)).not.to.include('ended');
+    }),
+  );
+
+  it(
     'are refused as a whole if a put of one would be',
     story(async ({ a }) => {
-      const checks = [{ id: 'service:web:2', ttl: 9 }, { ttl: 9 }];
+      const checks = [
+        { id: 'beat', ttl: 9 },
+        { id: 'beat', ttl: 8 },
+      ];
       expectThrowsCode(() => reload(a, [db, { ...web, checks }]), 'ERR_BAD_CHECK');
       expectThrowsCode(() => reload(a, [db, { ...web, data: { constructor: 1 } }]), 'ERR_FORBIDDEN_KEY');
       expect(listed(a)).to.deep.equal([]);

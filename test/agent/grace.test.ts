@@ -39,6 +39,23 @@ function endsAt(...machines: readonly Machine[]): () => number {
 
 describe('an agent with a grace time', () => {
   it(
+    'stays in the watches of nodes outside the cluster until that time is over',
+    withGrace(async ({ world, a, b, sleep }) => {
+      const outside = await plainNode(world, b);
+      const seen: unknown[] = [];
+      void (async () => {
+        for await (const contact of outside.watch({ name: 'db' })) seen.push(contact?.data);
+      })();
+      await sleep(5_000);
+      await a.stop('close');
+      await sleep(GRACE_MS - 1_000);
+      expect(seen).to.deep.equal([db.data]);
+      await sleep(10_000);
+      expect(seen).to.deep.equal([db.data, undefined]);
+    }),
+  );
+
+  it(
     'stays on every read path after it has stopped, and leaves them when the time is over',
     withGrace(async ({ a, b, c, sleep, agreed }) => {
       const seen = async () => ({

@@ -120,7 +120,7 @@ describe('a command that asks an agent', () => {
       1,
       /^NOT_FOUND: no instance of "printing" \(--health any shows failing ones\)$/,
     ],
-    ['ls --where a=1 --agent AGENT --token-file TOKEN', 1, /^NOT_FOUND: nothing has "a=1"$/],
+    ['ls --where a=1 --agent AGENT --token-file TOKEN', 1, /^NOT_FOUND: nothing healthy has "a=1"$/],
     ['register --name a --data {', 65, /^BAD_JSON: --data: line:column 1:2: /],
     ['register --data @/missing.json', 66, /^FILE_NOT_FOUND: "\/missing\.json"$/],
     ['register --data []', 65, /^BAD_CONTACT: the contact: expected object, got array$/],

@@ -94,15 +94,23 @@ describe('names on the command line', () => {
     });
   }
 
-  it('says how to get the id of a Consul service which maintenance misses', async () => {
-    const body = JSON.stringify({ Name: 'shop', ID: 'shop-1' });
-    await fetch(new URL('/v1/agent/service/register', client.url), { method: 'PUT', body });
-    const ask = (...words: readonly string[]) => run(...words, '--agent', client.url);
-    const list = 'ls --health any --where data.id=shop-1';
-    expect((await ask('maintenance', 'on', '--name', 'shop-1')).message).to.include(`disgover ${list}`);
-    const [id = ''] = /\S{43}=/.exec((await ask(...list.split(' '))).lines.join('\n')) ?? [];
-    expect(await ask('maintenance', 'on', id)).to.include({ exitCode: 0 });
-    await ask('deregister', id);
+  it('takes the id or the name of a Consul service for a maintenance', async () => {
+    const consul = (path: string, body?: object) =>
+      fetch(new URL(`/v1/agent/service/${path}`, client.url), { method: 'PUT', body: JSON.stringify(body) });
+    const ids = ['shop-1', 'shop-2'];
+    for (const ID of ids) await consul('register', { Name: 'shop', ID });
+    const listedAfter = async (words: string) => {
+      expect(await run('maintenance', ...words.split(' '), '--agent', client.url)).to.include({
+        exitCode: 0,
+      });
+      return (await client.instances('shop')).map(({ data }) => Object(data).id).sort();
+    };
+    expect(await listedAfter('on shop-1')).to.deep.equal(['shop-2']);
+    expect(await listedAfter('on shop')).to.deep.equal([]);
+    expect(await listedAfter('off --name shop-1')).to.deep.equal(['shop-1']);
+    expect(await listedAfter('off --service shop')).to.deep.equal(ids);
+    expect(await run('maintenance', 'on', 'shop-3', '--agent', client.url)).to.include({ exitCode: 1 });
+    for (const id of ids) await consul(`deregister/${id}`);
   });
 
   it('says that a service has the name which deregister or trace misses', async () => {

@@ -32,7 +32,7 @@ const weights = {
   settle: 2,
 };
 /** The further steps of a history without a control plane, and with one. */
-const plainWeights = { badDay: 2 };
+const plainWeights = { badDay: 2, reboot: 2 };
 const controlWeights = {
   approve: 7,
   deny: 4,

@@ -75,6 +75,8 @@ export class Machine {
   agent!: Agent;
   readonly #world: World;
   #app!: ReturnType<typeof makeApp>;
+  #options!: AgentOptions;
+  #services: NonNullable<AgentOptions['services']> = [];
   #process: SimulatedProcess | undefined;
 
   constructor(world: World, slot: number, kind: Machine['kind'], host = `127.1.0.${slot + 1}`) {
@@ -121,16 +123,17 @@ export class Machine {
       ...nodeOptions(slot),
     };
     if (this.kind === 'agent') {
-      const given = {
+      this.#options = {
         node,
         name: `m${slot}`,
         dataDir: '.',
         http: { host, port: 0 },
         graceMs: this.graceMs,
+        services: this.#services,
         ...agentOptions(slot),
         ...options,
       };
-      this.agent = await startAgentOn(this.#platform(), given, signal);
+      this.agent = await startAgentOn(this.#platform(), this.#options, signal);
       this.node = this.agent.node;
       this.cluster = this.agent.cluster;
     } else {
@@ -153,6 +156,12 @@ export class Machine {
     await this.#world.runtime.sleep(50);
   }
 
+  /** Changes the services of the configuration, and reloads it. */
+  declare(services: NonNullable<AgentOptions['services']>): Promise<void> {
+    this.#services = services;
+    return this.agent.reload({ ...this.#options, services });
+  }
+
   /** Holds the timers of the process back. Returns the function that lets them run. */
   pause(): () => void {
     return (this.#process as SimulatedProcess).pause();
@@ -160,7 +169,13 @@ export class Machine {
 
   async ask(method: string, url: string, body?: object, headers: Record<string, string> = {}) {
     const rawBody = body && Buffer.from(JSON.stringify(body));
-    const incoming = { method, url, headers, rawBody, socket: { remoteAddress: '127.0.0.1' } };
+    const incoming = {
+      method,
+      url,
+      headers,
+      rawBody,
+      socket: { remoteAddress: '127.0.0.1', once() {}, off() {} },
+    };
     const response = responseOf(await this.#app.answer(incoming as never, { once() {} } as never));
     const text = await response.text();
     const json = /^[[{]/.test(text) ? JSON.parse(text) : undefined;
@@ -178,8 +193,7 @@ export class Machine {
         return failing.has(tcp) ? { status: 'critical', reason: 'ECONNREFUSED' } : undefined;
       },
       serveHttp: async (parts) => {
-        // Without a folder, no route waits for real files while virtual time runs on.
-        const own = { permits: new Permits(() => limits.http), dataDir: undefined };
+        const own = { permits: new Permits(() => limits.http) };
         this.#app = makeApp(Object.assign(Object.create(parts), own));
         return { url: `http://${this.host}`, reload() {}, close: async () => {} };
       },

@@ -8,6 +8,7 @@ import { faults, start } from './faults.js';
 import { grace } from './grace.js';
 import { chooser, type History, type Kind, shrink, titleOf } from './history.js';
 import { checkSettled, checkStep } from './reads.js';
+import { reboot } from './reboot.js';
 import { type Print, Scene } from './scene.js';
 import { type Action, writes } from './writes.js';
 
@@ -39,7 +40,15 @@ async function settle(scene: Scene): Promise<void> {
   scene.outsiders.clear();
 }
 
-const actions: Record<Kind, Action> = { ...writes, ...faults, ...controlSteps, badDay, grace, settle };
+const actions: Record<Kind, Action> = {
+  ...writes,
+  ...faults,
+  ...controlSteps,
+  badDay,
+  grace,
+  reboot,
+  settle,
+};
 
 /** Resolves to the story of the history if something is wrong in it. */
 export function run(history: History, print?: Print): Promise<string | undefined> {

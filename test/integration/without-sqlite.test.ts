@@ -20,6 +20,7 @@ describe("disgover without libsql's binary", () => {
   for (const args of [
     'agent --http 127.0.0.1:0 --data PATH',
     'agent --http 127.0.0.1:0 --control sqlite:PATH',
+    'agent --http 127.0.0.1:0 --data PATH --check',
     'demo',
   ]) {
     it(`names the cause: ${args}`, () =>

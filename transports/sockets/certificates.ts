@@ -97,3 +97,25 @@ export function mismatch(option: string, why: string, cause?: unknown): Disgover
 function nameOf({ subject, subjectAltName }: X509Certificate): string {
   return `certificate of ${quote(subject?.replaceAll('\n', ', ') || subjectAltName || 'no name')}`;
 }
+
+/** OpenSSL's trust settings in DER, as from `openssl x509 -addtrust serverAuth -addtrust clientAuth`. */
+const TRUST = Buffer.from('3016301406082b0601050507030106082b06010505070302', 'hex');
+
+/**
+ * Makes each intermediate authority a trust anchor, as curl and Go do. OpenSSL would trust it only together with its
+ * root, and Node's servers lack the option that changes this. @throws DisgoverError `ERR_TLS_KEY_MISMATCH`.
+ */
+export function withTrustAnchors(option: string, authorities: readonly string[]): string[] {
+  const all = authorities.flatMap((pem) => readCertificates(option, pem));
+  const subjects = new Set(all.map(({ subject }) => subject));
+  const anchors = all
+    .filter(({ ca, issuer }) => ca && !subjects.has(issuer))
+    .map(({ raw }) =>
+      Buffer.concat([raw, TRUST])
+        .toString('base64')
+        .replace(/.{1,64}/g, '$&\n'),
+    )
+    .map((lines) => `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`);
+  // Of two equal certificates, OpenSSL keeps the first.
+  return [...anchors, ...authorities];
+}

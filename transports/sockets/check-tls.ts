@@ -6,7 +6,15 @@ import {
   type TlsOptions as ServerOptions,
 } from 'node:tls';
 import { checkHost, isLiteral, limits, typeName } from '../../src/plugin.js';
-import { checkPairs, checkValidity, mismatch, pems, readCertificates, readKey } from './certificates.js';
+import {
+  checkPairs,
+  checkValidity,
+  mismatch,
+  pems,
+  readCertificates,
+  readKey,
+  withTrustAnchors,
+} from './certificates.js';
 import { checkBoolean, checkFields, refuseOption } from './option-checks.js';
 import type { TlsOptions } from './tls-options.js';
 
@@ -81,9 +89,7 @@ function checkIdentity(
 
 function checkAuthorities(option: string, { ca }: TlsOptions): SecureContextOptions {
   if (ca === undefined) return {};
-  const authorities = pems(`${option}.ca`, ca);
-  for (const pem of authorities) readCertificates(`${option}.ca`, pem);
-  return { ca: authorities };
+  return { ca: withTrustAnchors(`${option}.ca`, pems(`${option}.ca`, ca)) };
 }
 
 /** OpenSSL may still refuse a short key or an unsupported algorithm. */

@@ -16,3 +16,8 @@ export function renewTls(running: Transports, fresh: Transports = []): void {
     if (tls !== undefined && renewed !== undefined) Object.assign(tls, renewed);
   }
 }
+
+/** The current TLS settings of the first transport that has any. */
+export function tlsOf(transports: Transports): CheckedTls | undefined {
+  return [transports].flat().find(({ tls }) => tls !== undefined)?.tls;
+}

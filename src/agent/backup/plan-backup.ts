@@ -6,10 +6,12 @@ import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { reasonOf } from '../../io/files/read-file.js';
 import { withoutSecret } from '../../io/files/read-secret-file.js';
+import { readConfigFiles } from '../config/config-file.js';
+import type { Sources } from '../config/configure.js';
 import { defaultDataFolder } from '../config/data-folder.js';
 import { DEFAULT_HTTP } from '../config/http-options.js';
 import { ConfigurationError } from '../config/problem.js';
-import { type Given, readSettings } from '../config/settings.js';
+import { readSettings } from '../config/settings.js';
 import { defined } from '../defined.js';
 import { FILE } from '../store/open-database.js';
 import type { BackupFile } from './write-backup.js';
@@ -21,8 +23,9 @@ export interface BackupPlan {
 }
 
 /** @throws ConfigurationError; DisgoverError `ERR_BAD_OPTION`, `ERR_FILE_NOT_FOUND`, `ERR_FILE_UNREADABLE`. */
-export async function planBackup(given: Given): Promise<BackupPlan> {
-  const { settings, problems } = readSettings(given);
+export async function planBackup(given: Sources): Promise<BackupPlan> {
+  const { files: configs } = await readConfigFiles(given);
+  const { settings, problems } = readSettings({ ...given, files: configs });
   const [first, ...others] = problems;
   if (first !== undefined) throw new ConfigurationError([first, ...others]);
   const { port } = settings['http.listen'] ?? DEFAULT_HTTP;
@@ -36,6 +39,9 @@ export async function planBackup(given: Given): Promise<BackupPlan> {
     'node.key': settings.key_file ?? join(folder, 'node.key'),
     'control.db': control === 'sqlite' ? ownLog : /^sqlite:(?!:memory:$)(.+)/s.exec(control)?.[1],
     'disgover.toml': given.file?.path,
+    ...Object.fromEntries(
+      configs.slice(given.file ? 1 : 0).map(({ path }) => [join('disgover.d', basename(path)), path]),
+    ),
     secret: settings.secret_file,
     tokens: settings['http.token_file'],
     'tls.crt': settings['tls.cert_file'],
@@ -67,7 +73,7 @@ async function named(originals: Readonly<Record<string, string>>, folder: string
   const taken = new Set(files.map(({ path }) => path?.split(sep)[0]));
   return files.map(({ usual, original, path }) => {
     let name = usual;
-    while (taken.has(name)) name = `outside-${name}`;
+    while (taken.has(name.split(sep)[0])) name = `outside-${name}`;
     return { name: path ?? name, original, isDatabase: usual.endsWith('.db') };
   });
 }

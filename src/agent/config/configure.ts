@@ -1,41 +1,34 @@
 // Turns the configuration (file, environment variables, flags) into the options of an agent.
 
 import { join } from 'node:path';
-import { asDisgoverError, DisgoverError, quote } from '../../base/errors.js';
+import { asDisgoverError, DisgoverError, detailOf, quote } from '../../base/errors.js';
+import { loadSqlite } from '../../control/backends/load-sqlite.js';
 import { checkPrefer } from '../../resolve/nearness.js';
 import type { AgentOptions } from '../agent.js';
 import { defined } from '../defined.js';
 import { type DnsOptions, parseNetwork, settingsOf } from '../dns/options.js';
 import { CheckPolicy } from '../registry/probes/policy.js';
 import { checkAddresses, checkSeeds } from './addresses.js';
-import { readConfigFile } from './config-file.js';
+import { type ConfigPaths, readConfigFiles } from './config-file.js';
 import { checkDataFolder, defaultDataFolder } from './data-folder.js';
 import { Findings } from './findings.js';
 import { httpOptions } from './http-options.js';
 import { flagOf, keyNames, type Settings } from './keys.js';
 import { nodeOptions } from './node-options.js';
 import { checkNodeVersion } from './node-version.js';
-import { ConfigurationError, type Place } from './problem.js';
-import {
-  type ConfigFile,
-  type Environment,
-  type Given,
-  type ReadSettings,
-  readSettings,
-} from './settings.js';
+import { ConfigurationError, type Place, textOfPlace } from './problem.js';
+import { type Environment, type Given, type ReadSettings, readSettings } from './settings.js';
 
-export interface Sources extends Omit<Given, 'file'> {
-  /** The path of the configuration file, and the flag or variable that gave it. `undefined`: no file. */
-  readonly file: { readonly path: string; readonly name: string } | undefined;
-}
+export interface Sources extends ConfigPaths, Omit<Given, 'files'> {}
 
-export interface Configuration extends Pick<ReadSettings, 'settings' | 'written' | 'places' | 'notes'> {
+export interface Configuration
+  extends Pick<ReadSettings, 'settings' | 'written' | 'places' | 'services' | 'notes'> {
   readonly options: AgentOptions;
 }
 
 /**
  * `isRunning`: whether an agent with this configuration is running and holds the addresses.
- * @throws ConfigurationError with all problems; DisgoverError `ERR_NODE_TOO_OLD`.
+ * @throws ConfigurationError with all problems; DisgoverError `ERR_NODE_TOO_OLD`, `ERR_PACKAGE_MISSING`.
  */
 export async function configure(
   sources: Sources,
@@ -43,10 +36,10 @@ export async function configure(
 ): Promise<Configuration> {
   const { environment, flags } = sources;
   checkNodeVersion(process.versions.node);
-  const file = sources.file && (await readFile(sources.file));
-  const read = readSettings({ file, environment, flags });
-  const findings = new Findings(read.places, file === undefined ? flagOf : undefined);
-  const { settings, written, places } = read;
+  const { files, notes: ofFiles } = await readConfigFiles(sources);
+  const read = readSettings({ files, environment, flags });
+  const findings = new Findings(read.places, files.length === 0 ? flagOf : undefined);
+  const { settings, written, places, services } = read;
   // A file with syntax errors is read in part. Checks of missing settings would report false problems.
   const options = read.isPartial ? undefined : await optionsOf(read, environment, findings);
   if (options !== undefined) {
@@ -55,14 +48,9 @@ export async function configure(
   }
   const [first, ...others] = [...read.problems, ...findings.problems];
   if (first !== undefined) throw new ConfigurationError([first, ...others]);
-  const notes = [...read.notes, ...findings.notes];
-  return { options: options as AgentOptions, settings, written, places, notes };
-}
-
-function readFile({ path, name }: NonNullable<Sources['file']>): Promise<ConfigFile> {
-  return readConfigFile(path).catch((fault) => {
-    throw new ConfigurationError([{ fault: asDisgoverError(fault), place: { name } }]);
-  });
+  if (options?.dataDir !== undefined || options?.control?.startsWith('sqlite:')) await loadSqlite();
+  const notes = [...ofFiles, ...read.notes, ...findings.notes];
+  return { options: options as AgentOptions, settings, written, places, services, notes };
 }
 
 const ofControllers = [
@@ -112,7 +100,7 @@ async function optionsOf(
     needs: settings.needs,
     tags: settings.tags,
     prefer: await findings.try('prefer', async () => preferIn(settings)),
-    services: await servicesOf(read, findings),
+    services: servicesOf(read, findings),
     dataDir,
     graceMs: settings.grace,
     checkNetworks: settings['checks.networks'],
@@ -122,13 +110,19 @@ async function optionsOf(
   });
 }
 
-/** Refuses checks of addresses that the agent would not probe. */
-async function servicesOf({ services, settings, problems }: ReadSettings, findings: Findings) {
+/** Warns of checks that the agent would not probe now. The machine may get their address later. */
+function servicesOf({ services, settings, problems }: ReadSettings, findings: Findings) {
   const networks = (settings['checks.networks'] ?? []).map((text) => parseNetwork(text, 'checks.networks'));
   const policy = new CheckPolicy({ runtime: { now: () => 0 }, networks });
   for (const { service, checkPlaces } of problems.length === 0 ? services : [])
     for (const [index, check] of (service.checks ?? []).entries())
-      await findings.try(checkPlaces[index] as Place, () => policy.admit([check], undefined));
+      try {
+        policy.admit([check], undefined);
+      } catch (error) {
+        findings.notes.push(
+          `${textOfPlace(checkPlaces[index] as Place)}: this check fails while ${detailOf(asDisgoverError(error))}`,
+        );
+      }
   return services.map(({ service }) => service);
 }
 

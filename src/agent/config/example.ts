@@ -4,7 +4,10 @@ import { type Key, keyNames, keys, plain } from './keys.js';
 
 const HEAD = `# The configuration of \`disgover agent --config disgover.toml\`.
 # Every key is optional; those below show an example each. docs/AGENT.md explains them.
-# A flag or a variable wins over this file. SIGHUP reads it again.
+# A flag or a variable wins over this file. \`disgover reload\` reads it again.
+
+# Replaces \${NAME} and \${NAME:-default} in the strings of this file by variables of the environment.
+# expand_env = true
 `;
 
 const SERVICE = `

@@ -3,6 +3,7 @@
 import { kindOf, targetOf } from '../registry/check.js';
 import type { Configuration } from './configure.js';
 import { type Key, keyNames, keys, plain } from './keys.js';
+import { textOfPlace } from './problem.js';
 
 export interface SettingInEffect {
   readonly name: string;
@@ -13,19 +14,23 @@ export interface SettingInEffect {
 }
 
 /** Secrets are in files, apart from the credentials and queries of URLs, and the requests of checks. */
-export function settingsInEffect({ written, places, options }: Configuration): readonly SettingInEffect[] {
+export function settingsInEffect({
+  written,
+  places,
+  services: placed,
+}: Configuration): readonly SettingInEffect[] {
   const settings = keyNames.map((name) => {
     const [text, place] = [written.get(name), places.get(name)];
     const { default: absent = 'none' }: Key<unknown> = keys[name];
     if (text === undefined || place === undefined) return { name, from: `default: ${plain(absent)}` };
     const value = JSON.parse(text, (_key, part) => (typeof part === 'string' ? withoutSecrets(part) : part));
-    return { name, value, from: place.file === undefined ? place.name : `${place.file}:${place.line}` };
+    return { name, value, from: textOfPlace(place) };
   });
-  const services = (options.services ?? []).map(({ name, id = name, data, checks = [] }) => {
+  const services = placed.map(({ service: { name, id = name, data, checks = [] }, place }) => {
     const shown = checks.map((check) => `${kindOf(check)} ${targetOf(check)?.label ?? `${check.ttl}s`}`);
     const { address, port, url, tags } = data ?? {};
     const value = { name, id, address, port, url: url && withoutSecrets(String(url)), tags, checks: shown };
-    return { name: 'service', value, from: 'the file' };
+    return { name: 'service', value, from: textOfPlace(place) };
   });
   return [...settings, ...services];
 }

@@ -23,6 +23,8 @@ export interface Where {
   readonly name: string;
   /** Relative paths are resolved against this folder. */
   readonly folder: string;
+  /** The file takes variables from the environment, so a number or a Boolean may be written as a string. */
+  readonly isExpanded?: boolean;
   /** Passed in, because they load much code and every command imports the table of keys. */
   readonly urlReaders: {
     seed(text: string): Seed | BootstrapSource;
@@ -37,6 +39,14 @@ export interface Kind<Value> {
   read(value: unknown, where: Where): Value;
   /** Converts the text of a flag or variable to the value that TOML would give. Default: the text. */
   ofText?(text: string): unknown;
+}
+
+/** @throws DisgoverError */
+export function readValue<Value>(kind: Kind<Value>, value: unknown, where: Where): Value {
+  return kind.read(
+    where.isExpanded && typeof value === 'string' ? (kind.ofText?.(value) ?? value) : value,
+    where,
+  );
 }
 
 /** A kind that is written as a string. `read` never gets an empty one. */

@@ -21,7 +21,10 @@ export class ConfigurationError extends DisgoverError {
   readonly problems: readonly Problem[];
 
   constructor(problems: readonly [Problem, ...Problem[]]) {
-    const sorted = [...problems].sort((a, b) => (a.place.line ?? 0) - (b.place.line ?? 0));
+    const sorted = [...problems].sort(
+      ({ place: a }, { place: b }) =>
+        (a.file ?? '').localeCompare(b.file ?? '') || (a.line ?? 0) - (b.line ?? 0),
+    );
     const [{ fault }] = sorted as unknown as typeof problems;
     const more = problems.length === 1 ? '' : ` (and ${problems.length - 1} more)`;
     super(fault.fault, `${detailOf(fault)}${more}`, { cause: fault });
@@ -30,7 +33,11 @@ export class ConfigurationError extends DisgoverError {
 }
 
 /** Puts the place in front, as compilers do: `disgover.toml:12: BAD_OPTION: …`. */
-export function textOfProblem({ fault: { message }, place: { file, line } }: Problem): string {
-  const place = line === undefined ? file : `${file}:${line}`;
-  return place === undefined ? message : `${place}: ${message}`;
+export function textOfProblem({ fault: { message }, place }: Problem): string {
+  return place.file === undefined ? message : `${textOfPlace(place)}: ${message}`;
+}
+
+/** `disgover.toml:12`, or the flag or variable. */
+export function textOfPlace({ name, file = name, line }: Place): string {
+  return line === undefined ? file : `${file}:${line}`;
 }

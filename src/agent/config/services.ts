@@ -2,17 +2,19 @@
 
 import { isWildcard } from '../../base/address/host.js';
 import type { Contact } from '../../base/contracts/contact.js';
+import { msOfUnits } from '../../base/duration.js';
 import { DisgoverError, detailOf, typeName } from '../../base/errors.js';
 import { unknownName } from '../../base/option-names.js';
 import { endpointOf } from '../../resolve/endpoint.js';
 import { type Check, fields, PROBED_KINDS, readChecks } from '../registry/check.js';
 import { checkService, type DeclaredService } from '../registry/declared.js';
 import { snakeCase } from './keys.js';
-import { integer, type Kind, text, type Where } from './kinds.js';
-import type { Place, Problem } from './problem.js';
+import { integer, type Kind, readValue, text, type Where } from './kinds.js';
+import { type Place, type Problem, textOfPlace } from './problem.js';
 
 export interface PlacedService {
   readonly service: DeclaredService;
+  readonly place: Place;
   /** The place of each of its checks. */
   readonly checkPlaces: readonly Place[];
 }
@@ -26,18 +28,20 @@ export interface ServicesFile {
 type Read = Kind<unknown>['read'];
 type Table = Readonly<Record<string, unknown>>;
 
-const port = integer(1, 65_535).read;
+const uint16 =
+  (min: number): Read =>
+  (value, where) =>
+    readValue(integer(min, 65_535), value, where);
 const texts: Read = (value, where) => [value].flat().map((one) => text.read(one, where));
 const table: Read = (value, { name }) => {
   if (typeName(value) === 'object') return asJson(value);
   throw new DisgoverError('BAD_OPTION', `${name} must be a table`);
 };
-const SECONDS = { s: 1, m: 60, h: 3_600 };
 /** A bare number is milliseconds in the rest of the file, and seconds in the checks of requests. */
 const seconds: Read = (value, { name }) => {
-  const [, count, unit] = /^(\d+)([smh])$/.exec(String(value)) ?? [];
-  if (unit !== undefined) return Number(count) * SECONDS[unit as keyof typeof SECONDS];
-  throw new DisgoverError('BAD_DURATION', `${name}: a whole number with s, m or h, such as "10s"`);
+  const ms = msOfUnits(String(value));
+  if (ms > 0) return ms / 1_000;
+  throw new DisgoverError('BAD_DURATION', `${name}: a time with its unit, such as "500ms", "10s" or "1m30s"`);
 };
 const address: Read = (value, where) => {
   const host = endpointOf({ data: { address: text.read(value, where) } } as Contact)?.host;
@@ -50,7 +54,7 @@ const tableOfTexts: Read = (value, where) => {
 };
 
 const ofService: Readonly<Record<string, Read>> = {
-  ...{ name: text.read, id: text.read, address, url: address, port, weight: integer(0, 65_535).read },
+  ...{ name: text.read, id: text.read, address, url: address, port: uint16(1), weight: uint16(0) },
   ...{ tags: texts, meta: table, locality: tableOfTexts, data: table, check: (value) => value },
 };
 const TIMES = ['ttl', 'interval', 'timeout', 'endAfterCritical'];
@@ -61,17 +65,22 @@ const ofCheck = Object.fromEntries(
   ]),
 );
 
-/** Adds each mistake to `problems`. */
-export function readServices(value: unknown, file: ServicesFile): readonly PlacedService[] {
-  const ids = new Set<string>();
+/** Adds each mistake to `problems`. `taken` has the place of each id so far, in all files. */
+export function readServices(
+  value: unknown,
+  file: ServicesFile,
+  taken: Map<string, string>,
+): readonly PlacedService[] {
   return tablesOf('service', value, file).flatMap(([path, given]) => {
     const before = file.problems.length;
     const { name, id, check = [], data, ...more } = readTable(path, given, ofService, file);
     const tables = tablesOf(`${path}.check`, check, file);
     const checks = tables.map(([path, given]) => readCheck(path, given, file));
     const service = { name, id: id ?? name, data: { ...Object(data), ...more }, checks } as DeclaredService;
-    if (file.problems.length === before) attempt(path, file, () => checkService(service, ids));
-    return { service, checkPlaces: tables.map(([path]) => file.placeOf(path)) };
+    const place = file.placeOf(path);
+    if (file.problems.length === before)
+      attempt(path, file, () => checkService(service, taken, textOfPlace(place)));
+    return { service, place, checkPlaces: tables.map(([path]) => file.placeOf(path)) };
   });
 }
 

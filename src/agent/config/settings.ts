@@ -1,4 +1,4 @@
-// Reads the settings from the file, the environment variables and the flags. Later ones override earlier
+// Reads the settings from the files, the environment variables and the flags. Later ones override earlier
 // ones. Problems are collected, not thrown.
 
 import { DisgoverError, detailOf, quote, typeName } from '../../base/errors.js';
@@ -7,9 +7,10 @@ import { backendOfUrl } from '../../control/backends/backend-of-url.js';
 import { resolvePaths } from '../../control/backends/store-url.js';
 import { resolveSeed } from '../../dht/bootstrap/seed.js';
 import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../../sources/source-of-url.js';
+import { type Environment, expand } from './expand.js';
 import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';
-import { credentialPath, parsePairs, type Where } from './kinds.js';
-import type { Place, Problem } from './problem.js';
+import { credentialPath, parsePairs, readValue, type Where } from './kinds.js';
+import { type Place, type Problem, textOfPlace } from './problem.js';
 import { type PlacedService, readServices } from './services.js';
 import { parseToml } from './toml.js';
 import { linesOfToml } from './toml-lines.js';
@@ -17,7 +18,7 @@ import { isForbidden, unknownKey } from './unknown-key.js';
 
 /** `true` means a flag without a value. Texts for tables are `KEY=VALUE`. */
 export type Flags = { readonly [Name in KeyName]?: string | readonly string[] | true };
-export type Environment = Readonly<Record<string, string | undefined>>;
+export type { Environment };
 
 export interface ConfigFile {
   readonly path: string;
@@ -27,7 +28,8 @@ export interface ConfigFile {
 }
 
 export interface Given {
-  readonly file?: ConfigFile | undefined;
+  /** None overrides another: a key may be in only one of them. */
+  readonly files: readonly ConfigFile[];
   readonly environment: Environment;
   readonly flags: Flags;
 }
@@ -40,15 +42,15 @@ export interface ReadSettings {
   readonly written: ReadonlyMap<KeyName, string>;
   readonly services: readonly PlacedService[];
   readonly problems: readonly Problem[];
-  /** Whether lines of the file were skipped because of syntax errors, so that settings may be missing. */
+  /** Whether parts of a file were skipped because of errors, so that settings may be missing. */
   readonly isPartial: boolean;
   /** Advice for the user. It does not prevent the start. */
   readonly notes: readonly string[];
 }
 
-export function readSettings({ file, environment, flags }: Given): ReadSettings {
+export function readSettings({ files, environment, flags }: Given): ReadSettings {
   const reader = new Reader();
-  if (file !== undefined) reader.readFile(file);
+  for (const file of files) reader.readFile(file, environment);
   reader.readEnvironment(environment);
   reader.readFlags(flags);
   return reader;
@@ -60,12 +62,15 @@ class Reader implements ReadSettings {
   readonly written = new Map<KeyName, string>();
   readonly problems: Problem[] = [];
   readonly notes: string[] = [];
-  services: readonly PlacedService[] = [];
+  readonly services: PlacedService[] = [];
   isPartial = false;
+  /** Where the files have set each key, each entry of a table, and each id of a service. */
+  readonly #keysAt = new Map<string, Place>();
+  readonly #servicesAt = new Map<string, string>();
 
-  readFile({ path, folder, text }: ConfigFile): void {
+  readFile({ path, folder, text }: ConfigFile, environment: Environment): void {
     const { values, text: readable, faults } = parseToml(text);
-    this.isPartial = faults.length > 0;
+    this.isPartial ||= faults.length > 0;
     for (const { fault, line } of faults)
       this.problems.push({ fault, place: { name: '', file: path, line } });
     const lines = linesOfToml(readable);
@@ -73,22 +78,60 @@ class Reader implements ReadSettings {
       const line = lines.get(name) ?? lines.get(name.replace(/\[.*/, ''));
       return { name, file: path, ...(line !== undefined && { line }) };
     };
+    const { expand_env: isExpanded = false, ...written } = values;
+    const before = this.problems.length;
+    const onError = (fault: DisgoverError, name: string) => this.#report(fault, placeOf(name));
+    if (typeof isExpanded !== 'boolean')
+      onError(new DisgoverError('BAD_OPTION', 'expand_env must be true or false'), 'expand_env');
+    const { service = [], ...others } = isExpanded
+      ? (expand(written, environment, onError) as typeof written)
+      : written;
+    if (this.problems.length > before) {
+      this.isPartial = true;
+      return;
+    }
+    if (values.expand_env === undefined && /\$\{\w+[:}]/.test(jsonOf(values)))
+      this.notes.push(
+        `${path}: \${…} is taken as written; expand_env = true in its first line replaces variables`,
+      );
+    const where = { folder, urlReaders, isExpanded: isExpanded === true };
     const visit = (values: object, table: string) => {
       for (const [part, value] of Object.entries(values)) {
         const name = table + part;
         const isTable = keyNames.some((key) => key.startsWith(`${name}.`));
-        if (Object.hasOwn(keys, name)) this.#take(name as KeyName, value, placeOf, folder);
+        if (Object.hasOwn(keys, name)) this.#takeFromFile(name as KeyName, value, placeOf, where);
         else if (isTable && typeName(value) === 'object') visit(value as object, `${name}.`);
         else this.#report(isTable ? notATable(name) : unknownKey(name), placeOf(name));
       }
     };
-    const { service = [], ...others } = values;
     visit(others, '');
-    this.services = readServices(service, {
-      placeOf,
-      where: { folder, urlReaders },
-      problems: this.problems,
-    });
+    this.services.push(
+      ...readServices(service, { placeOf, where, problems: this.problems }, this.#servicesAt),
+    );
+  }
+
+  /** The entries of a table, such as `tags`, may come from several files. */
+  #takeFromFile(
+    name: KeyName,
+    value: unknown,
+    placeOf: (name: string) => Place,
+    where: Omit<Where, 'name'>,
+  ): void {
+    const entries = keys[name].form === 'table' ? partsOf('table', name, value) : undefined;
+    for (const part of entries?.map(([part]) => part) ?? [name]) {
+      const other = this.#keysAt.get(part);
+      if (other === undefined) this.#keysAt.set(part, placeOf(part));
+      else
+        this.#report(
+          new DisgoverError('BAD_OPTION', `${part} is also set in ${textOfPlace(other)}`),
+          placeOf(part),
+        );
+    }
+    const [earlier, written] = [this.settings[name], this.written.get(name)];
+    this.#take(name, value, placeOf, where);
+    if (entries === undefined || written === undefined) return;
+    this.settings[name] = { ...Object(earlier), ...Object(this.settings[name]) };
+    this.written.set(name, jsonOf({ ...JSON.parse(written), ...Object(value) }));
   }
 
   readEnvironment(environment: Environment): void {
@@ -121,14 +164,14 @@ class Reader implements ReadSettings {
     const values = texts.map((text) => kind.ofText?.(text) ?? text);
     try {
       const value = form === 'one' ? values[0] : form === 'list' ? values : parsePairs(texts, place.name);
-      this.#take(name, value, () => place, process.cwd());
+      this.#take(name, value, () => place, { folder: process.cwd(), urlReaders });
     } catch (fault) {
       this.#report(fault, place);
     }
   }
 
   /** Reads each part of the value separately, so that every mistake is reported. */
-  #take(name: KeyName, value: unknown, placeOf: (name: string) => Place, folder: string): void {
+  #take(name: KeyName, value: unknown, placeOf: (name: string) => Place, where: Omit<Where, 'name'>): void {
     const { form, kind }: Key<unknown> = keys[name];
     const parts = partsOf(form, name, value);
     if (parts === undefined) {
@@ -144,7 +187,7 @@ class Reader implements ReadSettings {
         continue;
       }
       try {
-        read.push([part, kind.read(partValue, { name: place.name, folder, urlReaders })]);
+        read.push([part, readValue(kind, partValue, { ...where, name: place.name })]);
       } catch (fault) {
         this.#report(fault, place);
       }
@@ -198,6 +241,7 @@ const PREFIX = 'DISGOVER_';
 /** Known variables that do not belong to a key. */
 const otherVariables = [
   'DISGOVER_CONFIG',
+  'DISGOVER_CONFIG_DIR',
   'DISGOVER_SECRET',
   'DISGOVER_AGENT',
   'DISGOVER_TOKEN',

@@ -108,6 +108,7 @@ const statuses: Partial<Readonly<Record<FaultCode, number>>> = {
   NOT_CONTROLLER: 409,
   NOT_LEADER: 409,
   SUPERSEDED: 409,
+  RELOAD_FAILED: 409,
   HOSTED_ELSEWHERE: 409,
   REVISION_GONE: 410,
   REVISION_CONFLICT: 412,

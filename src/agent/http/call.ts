@@ -10,6 +10,7 @@ import { bytesOf, readObject } from './body.js';
 import { callerOf } from './guards/guard.js';
 import type { Caller } from './guards/tokens.js';
 import { type Parameters, readQuery, type Values } from './query.js';
+import type { Permits } from './watch/permits.js';
 
 /** One reason for all requests, because each new error costs a stack trace. */
 const GONE = new DisgoverError('CLOSED', 'the client has disconnected');
@@ -81,6 +82,22 @@ export class Call<Query extends Parameters = Parameters> {
     const stop = new AbortController();
     this.outgoing.once('close', () => stop.abort(GONE));
     return stop.signal;
+  }
+
+  /**
+   * For a request that waits for changes. A client that has gone looks like one that has only closed its sending side,
+   * so both lose the connection. Returns the function that ends the wait. @throws as `permits.acquire`.
+   */
+  beginWait(permits: Permits): () => void {
+    const release = permits.acquire(this.caller);
+    const { socket } = this.incoming;
+    const drop = () => socket.destroy();
+    if (socket.readableEnded) drop();
+    socket.once('end', drop);
+    return () => {
+      socket.off('end', drop);
+      release();
+    };
   }
 
   /** Calls `wait` with a signal that aborts when the time is over or the client disconnects. */

@@ -7,7 +7,7 @@ import { getPath, tryDecodeURIComponent } from 'hono/utils/url';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { whyOutside } from '../../cluster/twins/twins.js';
 import type { AgentParts } from '../parts.js';
-import { failure, type Reply } from './answer.js';
+import { failure, type Reply, reply } from './answer.js';
 import { Call } from './call.js';
 import type { Parameters } from './query.js';
 
@@ -17,11 +17,13 @@ type Run = (call: Call) => Reply | Promise<Reply>;
 /** `path`: a pattern of Hono. With `query`, other parameters are refused. The first matching route runs. */
 export type AddRoute = (method: (typeof METHODS)[number], path: string, run: Run, query?: Parameters) => void;
 
+type DispatcherParts = Pick<AgentParts, 'cluster' | 'log' | 'state' | 'store' | 'whyNotReady'>;
+
 export class Dispatcher {
-  readonly #parts: Pick<AgentParts, 'cluster' | 'log'>;
+  readonly #parts: DispatcherParts;
   readonly #router = new RegExpRouter<{ path: string; run: Run; query: Parameters | undefined }>();
 
-  constructor(parts: Pick<AgentParts, 'cluster' | 'log'>) {
+  constructor(parts: DispatcherParts) {
     this.#parts = parts;
   }
 
@@ -38,7 +40,7 @@ export class Dispatcher {
       const { method = '', url = '' } = incoming;
       const path = pathOf(url);
       const [[first], values] = this.#match(method, path);
-      if (first === undefined) return this.#notFound(method, path);
+      if (first === undefined) return this.#withoutRoute(method, path);
       const [{ run, query }, indexes] = first;
       const parameter = (name: string) => tryDecodeURIComponent(values?.[indexes[name] as number] ?? '');
       const answer = run(new Call(incoming, outgoing, parameter, query));
@@ -53,12 +55,19 @@ export class Dispatcher {
     return this.#router.match(method === 'HEAD' ? 'GET' : method, path);
   }
 
-  #notFound(method: string, path: string): Reply {
+  #withoutRoute(method: string, path: string): Reply {
     const Allow = METHODS.filter((other) => this.#match(other, path)[0].length > 0).join(', ');
     if (Allow === '')
       throw new DisgoverError('NOT_FOUND', `there is no ${quote(path)}; /v1/openapi.json has all paths`);
+    if (method === 'OPTIONS') return reply(null, { Allow }, this.#passesCheck(path) ? 200 : 503);
     const error = new DisgoverError('METHOD_NOT_ALLOWED', `${method}: this path takes ${Allow}`);
     return failure(error, this.#parts.log, { Allow });
+  }
+
+  /** HAProxy checks with OPTIONS by default. That needs no token, so the answer has only the status of `/v1/health`. */
+  #passesCheck(path: string): boolean {
+    const { state, whyNotReady, store } = this.#parts;
+    return path === '/v1/live' || (state === 'ready' && (whyNotReady() ?? store.error) === undefined);
   }
 
   #failure(error: unknown): Reply {

@@ -6,6 +6,7 @@ import type { Socket } from 'node:net';
 import { checkTls } from '../../../transports/sockets/check-tls.js';
 import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import type { Connections } from './guards/connections.js';
+import type { LogRefusal } from './guards/over-limit.js';
 
 /** @throws as `checkTls`. */
 export function serverTls(tls: TlsOptions) {
@@ -25,6 +26,7 @@ export function createSecureServer(
   options: ServerOptions,
   handle: RequestListener,
   connections: Connections,
+  logRefusal: LogRefusal,
 ): Server {
   // Bounded by the connections.
   const handshakes = new Map<string, Socket>();
@@ -40,6 +42,16 @@ export function createSecureServer(
     const socket = handshakes.get(keyOf(secure));
     handshakes.delete(keyOf(secure));
     if (socket !== undefined) connections.move(socket, secure);
+    secure.allowHalfOpen = true;
   });
+  server.prependListener(
+    'tlsClientError',
+    ({ code }: NodeJS.ErrnoException, { authorizationError, remoteAddress }) => {
+      if (!authorizationError && code !== 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return;
+      const setting = 'http.client_ca_file';
+      const detail = `the client has no certificate that ${setting} accepts (${authorizationError ?? 'it has sent none'})`;
+      logRefusal({ code: 'TLS_FAILED', detail, setting }, remoteAddress);
+    },
+  );
   return server;
 }

@@ -33,6 +33,8 @@ const BACKLOG = 4_096;
 
 export interface HttpServer {
   readonly url: string;
+  /** The options of HTTPS that are in effect. */
+  readonly tls?: HttpOptions['tls'];
   /** Applies all options except `headerBytes`. @throws as `serveHttp`, and then changes nothing. */
   reload(options: Omit<HttpOptions, 'host' | 'port'>): void;
   /** Resolves when all running requests are answered, after a second at most. */
@@ -67,9 +69,11 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
     requireHostHeader: false,
   };
   let { tls } = options;
-  const secure = tls && createSecureServer(tls, serverOptions, handle, connections);
+  const secure = tls && createSecureServer(tls, serverOptions, handle, connections, logRefusal);
   const server: Server = secure ?? createServer(serverOptions, handle);
   limit(server, current);
+  // A client that has closed its sending side still gets its response (RFC 9112 §9.6).
+  Object.assign(server, { httpAllowHalfOpen: true });
   server.on('checkContinue', handle);
   server.on('connection', (socket) => {
     const refusal = connections.add(socket);
@@ -99,6 +103,9 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
   const { address, port: bound } = server.address() as AddressInfo;
   return {
     url: `${secure ? 'https' : 'http'}://${endpoint(address, bound)}`,
+    get tls() {
+      return tls;
+    },
     reload: (changed) => {
       const next = limitsOf(changed);
       const renewed = tls && changed.tls && renewalOf(tls, changed.tls);

@@ -4,13 +4,15 @@ import { memberStates } from '../../cluster/member-states.js';
 import { failingCounts } from '../failing-counts.js';
 import type { AgentParts } from '../parts.js';
 import { whyMinority } from '../readiness.js';
+import { WARNING_KINDS, warningsOf } from '../warnings.js';
 
 const HEALTH_STATES = ['warning', 'critical', 'maintenance'] as const;
 const CONTROL_STATES = ['none', 'guest', 'refused', 'normal', 'degraded'] as const;
 /** Clients choose the names of services. Only those with the most failing instances become labels. */
 const MAX_SERVICES = 100;
 
-export function addNodeMetrics({ metrics, node, cluster, registry, store, whyNotReady }: AgentParts): void {
+export function addNodeMetrics(parts: AgentParts): void {
+  const { metrics, node, cluster, registry, store, whyNotReady, certificates, diskSpace } = parts;
   metrics.gauges('members', 'state', 'Members of the cluster by state, this one included.', () =>
     countEach(memberStates, cluster.members(), ({ state }) => state),
   );
@@ -31,6 +33,15 @@ export function addNodeMetrics({ metrics, node, cluster, registry, store, whyNot
     Number(whyMinority(cluster) !== undefined),
   );
   metrics.gauge('store_writable', '0 while the agent cannot store.', () => Number(store.error === undefined));
+  metrics.gauges('warnings', 'kind', 'Trouble that does no harm yet. /v1/health has the messages.', () =>
+    countEach(WARNING_KINDS, warningsOf(parts), ({ kind }) => kind),
+  );
+  metrics.gauges('certificate_expiry_timestamp_seconds', 'key', 'When each certificate in use expires.', () =>
+    certificates().map(({ key, to }) => [key, to / 1_000]),
+  );
+  metrics.gauges('disk_bytes', 'kind', 'used: by the data folder; free and size: of its file system.', () =>
+    Object.entries({ ...diskSpace() }),
+  );
   metrics.gauge('services', 'Services that have an instance.', () => cluster.services.names.length);
   metrics.gauge('registrations', 'Entities that are registered through this agent.', () => registry.size);
   metrics.counter('store_commits_total', 'Transactions written to the disk.', () => store.commits);

@@ -50,6 +50,11 @@ export function begun(state: CheckState, now: number): CheckState {
   return withResult(state, status === 'passing' ? undefined : { status, reason }, now);
 }
 
+/** Forgets the result of a probed check. It is critical until its next result, which counts at once. */
+export function unprobed(state: CheckState, now: number): CheckState {
+  return withResult(changed(state, { streak: undefined }), { status: 'critical', reason: NOT_PROBED }, now);
+}
+
 export function withResult(state: CheckState, result: Health | undefined, now: number): CheckState {
   const isTimed = result?.status === 'critical' && state.check.endAfterCritical !== undefined;
   return changed(state, { result, criticalAt: isTimed ? (state.criticalAt ?? now) : undefined });

@@ -36,6 +36,11 @@ const oneOf = (values: readonly unknown[], expected = `one of ${values.join(', '
 const flag = oneOf([true, false], 'true or false');
 const DAY = 86_400;
 const seconds = integer(DAY, ' seconds');
+const shortSeconds: Field = {
+  schema: { type: 'number', minimum: 0.1, maximum: DAY },
+  expected: `0.1..${DAY} seconds`,
+  accepts: (value) => typeof value === 'number' && value >= 0.1 && value <= DAY,
+};
 const threshold = integer(1_000);
 const isHeader = ([name, values]: [string, unknown]) =>
   /^[\w!#$%&'*+.^`|~-]+$/.test(name) &&
@@ -51,8 +56,8 @@ export const fields = {
   notes: text(4_096),
   status: oneOf(STATUSES),
   endAfterCritical: integer(30 * DAY, ' seconds'),
-  interval: seconds,
-  timeout: seconds,
+  interval: shortSeconds,
+  timeout: shortSeconds,
   successesBeforePassing: threshold,
   failuresBeforeWarning: threshold,
   failuresBeforeCritical: threshold,

@@ -10,7 +10,8 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { endpointOf } from '../../resolve/endpoint.js';
 import type { AgentParts } from '../parts.js';
 import { type Check, readChecks } from './check.js';
-import { consulId, defaultCheckId } from './consul-id.js';
+import { withCheckIds } from './check-ids.js';
+import { consulId } from './consul-id.js';
 import { digestOf } from './contact-versions.js';
 import type { WriteOptions } from './preconditions.js';
 
@@ -28,15 +29,21 @@ export interface DeclaredService {
 /** The rest of a contact is left to its id, addresses and version. */
 const MAX_BYTES = limits.contactBytes - 1_024;
 
-/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_UNKNOWN_OPTION`, `ERR_BAD_CHECK`, or a refusal of the contact. */
-export function checkService(service: DeclaredService, takenIds: Set<string>): void {
+/**
+ * `taken` says where each id was declared so far, and gets `place`.
+ * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_UNKNOWN_OPTION`, `ERR_BAD_CHECK`, or a refusal of the contact.
+ */
+export function checkService(service: DeclaredService, taken: Map<string, string>, place: string): void {
   checkOptionNames('service', service, ['name', 'id', 'data', 'checks']);
   const { name, id = name } = service;
   if (![name, id].every((text) => typeof text === 'string' && text !== ''))
     throw new DisgoverError('BAD_OPTION', 'a service needs a name, and its id must be a text');
-  if (takenIds.has(id))
-    throw new DisgoverError('BAD_OPTION', `another service has the id ${quote(id)}: give each an id`);
-  takenIds.add(id);
+  if (taken.has(id))
+    throw new DisgoverError(
+      'BAD_OPTION',
+      `another service has the id ${quote(id)}, at ${taken.get(id)}: give each an id`,
+    );
+  taken.set(id, place);
   const { contact, checks } = registrationOf(service, '');
   EncodedContact.from(contact);
   const bytes = Buffer.byteLength(JSON.stringify([name, contact.data]));
@@ -46,15 +53,24 @@ export function checkService(service: DeclaredService, takenIds: Set<string>): v
 
 /** @throws as `checkService`. */
 export function checkServices(services: readonly DeclaredService[]): void {
-  const ids = new Set<string>();
-  for (const service of services) checkService(service, ids);
+  const taken = new Map<string, string>();
+  for (const [index, service] of services.entries()) checkService(service, taken, `services[${index}]`);
 }
 
-type Write = () => Promise<unknown>;
+interface Write {
+  /** The id of the service. */
+  readonly service: string;
+  readonly run: () => Promise<unknown>;
+}
 
 const OVERTAKEN = Symbol('a client has written the id');
 
+/** A full disk fails all services at once. */
+const MAX_NAMED = 5;
+
 export class Declared {
+  /** Which services differ from the configuration, and why. Absent if none does. */
+  problem: string | undefined;
   readonly #parts: Pick<AgentParts, 'node' | 'registry' | 'log'>;
   #last: Promise<unknown> = Promise.resolve();
   /** They are repeated when the store works again. Bounded by the services of two lists. */
@@ -74,67 +90,81 @@ export class Declared {
   async #run(writes: () => readonly Write[]): Promise<void> {
     this.#last = this.#last.then(async () => {
       const all = writes();
-      const results = await Promise.allSettled(all.map((write) => write()));
+      const results = await Promise.allSettled(all.map(({ run }) => run()));
       const errors = results.map((result) =>
         result.status === 'rejected' && result.reason !== OVERTAKEN ? result.reason : undefined,
       );
       this.#failed = all.filter((_, i) => errors[i] !== undefined);
+      this.problem = undefined;
       if (this.#failed.length === 0) return;
-      const { code, message } = asDisgoverError(errors.find(Boolean));
-      const count = this.#failed.length;
-      this.#parts.log.warn({ code }, `${count} services of the configuration are not up to date: ${message}`);
+      const causes = all.flatMap(({ service }, i) =>
+        errors[i] ? `${quote(service)}: ${asDisgoverError(errors[i]).message}` : [],
+      );
+      const more = causes.length > MAX_NAMED ? ` (and ${causes.length - MAX_NAMED} more)` : '';
+      this.problem = `services of the configuration are not up to date: ${causes.slice(0, MAX_NAMED).join('; ')}${more}`;
+      this.#parts.log.warn({ code: asDisgoverError(errors.find(Boolean)).code }, this.problem);
     });
     await this.#last;
   }
 
   #writesFor(services: readonly DeclaredService[]): readonly Write[] {
     const { node, registry } = this.#parts;
-    const wanted = services.map((service) => registrationOf(service, node.id));
+    const wanted = services.map((service) => registrationOf(service, node.id, (id) => this.#checksOf(id)));
     const ids = new Set(wanted.map(({ contact }) => contact.id));
     const ended = [...registry.records()].filter((one) => one.isDeclared && !ids.has(one.contact.id));
     const changed = wanted.filter(({ contact, checks }) => {
       const record = registry.record(contact.id);
-      const own = record?.checks
-        ?.map(({ check }) => check)
-        .filter(({ id }) => record.declaredChecks?.includes(id));
       const isSame =
-        record?.isDeclared && record.digest === digestOf(contact) && isDeepStrictEqual(own ?? [], checks);
+        record?.isDeclared &&
+        record.digest === digestOf(contact) &&
+        isDeepStrictEqual(this.#checksOf(contact.id), checks);
       // The first list is put whole, to outrank the deletes that the agent has missed while it was off.
       return !isSame || this.#isFirst;
     });
     this.#isFirst = false;
     return [
-      ...ended.map(({ contact: { id } }) => this.#yielding(id, (options) => registry.release(id, options))),
+      ...ended.map(({ contact: { contact } }) =>
+        this.#yielding(contact, (options) => registry.release(contact.id, options)),
+      ),
       ...changed.map(({ contact, checks }) =>
-        this.#yielding(contact.id, (options) =>
+        this.#yielding(contact, (options) =>
           registry.put(contact, { ...options, checks, isHeartbeat: false, isDeclared: true }),
         ),
       ),
     ];
   }
 
+  /** The checks of a record that the configuration replaces. */
+  #checksOf(id: ContactId): readonly Check[] {
+    const { checks = [], declaredChecks = [] } = this.#parts.registry.record(id) ?? {};
+    return checks.map(({ check }) => check).filter((check) => declaredChecks.includes(check.id));
+  }
+
   /** A repeated write gives way to what a client has written since the first attempt. */
-  #yielding(id: ContactId, write: (options: WriteOptions) => Promise<unknown>): Write {
+  #yielding({ id, data }: Contact, write: (options: WriteOptions) => Promise<unknown>): Write {
     const stampNow = () => this.#parts.registry.record(id)?.stamp;
     let first: { readonly stamp: number | undefined } | undefined;
     const expect = () => {
       first ??= { stamp: stampNow() };
       if (first.stamp !== stampNow()) throw OVERTAKEN;
     };
-    return () => write({ expect });
+    return { service: Object(data).id, run: () => write({ expect }) };
   }
 }
 
-function registrationOf({ name, id = name, data, checks: given = [] }: DeclaredService, node: string) {
+function registrationOf(
+  { name, id = name, data, checks: given = [] }: DeclaredService,
+  node: string,
+  checksOf: (id: ContactId) => readonly Check[] = () => [],
+) {
   const contact = { id: consulId(node, id), service: name, data: { ...data, ...addressIn(data), id } };
-  const checks = readChecks(undefined, given).map((check, index) => ({
-    id: defaultCheckId(id, index, given.length),
+  const checks = readChecks(undefined, given).map((check) => ({
     name: `Service '${name}' check`,
     // The agent's start does not show that the service runs.
     ...(check.ttl !== undefined && { status: 'critical' as const }),
     ...check,
   }));
-  return { contact, checks };
+  return { contact, checks: withCheckIds(id, checks, checksOf(contact.id)) };
 }
 
 /** Consul's routes read only a plain `address` and `port`. */

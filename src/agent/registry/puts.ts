@@ -137,9 +137,11 @@ export class Puts {
     return [...states, ...this.#parts.rows.rules.tombstones.of(id)].map(({ stamp }) => stamp);
   }
 
-  #admit({ check, checks: more, from }: PutOptions): Checked {
+  #admit({ check, checks: more, from, isDeclared }: PutOptions): Checked {
     const checks = readChecks(check, more);
-    return { checks, remote: this.#parts.policy.admit(checks, from), results: new Map() };
+    // The machine may get an address of the configuration only later. Until then, the policy fails each probe.
+    const remote = isDeclared ? undefined : this.#parts.policy.admit(checks, from);
+    return { checks, remote, results: new Map() };
   }
 
   async #put(

@@ -34,6 +34,7 @@ export class Reconciler {
   readonly #contested = new Set<EncodedContact>();
   readonly #stopped = new AbortController();
   #isPublishing = false;
+  #isReviewDue = false;
 
   constructor(parts: ReconcilerParts) {
     this.#parts = parts;
@@ -91,6 +92,18 @@ export class Reconciler {
         : this.#announcing.has(record.contact) && !rows.host.versions.isOvertaken(id);
       const takesOver = (isRecent && isEarlier) || rivals.isOnlyRenewed(winner, record);
       await this.#resolveConflict(record, winner.contact, takesOver);
+    });
+  }
+
+  /** A tombstone may be for the id that one of them had under an earlier key. Those of one moment share a scan. */
+  reviewConsulServices(): void {
+    const { records, rivals, rows } = this.#parts;
+    if (this.#isReviewDue) return;
+    this.#isReviewDue = true;
+    rows.host.runtime.setTimer(0, () => {
+      this.#isReviewDue = false;
+      for (const record of records.all())
+        if (record.isOfConsul && rivals.isDeleted(record)) this.review(record.contact.id);
     });
   }
 

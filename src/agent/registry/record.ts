@@ -17,6 +17,7 @@ import {
   remainingMs,
   reported,
   timerMs,
+  unprobed,
   withResult,
   worstOf,
 } from './check-state.js';
@@ -92,9 +93,18 @@ export type RecordEvent =
   | { readonly type: 'revised'; readonly contact: EncodedContact }
   /** A tombstone or a better registration has ended it. */
   | { readonly type: 'superseded' }
-  /** `excusedMs`: the agent may have been restarting for this long, so that clients could not renew. */
-  | { readonly type: 'restored'; readonly excusedMs?: number | undefined }
+  | Restored
   | TimerEvent;
+
+interface Restored {
+  readonly type: 'restored';
+  /** The agent may have been restarting for this long, so that clients could not renew. */
+  readonly excusedMs?: number | undefined;
+  /** Whether the others have kept the entry listed. If not, the stored results of probes say nothing. */
+  readonly isInGrace: boolean;
+  /** The first probes are due within this time. */
+  readonly probeMs: number;
+}
 
 /** Each event names its lease or check, so that a stale timer has no effect. */
 export type TimerEvent =
@@ -163,7 +173,7 @@ export function transition(
       return checked(record, probed(before, event.result, now), now);
     }
     case 'restored':
-      return restored(event.excusedMs ? excused(record, event.excusedMs, now) : record, now);
+      return restored(event.excusedMs ? excused(record, event.excusedMs, now) : record, event, now);
   }
 }
 
@@ -363,12 +373,12 @@ function excused(record: RegistrationRecord, ms: number, now: number): Registrat
 }
 
 /** If the clock was set back, a lease or TTL check still lasts no longer than its length. */
-function restored(record: RegistrationRecord, now: number): Transition {
+function restored(record: RegistrationRecord, event: Restored, now: number): Transition {
   const { ttl, expiresAt = now, digest, isLapsed } = record;
   if (ttl !== undefined && expiresAt <= now) {
     if (record.maintenance === undefined || isLapsed) return { record: undefined, store: 'later' };
     // The client could not renew.
-    return { ...restored({ ...record, expiresAt: now + 1_000 * ttl }, now), store: 'later' };
+    return { ...restored({ ...record, expiresAt: now + 1_000 * ttl }, event, now), store: 'later' };
   }
   const leaseMs = ttl && Math.min(expiresAt - now, isLapsed ? LAPSED_MS : 1_000 * ttl);
   const stored = record.checks?.map((state) => spared(record, state, now));
@@ -377,12 +387,17 @@ function restored(record: RegistrationRecord, now: number): Transition {
   if (stored.some((state) => state.check.ttl && remainingMs(state, now) <= 0))
     return { record: undefined, store: 'later' };
   const checks = stored.map((state) => {
+    if (state.check.ttl !== undefined) return (state.dueAt ?? now) <= now ? overdue(state, now) : state;
+    if (!event.isInGrace && !isCritical(state)) return unprobed(state, now);
     // Streaks are not stored at each probe, so they begin again.
-    if (state.check.ttl === undefined) return state.streak ? { ...state, streak: 0 } : state;
-    return (state.dueAt ?? now) <= now ? overdue(state, now) : state;
+    return state.streak ? { ...state, streak: 0 } : state;
   });
-  // The digest spreads the first probes over their interval.
-  const checkMs = checks.map((state) => timerMs(state, now, (digest % 1_000) / 1_000));
-  const isSame = checks.every(({ result }, index) => result === stored[index]?.result);
+  const checkMs = checks.map((state) => {
+    // If there are too many probes for one interval, the digest spreads them over it.
+    const ms = timerMs(state, now, (digest % 1_000) / 1_000);
+    return state.check.ttl === undefined ? Math.min(ms ?? 0, event.probeMs) : ms;
+  });
+  // A probed check is stored with its first result.
+  const isSame = checks.every(({ check, result }, index) => !check.ttl || result === stored[index]?.result);
   return { record: { ...record, checks }, leaseMs, checkMs, store: isSame ? undefined : 'later' };
 }

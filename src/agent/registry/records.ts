@@ -39,6 +39,9 @@ export interface RecordsParts {
   readonly onPublished: (id: ContactId, cause: RecordEvent['type']) => void;
 }
 
+/** Thousands of connections in one moment would fail each other. */
+const FIRST_PROBES_APART_MS = 1;
+
 export class Records {
   /** Covers all records. After a change, each needs `republish`. */
   agentMaintenance: Health | undefined;
@@ -55,6 +58,8 @@ export class Records {
   /** Makes the stamps of agents differ that write in the same millisecond. */
   readonly #stampOffset: number;
   #lastStamp: number;
+  /** When the first probe of the last restored record is due. */
+  #firstProbeAt = Number.NEGATIVE_INFINITY;
   #lastSave: Promise<void> | undefined;
   #isClosed = false;
 
@@ -188,9 +193,13 @@ export class Records {
     const { id } = record.contact;
     this.#lastStamp = Math.max(this.#lastStamp, record.stamp);
     const { rows, graceMs, runtime } = this.#parts;
+    const isInGrace = rows.isInGrace();
     // The countdown of the other members holds even if the clock has jumped.
-    const excusedMs = rows.isInGrace() ? Number.POSITIVE_INFINITY : graceMs;
-    const next = transition(record, { type: 'restored', excusedMs }, wallClock(runtime));
+    const excusedMs = isInGrace ? Number.POSITIVE_INFINITY : graceMs;
+    if (record.checks?.some(({ check }) => check.ttl === undefined))
+      this.#firstProbeAt = Math.max(this.#firstProbeAt + FIRST_PROBES_APART_MS, runtime.now());
+    const probeMs = Math.max(0, this.#firstProbeAt - runtime.now());
+    const next = transition(record, { type: 'restored', excusedMs, isInGrace, probeMs }, wallClock(runtime));
     // The store still has the registration if this fails, so it is served anyway.
     if (isChanged || next.store)
       await this.#save(id, next.record, tombstones).catch(() => this.#unsaved.add(id));

@@ -290,6 +290,7 @@ export class Registry implements RowListener {
 
   onTombstone(id: ContactId): void {
     this.#records.saveTombstones(id);
+    if (this.#rivals.hasTombstoneOfFormerKey(id)) this.#reconciler.reviewConsulServices();
   }
 
   /** Stops leases and checks, and refuses further writes. The next start restores the records. */

@@ -9,6 +9,7 @@ import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import type { Contact, ContactId, DisgoverError, Logger } from '../../index.js';
 import { defined } from '../defined.js';
 import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
+import { NOT_PROBED } from './check-state.js';
 import { consulId, hasConsulId } from './consul-id.js';
 import { digestOf, filledFields, type Given, nextVersion, versionAfter } from './contact-versions.js';
 import type { RegistrationRecord, Terms } from './record.js';
@@ -18,6 +19,12 @@ import { type SingleCheck, withCheckList } from './single-check.js';
 
 const DELETED = 'was deleted or moved at another agent, or under another key of this one';
 const LOST = 'has lost to the registration of another host';
+
+/** The longest time that the start waits for the first probes. */
+const FIRST_PROBES_MS = 1_500;
+
+const awaitsProbe = (record: RegistrationRecord | undefined) =>
+  record?.checks?.some(({ result }) => result?.reason === NOT_PROBED);
 
 export interface RestoreParts {
   readonly host: NodeExtensionHost;
@@ -64,6 +71,12 @@ export async function restore(parts: RestoreParts): Promise<void> {
     // The node answers other members between two pages.
     await sleep(host.runtime, 0);
   }
+  // Readers see the records only after the restore. So a quick restart does not take healthy instances out of the list.
+  let waiting = [...records.all()].filter(awaitsProbe).map(({ contact }) => contact.id);
+  await parts.rivals.until(() => {
+    waiting = waiting.filter((id) => awaitsProbe(records.get(id)));
+    return waiting.length === 0;
+  }, FIRST_PROBES_MS);
 }
 
 /** Restores the stored version at the present address. A new address alone is not stored. */
@@ -126,7 +139,8 @@ async function move(parts: RestoreParts, stored: StoredRecord, id: ContactId): P
   const terms = termsOf(parts, defined({ id, service, data }) as Given);
   // Both writes begin in one turn, so they share a transaction.
   records.saveLater(former);
-  await records.restore({ ...record, ...terms }, true);
+  // The stamp stays, so that a tombstone of the former id still ends the record.
+  await records.restore({ ...record, ...terms, stamp: record.stamp }, true);
 }
 
 function relocated(host: NodeExtensionHost, stored: Contact, hasNewFields: boolean): Contact {

@@ -17,7 +17,7 @@ import { addressOf, memberOf } from '../../cluster/member.js';
 import type { Member } from '../../cluster/members/member-list.js';
 import { hasEnded } from '../../cluster/members/state.js';
 import { type Contact, type ContactId, type ContactInput, DisgoverError } from '../../index.js';
-import { REPORTED_FAILURE } from './consul-id.js';
+import { consulId, REPORTED_FAILURE } from './consul-id.js';
 import type { Handle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
 import { isMarked, markOf } from './repetitions.js';
@@ -73,8 +73,21 @@ export class Rivals {
       ?.contact;
   }
 
-  isDeleted({ contact, stamp }: RegistrationRecord): boolean {
-    return this.#ownIds.some((origin) => this.#rows.rules.isDeleted(origin, contact, stamp));
+  isDeleted({ contact, stamp, isOfConsul }: RegistrationRecord): boolean {
+    const { rules } = this.#rows;
+    return this.#ownIds.some((origin) => {
+      // A Consul service had another id under each key.
+      const id =
+        isOfConsul && origin !== this.#self ? consulId(origin, Object(contact.contact.data).id) : contact.id;
+      return rules.isDeleted(origin, contact, stamp, id);
+    });
+  }
+
+  /** Whether a tombstone of the id is for an earlier key of this agent. */
+  hasTombstoneOfFormerKey(id: ContactId): boolean {
+    return this.#rows.rules.tombstones
+      .of(id)
+      .some(({ origin }) => origin !== this.#self && this.#ownIds.includes(origin));
   }
 
   /** Whether the record has ended only because this agent has put it again, in a run that has ended. */

@@ -6,16 +6,16 @@ import { type Configuration, configure, type Sources } from '../../agent/config/
 import { exampleOfConfiguration } from '../../agent/config/example.js';
 import { settingsInEffect, textOfSetting } from '../../agent/config/in-effect.js';
 import { keyNames } from '../../agent/config/keys.js';
-import { ConfigurationError, textOfProblem } from '../../agent/config/problem.js';
 import { changesForLater } from '../../agent/config/reload.js';
 import { type Agent, startAgent } from '../../agent/index.js';
 import { endpoint } from '../../base/address/host.js';
-import { asDisgoverError, DisgoverError } from '../../base/errors.js';
+import { DisgoverError } from '../../base/errors.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+import type { Reloaded } from '../../client/index.js';
 import type { Context } from '../context.js';
-import { configFlag, sourcesOf } from '../input/config-flags.js';
+import { configFlag, configFolderFlag, sourcesOf } from '../input/config-flags.js';
 import { keyFlag, tokenFlag } from '../input/flags.js';
 import { aborted, handleHangUp } from '../interruption.js';
 import { AgentLog } from '../output/agent-log.js';
@@ -26,8 +26,8 @@ const NOTES = `
 Each flag is also a key of the configuration file and a variable DISGOVER_….
 disgover agent --example lists all keys, with the limits of the HTTP interface.
 When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM end it. Its
-registrations are withdrawn then, or after --grace. SIGHUP reads the
-configuration again, with its services, secrets, tokens and certificates.
+registrations are withdrawn then, or after --grace. SIGHUP and disgover reload
+read the configuration again, with its services, secrets, tokens and certificates.
 `;
 
 /** By default, V8 lets the heap grow to four times its live size (bench: `agent --what growth`). */
@@ -46,6 +46,7 @@ export function define(command: Command, context: Context): void {
   command
     .description('Runs a node with an HTTP interface, beside an application in any language.')
     .addOption(configFlag())
+    .addOption(configFolderFlag())
     .option('--check', 'check the configuration and start nothing')
     .option('--print', 'with --check: print the settings in effect, without secrets')
     .option('--example', 'print an annotated configuration file')
@@ -85,9 +86,11 @@ async function run(
       const { needs = [] } = options;
       if (needs.length > 0)
         log.info(`waits until other members have the roles that it needs: ${needs.join(', ')}`);
-      return startAgent({ ...options, node }, { signal: interruption });
+      const onReload = (running: Agent) => reload(running, configuration, sources, log);
+      return startAgent({ ...options, node, onReload }, { signal: interruption });
     });
-    handleHangUp(reloader(starting, configuration, sources, log));
+    // The agent logs a reload that fails.
+    handleHangUp(() => void starting.then(({ reloads }) => reloads.run()).catch(() => {}));
     agent = await starting;
     // Set after the start, which it would slow down.
     setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
@@ -127,33 +130,19 @@ async function waitToStart(maxMs: number, log: AgentLog, interruption: AbortSign
   await sleep(runtime, ms, interruption);
 }
 
-/** Returns a function that reloads the configuration, one reload at a time. An invalid one is ignored. */
-function reloader(
-  starting: Promise<Agent>,
+/** `first`: the configuration of the start. @throws as `configure` and `agent.reload`. */
+async function reload(
+  agent: Agent,
   first: Configuration,
   sources: Sources,
   log: AgentLog,
-): () => void {
-  let last = Promise.resolve();
-  const again = async () => {
-    try {
-      const agent = await starting;
-      const after = await configure(sources, { isRunning: true });
-      await agent.reload(after.options);
-      await log.setLevel(after.settings['log.level']);
-      const others = changesForLater(first, after);
-      for (const note of after.notes) log.warn(note);
-      if (others.length > 0) log.warn(`these changes need a restart: ${others.join(', ')}`);
-      log.info('the configuration was reloaded');
-    } catch (error) {
-      const why =
-        error instanceof ConfigurationError
-          ? error.problems.map(textOfProblem).join('; ')
-          : asDisgoverError(error).message;
-      log.warn(`the configuration was not reloaded: ${why}`);
-    }
-  };
-  return () => {
-    last = last.then(again);
-  };
+): Promise<Reloaded> {
+  const after = await configure(sources, { isRunning: true });
+  await agent.reload(after.options);
+  await log.setLevel(after.settings['log.level']);
+  const needsRestart = changesForLater(first, after);
+  for (const note of after.notes) log.warn(note);
+  if (needsRestart.length > 0) log.warn(`these changes need a restart: ${needsRestart.join(', ')}`);
+  log.info('the configuration was reloaded');
+  return { needsRestart, notes: after.notes };
 }

@@ -3,9 +3,8 @@
 import type { Command } from 'commander';
 import { planBackup } from '../../agent/backup/plan-backup.js';
 import { writeBackup } from '../../agent/backup/write-backup.js';
-import { readConfigFile } from '../../agent/config/config-file.js';
 import type { Context } from '../context.js';
-import { configFlag, sourcesOf } from '../input/config-flags.js';
+import { configFlag, configFolderFlag, sourcesOf } from '../input/config-flags.js';
 import { keyFlag } from '../input/flags.js';
 import { aligned, printable } from '../output/output.js';
 
@@ -36,14 +35,11 @@ export function define(command: Command, { output, interruption }: Context): voi
     .description('Copies the registrations, the control log and the keys of an agent into a new folder.')
     .argument('<folder>', 'the backup; it must not exist yet')
     .addOption(configFlag())
+    .addOption(configFolderFlag())
     .optionsGroup('As given to the agent:');
   for (const name of keyNames) command.addOption(keyFlag(name));
   command.addHelpText('after', NOTES).action(async (folder: string, given: Record<string, unknown>) => {
-    const { file, ...sources } = sourcesOf(given, keyNames);
-    const { files, notes } = await planBackup({
-      ...sources,
-      file: file && (await readConfigFile(file.path)),
-    });
+    const { files, notes } = await planBackup(sourcesOf(given, keyNames));
     await writeBackup(files, folder, interruption);
     for (const note of notes) output.notice(note);
     const rows = files.map(({ name, original }) => [`  ${name}`, `from ${original}`]);

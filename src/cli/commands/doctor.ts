@@ -163,8 +163,14 @@ function linesOf({ state, hint, control, sources, seeds, warnings, health }: Exa
     ...(health?.message === undefined ? [] : [`agent ${health.status}: ${health.message}`]),
     ...sources.flatMap(sourceLines),
     ...seeds.flatMap(seedLines),
-    ...warnings.map(({ message }) => `warning ${message}`),
+    ...(health?.disk === undefined ? [] : [diskLine(health.disk)]),
+    ...[...warnings, ...(health?.warnings ?? [])].map(({ message }) => `warning ${message}`),
   ];
+}
+
+function diskLine({ used, free, size }: NonNullable<Health['disk']>): string {
+  const mib = (bytes: number) => `${Math.ceil(bytes / 2 ** 20).toLocaleString('en')} MiB`;
+  return `disk: ${mib(free)} of ${mib(size)} are free${used === undefined ? '' : `; the data folder takes ${mib(used)}`}`;
 }
 
 function twinLines({ id, isFirst, transport, otherTransport }: Twin): string[] {

@@ -3,6 +3,7 @@
 import { type Command, Option } from 'commander';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+import { isTransient } from '../../client/agent-error.js';
 import type { AgentClient, Decision } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
@@ -30,8 +31,22 @@ export function define(command: Command, context: Context): void {
       askOnlyAgent(flags, context, (agent, call) => decisionsAfter(agent, after, call));
     if (!follow) return output.result(await read(0), (decisions) => decisions.map(decisionLine));
     let last = 0;
+    let state: 'starting' | 'following' | 'waiting' = 'starting';
+    // An agent that has answered once may be restarting.
+    const readOrWait = async () => {
+      try {
+        const decisions = await read(last);
+        state = 'following';
+        return decisions;
+      } catch (error) {
+        if (state === 'starting' || !isTransient(error)) throw error;
+        if (state === 'following') output.notice('the agent does not answer: trying again');
+        state = 'waiting';
+        return [];
+      }
+    };
     while (!interruption.aborted) {
-      for (const decision of await read(last)) {
+      for (const decision of await readOrWait()) {
         output.line(output.isJson ? jsonText(decision) : decisionLine(decision));
         last = decision.number;
       }

@@ -17,6 +17,12 @@ interface Flags extends AskFlags, HealthFilter {
   readonly where?: readonly Pair[];
 }
 
+const NOTHING = {
+  any: 'nothing is registered',
+  failing: 'nothing fails',
+  healthy: 'nothing healthy is registered; --health any also lists what fails or is in maintenance',
+};
+
 export function define(command: Command, context: Context): void {
   command
     .description(
@@ -48,8 +54,8 @@ function contactsWith(where: readonly Pair[], health: HealthFilter['health']): L
     ],
     none:
       where.length === 0
-        ? `nothing ${health === 'failing' ? 'fails' : 'is registered'}`
-        : `nothing ${health === 'failing' ? 'that fails ' : ''}has ${where.map((pair) => quote(pair.join('='))).join(' and ')}`,
+        ? NOTHING[health ?? 'healthy']
+        : `nothing ${health === 'failing' ? 'that fails ' : health ? '' : 'healthy '}has ${where.map((pair) => quote(pair.join('='))).join(' and ')}`,
     isWanted: where.length > 0,
   };
 }

@@ -1,21 +1,29 @@
-// `disgover maintenance`: takes an entity, or all entities of an agent, out of the lists for a while.
+// `disgover maintenance`: takes an entity, a service, or all entities of an agent, out of the lists for a while.
 
 import { Argument, type Command } from 'commander';
-import { DisgoverError } from '../../base/errors.js';
-import type { ContactId } from '../../client/index.js';
+import { DisgoverError, quote, Refusal } from '../../base/errors.js';
+import { checkContactId } from '../../base/id/contact-id.js';
+import { nameMeantBy } from '../../base/id/name.js';
+import type { AgentClient, ContactId, Entry } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
-import { flag, nameFlag, targetOf } from '../input/flags.js';
-import { idText } from '../output/contact-text.js';
+import { flag, nameFlag } from '../input/flags.js';
+import { listed } from '../output/cluster-table.js';
+import { idText, transportText } from '../output/contact-text.js';
+import { NegativeAnswer } from '../output/failure.js';
 import { missAtAgent, notFound } from '../output/miss.js';
 import { askOnlyAgent } from '../requests/question.js';
+import type { Call } from '../requests/temporary-node.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
+  readonly service?: string;
   readonly reason?: string;
 }
 
 const NOTES = `
+  disgover maintenance on web-1                       an instance, by its id
+  disgover maintenance on --service web               all its instances here
   disgover maintenance on --name db --reason backup   one entity
   disgover maintenance on --reason 'new kernel'       all entities of the agent
   disgover maintenance off
@@ -26,27 +34,74 @@ Ask the agent that hosts the entity. Maintenance lasts through restarts.
 export function define(command: Command, context: Context): void {
   command
     .description(
-      'Begins or ends the maintenance of an entity. Without an id or a name, that of the whole agent.',
+      'Begins or ends the maintenance of an entity or a service. Without one, that of the whole agent.',
     )
     .addArgument(new Argument('<state>').choices(['on', 'off']))
-    .argument('[id]', 'canonical base64; for a name see --name')
+    .argument('[id]', 'the id or name of a service, or the base64 id of an entity')
     .addOption(nameFlag())
+    .addOption(flag('--service <name>', 'all instances of this service at the agent', String))
     .addOption(flag('--reason <text>', 'shown with the health of each entry', String));
   addAgentFlags(command)
     .addHelpText('after', NOTES)
-    .action(async (state: string, id: string | undefined, { name, reason, ...flags }: Flags) => {
+    .action(async (state: string, id: string | undefined, { name, service, reason, ...flags }: Flags) => {
       const isOn = state === 'on';
       if (!isOn && reason !== undefined) throw new DisgoverError('BAD_OPTION', 'only "on" takes --reason');
-      const target = id === undefined && name === undefined ? undefined : targetOf(id, name);
+      const given = [id, name, service].filter((one) => one !== undefined);
+      if (given.includes('')) throw new DisgoverError('BAD_OPTION', 'the id or name is empty');
+      if (given.length > 1)
+        throw new DisgoverError('BAD_OPTION', 'give only one of an id, --name and --service');
+      const print = (fields: object, names: readonly string[]) =>
+        context.output.result({ ...fields, maintenance: isOn }, () =>
+          names.map((what) => `maintenance of ${what} is ${state}`),
+        );
       await askOnlyAgent(flags, context, async (agent, call) => {
-        if (target === undefined)
-          return isOn ? agent.startAgentMaintenance({ ...call, reason }) : agent.endAgentMaintenance(call);
-        const isFound = isOn
-          ? agent.startMaintenance(target, { ...call, reason })
-          : agent.endMaintenance(target, call);
-        if (!(await isFound)) throw notFound(target, await missAtAgent(agent, target, call));
+        if (given.length === 0) {
+          await (isOn ? agent.startAgentMaintenance({ ...call, reason }) : agent.endAgentMaintenance(call));
+          return print({}, ['the agent']);
+        }
+        const set = (target: ContactId) =>
+          isOn ? agent.startMaintenance(target, { ...call, reason }) : agent.endMaintenance(target, call);
+        const entity = name ?? checkContactId(id);
+        if (!(entity instanceof Refusal) && (await set(entity)))
+          return print({ id: entity }, [idText(entity)]);
+        const text = service ?? id ?? nameMeantBy(name as ContactId) ?? '';
+        const instances = await ownInstances(
+          agent,
+          service === undefined ? ['data.id', 'service'] : ['service'],
+          text,
+          call,
+        );
+        if (instances.length === 0) {
+          if (!(entity instanceof Refusal)) throw notFound(entity, await missAtAgent(agent, entity, call));
+          throw new NegativeAnswer(
+            'NOT_FOUND',
+            `this agent has no instance of ${quote(text)}; for an entity, use --name`,
+          );
+        }
+        for (const instance of instances) await set(instance.id);
+        print(
+          { ids: instances.map((one) => one.id) },
+          instances.map((one) => `${one.service} ${Object(one.data).id ?? idText(one.id)}`),
+        );
       });
-      const what = target === undefined ? 'the agent' : idText(target);
-      context.output.result({ id: target, maintenance: isOn }, () => [`maintenance of ${what} is ${state}`]);
     });
+}
+
+/** The instances at this agent that have the text in the first of these fields in which any has it. */
+async function ownInstances(
+  agent: AgentClient,
+  fields: readonly string[],
+  text: string,
+  call: Call,
+): Promise<readonly Entry[]> {
+  const [{ id }, { members }] = await Promise.all([agent.health(call), agent.members(call)]);
+  const address = transportText(members.find((member) => member.id === id)?.transport);
+  for (const field of fields) {
+    const all = await listed(agent.list({ ...call, health: 'any', where: { [field]: text } }));
+    const own = all.filter(
+      ({ service, transport }) => service !== undefined && transportText(transport) === address,
+    );
+    if (own.length > 0) return own;
+  }
+  return [];
 }

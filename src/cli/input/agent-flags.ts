@@ -50,7 +50,8 @@ async function tlsOfEnvironment(): Promise<object> {
     const path = process.env[`DISGOVER_AGENT_${name.toUpperCase()}`];
     if (path) tls[name] = Buffer.from(await readFileBytes(path, 'KEY_FILE_UNREADABLE'));
   }
-  return tls;
+  // An intermediate authority needs no root.
+  return { ...tls, allowPartialTrustChain: true };
 }
 
 /** Reads the first word of the file, so that the token file of an agent works as well. */

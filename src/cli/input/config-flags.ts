@@ -8,14 +8,19 @@ import { flag, valuesOfKeys } from './flags.js';
 export const configFlag = () =>
   flag('--config <file>', 'the configuration in TOML (also DISGOVER_CONFIG)', String);
 
-/** `given` has the parsed flags of a command: `--config`, and those of the keys in `names`. */
+export const configFolderFlag = () =>
+  flag('--config-dir <folder>', 'a folder of further *.toml files (also DISGOVER_CONFIG_DIR)', String);
+
+/** `given` has the parsed flags of a command: `--config`, `--config-dir`, and those of the keys in `names`. */
 export function sourcesOf(given: Readonly<Record<string, unknown>>, names: readonly KeyName[]): Sources {
   const flags = valuesOfKeys(given, names) as Flags;
-  return { file: fileOf(given.config as string | undefined), environment: process.env, flags };
+  const file = pathOf(given.config, '--config', 'DISGOVER_CONFIG');
+  const folder = pathOf(given.configDir, '--config-dir', 'DISGOVER_CONFIG_DIR');
+  return { file, folder, environment: process.env, flags };
 }
 
-function fileOf(config: string | undefined): Sources['file'] {
-  if (config !== undefined) return { path: config, name: '--config' };
-  const { DISGOVER_CONFIG: path = '' } = process.env;
-  return path === '' ? undefined : { path, name: 'DISGOVER_CONFIG' };
+function pathOf(given: unknown, flag: string, variable: string): Sources['file'] {
+  if (given !== undefined) return { path: String(given), name: flag };
+  const path = process.env[variable];
+  return path ? { path, name: variable } : undefined;
 }

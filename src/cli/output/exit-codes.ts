@@ -52,6 +52,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
   ],
   data: [
     'BAD_CONTACT',
+    'CLAIM_OF_SET',
     'BAD_ID',
     'BAD_JSON',
     'BAD_ENCODING',
@@ -95,6 +96,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'CONFIG_NOT_FOUND',
     'CONFIG_UNREADABLE',
     'CONFIG_EMPTY',
+    'RELOAD_FAILED',
     'CONFIG_SYNTAX',
     'UNKNOWN_OPTION',
     'BAD_ENV',
@@ -116,6 +118,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'SUPERSEDED',
     'REVISION_CONFLICT',
     'HOSTED_ELSEWHERE',
+    'ID_KEY_MISMATCH',
     'BAD_SECRET',
     'NOT_ADMITTED',
     'KEY_USED_TWICE',

@@ -4,8 +4,8 @@ import { constants } from 'node:os';
 import { CommanderError } from 'commander';
 import { ConfigurationError, textOfProblem } from '../../agent/config/problem.js';
 import { version } from '../../agent/version.js';
-import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
-import { AgentError } from '../../client/agent-error.js';
+import { DisgoverError, detailOf, type FaultCode, quote } from '../../base/errors.js';
+import { AgentError, TLS_CODES } from '../../client/agent-error.js';
 import { withoutPassword } from '../../control/backends/store-url.js';
 import { exitCodeOf, exitCodes } from './exit-codes.js';
 import { inFlags } from './flag-names.js';
@@ -101,6 +101,12 @@ export function failureOf(error: unknown): Failure {
   if (hasCause(error, /^E[MN]FILE$/)) {
     return failure(exitCodes.system, 'TOO_MANY_OPEN_FILES', `ulimit -n is ${maxOpenFiles()}`);
   }
+  // The client keeps this code for all failed connections, since it tries them again.
+  if (error instanceof DisgoverError && error.fault === 'AGENT_NOT_RUNNING' && hasCause(error, TLS_CODES)) {
+    const variables =
+      'DISGOVER_AGENT_CA names the authority, and DISGOVER_AGENT_CERT and _KEY the certificate of this client';
+    return failure(exitCodeOf('TLS_FAILED'), 'TLS_FAILED', `${detailOf(error)}; ${variables}`);
+  }
   if (error instanceof AgentError) return { exitCode: exitCodeOf(error.fault), report: reportOf(error) };
   if (error instanceof DisgoverError && error.fault !== 'INTERNAL') {
     // The data folder has passed the check of the configuration. SQLite does not say that inodes are lacking.
@@ -117,7 +123,7 @@ function configurationFailure(error: ConfigurationError): Failure {
   const { problems, code, message } = error;
   const isOfFlags = problems.every(
     ({ fault: { fault }, place: { name } }) =>
-      fault === 'CONFIG_IS_DIRECTORY' || (name.startsWith('--') && name !== '--config'),
+      fault === 'CONFIG_IS_DIRECTORY' || (name.startsWith('--') && !name.startsWith('--config')),
   );
   const ofMistake = isOfFlags ? exitCodeOf(error.fault) : exitCodes.configuration;
   return {

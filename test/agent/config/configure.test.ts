@@ -217,11 +217,6 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
     'service = [{ name = "a" },\n{ name = "a" }]',
     /^2 BAD_OPTION: another service has the id/,
   ],
-  [
-    'a check of another machine',
-    '[[service]]\nname = "a"\ncheck = { tcp = "203.0.113.7:80" }',
-    /^3 BAD_CHECK: .*checks.networks/,
-  ],
   ['a certificate that has expired', tls('expired', 'expired'), /^1 TLS_EXPIRED: tls.cert_file: /],
   [
     'a certificate that is not there',

@@ -15,7 +15,7 @@ describe('the example configuration', () => {
   it('is valid with all keys uncommented, and has every key', () => {
     const text = exampleOfConfiguration().replace(/^#(?=[a-z_]+ = )/gm, '');
     const file = { path: 'disgover.example.toml', folder: '/', text };
-    const { settings, problems } = readSettings({ file, environment: {}, flags: {} });
+    const { settings, problems } = readSettings({ files: [file], environment: {}, flags: {} });
     expect(problems).to.deep.equal([]);
     expect(Object.keys(settings)).to.deep.equal(keyNames);
   });

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import type { Agent, HttpOptions } from '../../../src/agent/index.js';
@@ -10,6 +11,8 @@ import { withAgents } from '../../support/agents.js';
 import { mutualTls, pair, pem } from '../../support/certificates.js';
 import { built, Command } from '../../support/command.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+import { until } from '../../support/until.js';
+import { start } from './running-agent.js';
 
 const address = { host: '127.0.0.1', port: 0 };
 const served = (http: Partial<HttpOptions>, use: (agent: Agent) => Promise<unknown>) =>
@@ -46,6 +49,50 @@ describe('an agent with HTTPS', () => {
       await agent.reload({ node: { transport: [] }, http: { ...address, tls: mutualTls } });
       expect((await clientOf(agent).health()).status).to.equal('ok');
     }));
+
+  it('trusts an intermediate authority without its root, and logs a client that it refuses', async () => {
+    const lines: string[] = [];
+    const logger = {
+      debug() {},
+      info() {},
+      error() {},
+      warn: (_: object, line: string) => void lines.push(line),
+    };
+    const agent = await start({
+      node: { logger, expect: 1 },
+      http: { tls: { ...mutualTls, ca: pem('issuing-ca.crt') } },
+    });
+    try {
+      for (const chain of ['', pem('issuing-ca.crt')])
+        await clientOf(agent, { ca, key: pem('issued.key'), cert: pem('issued.crt') + chain }).health();
+      await expectCode(clientOf(agent, { ca, ...pair('client') }).health(), 'ERR_AGENT_NOT_RUNNING');
+      await until(() => lines.some((line) => line.includes('http.client_ca_file')));
+      expect(await agent.metrics.text()).to.include(
+        'disgover_certificate_expiry_timestamp_seconds{key="http.cert_file"}',
+      );
+    } finally {
+      await agent.close();
+    }
+  });
+
+  it('is not called absent by a command that does not trust it', () =>
+    served({ tls: pair('server') }, async (agent) => {
+      await built();
+      const { code, stderr } = await new Command(['members'], { DISGOVER_AGENT: agent.http }).ended;
+      expect([code, stderr.split(':')[0]]).to.deep.equal([76, 'TLS_FAILED']);
+    }));
+
+  it('answers a client that has closed its sending side, as it does without HTTPS', async () => {
+    const request =
+      'PUT /v1/names/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 31\r\n\r\n{"check":{"tcp":"127.0.0.1:1"}}';
+    for (const http of [{}, { tls: pair('server') }])
+      await served(http, async (agent) => {
+        const socket = http.tls
+          ? connectTls(Number(new URL(agent.http).port), address.host, { ca })
+          : socketTo(agent);
+        expect(await text(socket.end(request))).to.match(/^HTTP\/1.1 201/);
+      });
+  });
 
   it('shows no part of a key that a command gets in place of its path', async () => {
     await built();

@@ -27,6 +27,7 @@ const samples: readonly [request: string, body?: object][] = [
   ['PUT /v1/maintenance?reason=kernel'],
   ['GET /v1/members?state=alive'],
   ['DELETE /v1/maintenance'],
+  ['POST /v1/reload'],
   ['PUT /v1/names/plotter/maintenance'],
   ['GET /v1/contacts?health=any'],
   ['GET /v1/services?health=any'],
@@ -79,7 +80,11 @@ describe('/v1/openapi.json', () => {
   let host: Agent;
   before(async () => {
     host = await start();
-    agent = await start({ node: { seeds: [host.node.contact] }, control: 'sqlite::memory:' });
+    agent = await start({
+      node: { seeds: [host.node.contact] },
+      control: 'sqlite::memory:',
+      onReload: async () => ({ needsRestart: ['name'], notes: [] }),
+    });
     await until(() => agent.cluster.orders().length > 0);
     const gone = await start({ name: 'gone', node: { seeds: [agent.node.contact] } });
     await until(() => agent.cluster.members().length === 3);

@@ -58,6 +58,8 @@ const after = (seconds: number, record: RegistrationRecord | undefined, event: R
 /** The effects that a transition asks for. */
 const effectsOf = ({ record: _, ...effects }: Transition) => JSON.parse(JSON.stringify(effects));
 
+const IN_GRACE = { type: 'restored', isInGrace: true, probeMs: Number.POSITIVE_INFINITY } as const;
+
 describe('the record of a registration', () => {
   describe('at a put', () => {
     it('is stored first, and has no timer without a lease or a check', () => {
@@ -128,7 +130,7 @@ describe('the record of a registration', () => {
       expect([healthOf(record), leaseMs]).to.deep.equal([backup, 7 * 86_400_000]);
       const expiresAt = record?.expiresAt as number;
       expect(transition(record, { type: 'lease end', expiresAt }, expiresAt).record).to.equal(undefined);
-      expect(transition(record, { type: 'restored' }, expiresAt).record).to.equal(undefined);
+      expect(transition(record, IN_GRACE, expiresAt).record).to.equal(undefined);
     });
   });
 
@@ -303,13 +305,13 @@ describe('the record of a registration', () => {
     });
 
     it('keeps counting through a restart, and then probes before it ends', () => {
-      expect(after(9, reported, { type: 'restored' }).checkMs).to.deep.equal([16_000]);
-      expect(after(99, reported, { type: 'restored' })).to.deep.equal(ended);
-      expect(after(99, failing, { type: 'restored' }).checkMs).to.deep.equal([0]);
+      expect(after(9, reported, IN_GRACE).checkMs).to.deep.equal([16_000]);
+      expect(after(99, reported, IN_GRACE)).to.deep.equal(ended);
+      expect(after(99, failing, IN_GRACE).checkMs).to.deep.equal([0]);
     });
 
     it('begins anew after a restart with a grace time only if it ran out meanwhile', () => {
-      const restored = { type: 'restored', excusedMs: 30_000 } as const;
+      const restored = { ...IN_GRACE, excusedMs: 30_000 } as const;
       expect([9, 40].map((seconds) => after(seconds, reported, restored).checkMs)).to.deep.equal([
         [16_000],
         [25_000],
@@ -318,7 +320,7 @@ describe('the record of a registration', () => {
 
     it('does not count the time in which a stopped agent could take no renewal', () => {
       const passing = recordOf(put({ check: { ttl: 5, endAfterCritical: 25 } }));
-      expect(after(99, passing, { type: 'restored' }).checkMs).to.deep.equal([25_000]);
+      expect(after(99, passing, IN_GRACE).checkMs).to.deep.equal([25_000]);
     });
   });
 
@@ -381,7 +383,7 @@ describe('the record of a registration', () => {
         { type: 'maintenance', maintenance: backup },
         { type: 'revised', contact },
         { type: 'superseded' },
-        { type: 'restored' },
+        IN_GRACE,
         ...Object.values(late).map(([, event]) => event),
       ];
       for (const event of events)
@@ -391,7 +393,7 @@ describe('the record of a registration', () => {
 
   describe('at a restart', () => {
     const restored = (seconds: number, ...events: RecordEvent[]) =>
-      after(seconds, recordOf(...events), { type: 'restored' });
+      after(seconds, recordOf(...events), IN_GRACE);
 
     it('keeps the remaining time of its lease and of its TTL check, and stores nothing', () => {
       const next = restored(4, put({ ttl: 30, check: { ttl: 5 } }));

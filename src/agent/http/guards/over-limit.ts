@@ -18,7 +18,7 @@ export class OverLimit extends Refusal {
 }
 
 /** `client`: its address. */
-export type LogRefusal = (refusal: OverLimit, client?: string) => void;
+export type LogRefusal = (refusal: Pick<OverLimit, 'code' | 'detail' | 'setting'>, client?: string) => void;
 
 /** Logs the first refusal by each limit at once. Later lines count the refusals since the previous line. */
 export function refusalLogger(log: Pick<Logger, 'warn'>, runtime: Pick<Runtime, 'now'>): LogRefusal {

@@ -85,7 +85,7 @@ async function put(
     ...terms,
     ...optionsOf(call),
     from: call.client,
-    isAbandoned: () => call.outgoing.destroyed,
+    isAbandoned: () => call.outgoing.destroyed || call.incoming.socket.readableEnded,
     whyNotReady,
   });
   const headers = {

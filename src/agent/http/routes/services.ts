@@ -65,7 +65,7 @@ export const serviceRoutes: readonly Route[] = [
       const { after, wait } = query;
       const prefer = checkPrefer(query.prefer?.split(',').filter(Boolean) ?? usual);
       if (after !== undefined && wait !== undefined && services.number(name) === after) {
-        const release = permits.acquire(call.caller);
+        const release = call.beginWait(permits);
         const changed = (signal: AbortSignal) => services.changed(after, { name, signal });
         await call.waitFor(runtime, wait, changed).finally(release);
       }

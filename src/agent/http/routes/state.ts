@@ -1,8 +1,8 @@
-// Routes that report the state of this agent: health, routing table, bootstrap.
+// Routes that report the state of this agent: health, routing table, bootstrap. One reloads it.
 
-import { statfs } from 'node:fs/promises';
 import { whyMinority } from '../../readiness.js';
 import { version } from '../../version.js';
+import { warningsOf } from '../../warnings.js';
 import { json } from '../answer.js';
 import { ok, type Route, route } from '../route.js';
 import { controlFields, controlState, count, id, listOf, object, text, transport } from '../schemas.js';
@@ -18,6 +18,10 @@ const health = object({
     ...text,
     description: 'The agent serves, but reaches less than half of the members that it knows.',
   },
+  'warnings?': {
+    ...listOf(object({ kind: text, message: text })),
+    description: 'Trouble that does no harm yet. Absent if there is none.',
+  },
   id,
   name: text,
   state: joinState,
@@ -32,8 +36,8 @@ const health = object({
   version: text,
   uptime: { ...count, description: 'Seconds.' },
   'disk?': {
-    ...object({ free: count, size: count }),
-    description: 'Bytes of the file system that holds the data folder.',
+    ...object({ used: count, free: count, size: count }),
+    description: 'Bytes: `used` by the data folder; `free` and `size` of its file system.',
   },
 });
 
@@ -68,14 +72,16 @@ export const stateRoutes: readonly Route[] = [
         schema: health,
       },
     },
-    run: async (_call, { node, cluster, name, state, runtime, startedAt, dataDir, store, whyNotReady }) => {
-      const disk = dataDir === undefined ? undefined : await statfs(dataDir).catch(() => undefined);
+    run: (_call, parts) => {
+      const { node, cluster, name, state, runtime, startedAt, store, whyNotReady } = parts;
+      const warnings = warningsOf(parts);
       const error = whyNotReady() ?? store.error;
       const trouble = error?.code === 'ERR_NOT_READY' ? 'waiting' : error && 'read-only';
       const body = {
         status: state === 'ready' ? (trouble ?? 'ok') : state,
         ...(error && { code: error.code, message: error.message }),
         warning: whyMinority(cluster),
+        ...(warnings.length > 0 && { warnings }),
         id: node.id,
         name,
         state: node.state,
@@ -86,9 +92,20 @@ export const stateRoutes: readonly Route[] = [
         twin: cluster.twin,
         version,
         uptime: Math.round((runtime.now() - startedAt) / 1_000),
-        disk: disk && { free: disk.bavail * disk.bsize, size: disk.blocks * disk.bsize },
+        disk: parts.diskSpace(),
       };
       return json(body, { 'Cache-Control': 'no-store' }, body.status === 'ok' ? 200 : 503);
+    },
+  }),
+  route('POST', '/v1/reload', {
+    summary: 'Reads the configuration again, as SIGHUP does. Needs the scope `admin`.',
+    answers: ok(
+      'The configuration is in effect, except for the keys that need a restart.',
+      object({ needsRestart: listOf(text), notes: listOf(text) }),
+    ),
+    run: async (call, { reloads }) => {
+      call.checkScope('admin');
+      return json(await reloads.run());
     },
   }),
   route('GET', '/v1/live', {

@@ -34,7 +34,7 @@ export const watchRoutes: readonly Route[] = [
       const { query, outgoing } = call;
       const filter = new ChangeFilter(query);
       const after = lastEventId(call.header('last-event-id')) ?? query.after;
-      const release = permits.acquire(call.caller);
+      const release = call.beginWait(permits);
       if (query.wait === undefined && call.incoming.method === 'GET') {
         await stream(outgoing, broadcast, filter, after, release);
         // The stream has written its headers, so this answer is dropped.

@@ -59,15 +59,16 @@ export function indexHeaders(index: number): Readonly<Record<string, string>> {
 
 /** Resolves when the topic changes, the time of `wait` is over, the client disconnects or the agent ends. */
 export async function nextChange(
-  { outgoing, caller }: Call,
+  call: Call,
   query: URLSearchParams,
   { cluster, runtime, permits }: HttpParts,
   [topics, topic]: readonly [Topics, string],
 ): Promise<void> {
+  const { outgoing } = call;
   const wait = query.get('wait') || '0';
   const ms = parseGoDuration(wait) ?? refuseQuery(`wait must be a duration such as 30s, got ${quote(wait)}`);
   if (cluster.changes.isEnded || outgoing.closed) return;
-  const release = permits.acquire(caller);
+  const release = call.beginWait(permits);
   await firstEvent(
     (wake) => topics.onChange(topic, wake),
     (wake) => {

@@ -54,6 +54,10 @@ export function addWrites(add: AddRoute, parts: AgentParts): void {
     call.checkScope('write');
     return registry.setAgentMaintenance(reasonIn(query));
   });
+  put('reload', (call) => {
+    call.checkScope('admin');
+    return parts.reloads.run();
+  });
 
   put('check/register', async (call) => {
     const fields: Fields = new Fields(call.body());

@@ -1,0 +1,50 @@
+// Runs the reloads that an operator asks for, one at a time, and remembers whether the last one was refused.
+
+import { asDisgoverError, DisgoverError } from '../base/errors.js';
+import type { Reloaded } from '../client/operations.js';
+import { ConfigurationError, textOfProblem } from './config/problem.js';
+
+export interface ReloadsParts {
+  /** Reads the configuration again, and applies it. */
+  readonly reload: (() => Promise<Reloaded>) | undefined;
+  /** Why services differ from the configuration, if they do. */
+  readonly servicesProblem: () => string | undefined;
+  readonly onRefused: (message: string) => void;
+}
+
+export class Reloads {
+  /** Why the last reload was refused. Absent if it was not. */
+  problem: string | undefined;
+  readonly #parts: ReloadsParts;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(parts: ReloadsParts) {
+    this.#parts = parts;
+  }
+
+  /** @throws DisgoverError `ERR_RELOAD_FAILED`. */
+  run(): Promise<Reloaded> {
+    const result = this.#last.then(() => this.#reload());
+    this.#last = result.catch(() => {});
+    return result;
+  }
+
+  async #reload(): Promise<Reloaded> {
+    const { reload, servicesProblem, onRefused } = this.#parts;
+    if (reload === undefined)
+      throw new DisgoverError('RELOAD_FAILED', 'this agent is part of a program that has no onReload');
+    const result = await reload().catch((cause) => {
+      const causes =
+        cause instanceof ConfigurationError
+          ? cause.problems.map(textOfProblem)
+          : [asDisgoverError(cause).message];
+      this.problem = `the configuration was not reloaded: ${causes.join('; ')}`;
+      onRefused(this.problem);
+      throw new DisgoverError('RELOAD_FAILED', this.problem, { cause });
+    });
+    this.problem = undefined;
+    const left = servicesProblem();
+    if (left !== undefined) throw new DisgoverError('RELOAD_FAILED', `the rest is in effect, but ${left}`);
+    return result;
+  }
+}

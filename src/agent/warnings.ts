@@ -1,0 +1,85 @@
+// Trouble that does no harm yet. The health route, the metrics and the log all read it here.
+
+import type { Contact } from '../base/contracts/contact.js';
+import { quote } from '../base/errors.js';
+import { wallClock } from '../base/runtime/wall-clock.js';
+import type { AgentWarning } from '../client/operations.js';
+import type { Cluster } from '../cluster/index.js';
+import { addressOf } from '../cluster/member.js';
+import type { CertificateEnd } from './certificate-ends.js';
+import type { AgentParts } from './parts.js';
+import type { DiskSpace } from './store/disk-space.js';
+
+const MIB = 2 ** 20;
+/** Tools renew a certificate when a third of its life is left. So at a fifth, a renewal is overdue. */
+const CERTIFICATE = { share: 1 / 5, maxMs: 30 * 86_400_000 };
+const DISK = { share: 1 / 10, maxBytes: 1_024 * MIB };
+/** The most names that are reported, and the most members for each. */
+const MAX_LISTED = 5;
+const LOG_MS = 60_000;
+
+const sources: Readonly<Record<string, (parts: AgentParts) => readonly (string | undefined)[]>> = {
+  reload: ({ reloads }) => [reloads.problem],
+  services: ({ servicesProblem }) => [servicesProblem()],
+  certificate: ({ certificates, runtime }) =>
+    certificates().map((end) => ofCertificate(end, wallClock(runtime))),
+  disk: ({ diskSpace }) => [ofDisk(diskSpace())],
+  name: ({ cluster }) => ofNames(cluster),
+};
+
+export const WARNING_KINDS = Object.keys(sources);
+
+export function warningsOf(parts: AgentParts): readonly AgentWarning[] {
+  return Object.entries(sources).flatMap(([kind, read]) =>
+    read(parts).flatMap((message) => (message === undefined ? [] : { kind, message })),
+  );
+}
+
+/** Logs each new warning that no call has caused. Returns a function that stops it. */
+export function logWarnings(parts: AgentParts): () => void {
+  let logged: readonly string[] = [];
+  const check = () => {
+    const warnings = warningsOf(parts).filter(({ kind }) => kind !== 'reload' && kind !== 'services');
+    for (const { kind, message } of warnings)
+      if (!logged.includes(message)) parts.log.warn({ kind }, message);
+    logged = warnings.map(({ message }) => message);
+    timer = parts.runtime.setTimer(LOG_MS, check);
+  };
+  let timer = parts.runtime.setTimer(LOG_MS, check);
+  return () => timer.cancel();
+}
+
+function ofCertificate({ key, from, to, validTo }: CertificateEnd, now: number): string | undefined {
+  if (to - now > Math.min(CERTIFICATE.share * (to - from), CERTIFICATE.maxMs)) return undefined;
+  return `the certificate in ${key} ${to < now ? 'has expired' : 'expires'} at ${validTo}: renew it, and reload`;
+}
+
+function ofDisk(disk: DiskSpace | undefined): string | undefined {
+  if (disk === undefined) return undefined;
+  const least = Math.min(DISK.share * disk.size, DISK.maxBytes);
+  return disk.free < least
+    ? `the disk of the data folder has less than ${Math.ceil(least / MIB)} MiB free`
+    : undefined;
+}
+
+function ofNames(cluster: Cluster): string[] {
+  const addresses = new Map<string, string[]>();
+  for (const member of cluster.members()) {
+    const { name } = member.tags;
+    if (member.state !== 'alive' || name === undefined) continue;
+    addresses.set(
+      name,
+      [
+        ...(addresses.get(name) ?? []),
+        addressOf({ id: member.id, transport: member.transport } as Contact),
+      ].slice(0, MAX_LISTED),
+    );
+  }
+  return [...addresses]
+    .filter(([, { length }]) => length > 1)
+    .slice(0, MAX_LISTED)
+    .map(
+      ([name, at]) =>
+        `the members at ${at.join(', ')} share the name ${quote(name)}, so Consul's clients take them for one: give each its own`,
+    );
+}

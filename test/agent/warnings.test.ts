@@ -1,0 +1,71 @@
+import { expect } from 'chai';
+import { certificateEnds } from '../../src/agent/certificate-ends.js';
+import { warningsOf } from '../../src/agent/warnings.js';
+import { pem } from '../support/certificates.js';
+import { put, story } from '../support/simulated-agents.js';
+
+const [DAY_MS, GIB] = [86_400_000, 2 ** 30];
+
+describe('an agent warns', () => {
+  it(
+    'of two members with one name, in its health, its metrics and its log',
+    story(async ({ world, a, sleep }) => {
+      const twin = await world.add('agent', { name: 'm1' });
+      await sleep(180_000);
+      const { status, json } = await a.ask('GET', '/v1/health');
+      expect([status, json.warnings[0].kind]).to.deep.equal([200, 'name']);
+      expect(await a.agent.metrics.text()).to.include('disgover_warnings{kind="name"} 1');
+      expect(a.log.filter((line) => line.includes('share the name "m1"'))).to.have.length(1);
+      await twin.stop('close');
+      expect(warningsOf(a.agent)).to.deep.equal([]);
+    }),
+  );
+
+  it(
+    'of a certificate whose renewal is overdue, and of a disk that fills',
+    story(async ({ world, a }) => {
+      const warns = (parts: object) => warningsOf(Object.assign(Object.create(a.agent), parts)).length > 0;
+      const ofCertificate = (days: number, leftDays: number) => {
+        const to = world.runtime.wallClock() + leftDays * DAY_MS;
+        return warns({ certificates: () => [{ from: to - days * DAY_MS, to }] });
+      };
+      const ofDisk = (size: number, free: number) =>
+        warns({ diskSpace: () => ({ size: size * GIB, free: free * GIB }) });
+      expect([
+        ofCertificate(90, 19),
+        ofCertificate(1, 0.3),
+        ofCertificate(365, 31),
+        ofDisk(100, 2),
+        ofDisk(1, 0.2),
+      ]).not.to.include(true);
+      expect([
+        ofCertificate(90, 17),
+        ofCertificate(1, -1),
+        ofCertificate(365, 29),
+        ofDisk(100, 0.9),
+        ofDisk(1, 0.09),
+      ]).not.to.include(false);
+    }),
+  );
+
+  it('of an expired certificate in a chain, but not of one among other authorities', () => {
+    const both = pem('ca.crt') + pem('expired.crt');
+    const expired = certificateEnds({}, { cert: both, ca: both }).filter(({ to }) => to < Date.now());
+    expect(expired.map(({ key }) => key)).to.deep.equal(['tls.cert_file']);
+  });
+
+  it(
+    'of no other arbiter when a maintenance ends beside a standby',
+    story(async ({ world, a, b, sleep }) => {
+      for (let i = 0; i < 6; i++) await world.add();
+      await put(b, 'db', { data: 'standby', standby: true });
+      await sleep(1_000);
+      await put(a, 'db', { data: 'primary' });
+      for (let i = 0; i < 10; i++) {
+        await a.ask(i % 2 === 0 ? 'PUT' : 'DELETE', '/v1/names/db/maintenance');
+        await sleep(3_000);
+      }
+      expect([a, b].flatMap(({ node }) => node.snapshot().warnings)).to.deep.equal([]);
+    }),
+  );
+});

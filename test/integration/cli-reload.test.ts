@@ -1,0 +1,143 @@
+// An operator changes the configuration of an agent that runs as a process.
+
+import { execFile } from 'node:child_process';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect } from 'chai';
+import { AgentClient } from '../../src/client/index.js';
+import { built, Command, endAll, run } from '../support/command.js';
+import { quietEnvironment } from '../support/consul-programs.js';
+import { withDataFolder } from '../support/data-folder.js';
+import { expectCode } from '../support/expect-code.js';
+import { freePort } from '../support/free-port.js';
+import { condaPath, suiteNeeds } from '../support/needs.js';
+
+const WEB = '[[service]]\nname = "web"\nport = 80\n';
+
+async function setUp(path: string) {
+  const folder = `${path}.d`;
+  await mkdir(folder);
+  const host = `127.0.0.1:${await freePort()}`;
+  const flags = ['--config-dir', folder, '--data', path, '--http', host];
+  return {
+    ...{ path, host, flags, client: new AgentClient({ url: host }) },
+    write: (name: string, text: string) => writeFile(join(folder, name), text, { mode: 0o600 }),
+    ask: (...words: readonly string[]) => run(...words, '--agent', host),
+    async start(environment = {}) {
+      const agent = new Command(['agent', ...flags, '--expect', '1', '--json'], environment);
+      await agent.line();
+      return agent;
+    },
+  };
+}
+
+const withFolder = (use: (parts: Awaited<ReturnType<typeof setUp>>) => Promise<void>) => () =>
+  withDataFolder(async (path) => use(await setUp(path)).finally(endAll));
+
+describe('an agent with a folder of configuration files', () => {
+  before(built);
+
+  it(
+    'reports a refused reload, and warns until one works',
+    withFolder(async ({ start, write, ask, client, host }) => {
+      await start();
+      await write('web.toml', `grase = "1s"\n${WEB}`);
+      const refused = await ask('reload');
+      expect([refused.code, await client.services()]).to.deep.equal([78, []]);
+      expect(refused.stderr).to.match(/^RELOAD_FAILED: .*web\.toml:1: UNKNOWN_OPTION/);
+      expect((await ask('doctor')).stdout).to.match(/^disk: .* free.*\nwarning .*not reloaded/m);
+      expect(await (await fetch(`http://${host}/metrics`)).text())
+        .to.include('disgover_warnings{kind="reload"} 1')
+        .and.to.match(/^disgover_disk_bytes\{kind="used"\} [1-9]/m);
+
+      await write('web.toml', `grace = "1s"\n${WEB}`);
+      expect(await ask('reload')).to.include({
+        code: 0,
+        stdout: 'the configuration was reloaded\nthese changes need a restart: grace\n',
+      });
+      expect([await client.services(), (await client.health()).warnings]).to.deep.equal([
+        [{ name: 'web', instances: 1 }],
+        undefined,
+      ]);
+    }),
+  );
+
+  it(
+    'reloads only for an admin',
+    withFolder(async ({ start, write, host }) => {
+      const tokenOf = (scope: string) => `${scope}-0123456789abcdef`;
+      await write('.tokens', ['write', 'admin'].map((scope) => `${tokenOf(scope)} ${scope}\n`).join(''));
+      await write('http.toml', 'http.token_file = ".tokens"');
+      await start();
+      const reloadAs = (scope: string) => new AgentClient({ url: host, token: tokenOf(scope) }).reload();
+      await expectCode(reloadAs('write'), 'ERR_FORBIDDEN');
+      expect((await reloadAs('admin')).needsRestart).to.deep.equal([]);
+      const asConsul = await fetch(`http://${host}/v1/agent/reload`, {
+        method: 'PUT',
+        headers: { 'X-Consul-Token': tokenOf('write') },
+      });
+      expect(asConsul.status).to.equal(403);
+    }),
+  );
+
+  it(
+    'has the files in its backup',
+    withFolder(async ({ start, write, flags, path }) => {
+      await write('web.toml', WEB);
+      await start();
+      expect(await run('backup', `${path}.backup`, ...flags)).to.include({ code: 0 });
+      expect(await readdir(`${path}.backup/disgover.d`)).to.deep.equal(['web.toml']);
+    }),
+  );
+
+  it(
+    'survives SIGHUP while it loads, and drops the carriage return of a variable',
+    withFolder(async ({ start, path, client }) => {
+      await writeFile(
+        `${path}.cjs`,
+        `const { prototype } = require('node:module'), { _compile } = prototype;
+      prototype._compile = function (text, file, ...rest) {
+        if (file.endsWith('/commander/index.js')) process.kill(process.pid, 'SIGHUP');
+        return _compile.call(this, text, file, ...rest);
+      };`,
+      );
+      await start({ NODE_OPTIONS: `--require ${path}.cjs`, DISGOVER_NAME: 'north\r' });
+      expect((await client.health()).name).to.equal('north');
+    }),
+  );
+
+  it(
+    'is followed by `log --follow` through a restart',
+    withFolder(async ({ start, write, host }) => {
+      await write('control.toml', 'control = "sqlite"');
+      const first = await start();
+      const following = new Command(['log', '--follow', '--agent', host]);
+      await following.line(/^\s*3\b/);
+      first.signal('SIGTERM');
+      await Promise.all([first.ended, following.errorLine(/trying again/)]);
+      await start();
+      expect(Number.parseInt(await following.line(/lead/), 10)).to.be.above(3);
+    }),
+  );
+
+  describe('and the consul command', () => {
+    suiteNeeds('conda:consul');
+
+    it(
+      'reloads, or fails with the mistake',
+      withFolder(async ({ start, write, client, host }) => {
+        const reload = () =>
+          promisify(execFile)(condaPath('consul'), ['reload'], {
+            env: { ...quietEnvironment, CONSUL_HTTP_ADDR: host },
+          });
+        await start();
+        await write('web.toml', WEB);
+        await reload();
+        expect(await client.instances('web')).to.have.length(1);
+        await write('web.toml', 'name =');
+        expect(await reload().catch(({ stderr }) => stderr)).to.include('web.toml:1');
+      }),
+    );
+  });
+});
