@@ -35,6 +35,8 @@ export function App({ live, place }: AppProps) {
   };
   const isTroubled = live.health !== undefined && live.health.status !== 'ok';
   const state = (isTroubled ? live.health?.status : live.health?.state) ?? '–';
+  const critical = found.failing.items.filter(({ health }) => health?.status === 'critical').length;
+  const drained = found.failing.items.length - critical;
   const control = live.control?.state ?? 'none';
   const isOpen = isListed(view) && item !== undefined && type !== 'refused';
   return (
@@ -58,8 +60,9 @@ export function App({ live, place }: AppProps) {
             <Tab
               view="failing"
               route={route}
-              figure={grouped(found.failing.items.length)}
-              warns={found.failing.items.some(({ health }) => health?.status === 'critical')}
+              figure={grouped(critical)}
+              warns={critical > 0}
+              more={drained > 0 ? `, ${grouped(drained)} in maintenance` : ''}
             />
             {control !== 'none' && (
               <Tab view="control" route={route} figure={control} warns={control !== 'normal'} />
@@ -77,7 +80,7 @@ export function App({ live, place }: AppProps) {
           {view === 'control' && <ControlView live={live} />}
           {view === 'trace' && <Trace live={live} target={item} />}
           {view === 'health' && <HealthView live={live} />}
-          {isOpen && <Details lists={lists} route={route} />}
+          {isOpen && <Details live={live} route={route} />}
         </>
       )}
     </div>
@@ -89,10 +92,12 @@ interface TabProps {
   readonly route: Route;
   readonly figure: string;
   readonly warns?: boolean;
+  /** Follows the name of the view. */
+  readonly more?: string;
 }
 
 /** A link to a view, with the number of its items. During a search, that is the number of matches. */
-function Tab({ view, route, figure, warns }: TabProps) {
+function Tab({ view, route, figure, warns, more }: TabProps) {
   return (
     <a
       class={warns ? 'warns' : ''}
@@ -100,6 +105,7 @@ function Tab({ view, route, figure, warns }: TabProps) {
       aria-current={route.view === view ? 'page' : undefined}
     >
       <span class="figure">{figure}</span> {view}
+      {more}
     </a>
   );
 }

@@ -2,20 +2,23 @@
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { type ContactItem, type Lists, type MemberItem, valueText } from './listing.js';
-import { InstanceList, Label, Marks, State } from './lists.js';
+import { Checks } from './checks.js';
+import { type ContactItem, type Lists, type MemberItem, troubleOf, valueText } from './listing.js';
+import { InstanceList, Label, Marks, State, Unbroken } from './lists.js';
+import type { Live } from './live.js';
 import { hrefOf, type Listed, type Route } from './route.js';
 import { clock, counted, visible } from './text.js';
 
 interface DetailsProps {
-  readonly lists: Lists;
+  readonly live: Live;
   readonly route: Route;
 }
 
 /** The link above them leads to all. */
 const SOME_FAILING = 10;
 
-export function Details({ lists, route }: DetailsProps) {
+export function Details({ live, route }: DetailsProps) {
+  const { lists } = live.listing;
   const { view, item: id } = route;
   const heading = useRef<HTMLHeadingElement>(null);
   const opener = useRef<Element | null>(null);
@@ -47,20 +50,26 @@ export function Details({ lists, route }: DetailsProps) {
       ) : 'member' in item ? (
         <MemberFacts item={item} lists={lists} />
       ) : (
-        <ContactFacts item={item} lists={lists} />
+        <ContactFacts item={item} lists={lists}>
+          <Checks key={item.id} item={item} live={live} />
+        </ContactFacts>
       )}
       {failing.length > 0 && (
         <>
           <a class="action" href={hrefOf({ view: 'failing', query: id ?? '' })}>
-            {counted(failing.length, 'failing instance')}
+            {troubleOf(failing).join(', ')}
           </a>
-          <dl>
-            {failing.slice(0, SOME_FAILING).map(({ id, called, health }) => (
-              <Fact key={id} name={called}>
-                <State state={health?.status ?? ''} /> <bdi>{visible(health?.reason ?? '')}</bdi>
-              </Fact>
+          <ul class="checks">
+            {failing.slice(0, SOME_FAILING).map((one) => (
+              <li key={one.id}>
+                <State state={one.health?.status ?? ''} /> <Unbroken text={one.called} />
+                <small>
+                  <bdi>{lists.hostOf(one)?.label}</bdi>
+                </small>
+                <Unbroken text={visible(one.health?.reason ?? '')} />
+              </li>
             ))}
-          </dl>
+          </ul>
         </>
       )}
       {view !== 'services' && (
@@ -95,7 +104,9 @@ function MemberFacts({ item, lists }: { readonly item: MemberItem; readonly list
       </Fact>
       <Fact name="Address">
         {addresses.map((address) => (
-          <code key={address}>{address}</code>
+          <code key={address}>
+            <Unbroken text={address} />
+          </code>
         ))}
       </Fact>
       {member.roles.length + (member.waitsFor?.length ?? 0) + marks.length > 0 && (
@@ -118,7 +129,14 @@ function MemberFacts({ item, lists }: { readonly item: MemberItem; readonly list
   );
 }
 
-export function ContactFacts({ item, lists }: { readonly item: ContactItem; readonly lists: Lists }) {
+interface ContactProps {
+  readonly item: ContactItem;
+  readonly lists: Lists;
+  /** Shown before the data. */
+  readonly children?: ComponentChildren;
+}
+
+export function ContactFacts({ item, lists, children }: ContactProps) {
   const { id, data, transport: _, service, ...fields } = item.contact;
   // The agent adds the name of the id, which the heading shows.
   const { name, ...unnamed } = fields;
@@ -132,7 +150,7 @@ export function ContactFacts({ item, lists }: { readonly item: ContactItem; read
           <Fact name="Health">
             <State state={health.status} />
             <p>
-              <bdi>{visible(health.reason)}</bdi>
+              <Unbroken text={visible(health.reason)} />
             </p>
           </Fact>
         )}
@@ -153,10 +171,13 @@ export function ContactFacts({ item, lists }: { readonly item: ContactItem; read
             </a>
           )}
           {item.addresses.map((address) => (
-            <code key={address}>{address}</code>
+            <code key={address}>
+              <Unbroken text={address} />
+            </code>
           ))}
         </Fact>
       </dl>
+      {children}
       {data !== undefined && (
         <>
           <h3>Data</h3>
@@ -179,7 +200,7 @@ const DEEPEST = 4;
 /** Shows a JSON value as nested lists. */
 function Value({ value, depth = 0 }: { readonly value: unknown; readonly depth?: number }) {
   const parts = typeof value === 'object' && value !== null ? Object.entries(value) : [];
-  if (parts.length === 0 || depth === DEEPEST) return <bdi>{valueText(value)}</bdi>;
+  if (parts.length === 0 || depth === DEEPEST) return <Unbroken text={valueText(value)} />;
   if (Array.isArray(value))
     return (
       <ul>
@@ -205,7 +226,7 @@ export function Fact({ name, children }: { readonly name: string; readonly child
   return (
     <div>
       <dt>
-        <bdi>{name}</bdi>
+        <Unbroken text={name} />
       </dt>
       <dd>{children}</dd>
     </div>

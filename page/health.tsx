@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { BootstrapReport, Routing } from '../src/client/index.js';
 import { Fact } from './details.js';
 import type { Live } from './live.js';
-import { addressesOf, clock, counted, grouped, span, visible } from './text.js';
+import { addressesOf, bytes, clock, counted, grouped, span, visible } from './text.js';
 import { usePolling } from './use-polling.js';
 
 const states: Readonly<Record<BootstrapReport['state'], readonly [title: string, text: string]>> = {
@@ -155,6 +155,12 @@ function Agent({ live, routing }: { readonly live: Live; readonly routing: Routi
         </Fact>
         <Fact name="Version">{health?.version}</Fact>
         <Fact name="Runs for">{health && span(1_000 * health.uptime)}</Fact>
+        {health?.disk !== undefined && (
+          <Fact name="Disk">
+            {bytes(health.disk.used ?? 0)} of data; {bytes(health.disk.free)} of {bytes(health.disk.size)}{' '}
+            free
+          </Fact>
+        )}
       </dl>
       <details>
         <summary>Collections</summary>

@@ -6,7 +6,7 @@ import { isFailing } from '../src/cluster/directory/row-state.js';
 import { endpointOf, targetOf } from '../src/resolve/endpoint.js';
 import { folded, type Searchable } from './search.js';
 import { SortedList } from './sorted-list.js';
-import { addressesOf, nameOf, visible } from './text.js';
+import { addressesOf, grouped, nameOf, visible } from './text.js';
 
 export interface Item extends Searchable {
   readonly id: string;
@@ -108,8 +108,8 @@ export class Lists {
   readonly services: readonly ServiceItem[];
   /** Entries that fail their check or are in maintenance. The other lists leave them out. */
   readonly failing: readonly ContactItem[];
-  /** Number of failing instances, by service. */
-  readonly failingOf = new Map<string, number>();
+  /** The same, by service. */
+  readonly failingOf = new Map<string, ContactItem[]>();
   /** The warnings of listed contacts, by id. */
   readonly warnings: ReadonlyMap<string, EntryHealth | undefined>;
   /** Number of contacts that each member hosts, by its id. */
@@ -136,10 +136,12 @@ export class Lists {
       if (instances === undefined) services.set(item.service, [item]);
       else instances.push(item);
     }
-    for (const { service } of this.failing) {
+    for (const item of this.failing) {
+      const { service } = item;
       if (service === undefined) continue;
       if (!services.has(service)) services.set(service, []);
-      this.failingOf.set(service, (this.failingOf.get(service) ?? 0) + 1);
+      if (!this.failingOf.has(service)) this.failingOf.set(service, []);
+      this.failingOf.get(service)?.push(item);
     }
     this.services = Array.from(services, serviceItem).sort(byName);
     // Living members are entered last and win: a restarted member may have the address of an ended one.
@@ -177,7 +179,7 @@ export function contactItem(contact: Contact, health?: EntryHealth): ContactItem
   const { id, transport, data } = contact;
   const service = typeof contact.service === 'string' ? contact.service : undefined;
   const addresses = addressesOf(transport);
-  const name = nameOf(id);
+  const name = nameOf(id) ?? instanceName(service, Object(data).id);
   const label = name ?? id;
   const isNamed = name !== undefined;
   const reached = endpointOf(contact);
@@ -188,6 +190,19 @@ export function contactItem(contact: Contact, health?: EntryHealth): ContactItem
   const text = folded([...words, ...Object.values(health ?? {})].join('\n'));
   const item = { id, label, isNamed, called, title: folded(label), text };
   return { ...item, contact, service, fields, addresses, endpoint, health };
+}
+
+/** The id of a declared or Consul instance is a hash. Its operator knows it by its service and by `data.id`. */
+function instanceName(service: string | undefined, id: unknown): string | undefined {
+  if (service === undefined || typeof id !== 'string') return undefined;
+  return visible(id === service ? service : `${service} / ${id}`);
+}
+
+/** Such as `['2 failing', '1 in maintenance']`. */
+export function troubleOf(items: readonly ContactItem[]): readonly string[] {
+  const drained = items.filter(({ health }) => health?.status === 'maintenance').length;
+  const counts = { failing: items.length - drained, 'in maintenance': drained };
+  return Object.entries(counts).flatMap(([state, count]) => (count > 0 ? `${grouped(count)} ${state}` : []));
 }
 
 function serviceItem([id, instances]: [string, readonly ContactItem[]]): ServiceItem {

@@ -1,7 +1,14 @@
 // The tables of members, services, instances, contacts and failing contacts.
 
 import type { Order } from '../src/client/index.js';
-import type { ContactItem, Item, Lists, MemberItem, ServiceItem } from './listing.js';
+import {
+  type ContactItem,
+  type Item,
+  type Lists,
+  type MemberItem,
+  type ServiceItem,
+  troubleOf,
+} from './listing.js';
 import { type Column, LongTable } from './long-table.js';
 import type { Route } from './route.js';
 import { clock, grouped, visible } from './text.js';
@@ -54,9 +61,11 @@ export function ServiceList({ rows, lists, route }: ListProps<ServiceItem>) {
       name: 'summary',
       cell: ({ id, instances }) => (
         <>
-          {lists.failingOf.has(id) && (
-            <bdi class="waiting">{grouped(lists.failingOf.get(id) ?? 0)} failing</bdi>
-          )}
+          {troubleOf(lists.failingOf.get(id) ?? []).map((text) => (
+            <bdi key={text} class="waiting">
+              {text}
+            </bdi>
+          ))}
           {instances.slice(0, SOME).map(({ id, endpoint }) => (
             <bdi key={id} class="field">
               {endpoint}
@@ -122,6 +131,24 @@ export function Label({ item: { label, isNamed } }: { readonly item: Pick<Item, 
   return <bdi class={isNamed ? '' : 'id'}>{label}</bdi>;
 }
 
+/** A text that wraps anywhere but within a port. */
+export function Unbroken({ text }: { readonly text: string }) {
+  const parts = text.split(/(:\d{1,5}\b)/);
+  return (
+    <bdi>
+      {parts.map((part, i) =>
+        i % 2 === 0 ? (
+          part
+        ) : (
+          <span key={i} class="port">
+            {part}
+          </span>
+        ),
+      )}
+    </bdi>
+  );
+}
+
 export function State({ state }: { readonly state: string }) {
   return <span class={`life ${state}`}>{state}</span>;
 }
@@ -139,6 +166,7 @@ export function Marks({ item: { member }, order }: MarksProps) {
           <span>{order.herald?.id === member.id ? 'herald of' : 'order'}</span> {visible(order.name)}
         </bdi>
       )}
+      {member.maintenance !== undefined && <bdi class="waiting">in maintenance</bdi>}
       {member.storeError !== undefined && <bdi class="waiting">cannot store</bdi>}
       {member.graceEndsAt !== undefined && (
         <bdi class="waiting">listed until {clock(member.graceEndsAt)}</bdi>

@@ -1,7 +1,7 @@
 // The name of the agent, and whether the page is up to date.
 
 import type { Connection, Live } from './live.js';
-import { clock } from './text.js';
+import { clock, visible } from './text.js';
 
 export function Status({ live }: { readonly live: Live }) {
   const { connection, name, isFilled, health } = live;
@@ -20,6 +20,12 @@ export function Status({ live }: { readonly live: Live }) {
       {connection.type === 'live' && health?.warning !== undefined && (
         <span class="trouble">The lists may be incomplete: {health.warning}.</span>
       )}
+      {connection.type === 'live' &&
+        health?.warnings?.map(({ message }) => (
+          <bdi key={message} class="trouble waiting">
+            Warning: {visible(message)}
+          </bdi>
+        ))}
       {trouble !== undefined && (
         <span class="trouble">
           {trouble} {health?.message}

@@ -42,6 +42,9 @@ export const clock = (at: number) => new Date(at).toLocaleTimeString('en-GB');
 
 export const milliseconds = (ms: number) => `${ms.toFixed(1)} ms`;
 
+export const bytes = (count: number) =>
+  count < 2 ** 30 ? `${(count / 2 ** 20).toFixed(1)} MiB` : `${(count / 2 ** 30).toFixed(1)} GiB`;
+
 const units = [
   ['d', 86_400_000],
   ['h', 3_600_000],

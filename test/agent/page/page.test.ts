@@ -104,7 +104,7 @@ describe('the page of an agent', () => {
     const id = idOf('scanner');
     await second.registry.put({ id, service: 'printing' });
     await second.registry.setMaintenance(id, 'new lamp');
-    await page.getByRole('link', { name: '1 failing' }).click();
+    await page.getByRole('link', { name: '0 failing, 1 in maintenance' }).click();
     await row('scanner printing maintenance new lamp south').click();
     await page.getByLabel('Details').getByText('new lamp').waitFor();
     expect(await page.getByLabel('Details').innerText()).not.to.match(/^name\b/m);
