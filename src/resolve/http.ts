@@ -87,7 +87,10 @@ export async function fetchByName(
     const { name, cause: wrapped } = Object(error);
     onFailed(wrapped);
     if (cause?.code === 'ERR_NO_ENDPOINT' && typeof input === 'string' && CAPITAL_IN_HOST.test(input))
-      throw new DisgoverError('NO_ENDPOINT', `${cause.detail} (a URL turns its host into lower case)`);
+      throw new DisgoverError(
+        'NO_ENDPOINT',
+        `${Object(cause).detail} (a URL turns its host into lower case)`,
+      );
     throw name === 'TypeError' && cause !== undefined ? cause : error;
   }
 }
