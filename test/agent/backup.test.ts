@@ -23,7 +23,7 @@ import { idOf } from '../../src/index.js';
 import { built } from '../support/command.js';
 import { expectCode } from '../support/expect-code.js';
 import { namesAt } from '../support/listed-names.js';
-import { codeIn } from '../support/manual.js';
+import { sample } from '../support/manual.js';
 import { needs } from '../support/needs.js';
 import { runQuickly } from '../support/quick-command.js';
 import { until } from '../support/until.js';
@@ -141,7 +141,7 @@ describe('backups', () => {
         await agent.close();
       }
 
-      const restore = codeIn('docs/DEPLOYMENT.md', 'systemctl stop')
+      const restore = sample('restore-backup')
         .replace('/var/lib/disgover', at('data'))
         .replace('/backups/monday', at('monday'));
       await promisify(execFile)('sh', ['-ec', `systemctl() { :; }\n${restore}`]);

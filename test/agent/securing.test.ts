@@ -20,11 +20,10 @@ import { built, Command, endAll } from '../support/command.js';
 import { expectCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
 import { namesAt } from '../support/listed-names.js';
-import { codeIn } from '../support/manual.js';
+import { sample } from '../support/manual.js';
 import { until } from '../support/until.js';
 
-const GUIDE = 'docs/SECURITY.md';
-const TLS = codeIn(GUIDE, '[tls]');
+const TLS = sample('tls-config');
 
 /** The files of one agent, and the agent while it runs. */
 class Host {
@@ -108,7 +107,7 @@ describe('the guide to securing a cluster', () => {
     const [host, peer] = [hostAt('tcp://127.0.0.1:0'), hostAt('tcp://127.0.0.1:0')] as const;
     const agent = await host.restart();
     const env = { secret: randomBytes(32).toString('base64') };
-    const steps = codeIn(GUIDE, 'printf').trim().split('\n');
+    const steps = sample('add-secret').trim().split('\n');
     expect(steps).to.have.lengthOf(3);
     for (const step of steps) {
       for (const one of [host, peer]) {

@@ -2,12 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { linesOf, readInRoot } from '../support/programs.js';
+import { sample } from '../support/manual.js';
+import { linesOf } from '../support/programs.js';
 
 describe('docs/CONTROL.md', () => {
   it('begins with a program that prints the documented output', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'disgover-control-'));
-    const [, program = ''] = /^```js\n(.*?)^```$/ms.exec(readInRoot('docs/CONTROL.md')) ?? [];
+    const program = sample('control-plane');
     const inFolder = program.replace("'control.db'", JSON.stringify(join(folder, 'control.db')));
     expect(await linesOf(['--input-type=module', '--eval', inFolder])).to.deep.equal([
       '1 found',

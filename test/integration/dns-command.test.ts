@@ -30,7 +30,7 @@ describe('disgover agent --dns', () => {
 
     it('gives the answers that the manual shows', async () => {
       const { http, dns } = await startAgent('--dns', '127.0.0.1:0');
-      const [, put = '', ...digs] = fromManual('DNS', Number(dns.split(':')[1]))
+      const [, put = '', ...digs] = fromManual('dig', Number(dns.split(':')[1]))
         .trimEnd()
         .split('\n');
       await execute('sh', ['-c', put.replace('localhost:8642', http)]);

@@ -9,15 +9,10 @@ import { expect } from 'chai';
 import { Command } from 'commander';
 import { eventNames } from '../../src/dht/events.js';
 import { built, Command as DisgoverCommand, endAll, main } from '../support/command.js';
+import { sample } from '../support/manual.js';
 import { needs } from '../support/needs.js';
 import { linesOf, readInRoot, root } from '../support/programs.js';
 import { sized } from '../support/size.js';
-
-/** The program in a document that contains the text. */
-const program = (document: string, text: string): string => {
-  const blocks = Array.from(readInRoot(document).matchAll(/^```js\n(.*?)^```$/gms), ([, code]) => code);
-  return blocks.find((code) => code?.includes(text)) as string;
-};
 
 /** Without a file, so that `disgover` is this package. */
 const inline = (code: string) => ['--input-type=module', '--eval', code];
@@ -39,9 +34,9 @@ describe('the documents', () => {
     code.replaceAll(/'([\w.-]+\.(?:key|secret))'/g, (_, name) => JSON.stringify(join(folder, name)));
 
   it('begin with the exact text of the first example, and its output', async () => {
-    const example = program('README.md', "console.log('billing:'");
+    const example = sample('two-nodes');
     expect(example).to.equal(readInRoot('examples/two-nodes.ts'));
-    const shown = /^```\n(billing: .+)\n```$/m.exec(readInRoot('README.md'))?.[1];
+    const shown = sample('two-nodes-output').trim();
     expect(await linesOf(inline(example))).to.deep.equal([shown?.replace(/(port:) \d+/, '$1 6742')]);
   });
 
@@ -49,7 +44,7 @@ describe('the documents', () => {
     const agent = new DisgoverCommand(['agent', '--http', '127.0.0.1:0', '--json']);
     try {
       const { http } = JSON.parse(await agent.line());
-      const asking = program('docs/HTTP.md', 'new AgentClient()');
+      const asking = sample('agent-client');
       const code = asking.replace('new AgentClient()', `new AgentClient({ url: '${http}' })`);
       expect(await linesOf(inline(code))).to.deep.equal(["{ url: 'http://10.0.0.7:8080' }"]);
     } finally {
@@ -59,17 +54,14 @@ describe('the documents', () => {
 
   it('have two programs that find each other from two processes', async () => {
     // At a free port, since others may use the one that is written there.
-    const hosting = program('docs/NAMES.md', "console.log('listening'").replace('port: 6742', 'port: 0');
+    const hosting = sample('name-host').replace('port: 6742', 'port: 0');
     host = spawn(process.execPath, inline(hosting), { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
     let port: string | undefined;
     for await (const line of createInterface({ input: host.stdout as NodeJS.ReadableStream })) {
       port = /^listening .*port: (\d+)/.exec(line)?.[1];
       if (port !== undefined) break;
     }
-    const finding = program('docs/NAMES.md', "seeds: ['tcp://127.0.0.1:6742']").replace(
-      '6742',
-      port as string,
-    );
+    const finding = sample('name-finder').replace('6742', port as string);
     expect((await linesOf(inline(finding))).join('')).to.include("data: { url: 'http://10.0.0.7:8080' }");
   });
 
@@ -79,7 +71,7 @@ describe('the documents', () => {
     const agent = new DisgoverCommand(['agent', '--json', '--http', '127.0.0.1:0']);
     try {
       const { http } = JSON.parse(await agent.line());
-      const shell = /^```sh\n(curl .*?)^```$/ms.exec(readInRoot('docs/NAMES.md'))?.[1] as string;
+      const shell = sample('names-shell');
       // npx needs longer to start than the command.
       const disgover = sized(`'${process.execPath}' '${main}'`, 'npx disgover');
       const asking = shell
@@ -97,7 +89,7 @@ describe('the documents', () => {
   });
 
   it('have a program whose processes share a set', async () => {
-    const left = program('docs/GUIDE-ACTORS.md', "path: 'workers'");
+    const left = sample('worker-set');
     host = spawn(process.execPath, inline(left), { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
     let seed: string | undefined;
     for await (const line of createInterface({ input: host.stdout as NodeJS.ReadableStream })) {
@@ -110,40 +102,36 @@ describe('the documents', () => {
   });
 
   it('have an arbiter that keeps all laws', async () => {
-    const arbiter = program('docs/ARBITERS.md', 'priorityOf');
-    const check = program('docs/ARBITERS.md', 'assertArbiter').replace(
-      /^import .* from '\.\/mine\.mjs';$/m,
-      '',
-    );
+    const arbiter = sample('priority-arbiter');
+    const check = sample('check-arbiter').replace(/^import .* from '\.\/mine\.mjs';$/m, '');
     const printed = await linesOf(inline([arbiter, check, 'console.log(ok, notes);'].join('\n')));
     expect(printed).to.deep.equal(['true []']);
   });
 
   it('have an arbiter under which a later registration loses', async () => {
-    const arbiter = program('docs/ARBITERS.md', 'priorityOf');
-    const using = program('docs/ARBITERS.md', 'winner').replace(/^import .*priority\.mjs';$/m, '');
+    const arbiter = sample('priority-arbiter');
+    const using = sample('losing-registration').replace(/^import .*priority\.mjs';$/m, '');
     expect(await linesOf(inline(`${arbiter}\n${using}`))).to.deep.equal(['{ priority: 2 }']);
   });
 
   it('have a receptionist that finds the mailbox of an actor', async () => {
-    const printed = await linesOf(inline(program('docs/GUIDE-ACTORS.md', 'waitFor')));
+    const printed = await linesOf(inline(sample('receptionist')));
     expect(printed).to.deep.equal(["[ 'http://10.0.0.7:9000/1' ]"]);
   });
 
   it('show the real report for an arbiter that breaks a law', async () => {
-    const arbiter = program('docs/ARBITERS.md', 'incumbent && priorityOf');
-    const [, samples] = /^```json\n(.*)\n```$/m.exec(readInRoot('docs/ARBITERS.md')) ?? [];
+    const arbiter = sample('broken-arbiter');
+    const samples = sample('broken-arbiter-contact');
     const rest = `import { checkArbiter } from 'disgover/testing';
       const sample = ${samples};
       console.log(checkArbiter(arbiter, { samples: [sample] }).text);`;
-    const [, shown] =
-      /mine\.mjs --samples contacts\.json\n(.*?)\n```/s.exec(readInRoot('docs/ARBITERS.md')) ?? [];
+    const shown = sample('broken-arbiter-report').trim().split('\n').slice(1).join('\n');
     expect((await linesOf(inline(`${arbiter}\n${rest}`))).join('\n')).to.equal(shown);
   });
 
   it('have a node that keeps its key, and refuses a node without the secret', async () => {
     writeFileSync(join(folder, 'group.secret'), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
-    const started = inFolder(program('docs/SECURITY.md', 'admit:'));
+    const started = inFolder(sample('secured-node'));
     const rest = `const options = { transport: tcp(), group: 'shop-production', seeds: [node.contact] };
       const stranger = await Disgover.start({ ...options, logger: { debug() {}, info() {}, warn() {}, error() {} } });
       console.log(stranger.state, await stranger.find('Zg==').catch(({ cause }) => cause.code));
@@ -156,28 +144,28 @@ describe('the documents', () => {
 
   it('have a set that several nodes fill', async () => {
     const close = 'await Promise.all([left, right, client].map((node) => node.close()));';
-    const printed = await linesOf(inline(`${program('docs/ARBITERS.md', "path: 'workers'")}\n${close}`));
+    const printed = await linesOf(inline(`${sample('shared-set')}\n${close}`));
     expect(printed).to.deep.equal(['{ workers: { ada: 2, grace: 4 } }']);
   });
 
   it('have a node that signs with the key of a file', async () => {
-    const started = inFolder(program('docs/ARBITERS.md', "'billing.key'"));
+    const started = inFolder(sample('signed-node'));
     const rest = "console.log((await node.register({ data: 'mine' })).data); await node.close();";
     expect(await linesOf(inline(`${started}\n${rest}`))).to.deep.equal(['mine']);
   });
 
   it('have a simulation that survives a crash', async () => {
-    const printed = await linesOf(inline(program('docs/TESTING.md', 'VirtualRuntime')));
+    const printed = await linesOf(inline(sample('simulated-crash')));
     expect(printed.join()).to.match(/^still here in \d+ frames$/);
   });
 
   it('have a simulation that pauses a process', async () => {
-    const printed = await linesOf(inline(program('docs/TESTING.md', 'startProcess')));
+    const printed = await linesOf(inline(sample('simulated-pause')));
     expect(printed.join()).to.match(/^answered after 3\d\d ms$/);
   });
 
   it('have a program that measures hops', async () => {
-    const printed = await linesOf(inline(program('docs/HOPS.md', 'measureHops')));
+    const printed = await linesOf(inline(sample('measure-hops')));
     expect(printed.join()).to.match(/^1000 50 \d,100000 50 \d$/);
   });
 

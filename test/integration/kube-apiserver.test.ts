@@ -10,7 +10,7 @@ import { Containers } from '../support/containers.js';
 import { expectCode } from '../support/expect-code.js';
 import { KubeApiserver, tokens } from '../support/kube-apiserver.js';
 import { podsOf } from '../support/kubernetes-pods.js';
-import { codeIn } from '../support/manual.js';
+import { sample } from '../support/manual.js';
 import { needs, suiteNeeds } from '../support/needs.js';
 import { root } from '../support/programs.js';
 import { Reading } from '../support/sources.js';
@@ -120,7 +120,7 @@ describe('Kubernetes with a real kube-apiserver', () => {
     };
     const shell = async (text: string) =>
       (await promisify(execFile)('sh', ['-ec', text], { cwd: root, env })).stdout;
-    const manual = codeIn('docs/DEPLOYMENT.md', 'kubectl apply').trim();
+    const manual = sample('kubernetes').trim();
     const printed = await shell(`
       kubectl label namespace default pod-security.kubernetes.io/warn=restricted >&2
       { ${manual} --validate=strict --warnings-as-errors; } >&2

@@ -27,7 +27,7 @@ import { startBeside } from '../support/agents.js';
 import { pair, pem } from '../support/certificates.js';
 import { expectCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
-import { codeIn } from '../support/manual.js';
+import { sample } from '../support/manual.js';
 import { linesOf } from '../support/programs.js';
 import { until } from '../support/until.js';
 
@@ -740,7 +740,7 @@ describe('the resolver', () => {
   });
 
   it('works as in the sample program of its manual', async () => {
-    const program = codeIn('docs/NAMES.md', '/invoices');
+    const program = sample('fetch-by-name');
     expect(await linesOf(['--input-type=module', '--eval', program])).to.deep.equal(['billing /invoices']);
   });
 });

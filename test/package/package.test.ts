@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { build } from 'esbuild';
-import { codeIn } from '../support/manual.js';
+import { sample } from '../support/manual.js';
 import { suiteNeeds } from '../support/needs.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -380,7 +380,7 @@ describe('the package', function () {
     });
 
     it('works in Jest with CommonJS, as the manual sets it up', async () => {
-      await writeFile(join(project, 'commonjs.json'), codeIn('docs/TESTING.md', 'transformIgnorePatterns'));
+      await writeFile(join(project, 'commonjs.json'), sample('jest-config'));
       await expectToPass(
         'cjs.test.js',
         ['const runner = jest;', ...required],

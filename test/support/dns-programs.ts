@@ -6,17 +6,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { readInRoot } from './programs.js';
+import { sample } from './manual.js';
 
 export const execute = (program: string, args: readonly string[]) => promisify(execFile)(program, args);
 
-/** The first code block below a heading of docs/NAMES.md, with `port` in place of the agent's port. */
-export function fromManual(heading: string, port: number): string {
-  const section = readInRoot('docs/NAMES.md').split(`# ${heading}\n`)[1] ?? '';
-  const block = /^```\w*\n(.*?)^```$/ms.exec(section)?.[1];
-  if (block === undefined) throw new Error(`docs/NAMES.md has no code below "${heading}"`);
-  return block.replaceAll('8653', `${port}`);
-}
+/** The manual's sample for a program, with `port` in place of the agent's port. */
+export const fromManual = (program: string, port: number): string =>
+  sample(`dns-${program.toLowerCase()}`).replaceAll('8653', `${port}`);
 
 export interface DigReply {
   /** Such as `NXDOMAIN`. */

@@ -1,11 +1,17 @@
-// The code blocks of the manual, for tests that run them.
+// The code blocks of the manual, for tests that run them. A block is marked after its language: ```js sample=NAME
 
-import { readInRoot } from './programs.js';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { readInRoot, root } from './programs.js';
 
-/** The first block of the document that contains the text. */
-export function codeIn(document: string, text: string): string {
-  const blocks = Array.from(readInRoot(document).matchAll(/^ *```\w+\n(.*?)^ *```$/gms), ([, code]) => code);
-  const block = blocks.find((code) => code?.includes(text));
-  if (block === undefined) throw new Error(`${document} has no code with ${text}`);
-  return block;
+const pages = readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? `docs/${name}` : []));
+const blocks = ['README.md', ...pages].flatMap((page) => [
+  ...readInRoot(page).matchAll(/^ *```\w+ sample=(\S+)\n(.*?)^ *```$/gms),
+]);
+
+/** The block with this mark, on whichever page it is. */
+export function sample(name: string): string {
+  const marked = blocks.filter(([, mark]) => mark === name);
+  if (marked.length !== 1) throw new Error(`the manual has ${marked.length} samples named ${name}`);
+  return marked[0]?.[2] as string;
 }
