@@ -9,7 +9,7 @@ import { loadIdentity } from 'disgover/key-file';
 import { Hub, memory } from 'disgover/transports/memory';
 import { keyNames } from '../src/agent/config/keys.js';
 import { makeApp } from '../src/agent/http/app.js';
-import type { HttpParts } from '../src/agent/http/parts.js';
+import type { HttpDeps } from '../src/agent/http/deps.js';
 import { startAgent } from '../src/agent/index.js';
 import { faultCodes } from '../src/base/errors.js';
 import { AgentClient } from '../src/client/index.js';
@@ -94,7 +94,7 @@ describe('compatibility with commit 0232e7f', () => {
     const transport = memory({ network: new Hub() });
     const agent = await startAgent({ node: { transport }, http: { host: '127.0.0.1', port: 0 } });
     try {
-      const app = makeApp(Object.create(agent) as HttpParts);
+      const app = makeApp(Object.create(agent) as HttpDeps);
       // Each parameter gets a value: `:id` becomes `id`, and `:state{pass|warn}` becomes `pass`.
       const lost = routes.filter((route: string) => {
         const [method = '', path = ''] = route.replace(/:\w+\{(\w+).*?\}|:(\w+)/g, '$1$2').split(' ');

@@ -21,7 +21,7 @@ import type { OtherHosts } from './other-hosts.js';
 import type { Reports } from './reports.js';
 import type { ActorsOptions, StopReason } from './types.js';
 
-export interface ActivationsParts<Actor> {
+export interface ActivationsDeps<Actor> {
   readonly node: Disgover;
   readonly settings: Settings;
   readonly hooks: Pick<ActorsOptions<Actor>, 'activate' | 'deactivate'>;
@@ -47,7 +47,7 @@ const START_MS = 60_000;
 export class ActivationFailed extends Error {}
 
 export class Activations<Actor> {
-  readonly #parts: ActivationsParts<Actor>;
+  readonly #deps: ActivationsDeps<Actor>;
   // Together bounded by `maxActors`.
   readonly #running = new Map<string, Running<Actor>>();
   readonly #changes = new Map<string, Change>();
@@ -57,8 +57,8 @@ export class Activations<Actor> {
   /** Aborts when a drain has lasted for `graceMs`. Actors that are still starting then lose their names. */
   readonly #overdue = new AbortScope();
 
-  constructor(parts: ActivationsParts<Actor>) {
-    this.#parts = parts;
+  constructor(deps: ActivationsDeps<Actor>) {
+    this.#deps = deps;
     this.#updateOffer();
   }
 
@@ -67,7 +67,7 @@ export class Activations<Actor> {
   }
 
   get takesActors(): boolean {
-    return !this.#draining.signal.aborted && this.size + this.#changes.size < this.#parts.settings.maxActors;
+    return !this.#draining.signal.aborted && this.size + this.#changes.size < this.#deps.settings.maxActors;
   }
 
   isRunning(name: string): boolean {
@@ -95,7 +95,7 @@ export class Activations<Actor> {
     try {
       return await running.calls.track(connection, work(running.actor));
     } finally {
-      running.usedAt = this.#parts.node.runtime.now();
+      running.usedAt = this.#deps.node.runtime.now();
     }
   }
 
@@ -109,7 +109,7 @@ export class Activations<Actor> {
     this.#draining.abort();
     this.#updateOffer();
     for (const [name, running] of this.#running) this.#stop(name, running, 'drain');
-    const { node, settings } = this.#parts;
+    const { node, settings } = this.#deps;
     const grace = node.runtime.setTimer(settings.graceMs, () => this.#overdue.abort(undefined));
     await Promise.allSettled(this.#changes.values());
     grace.cancel();
@@ -127,11 +127,11 @@ export class Activations<Actor> {
   }
 
   #updateOffer(): void {
-    this.#parts.otherHosts.offer(this.takesActors);
+    this.#deps.otherHosts.offer(this.takesActors);
   }
 
   async #claimAndActivate(name: string): Change {
-    const { node, settings } = this.#parts;
+    const { node, settings } = this.#deps;
     const { prefix, data, leaseMs } = settings;
     const { signal } = this.#draining;
     const claim = await node
@@ -145,7 +145,7 @@ export class Activations<Actor> {
 
   /** Once the name is lost, nothing waits for `activate`. An actor that it still returns is stopped at once. */
   #activate(name: string, claim: ClaimResult): Change {
-    const { node, settings, hooks, reports } = this.#parts;
+    const { node, settings, hooks, reports } = this.#deps;
     const ms = Math.max(settings.timeoutMs, START_MS);
     const timer = node.runtime.setTimer(ms, () => {
       reports.fail(name, 'activate', new DisgoverError('TIMEOUT', `activate has not returned in ${ms} ms`));
@@ -169,7 +169,7 @@ export class Activations<Actor> {
 
   /** The actor has started. It takes calls, unless its name is lost or this host drains. */
   async #run(name: string, actor: Actor, { lost, release, stillOwns }: ClaimResult): Promise<undefined> {
-    const { node, settings, reports } = this.#parts;
+    const { node, settings, reports } = this.#deps;
     const { signal } = this.#draining;
     reports.emit('activated', { name });
     const running = { actor, lost, release, stillOwns, calls: new Calls(), usedAt: node.runtime.now() };
@@ -182,8 +182,8 @@ export class Activations<Actor> {
 
   /** The timer is not moved at each call. When it fires too early, it is set for the rest of the time. */
   #stopWhenIdle(name: string, running: Running<Actor>, afterMs: number): void {
-    const { runtime } = this.#parts.node;
-    const { idleMs } = this.#parts.settings;
+    const { runtime } = this.#deps.node;
+    const { idleMs } = this.#deps.settings;
     if (idleMs === Number.POSITIVE_INFINITY) return;
     running.idleTimer = runtime.setTimer(afterMs, () => {
       const leftMs = running.calls.size > 0 ? idleMs : running.usedAt + idleMs - runtime.now();
@@ -200,7 +200,7 @@ export class Activations<Actor> {
   }
 
   async #deactivateAndRelease(name: string, running: Running<Actor>, why: StopReason): Promise<undefined> {
-    const { node, settings } = this.#parts;
+    const { node, settings } = this.#deps;
     const { actor, calls, lost, release, stillOwns } = running;
     if (calls.size > 0) this.#finishing.set(name, running);
     // The stop may come from within a call, which counts only when its first step has returned.
@@ -217,7 +217,7 @@ export class Activations<Actor> {
   }
 
   async #deactivate(name: string, actor: Actor, reason: StopReason): Promise<void> {
-    const { hooks, reports } = this.#parts;
+    const { hooks, reports } = this.#deps;
     try {
       await hooks.deactivate?.(actor, { name, reason });
     } catch (error) {

@@ -14,7 +14,7 @@ import type { Activations } from './activations.js';
 import type { Settings } from './options.js';
 import { HOST_PREFIX, type OtherHosts } from './other-hosts.js';
 
-export interface LocatorParts {
+export interface LocatorDeps {
   readonly node: Disgover;
   readonly settings: Settings;
   readonly activations: Pick<Activations<unknown>, 'isRunning' | 'changeOf' | 'start' | 'takesActors'>;
@@ -34,11 +34,11 @@ export class Locator {
   /** The number of calls that wait. */
   waiting = 0;
   readonly owners = new LatestMap<string, Contact>(REMEMBERED_OWNERS);
-  readonly #parts: LocatorParts;
+  readonly #deps: LocatorDeps;
   #gaveUpAt = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: LocatorParts) {
-    this.#parts = parts;
+  constructor(deps: LocatorDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -46,7 +46,7 @@ export class Locator {
    * the actor, or to `undefined` if the call must look at this host again. @throws as `Actors.locate`.
    */
   async step(name: string): Promise<Contact | undefined> {
-    const { activations, otherHosts } = this.#parts;
+    const { activations, otherHosts } = this.#deps;
     const hinted = activations.changeOf(name) === undefined ? await this.#confirmedHint(name) : undefined;
     if (activations.isRunning(name)) return undefined;
     // If another call has begun to start the actor meanwhile, the hint may be this very host.
@@ -68,8 +68,8 @@ export class Locator {
     work: () => Promise<Result>,
     signal?: Abortable,
   ): Promise<Result> {
-    const { runtime } = this.#parts.node;
-    const { maxWaiting, timeoutMs } = this.#parts.settings;
+    const { runtime } = this.#deps.node;
+    const { maxWaiting, timeoutMs } = this.#deps.settings;
     if (this.waiting >= maxWaiting)
       throw new DisgoverError('BUSY', `${maxWaiting} calls wait for their actors`);
     const reason = () =>
@@ -86,10 +86,10 @@ export class Locator {
 
   /** @throws DisgoverError `ERR_BAD_ID`, `ERR_CLOSED`. */
   async #confirmedHint(name: string): Promise<Contact | undefined> {
-    const { runtime } = this.#parts.node;
+    const { runtime } = this.#deps.node;
     const { promise: givenUp, resolve: giveUp } = withResolvers<undefined>();
     let timer = runtime.setTimer(HINT_MS, () => {
-      const isFirst = this.#parts.activations.takesActors && runtime.now() - this.#gaveUpAt >= HINT_MS;
+      const isFirst = this.#deps.activations.takesActors && runtime.now() - this.#gaveUpAt >= HINT_MS;
       if (isFirst) this.#gaveUpAt = runtime.now();
       timer = runtime.setTimer(isFirst ? 0 : SLOW_HINT_MS, () => giveUp(undefined));
     });
@@ -104,7 +104,7 @@ export class Locator {
   }
 
   async #tryHints(name: string): Promise<Contact | undefined> {
-    const { node, settings } = this.#parts;
+    const { node, settings } = this.#deps;
     const confirms = async (hint: Contact) => isSameJson(await node.ping(hint).catch(() => undefined), hint);
     const known = this.owners.get(name);
     if (known !== undefined && (await confirms(known))) return known;

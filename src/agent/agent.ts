@@ -23,6 +23,7 @@ import { checkPrefer } from '../resolve/nearness.js';
 import { startBeacon } from './beacon.js';
 import { type CertificateEnd, certificateEnds } from './certificate-ends.js';
 import { defined } from './defined.js';
+import type { AgentDeps, AgentState } from './deps.js';
 import { type DnsAddress, type DnsOptions, parseNetwork, settingsOf } from './dns/options.js';
 import type { DnsServer } from './dns/server.js';
 import type { HttpOptions } from './http/options.js';
@@ -30,7 +31,6 @@ import { type HttpServer, serveHttp } from './http/server.js';
 import { catchUp, formerPeers, keepPeers } from './known-peers.js';
 import { AgentMetrics } from './metrics/agent-metrics.js';
 import { addNodeMetrics } from './metrics/node-metrics.js';
-import type { AgentParts, AgentState } from './parts.js';
 import { readiness, whyNotAdmitted } from './readiness.js';
 import { checkServices, Declared, type DeclaredService } from './registry/declared.js';
 import { Instances } from './registry/instances.js';
@@ -92,7 +92,7 @@ export interface AgentOptions {
   readonly dns?: DnsOptions;
 }
 
-export interface Agent extends AgentParts {
+export interface Agent extends AgentDeps {
   readonly id: ContactId;
   /** The URL of the HTTP interface. */
   readonly http: string;
@@ -235,7 +235,7 @@ export async function startAgentOn(
     tellOfStore(store, cluster, rows as AgentRows);
     const servicesProblem = () => declared.problem;
     let certificates: readonly CertificateEnd[] | undefined;
-    const parts: AgentParts = {
+    const deps: AgentDeps = {
       node,
       cluster,
       controller: control,
@@ -263,26 +263,26 @@ export async function startAgentOn(
         return state;
       },
     };
-    addNodeMetrics(parts);
-    if (dns !== undefined) dnsServer = await (await import('./dns/server.js')).serveDns(parts, dns);
-    server = await serveHttp(parts, options.http);
+    addNodeMetrics(deps);
+    if (dns !== undefined) dnsServer = await (await import('./dns/server.js')).serveDns(deps, dns);
+    server = await serveHttp(deps, options.http);
     state = 'ready';
-    stops.push(logWarnings(parts));
+    stops.push(logWarnings(deps));
     const { url, reload: reloadHttp } = server;
     const reload: Agent['reload'] = ({ node: { transport, seeds = [], secret = [] }, http, services }) => {
       checkServices(services ?? []);
       // HTTP first, as it may throw: a public address without tokens is refused.
       reloadHttp(http);
       certificates = undefined;
-      parts.node.setSeeds(seeds.filter((seed): seed is Seed => !('seeds' in Object(seed))));
-      parts.node.setSecret(secret);
+      deps.node.setSeeds(seeds.filter((seed): seed is Seed => !('seeds' in Object(seed))));
+      deps.node.setSecret(secret);
       renewTls(options.node.transport, transport);
       return services === undefined ? Promise.resolve() : declared.apply(services);
     };
     // `close` may be used as an event handler, so the argument can be anything.
     const close: Agent['close'] = async (given) => end(graceIn(Object(given)) ?? graceMs);
     const own = { id: node.id, http: url, dns: dnsServer?.address, reload, close };
-    const agent: Agent = Object.assign(Object.create(parts) as AgentParts, own);
+    const agent: Agent = Object.assign(Object.create(deps) as AgentDeps, own);
     return agent;
   } catch (error) {
     await end();

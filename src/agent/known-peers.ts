@@ -13,7 +13,7 @@ import { runOf } from '../cluster/list/runs.js';
 import { isLiving } from '../cluster/members/state.js';
 import type { Contact } from '../index.js';
 import { defined } from './defined.js';
-import type { AgentParts } from './parts.js';
+import type { AgentDeps } from './deps.js';
 import { whyNotAdmitted } from './readiness.js';
 import type { Store } from './store/store.js';
 
@@ -49,7 +49,7 @@ export function formerPeers(store: Store): BootstrapSource | undefined {
 
 /** Completes the list after a restart. The first member to answer may have just restarted too, and lack it. */
 export async function catchUp(
-  node: AgentParts['node'],
+  node: AgentDeps['node'],
   rows: AgentRows,
   former: readonly ContactId[],
 ): Promise<void> {
@@ -60,14 +60,14 @@ export async function catchUp(
   await rows.compareWithSeveral();
 }
 
-type Parts = Pick<AgentParts, 'node' | 'cluster' | 'store' | 'runtime' | 'registry'>;
+type Deps = Pick<AgentDeps, 'node' | 'cluster' | 'store' | 'runtime' | 'registry'>;
 
 /**
  * Stores the members, and again when they change. After all members were off, it makes the cluster remember
  * those of the last run. Returns a function that flushes and stops it.
  */
-export function keepPeers(parts: Parts, rows: AgentRows): () => void {
-  const { node, cluster, store, runtime } = parts;
+export function keepPeers(deps: Deps, rows: AgentRows): () => void {
+  const { node, cluster, store, runtime } = deps;
   /** They stay stored until the cluster has had the chance to remember them. */
   let former = store.peers();
   let stored = JSON.stringify(former);
@@ -82,7 +82,7 @@ export function keepPeers(parts: Parts, rows: AgentRows): () => void {
         defined({ id, transport, tags, roles, hasLeft: state === 'left' || undefined }) as Contact,
     );
     // An agent that has moved must not dial its former cluster at the next start.
-    const awaited = former.length > 0 && hasLostMembers(parts, rows, former) ? former : [];
+    const awaited = former.length > 0 && hasLostMembers(deps, rows, former) ? former : [];
     const all = [...peers, ...awaited.filter(({ id }) => rows.members.get(id) === undefined)];
     const text = JSON.stringify(all);
     hasOthers ||= peers.length > 0;
@@ -101,12 +101,12 @@ export function keepPeers(parts: Parts, rows: AgentRows): () => void {
     timer = runtime.setTimer(isUrgent ? 0 : GATHER_MS, keep);
   };
   const remembering = runtime.setTimer(REMEMBER_MS, () => {
-    if (hasLostMembers(parts, rows, former)) rows.remember(former.filter(({ hasLeft }) => !hasLeft));
+    if (hasLostMembers(deps, rows, former)) rows.remember(former.filter(({ hasLeft }) => !hasLeft));
     former = [];
     onMember();
   });
   let isEnded = false;
-  parts.registry.onMembers((id) => isEnded || onMember(id));
+  deps.registry.onMembers((id) => isEnded || onMember(id));
   store.onRecovered(() => isEnded || onMember());
   keep();
   return () => {
@@ -119,7 +119,7 @@ export function keepPeers(parts: Parts, rows: AgentRows): () => void {
 
 /** Whether this is still the cluster of the last run, and all its living members have just started. */
 function hasLostMembers(
-  { node, cluster, runtime }: Parts,
+  { node, cluster, runtime }: Deps,
   rows: AgentRows,
   former: readonly Contact[],
 ): boolean {

@@ -19,7 +19,7 @@ const REFUSALS =
 /** Each DNS query asks for the readiness, so the refusals are read only this often. */
 const REFUSALS_MS = 500;
 
-export interface ReadinessParts {
+export interface ReadinessDeps {
   readonly cluster: Cluster;
   readonly runtime: Runtime;
   readonly rows: Pick<AgentRows, 'hasCompared' | 'failures' | 'members'>;
@@ -35,15 +35,15 @@ export function whyNotAdmitted(cluster: Cluster): string | undefined {
 }
 
 /** Returns a function that says why the agent does not know the list, if it does not. */
-export function readiness(parts: ReadinessParts): () => DisgoverError | undefined {
-  const { cluster, runtime, rows, mayBeAlone } = parts;
+export function readiness(deps: ReadinessDeps): () => DisgoverError | undefined {
+  const { cluster, runtime, rows, mayBeAlone } = deps;
   const aloneAt = runtime.now() + (mayBeAlone ? 0 : ALONE_MS);
   let refusal: { readonly at: number; readonly cause: string | undefined } | undefined;
   return () => {
     const now = runtime.now();
     if (rows.members.living > 1) refusal = undefined;
     else if (refusal === undefined || now - refusal.at > REFUSALS_MS)
-      refusal = { at: now, cause: whyRefused(parts) };
+      refusal = { at: now, cause: whyRefused(deps) };
     const cause = whyNotAdmitted(cluster) ?? refusal?.cause;
     if (cause !== undefined) return new DisgoverError('NOT_READY', cause);
     const leftMs = aloneAt - now;
@@ -54,7 +54,7 @@ export function readiness(parts: ReadinessParts): () => DisgoverError | undefine
 }
 
 /** For an agent without other members. If it has had some, one node that refuses it may be the wrong one. */
-function whyRefused({ cluster, rows, expectsNone }: ReadinessParts): string | undefined {
+function whyRefused({ cluster, rows, expectsNone }: ReadinessDeps): string | undefined {
   if (expectsNone) return undefined;
   const isRefusal = (error: { readonly code: string } | undefined) => REFUSALS.test(error?.code ?? '');
   const ofSeeds = cluster.node.bootstrap.explain().seeds.flatMap(({ fault }) => fault ?? []);

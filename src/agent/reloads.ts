@@ -4,7 +4,7 @@ import { asDisgoverError, DisgoverError } from '../base/errors.js';
 import type { Reloaded } from '../client/operations.js';
 import { ConfigurationError, textOfProblem } from './config/problem.js';
 
-export interface ReloadsParts {
+export interface ReloadsDeps {
   /** Reads the configuration again, and applies it. */
   readonly reload: (() => Promise<Reloaded>) | undefined;
   /** Why services differ from the configuration, if they do. */
@@ -15,11 +15,11 @@ export interface ReloadsParts {
 export class Reloads {
   /** Why the last reload was refused. Absent if it was not. */
   problem: string | undefined;
-  readonly #parts: ReloadsParts;
+  readonly #deps: ReloadsDeps;
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(parts: ReloadsParts) {
-    this.#parts = parts;
+  constructor(deps: ReloadsDeps) {
+    this.#deps = deps;
   }
 
   /** @throws DisgoverError `ERR_RELOAD_FAILED`. */
@@ -30,7 +30,7 @@ export class Reloads {
   }
 
   async #reload(): Promise<Reloaded> {
-    const { reload, servicesProblem, onRefused } = this.#parts;
+    const { reload, servicesProblem, onRefused } = this.#deps;
     if (reload === undefined)
       throw new DisgoverError('RELOAD_FAILED', 'this agent is part of a program that has no onReload');
     const result = await reload().catch((cause) => {

@@ -7,7 +7,7 @@ import type { AgentWarning } from '../client/operations.js';
 import type { Cluster } from '../cluster/index.js';
 import { addressOf } from '../cluster/member.js';
 import type { CertificateEnd } from './certificate-ends.js';
-import type { AgentParts } from './parts.js';
+import type { AgentDeps } from './deps.js';
 import type { DiskSpace } from './store/disk-space.js';
 
 const MIB = 2 ** 20;
@@ -18,7 +18,7 @@ const DISK = { share: 1 / 10, maxBytes: 1_024 * MIB };
 const MAX_LISTED = 5;
 const LOG_MS = 60_000;
 
-const sources: Readonly<Record<string, (parts: AgentParts) => readonly (string | undefined)[]>> = {
+const sources: Readonly<Record<string, (deps: AgentDeps) => readonly (string | undefined)[]>> = {
   reload: ({ reloads }) => [reloads.problem],
   services: ({ servicesProblem }) => [servicesProblem()],
   certificate: ({ certificates, runtime }) =>
@@ -29,23 +29,22 @@ const sources: Readonly<Record<string, (parts: AgentParts) => readonly (string |
 
 export const WARNING_KINDS = Object.keys(sources);
 
-export function warningsOf(parts: AgentParts): readonly AgentWarning[] {
+export function warningsOf(deps: AgentDeps): readonly AgentWarning[] {
   return Object.entries(sources).flatMap(([kind, read]) =>
-    read(parts).flatMap((message) => (message === undefined ? [] : { kind, message })),
+    read(deps).flatMap((message) => (message === undefined ? [] : { kind, message })),
   );
 }
 
 /** Logs each new warning that no call has caused. Returns a function that stops it. */
-export function logWarnings(parts: AgentParts): () => void {
+export function logWarnings(deps: AgentDeps): () => void {
   let logged: readonly string[] = [];
   const check = () => {
-    const warnings = warningsOf(parts).filter(({ kind }) => kind !== 'reload' && kind !== 'services');
-    for (const { kind, message } of warnings)
-      if (!logged.includes(message)) parts.log.warn({ kind }, message);
+    const warnings = warningsOf(deps).filter(({ kind }) => kind !== 'reload' && kind !== 'services');
+    for (const { kind, message } of warnings) if (!logged.includes(message)) deps.log.warn({ kind }, message);
     logged = warnings.map(({ message }) => message);
-    timer = parts.runtime.setTimer(LOG_MS, check);
+    timer = deps.runtime.setTimer(LOG_MS, check);
   };
-  let timer = parts.runtime.setTimer(LOG_MS, check);
+  let timer = deps.runtime.setTimer(LOG_MS, check);
   return () => timer.cancel();
 }
 

@@ -5,7 +5,7 @@ import type { ContactId } from '../base/id/contact-id.js';
 import type { Member } from './members/member-list.js';
 import { hasEnded } from './members/state.js';
 
-export interface WantedRolesParts {
+export interface WantedRolesDeps {
   readonly own: ContactId;
   /** The member's own roles. It never waits for them. */
   readonly performs: readonly string[];
@@ -23,7 +23,7 @@ export interface WaitingFields {
 }
 
 export class WantedRoles {
-  readonly #parts: WantedRolesParts;
+  readonly #deps: WantedRolesDeps;
   // The members with each wanted role. Bounded by the members.
   readonly #performers: ReadonlyMap<string, Set<ContactId>>;
   #isStarting: boolean;
@@ -31,9 +31,9 @@ export class WantedRoles {
   #written: string;
   #onStarted: (() => void) | undefined;
 
-  constructor(parts: WantedRolesParts) {
-    const { performs, requires, needs } = parts;
-    this.#parts = parts;
+  constructor(deps: WantedRolesDeps) {
+    const { performs, requires, needs } = deps;
+    this.#deps = deps;
     const wanted = [...needs, ...requires].filter((role) => !performs.includes(role));
     this.#performers = new Map(wanted.map((role) => [role, new Set()]));
     this.#isStarting = needs.some((role) => this.#performers.has(role));
@@ -49,7 +49,7 @@ export class WantedRoles {
   onMember(member: Member | undefined, before: Member | undefined): void {
     if (this.#performers.size === 0) return;
     const { contact } = (member ?? before) as Member;
-    if (contact.id === this.#parts.own) return;
+    if (contact.id === this.#deps.own) return;
     const performs = member === undefined ? [] : rolesOf(member);
     for (const [role, performers] of this.#performers) {
       if (performs.includes(role)) performers.add(contact.id);
@@ -73,7 +73,7 @@ export class WantedRoles {
   }
 
   #update(): void {
-    const { needs, describe } = this.#parts;
+    const { needs, describe } = this.#deps;
     const missing = [...this.#performers].filter(([, { size }]) => size === 0).map(([role]) => role);
     const isStarting = this.#isStarting && needs.some((role) => missing.includes(role));
     const written = JSON.stringify([missing, isStarting]);

@@ -14,7 +14,7 @@ const JOINING_MS = 8_000;
 /** Time after which a working controller beside this one must have another store. */
 const RIVAL_MS = 10_000;
 
-export interface SuccessionParts {
+export interface SuccessionDeps {
   readonly alarms: Alarms;
   readonly host: AuthorityHost;
   readonly log: ControlLog;
@@ -26,15 +26,15 @@ export interface SuccessionParts {
 export type Conflict = 'resolving' | 'unused';
 
 export class Succession {
-  readonly #parts: SuccessionParts;
+  readonly #deps: SuccessionDeps;
   #conflict: Conflict | undefined;
   #since = 0;
   /** The last check at which no other controller worked. */
   #unrivalledAt = 0;
   #isChecking = false;
 
-  constructor(parts: SuccessionParts) {
-    this.#parts = parts;
+  constructor(deps: SuccessionDeps) {
+    this.#deps = deps;
   }
 
   /** Set if the store, freshly read, lacks decisions that this node knows. */
@@ -44,21 +44,21 @@ export class Succession {
 
   /** Whether the log includes all decisions that this node knows. If not, checks the store soon. */
   review(): boolean {
-    const { alarms, host } = this.#parts;
+    const { alarms, host } = this.#deps;
     const position = host.position();
     if (position === undefined || this.#includes(position)) {
       this.#conflict = undefined;
       return true;
     }
     // Another controller of this store may have begun an epoch, or a backup may be restored.
-    if (this.#conflict === 'unused' && this.#parts.log.supersededIn === undefined) this.#conflict = undefined;
+    if (this.#conflict === 'unused' && this.#deps.log.supersededIn === undefined) this.#conflict = undefined;
     if (!this.#isChecking && this.#conflict !== 'unused') {
       this.#isChecking = true;
       alarms.after(CHECK_MS, async () => {
         // The next check tries again.
         await this.#check().catch(() => {});
         this.#isChecking = false;
-        this.#parts.onChange();
+        this.#deps.onChange();
       });
     }
     return false;
@@ -67,7 +67,7 @@ export class Succession {
   /** Resolves to whether the log includes a member's position. If not, begins an epoch above it. */
   async covers(position: LogPosition): Promise<boolean> {
     if (this.#includes(position) || (await this.#hasCaughtUp(position))) return true;
-    const { cluster, supersededIn } = this.#parts.log;
+    const { cluster, supersededIn } = this.#deps.log;
     if (this.#conflict === undefined && cluster !== '' && supersededIn === undefined)
       await this.#outrank(position);
     return false;
@@ -75,14 +75,14 @@ export class Succession {
 
   /** Begins an epoch because an operator asks for it, whether or not other controllers work. */
   async force(): Promise<void> {
-    const { host, log } = this.#parts;
+    const { host, log } = this.#deps;
     await log.entries(log.decided.last);
     await this.#outrank(host.position(), 'asked for');
   }
 
   /** Begins an epoch above the log's own and that of the position, in an empty store too. */
   async #outrank(position: LogPosition | undefined, reason = this.#reason(position)): Promise<void> {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const above = Math.max(log.epoch, log.supersededIn ?? 1, position?.epoch ?? 1);
     if (log.cluster === '') await log.found();
     const former = position === undefined ? [] : [position.cluster, ...position.former];
@@ -90,7 +90,7 @@ export class Succession {
   }
 
   async #check(): Promise<void> {
-    const { host, log, onChange } = this.#parts;
+    const { host, log, onChange } = this.#deps;
     const position = host.position();
     if (position === undefined || (await this.#hasCaughtUp(position))) return;
     const now = host.runtime.now();
@@ -118,7 +118,7 @@ export class Succession {
 
   /** Stops using this store. It asks the other log for a new epoch, which replaces any rows from this one. */
   #giveWay(): void {
-    const { host, log } = this.#parts;
+    const { host, log } = this.#deps;
     const { cluster, former, epoch, last } = log.decided;
     const [entry] = log.known(last - 1);
     this.#conflict = 'unused';
@@ -126,13 +126,13 @@ export class Succession {
   }
 
   async #hasCaughtUp(position: LogPosition): Promise<boolean> {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     await log.entries(log.decided.last);
     return this.#includes(position);
   }
 
   #includes({ cluster, former, epoch, entry, at }: LogPosition): boolean {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const { decided } = log;
     // A restore may lose a take-over, whose members would then be strangers.
     const isLost = (id: string) => id !== decided.cluster && !decided.former.includes(id);
@@ -148,7 +148,7 @@ export class Succession {
   }
 
   #reason(position: LogPosition | undefined): string {
-    const isOwn = position?.cluster === this.#parts.log.cluster;
+    const isOwn = position?.cluster === this.#deps.log.cluster;
     return isOwn
       ? 'members were ahead of the log'
       : `members of cluster ${position?.cluster} had lost their controllers`;

@@ -10,7 +10,7 @@ import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { FindNode } from '../base/wire/messages.js';
 import type { Session } from '../net/session/session.js';
 
-export interface ConcurrentJoinsParts {
+export interface ConcurrentJoinsDeps {
   readonly alarms: Alarms;
   readonly routing: { settled(): Promise<void> };
   /** `Bootstrap` documents these. */
@@ -23,19 +23,19 @@ const MAX_WAIT_MS = 200;
 const MAX_WAITS = 6;
 
 export class ConcurrentJoins {
-  readonly #parts: ConcurrentJoinsParts;
+  readonly #deps: ConcurrentJoinsDeps;
   // Joiners in their handshake, each with a promise of its end. Bounded by limits.unprovedSessions.
   readonly #unproved = new LazyMap<Session, Resolvers<void>>();
 
-  constructor(parts: ConcurrentJoinsParts) {
-    this.#parts = parts;
+  constructor(deps: ConcurrentJoinsDeps) {
+    this.#deps = deps;
   }
 
   /** Resolves when a self-lookup may be answered. `undefined` for any other request. */
   ready({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
     const asker = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, asker.key)) return undefined;
-    const { alarms, routing, bootstrap } = this.#parts;
+    const { alarms, routing, bootstrap } = this.#deps;
     const earlier = Array.from(this.#unproved.values(), ({ promise }) => promise);
     if (!session.isProved && !this.#unproved.has(session)) this.#unproved.set(session, withResolvers());
     return new Promise((resolve) => {

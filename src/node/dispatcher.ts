@@ -10,12 +10,12 @@ import type { Peers } from '../dht/peers.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { Bridges } from '../dht/relay/bridges.js';
 import type { Reports } from '../dht/reports.js';
-import type { RoutingEvents } from '../dht/routing/parts.js';
+import type { RoutingEvents } from '../dht/routing/deps.js';
 import type { ClientEvents } from '../net/rpc/rpc-call.js';
 import type { DialTarget } from '../net/session/dial-policy.js';
 import type { Session } from '../net/session/session.js';
 
-export interface DispatcherParts {
+export interface DispatcherDeps {
   readonly routing: { known(node: EncodedContact): EncodedContact | undefined };
   readonly liveness: Liveness;
   readonly reports: Reports;
@@ -31,14 +31,14 @@ export interface DispatcherParts {
 }
 
 export class Dispatcher implements ClientEvents, RoutingEvents {
-  readonly #parts: DispatcherParts;
+  readonly #deps: DispatcherDeps;
 
-  constructor(parts: DispatcherParts) {
-    this.#parts = parts;
+  constructor(deps: DispatcherDeps) {
+    this.#deps = deps;
   }
 
   onAnswered(target: DialTarget, session: Session, askedAt: number): void {
-    const { peers, registrar, contacts, liveness } = this.#parts;
+    const { peers, registrar, contacts, liveness } = this.#deps;
     const node = target instanceof EncodedContact ? target : undefined;
     if (node !== undefined) contacts.hostAnswered(node);
     const outage = liveness.answered(node, askedAt);
@@ -47,14 +47,14 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   }
 
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
-    const { reports, peers, liveness, routing } = this.#parts;
+    const { reports, peers, liveness, routing } = this.#deps;
     reports.count('requestFailed', error.fault);
     if (target instanceof EncodedContact) liveness.failed(target, error, routing.known(target) !== undefined);
     peers.onFailed(target, error, askedAt);
   }
 
   onTick(): void {
-    const { contacts, registrar, reservations, formerOwners, claims } = this.#parts;
+    const { contacts, registrar, reservations, formerOwners, claims } = this.#deps;
     contacts.dropExpired();
     reservations.dropExpired();
     formerOwners.dropExpired();
@@ -63,7 +63,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   }
 
   onAdded(node: EncodedContact): void {
-    const { reports, bootstrap, registrar, handOver } = this.#parts;
+    const { reports, bootstrap, registrar, handOver } = this.#deps;
     reports.table('nodeAdded', node);
     bootstrap.onNode(node);
     registrar.onNode(node);
@@ -71,7 +71,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   }
 
   onRemoved(node: EncodedContact): void {
-    const { reports, peers, contacts, registrar, handOver, bootstrap } = this.#parts;
+    const { reports, peers, contacts, registrar, handOver, bootstrap } = this.#deps;
     reports.table('nodeRemoved', node);
     peers.onRemoved(node);
     contacts.hostLeft(node);
@@ -81,9 +81,9 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   }
 
   onReplaced(former: EncodedContact, by?: EncodedContact): void {
-    const { bridges, contacts } = this.#parts;
+    const { bridges, contacts } = this.#deps;
     bridges.failed(former.id);
-    this.#parts.liveness.gone(former);
+    this.#deps.liveness.gone(former);
     contacts.doubt(former.id);
     if (by !== undefined) contacts.replicas.replaced(former);
   }

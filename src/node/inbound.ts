@@ -11,14 +11,14 @@ import type { RelayService } from '../dht/relay/relay-service.js';
 import type { Reports } from '../dht/reports.js';
 import type { Watches } from '../dht/watch/watches.js';
 import type { Extensions } from '../net/extensions.js';
-import { type ReceiveParts, Receiver } from '../net/rpc/receive.js';
+import { type ReceiveDeps, Receiver } from '../net/rpc/receive.js';
 import type { PeerKeyCache } from '../net/session/peer-key-cache.js';
 import type { RateLimiter } from '../net/session/rate-limiter.js';
 import type { RoundTrip } from '../net/session/round-trip.js';
 import type { SeenNonces } from '../net/session/seen-nonces.js';
 import type { SessionHost } from '../net/session/session.js';
 
-export type InboundParts = ReceiveParts & {
+export type InboundDeps = ReceiveDeps & {
   readonly options: ResolvedOptions;
   readonly reports: Reports;
   readonly extensions: Extensions;
@@ -35,10 +35,10 @@ export type InboundParts = ReceiveParts & {
 };
 
 /** The parts above the sessions are created later, so the handlers read them from `parts`. */
-export function sessionHostOf(parts: InboundParts): SessionHost {
-  const { options, self, reports, alarms, peerKeys, seenNonces, extensions, rateLimiter, roundTrip } = parts;
+export function sessionHostOf(deps: InboundDeps): SessionHost {
+  const { options, self, reports, alarms, peerKeys, seenNonces, extensions, rateLimiter, roundTrip } = deps;
   const { runtime } = options;
-  const receiver = new Receiver(parts);
+  const receiver = new Receiver(deps);
   return {
     now: () => runtime.now(),
     alarms,
@@ -58,23 +58,23 @@ export function sessionHostOf(parts: InboundParts): SessionHost {
       arbiter: options.arbiterText,
       replicas: options.replicas === options.k ? undefined : options.replicas,
       greeting: (isForTwin) => extensions.greeting(isForTwin),
-      onAdmitted: (hello) => compareOptions(hello, parts),
+      onAdmitted: (hello) => compareOptions(hello, deps),
       onSignature: (what) => reports.count(what === 'made' ? 'signatureMade' : 'signatureChecked'),
     },
     mayConnect: (remote) => rateLimiter.mayConnect(remote),
     onOpen: (session) => {
-      if (!session.isGuest) parts.peers.onSession(session);
+      if (!session.isGuest) deps.peers.onSession(session);
       extensions.opened(session);
     },
     onFrame: (session, frame) => receiver.receive(session, frame),
-    onMember: (session) => parts.peers.onSession(session),
+    onMember: (session) => deps.peers.onSession(session),
     onClosed: (session) => {
-      parts.peers.onSessionClosed(session);
-      parts.relayService.forget(session);
-      parts.handOver.shareSender.forget(session);
-      parts.registrar.onSessionClosed(session);
+      deps.peers.onSessionClosed(session);
+      deps.relayService.forget(session);
+      deps.handOver.shareSender.forget(session);
+      deps.registrar.onSessionClosed(session);
       const { peer, isProved, endedBy } = session;
-      if (peer !== undefined && isProved && endedBy?.code === 'LINK_LOST') parts.watches.onLinkLost(peer);
+      if (peer !== undefined && isProved && endedBy?.code === 'LINK_LOST') deps.watches.onLinkLost(peer);
       extensions.closed(session);
     },
     onRefused: (session, refusal) => reports.refused(session.remote, refusal),
@@ -83,7 +83,7 @@ export function sessionHostOf(parts: InboundParts): SessionHost {
 }
 
 /** Warns if the peer has other options of the group. Peers that cannot be dialled hold nothing, and may. */
-function compareOptions(hello: Hello, { options, reports }: InboundParts): void {
+function compareOptions(hello: Hello, { options, reports }: InboundDeps): void {
   const { contact: peer, arbiter, replicas = options.k } = hello;
   if (peer.contact.transport === undefined) return;
   if (arbiter !== undefined && areDifferentArbiters(options.arbiterText, arbiter))

@@ -192,9 +192,9 @@ export class Machine {
         if (probeMs > 0) await runtime.sleep(probeMs);
         return failing.has(tcp) ? { status: 'critical', reason: 'ECONNREFUSED' } : undefined;
       },
-      serveHttp: async (parts) => {
+      serveHttp: async (deps) => {
         const own = { permits: new Permits(() => limits.http) };
-        this.#app = makeApp(Object.assign(Object.create(parts), own));
+        this.#app = makeApp(Object.assign(Object.create(deps), own));
         return { url: `http://${this.host}`, reload() {}, close: async () => {} };
       },
     };

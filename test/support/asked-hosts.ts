@@ -10,7 +10,7 @@ import { addressesOf } from '../../src/base/wire/addresses.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Ping, Pong, Question } from '../../src/base/wire/messages.js';
 import { Confirmer } from '../../src/dht/confirm/confirmer.js';
-import { HostChecks, type HostChecksParts } from '../../src/dht/confirm/host-checks.js';
+import { HostChecks, type HostChecksDeps } from '../../src/dht/confirm/host-checks.js';
 import { Arbitration } from '../../src/dht/contacts/arbitrate.js';
 import { Contacts } from '../../src/dht/contacts/contacts.js';
 import type { Copy, HostCopy } from '../../src/dht/contacts/copy.js';
@@ -81,7 +81,7 @@ export class AskedHosts {
     this.alarms = new Alarms(runtime);
     this.arbitration = new Arbitration(arbiter, now, () => {}, isPart);
     this.contacts = new Contacts(partsOfHolder({ own, now, arbitration: this.arbitration }));
-    const parts = {
+    const deps = {
       options: { runtime },
       alarms: this.alarms,
       contacts: this.contacts,
@@ -101,8 +101,8 @@ export class AskedHosts {
           (await this.#ping(relay, { id, question }))[0],
       },
     };
-    this.hostChecks = new HostChecks(parts as unknown as HostChecksParts);
-    this.confirmer = new Confirmer({ ...parts, hostChecks: this.hostChecks });
+    this.hostChecks = new HostChecks(deps as unknown as HostChecksDeps);
+    this.confirmer = new Confirmer({ ...deps, hostChecks: this.hostChecks });
   }
 
   get now(): number {

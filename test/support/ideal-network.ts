@@ -10,7 +10,7 @@ import { Alarms } from '../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Nodes } from '../../src/base/wire/messages.js';
 import { LookupRunner } from '../../src/dht/lookup/lookup-runner.js';
-import type { SweepParts } from '../../src/dht/registrar/sweep/sweep.js';
+import type { SweepDeps } from '../../src/dht/registrar/sweep/sweep.js';
 import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { BusyRuntime } from './busy-runtime.js';
 import { encodedNodeOf } from './contacts.js';
@@ -54,7 +54,7 @@ export class IdealNetwork {
     this.lookupRunner = new LookupRunner(node);
   }
 
-  get sweepDependencies(): SweepParts {
+  get sweepDependencies(): SweepDeps {
     return {
       runtime: this.runtime,
       lookupRunner: this.lookupRunner,

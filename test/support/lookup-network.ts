@@ -72,7 +72,7 @@ export class LookupNetwork {
   constructor({ start, knows = {}, k = 3, bridging, bridges = [], ...node }: LookupNetworkOptions) {
     this.network = topology(this.target, knows, bridging);
     this.table = [...start];
-    const parts = partsOf({
+    const deps = partsOf({
       options: { k, alpha: 2, runtime: this.runtime },
       alarms: this.alarms,
       findNode: (contact, query, { signal }) => this.#answer(contact, query, signal),
@@ -82,7 +82,7 @@ export class LookupNetwork {
       onLookup: (key) => this.targets.push(key),
       ...node,
     });
-    this.lookupRunner = new LookupRunner(parts);
+    this.lookupRunner = new LookupRunner(deps);
   }
 
   get inFlight(): number {

@@ -1,9 +1,9 @@
 // Asks the DNS server of a simulated agent, without sockets.
 
 import packet from 'dns-packet';
+import type { AgentDeps } from '../../src/agent/deps.js';
 import { type DnsOptions, settingsOf } from '../../src/agent/dns/options.js';
 import { type Channel, Responder } from '../../src/agent/dns/responder.js';
-import type { AgentParts } from '../../src/agent/parts.js';
 
 export interface Seen {
   readonly name: string;
@@ -45,17 +45,17 @@ export function queryOf(name: string, type: string, fields: object = {}): Buffer
 export const replyOf = (bytes: Buffer) =>
   ({ ...packet.decode(bytes), bytes: bytes.length }) as object as Reply;
 
-export function responderOf(agent: AgentParts, options: Partial<DnsOptions> = {}) {
+export function responderOf(agent: AgentDeps, options: Partial<DnsOptions> = {}) {
   const responder = new Responder(agent, settingsOf({ host: '', port: 0, ...options }), '127.0.0.53');
   const ask = async (name: string, type: string, fields: object = {}, channel: Channel = 'udp') =>
     replyOf((await responder.respond(queryOf(name, type, fields), channel)) as Buffer);
   return Object.assign(ask, { responder });
 }
 
-const responders = new WeakMap<AgentParts, ReturnType<typeof responderOf>>();
+const responders = new WeakMap<AgentDeps, ReturnType<typeof responderOf>>();
 
 /** The same server for each call. */
-export function dnsOf(agent: AgentParts) {
+export function dnsOf(agent: AgentDeps) {
   const ask = responders.get(agent) ?? responderOf(agent);
   responders.set(agent, ask);
   return ask;

@@ -20,7 +20,7 @@ import { SimulatedNetwork, type SimulatedNetworkOptions } from '../../src/testin
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { memory } from '../../transports/memory/index.js';
 import { idBytesOf, idOf } from './ids.js';
-import { type Answering, receiveParts } from './receive-parts.js';
+import { type Answering, receiveDeps } from './receive-deps.js';
 
 export interface PeerOptions extends Answering {
   readonly group?: string;
@@ -96,7 +96,7 @@ export class SessionPeer {
     this.secrets = new GroupSecrets(secret);
     this.peerKeys = new PeerKeyCache(() => runtime.randomBytes(32));
     const refused = (_remote: string, refusal: Refusal) => this.refusals.push(refusal);
-    const receiver = new Receiver({ ...receiveParts(this.contact, { refused, ...receive }), self: this });
+    const receiver = new Receiver({ ...receiveDeps(this.contact, { refused, ...receive }), self: this });
     this.pool = new SessionPool([this.#transport], {
       now: () => runtime.now(),
       alarms: new Alarms(runtime),

@@ -23,7 +23,7 @@ const TICK_MS = 250;
 const PING_AFTER_MS = 1_000;
 const SUSPECT_AFTER_MS = PING_AFTER_MS + TICK_MS;
 
-export interface RemoteHostParts {
+export interface RemoteHostDeps {
   readonly node: Disgover;
   readonly settings: Settings;
   /** Locates the actor anew, which starts the wait for a dead owner. Resolves to whether it is still at that owner. */
@@ -40,7 +40,7 @@ export interface Exchange {
 
 export class RemoteHost {
   readonly url: string;
-  readonly #parts: RemoteHostParts;
+  readonly #deps: RemoteHostDeps;
   readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_CONNECTION_MS });
   // Bounded by the connections of the application's server.
   readonly #open = new Set<Exchange>();
@@ -49,19 +49,16 @@ export class RemoteHost {
   #quietMs = 0;
   #isWatching = false;
 
-  constructor(parts: RemoteHostParts, origin: Origin) {
+  constructor(deps: RemoteHostDeps, origin: Origin) {
     this.url = origin.url;
-    this.#parts = parts;
+    this.#deps = deps;
     const createConnection = (_options: unknown, done: (error: unknown, socket?: Duplex) => void) =>
-      void connect(origin, parts.node.dialGuard, parts.settings.tls).then(
-        (socket) => done(null, socket),
-        done,
-      );
+      void connect(origin, deps.node.dialGuard, deps.settings.tls).then((socket) => done(null, socket), done);
     Object.assign(this.#agent, { createConnection });
   }
 
   get isFresh(): boolean {
-    return this.#parts.node.runtime.now() - this.#servedAt < FRESH_MS;
+    return this.#deps.node.runtime.now() - this.#servedAt < FRESH_MS;
   }
 
   /** The host has answered, and had or took actors at that time or later. */
@@ -86,12 +83,12 @@ export class RemoteHost {
 
   #tickLater(): void {
     this.#isWatching = true;
-    this.#parts.node.runtime.setTimer(TICK_MS, () => this.#tick());
+    this.#deps.node.runtime.setTimer(TICK_MS, () => this.#tick());
   }
 
   /** A host that is cut off closes no connections. Without this, its clients would wait for a stopped actor for ever. */
   #tick(): void {
-    const { node, settings, isStillAt } = this.#parts;
+    const { node, settings, isStillAt } = this.#deps;
     const [oldest] = this.#open;
     this.#isWatching = false;
     if (oldest === undefined) return;

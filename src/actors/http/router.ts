@@ -21,7 +21,7 @@ import { type Incoming, IncomingUpgrade } from './incoming.js';
 import { refuse } from './refuse.js';
 import { LINGER_MS, RemoteHost } from './remote-host.js';
 
-export interface RouterParts<Actor> {
+export interface RouterDeps<Actor> {
   readonly node: Disgover;
   readonly settings: Settings;
   readonly reports: Reports;
@@ -46,14 +46,14 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
 const SERVED = Symbol('served');
 
 export class Router<Actor> {
-  readonly #parts: RouterParts<Actor>;
+  readonly #deps: RouterDeps<Actor>;
   readonly #hosts = new LatestMap<unknown, RemoteHost>(REMEMBERED_HOSTS);
   /** The calls whose actor did not run here when they arrived. */
   readonly #calls = new Calls();
   #takesSockets = true;
 
-  constructor(parts: RouterParts<Actor>) {
-    this.#parts = parts;
+  constructor(deps: RouterDeps<Actor>) {
+    this.#deps = deps;
   }
 
   /** Resolves when the call has ended. Never rejects. */
@@ -61,20 +61,20 @@ export class Router<Actor> {
     try {
       const name = normalName(given);
       this.#check(incoming);
-      if (this.#parts.activations.isRunning(name)) await this.#serve(name, incoming, handle);
+      if (this.#deps.activations.isRunning(name)) await this.#serve(name, incoming, handle);
       else await this.#calls.track(incoming, this.#deliver(name, incoming, handle));
     } catch (error) {
       if (incoming.request.socket.destroyed) return;
       if (error instanceof ActivationFailed) return refuse(incoming, 500, error.message);
       const code = error instanceof DisgoverError ? error.code : 'ERR_INTERNAL';
-      if (code !== 'ERR_BAD_ID') this.#parts.reports.fail(given, 'route', error);
+      if (code !== 'ERR_BAD_ID') this.#deps.reports.fail(given, 'route', error);
       refuse(incoming, STATUS[code] ?? 503, code);
     }
   }
 
   /** Follows the release of the last name. It ends the sockets that lead through this host. */
   async drain(): Promise<void> {
-    const { node, settings } = this.#parts;
+    const { node, settings } = this.#deps;
     if (settings.url !== undefined) await sleep(node.runtime, LINGER_MS);
     this.#takesSockets = false;
     await this.#calls.finish(node.runtime, settings.graceMs);
@@ -83,7 +83,7 @@ export class Router<Actor> {
   /** These fail for a local actor, too, so that a mistake shows before there is a second host. */
   #check(incoming: Incoming): void {
     const { request } = incoming;
-    if (this.#parts.settings.url === undefined)
+    if (this.#deps.settings.url === undefined)
       throw new DisgoverError('BAD_OPTION', 'actors: route and upgrade need the option url');
     if (request.httpVersionMajor > 1)
       throw new DisgoverError('BAD_OPTION', 'actors: route needs a server that speaks HTTP/1.1');
@@ -111,7 +111,7 @@ export class Router<Actor> {
   }
 
   async #serveOrRefuse(name: string, incoming: Incoming, handle: Handler<Actor>): Promise<unknown> {
-    const { node, activations, locator } = this.#parts;
+    const { node, activations, locator } = this.#deps;
     const since = node.runtime.now();
     const mayStart = () => incoming.request.headers[FORWARDED] === 'activate' && activations.takesActors;
     while (!activations.isRunning(name)) {
@@ -123,7 +123,7 @@ export class Router<Actor> {
   }
 
   async #serveOrForward(name: string, incoming: Incoming, handle: Handler<Actor>): Promise<unknown> {
-    const { node, activations, locator, reports } = this.#parts;
+    const { node, activations, locator, reports } = this.#deps;
     const since = node.runtime.now();
     // A short body is parsed just after its headers, and can then travel with them.
     await undefined;
@@ -159,7 +159,7 @@ export class Router<Actor> {
 
   /** @throws if the call may not wait any longer. `failure` then tells more than a timeout would. */
   async #pause(name: string, since: number, attempts: number, failure: unknown): Promise<void> {
-    const { node, locator } = this.#parts;
+    const { node, locator } = this.#deps;
     const ms = PAUSES_MS[Math.min(attempts, PAUSES_MS.length - 1)] as number;
     if (ms > 0)
       await locator
@@ -169,7 +169,7 @@ export class Router<Actor> {
 
   #serve(name: string, incoming: Incoming, handle: Handler<Actor>): Promise<void> {
     const { headers, socket } = Object.assign(incoming.request, { [SERVED]: true });
-    return this.#parts.activations.call(name, incoming, async (actor) => {
+    return this.#deps.activations.call(name, incoming, async (actor) => {
       // The socket of an injected request, as in tests of Fastify, lacks this property.
       if (socket.writable === false) return;
       // The client has left during the activation. `ws` would drop its socket without calling back.
@@ -182,7 +182,7 @@ export class Router<Actor> {
       try {
         await handle(actor);
       } catch (error) {
-        this.#parts.reports.fail(name, 'handle', error);
+        this.#deps.reports.fail(name, 'handle', error);
         if (incoming instanceof IncomingUpgrade && incoming.isAnswered) incoming.destroy();
         else refuse(incoming, 500, 'the actor has failed');
       }
@@ -192,7 +192,7 @@ export class Router<Actor> {
 
   /** The remembered owner, if its host needs no confirmation. */
   #freshOwnerOf(name: string): Contact | undefined {
-    const owner = this.#parts.locator.owners.get(name);
+    const owner = this.#deps.locator.owners.get(name);
     return owner !== undefined && this.#hosts.get(urlOf(owner))?.isFresh ? owner : undefined;
   }
 
@@ -201,14 +201,14 @@ export class Router<Actor> {
     const url = urlOf(owner);
     const known = this.#hosts.get(url);
     if (known !== undefined) return known;
-    const parts = { ...this.#parts, isStillAt: this.#isStillAt.bind(this) };
-    const host = new RemoteHost(parts, originOf(url, `the url of the owner of ${quote(name)}`));
+    const deps = { ...this.#deps, isStillAt: this.#isStillAt.bind(this) };
+    const host = new RemoteHost(deps, originOf(url, `the url of the owner of ${quote(name)}`));
     this.#hosts.set(url, host);
     return host;
   }
 
   async #isStillAt(name: string, owner: Contact): Promise<boolean> {
-    const { activations, locator } = this.#parts;
+    const { activations, locator } = this.#deps;
     locator.owners.delete(name);
     const present = activations.isRunning(name) ? undefined : await locator.step(name).catch(() => undefined);
     return present !== undefined && urlOf(present) === urlOf(owner);

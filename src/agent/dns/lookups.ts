@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { type Contact, type ContactId, idOf } from '../../index.js';
 import { type Allowance, TokenBuckets } from '../../net/session/token-buckets.js';
-import type { AgentParts } from '../parts.js';
+import type { AgentDeps } from '../deps.js';
 
 /** For this time after a lookup, its result answers further queries. */
 const REUSE_MS = 1_000;
@@ -26,7 +26,7 @@ const limited = new DisgoverError('RATE_LIMITED', 'too many lookups');
 export class Lookups {
   /** The number of lookups so far. */
   count = 0;
-  readonly #parts: Pick<AgentParts, 'cluster' | 'registry' | 'runtime'>;
+  readonly #deps: Pick<AgentDeps, 'cluster' | 'registry' | 'runtime'>;
   readonly #allowance: Allowance;
   /** All lookups share one bucket. */
   readonly #ration: TokenBuckets;
@@ -34,15 +34,15 @@ export class Lookups {
   /** Names found at their last lookup. They skip the rate limit, so unknown names cannot starve them. */
   readonly #found = new LatestMap<string, Lookup>(limits.dns.names);
 
-  constructor(parts: Pick<AgentParts, 'cluster' | 'registry' | 'runtime'>, perSecond: number) {
-    this.#parts = parts;
+  constructor(deps: Pick<AgentDeps, 'cluster' | 'registry' | 'runtime'>, perSecond: number) {
+    this.#deps = deps;
     this.#allowance = { atOnce: BURST_SECONDS * perSecond, perSecond };
-    this.#ration = new TokenBuckets((count) => parts.runtime.randomBytes(count));
+    this.#ration = new TokenBuckets((count) => deps.runtime.randomBytes(count));
   }
 
   /** Rejects if the lookup fails, or with `ERR_RATE_LIMITED`. */
   find(name: string): Promise<Contact | undefined> | undefined {
-    const { cluster, registry, runtime } = this.#parts;
+    const { cluster, registry, runtime } = this.#deps;
     const id = idOf(name);
     if (this.isFailing(id)) return undefined;
     const now = runtime.now();
@@ -70,6 +70,6 @@ export class Lookups {
 
   /** Whether an entity that the list lacks is known, and fails its check. */
   isFailing(id: ContactId): boolean {
-    return this.#parts.cluster.healthOf(id) !== undefined;
+    return this.#deps.cluster.healthOf(id) !== undefined;
   }
 }

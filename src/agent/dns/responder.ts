@@ -1,7 +1,7 @@
 // Answers DNS messages. It has no sockets, so simulations use it too.
 
 import { randomFraction } from '../../base/runtime/random.js';
-import type { AgentParts } from '../parts.js';
+import type { AgentDeps } from '../deps.js';
 import { Lookups } from './lookups.js';
 import { NameIndex } from './name-index.js';
 import type { DnsSettings } from './options.js';
@@ -19,17 +19,17 @@ export class Responder {
   readonly answers = new Map(Object.keys(rcodes).map((rcode) => [rcode as Rcode, 0]));
   truncated = 0;
   readonly lookups: Lookups;
-  readonly #whyNotReady: AgentParts['whyNotReady'];
+  readonly #whyNotReady: AgentDeps['whyNotReady'];
   readonly #index: NameIndex;
   readonly #zones: Zones;
   readonly #random: () => number;
 
   /** `server`: the host of this DNS server. */
-  constructor(parts: AgentParts, settings: DnsSettings, server: string) {
-    this.#whyNotReady = parts.whyNotReady;
-    this.#random = cheapRandom(randomFraction(parts.runtime) * 2 ** 32);
-    this.#index = new NameIndex(parts.cluster, parts.prefer);
-    this.lookups = new Lookups(parts, settings.lookupsPerSecond);
+  constructor(deps: AgentDeps, settings: DnsSettings, server: string) {
+    this.#whyNotReady = deps.whyNotReady;
+    this.#random = cheapRandom(randomFraction(deps.runtime) * 2 ** 32);
+    this.#index = new NameIndex(deps.cluster, deps.prefer);
+    this.lookups = new Lookups(deps, settings.lookupsPerSecond);
     const { lookups } = this;
     this.#zones = new Zones({ index: this.#index, lookups, settings, server, random: this.#random });
   }

@@ -8,7 +8,7 @@ import { DisgoverError, shown } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import { endpointOf } from '../../resolve/endpoint.js';
-import type { AgentParts } from '../parts.js';
+import type { AgentDeps } from '../deps.js';
 import { Clients } from './clients.js';
 import { serveConnection } from './connection.js';
 import { type DnsAddress, type DnsOptions, settingsOf } from './options.js';
@@ -32,11 +32,11 @@ interface Handlers {
 }
 
 /** @throws DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`, `ERR_BAD_OPTION`. */
-export async function serveDns(parts: AgentParts, options: DnsOptions): Promise<DnsServer> {
-  const { runtime, metrics, node } = parts;
+export async function serveDns(deps: AgentDeps, options: DnsOptions): Promise<DnsServer> {
+  const { runtime, metrics, node } = deps;
   const settings = settingsOf(options);
   const ownHost = isWildcard(checkHost(options.host)) ? endpointOf(node.contact)?.host : options.host;
-  const responder = new Responder(parts, settings, ownHost ?? '');
+  const responder = new Responder(deps, settings, ownHost ?? '');
   const clients = new Clients(settings.resolvers, runtime);
   const connections = new Set<Socket>();
   const dropped = { malformed: 0, limited: 0 };

@@ -20,7 +20,7 @@ export interface Zone {
   readonly suffix: string;
 }
 
-export interface ZonesParts {
+export interface ZonesDeps {
   readonly index: NameIndex;
   readonly lookups: Lookups;
   readonly settings: DnsSettings;
@@ -33,14 +33,14 @@ export interface ZonesParts {
 const MAX_ALIASES = 8;
 
 export class Zones {
-  readonly #parts: ZonesParts;
+  readonly #deps: ZonesDeps;
   /** The longest first. */
   readonly #zones: readonly Zone[];
   readonly #names: Names;
 
-  constructor(parts: ZonesParts) {
-    const { index, lookups, settings, server } = parts;
-    this.#parts = parts;
+  constructor(deps: ZonesDeps) {
+    const { index, lookups, settings, server } = deps;
+    this.#deps = deps;
     const zonesOf = (kind: Zone['kind'], names: readonly string[]) =>
       names.map((name) => ({ kind, records: new ZoneRecords(name, server, settings), suffix: `.${name}` }));
     this.#zones = [
@@ -69,7 +69,7 @@ export class Zones {
     if (relative === '' && type === types.NS) return { rcode: 'NOERROR', records: [records.ns] };
     if (name.includes(ODD)) return answerOf(zone, type, undefined);
     if (kind === 'reverse') {
-      if (relative !== '' && !this.#parts.index.has(name)) return answerOf(zone, type, undefined);
+      if (relative !== '' && !this.#deps.index.has(name)) return answerOf(zone, type, undefined);
       return answerOf(zone, type, type === types.PTR ? this.#pointers(zone, name) : []);
     }
     const answer = (endpoints: Found) => {
@@ -87,7 +87,7 @@ export class Zones {
 
   /** Those of the nearest endpoints. Far addresses come before no answer, and before a near CNAME. */
   #recordsOf({ records }: Zone, endpoints: readonly Endpoint[], type: number): DnsRecord[] {
-    const { index, random } = this.#parts;
+    const { index, random } = this.#deps;
     const near = records.of(index.nearest(endpoints), type, random);
     // Clients would prefer a far AAAA to a near A.
     if (near.length > 0 ? near[0]?.target === undefined : type === types.AAAA) return near;
@@ -125,7 +125,7 @@ export class Zones {
 
   /** The members at an address, or else its entities and services. */
   #pointers({ records }: Zone, name: string): DnsRecord[] {
-    const { index, settings } = this.#parts;
+    const { index, settings } = this.#deps;
     const [zone] = settings.zones;
     const contacts = index.get(name);
     const members = contacts.flatMap((one) => (index.isMember(one) ? `${one.member}.node.${zone}` : []));

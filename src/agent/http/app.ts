@@ -2,13 +2,13 @@
 
 import { addPageRoutes } from '../page/routes.js';
 import { reply } from './answer.js';
+import type { HttpDeps } from './deps.js';
 import { Dispatcher } from './dispatch.js';
 import { addConsulRoutes } from './interop/consul/routes.js';
 import { eurekaApps } from './interop/eureka.js';
 import { exportRoutes } from './interop/exports.js';
 import { registryRoutes } from './interop/registry.js';
 import { openApiRoute } from './openapi.js';
-import type { HttpParts } from './parts.js';
 import type { Route } from './route.js';
 import { contactRoutes } from './routes/contacts.js';
 import { controlRoutes } from './routes/control.js';
@@ -36,13 +36,13 @@ export const table: readonly Route[] = [
   openApiRoute(() => table),
 ];
 
-export function makeApp(parts: HttpParts): Dispatcher {
-  const { metrics } = parts;
-  const app = new Dispatcher(parts);
+export function makeApp(deps: HttpDeps): Dispatcher {
+  const { metrics } = deps;
+  const app = new Dispatcher(deps);
   for (const { method, path, run, query = {} } of table)
-    app.add(method, path, (call) => run(call, parts), query);
-  app.add('GET', '/eureka/apps', () => eurekaApps(parts));
-  addConsulRoutes(app.add, parts);
+    app.add(method, path, (call) => run(call, deps), query);
+  app.add('GET', '/eureka/apps', () => eurekaApps(deps));
+  addConsulRoutes(app.add, deps);
   app.add('GET', '/metrics', async () => reply(await metrics.text(), { 'Content-Type': metrics.type }));
   addPageRoutes(app.add);
   return app;

@@ -6,7 +6,7 @@ import { RegExpRouter } from 'hono/router/reg-exp-router';
 import { getPath, tryDecodeURIComponent } from 'hono/utils/url';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { whyOutside } from '../../cluster/twins/twins.js';
-import type { AgentParts } from '../parts.js';
+import type { AgentDeps } from '../deps.js';
 import { failure, type Reply, reply } from './answer.js';
 import { Call } from './call.js';
 import type { Parameters } from './query.js';
@@ -17,14 +17,14 @@ type Run = (call: Call) => Reply | Promise<Reply>;
 /** `path`: a pattern of Hono. With `query`, other parameters are refused. The first matching route runs. */
 export type AddRoute = (method: (typeof METHODS)[number], path: string, run: Run, query?: Parameters) => void;
 
-type DispatcherParts = Pick<AgentParts, 'cluster' | 'log' | 'state' | 'store' | 'whyNotReady'>;
+type DispatcherDeps = Pick<AgentDeps, 'cluster' | 'log' | 'state' | 'store' | 'whyNotReady'>;
 
 export class Dispatcher {
-  readonly #parts: DispatcherParts;
+  readonly #deps: DispatcherDeps;
   readonly #router = new RegExpRouter<{ path: string; run: Run; query: Parameters | undefined }>();
 
-  constructor(parts: DispatcherParts) {
-    this.#parts = parts;
+  constructor(deps: DispatcherDeps) {
+    this.#deps = deps;
   }
 
   readonly add: AddRoute = (method, path, run, query) => this.#router.add(method, path, { path, run, query });
@@ -61,17 +61,17 @@ export class Dispatcher {
       throw new DisgoverError('NOT_FOUND', `there is no ${quote(path)}; /v1/openapi.json has all paths`);
     if (method === 'OPTIONS') return reply(null, { Allow }, this.#passesCheck(path) ? 200 : 503);
     const error = new DisgoverError('METHOD_NOT_ALLOWED', `${method}: this path takes ${Allow}`);
-    return failure(error, this.#parts.log, { Allow });
+    return failure(error, this.#deps.log, { Allow });
   }
 
   /** HAProxy checks with OPTIONS by default. That needs no token, so the answer has only the status of `/v1/health`. */
   #passesCheck(path: string): boolean {
-    const { state, whyNotReady, store } = this.#parts;
+    const { state, whyNotReady, store } = this.#deps;
     return path === '/v1/live' || (state === 'ready' && (whyNotReady() ?? store.error) === undefined);
   }
 
   #failure(error: unknown): Reply {
-    const { cluster, log } = this.#parts;
+    const { cluster, log } = this.#deps;
     const cause = error instanceof DisgoverError && error.fault === 'NO_NODES' && whyOutside(cluster);
     return failure(cause ? new DisgoverError('NOT_READY', cause) : error, log);
   }

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Refusal } from '../../base/errors.js';
-import type { AgentParts } from '../parts.js';
+import type { AgentDeps } from '../deps.js';
 import { failure, type Reply, refused, send } from './answer.js';
 import type { Dispatcher } from './dispatch.js';
 import { hasBody, readBody, refusalOfBody } from './guards/body.js';
@@ -19,7 +19,7 @@ const LINGER_MS = 500;
 const LINGER_BYTES = 1_048_576;
 
 export interface FrontOptions {
-  readonly parts: Pick<AgentParts, 'log' | 'metrics' | 'runtime'>;
+  readonly deps: Pick<AgentDeps, 'log' | 'metrics' | 'runtime'>;
   readonly app: Dispatcher;
   readonly connections: Connections;
   readonly logRefusal: LogRefusal;
@@ -33,8 +33,8 @@ export interface Front {
   recheck(): void;
 }
 
-export function makeFront({ parts, app, connections, guard, bodyBytes, logRefusal }: FrontOptions): Front {
-  const { log, metrics, runtime } = parts;
+export function makeFront({ deps, app, connections, guard, bodyBytes, logRefusal }: FrontOptions): Front {
+  const { log, metrics, runtime } = deps;
   const order = new RequestOrder();
   return { handle, recheck };
 

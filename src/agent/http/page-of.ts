@@ -6,7 +6,7 @@ import { type ContactId, checkContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { Contact } from '../../index.js';
-import type { AgentParts } from '../parts.js';
+import type { AgentDeps } from '../deps.js';
 import {
   byId,
   failingContacts,
@@ -32,7 +32,7 @@ export interface Page {
 }
 
 /** Only the last page may be short. Yields to the event loop. @throws DisgoverError `ERR_BAD_CURSOR`. */
-export async function pageOf({ cluster, runtime }: AgentParts, query: PageQuery): Promise<Page> {
+export async function pageOf({ cluster, runtime }: AgentDeps, query: PageQuery): Promise<Page> {
   const { service, health, where = [], limit = limits.pageContactsDefault, cursor } = query;
   const after = cursor === undefined ? '' : idOfCursor(cursor);
   const isWanted = (contact: Contact) => meetsShown(contact, where);

@@ -3,7 +3,7 @@
 
 import type { Reply } from './answer.js';
 import type { Call } from './call.js';
-import type { HttpParts } from './parts.js';
+import type { HttpDeps } from './deps.js';
 import type { Parameters } from './query.js';
 import type { Schema } from './schemas.js';
 
@@ -27,7 +27,7 @@ interface Operation<Query extends Parameters> {
   readonly body?: Schema;
   /** By status. Error answers are the same for all routes and not listed. */
   readonly answers: Readonly<Record<number, Answer>>;
-  readonly run: (call: Call<Query>, parts: HttpParts) => Reply | Promise<Reply>;
+  readonly run: (call: Call<Query>, deps: HttpDeps) => Reply | Promise<Reply>;
 }
 
 export interface Route extends Operation<Parameters> {

@@ -10,8 +10,8 @@ import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { whyOutside } from '../../cluster/twins/twins.js';
 import { listenError } from '../../io/sockets/listen-error.js';
+import type { AgentDeps } from '../deps.js';
 import { maxOpenFiles } from '../metrics/process-metrics.js';
-import type { AgentParts } from '../parts.js';
 import { refused } from './answer.js';
 import { makeApp } from './app.js';
 import { createSecureServer, renewalOf, serverTls } from './encryption.js';
@@ -42,20 +42,20 @@ export interface HttpServer {
 }
 
 /** @throws DisgoverError `ERR_ADDRESS_…`, `ERR_INSECURE_BIND`, `ERR_BAD_OPTION`. */
-export async function serveHttp(parts: AgentParts, options: HttpOptions): Promise<HttpServer> {
-  const { runtime, log } = parts;
+export async function serveHttp(deps: AgentDeps, options: HttpOptions): Promise<HttpServer> {
+  const { runtime, log } = deps;
   const { host, port } = options;
   let current = limitsOf(options);
   let guard = guardOf(options, current);
   const logRefusal = refusalLogger(log, runtime);
   const connections = new Connections(() => current, maxOpenFiles());
   const permits = new Permits(() => current, logRefusal);
-  parts.metrics.gauge('watchers', 'Open requests that wait for changes.', () => permits.taken);
-  const broadcast = new Broadcast(parts.cluster, runtime);
+  deps.metrics.gauge('watchers', 'Open requests that wait for changes.', () => permits.taken);
+  const broadcast = new Broadcast(deps.cluster, runtime);
   // Inherits from `parts` instead of copying it, because `state` is a getter.
-  const app = makeApp(Object.assign(Object.create(parts) as AgentParts, { broadcast, permits }));
+  const app = makeApp(Object.assign(Object.create(deps) as AgentDeps, { broadcast, permits }));
   const { handle, recheck } = makeFront({
-    parts,
+    deps,
     app,
     connections,
     logRefusal,
@@ -128,8 +128,8 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
       ...given,
       limits,
       runtime,
-      state: () => parts.state,
-      whyOutside: () => whyOutside(parts.cluster),
+      state: () => deps.state,
+      whyOutside: () => whyOutside(deps.cluster),
     });
   }
 }

@@ -1,8 +1,8 @@
 // Metrics of the agent's node and its cluster.
 
 import { memberStates } from '../../cluster/member-states.js';
+import type { AgentDeps } from '../deps.js';
 import { failingCounts } from '../failing-counts.js';
-import type { AgentParts } from '../parts.js';
 import { whyMinority } from '../readiness.js';
 import { WARNING_KINDS, warningsOf } from '../warnings.js';
 
@@ -11,8 +11,8 @@ const CONTROL_STATES = ['none', 'guest', 'refused', 'normal', 'degraded'] as con
 /** Clients choose the names of services. Only those with the most failing instances become labels. */
 const MAX_SERVICES = 100;
 
-export function addNodeMetrics(parts: AgentParts): void {
-  const { metrics, node, cluster, registry, store, whyNotReady, certificates, diskSpace } = parts;
+export function addNodeMetrics(deps: AgentDeps): void {
+  const { metrics, node, cluster, registry, store, whyNotReady, certificates, diskSpace } = deps;
   metrics.gauges('members', 'state', 'Members of the cluster by state, this one included.', () =>
     countEach(memberStates, cluster.members(), ({ state }) => state),
   );
@@ -34,7 +34,7 @@ export function addNodeMetrics(parts: AgentParts): void {
   );
   metrics.gauge('store_writable', '0 while the agent cannot store.', () => Number(store.error === undefined));
   metrics.gauges('warnings', 'kind', 'Trouble that does no harm yet. /v1/health has the messages.', () =>
-    countEach(WARNING_KINDS, warningsOf(parts), ({ kind }) => kind),
+    countEach(WARNING_KINDS, warningsOf(deps), ({ kind }) => kind),
   );
   metrics.gauges('certificate_expiry_timestamp_seconds', 'key', 'When each certificate in use expires.', () =>
     certificates().map(({ key, to }) => [key, to / 1_000]),

@@ -10,7 +10,7 @@ import type { Records } from './records.js';
 /** Rows to publish at once. Other work runs between two pages. */
 const PAGE = 100;
 
-export interface AgentMaintenanceParts {
+export interface AgentMaintenanceDeps {
   readonly rows: AgentRows;
   readonly store: Store;
   readonly runtime: Runtime;
@@ -19,14 +19,14 @@ export interface AgentMaintenanceParts {
 }
 
 export class AgentMaintenance {
-  readonly #parts: AgentMaintenanceParts;
+  readonly #deps: AgentMaintenanceDeps;
   #last: Promise<unknown> = Promise.resolve();
   /** A write has failed, and may still be on the disk. */
   #isUnsaved = false;
 
-  constructor(parts: AgentMaintenanceParts) {
-    const { store, records } = parts;
-    this.#parts = parts;
+  constructor(deps: AgentMaintenanceDeps) {
+    const { store, records } = deps;
+    this.#deps = deps;
     const reason = store.maintenance();
     if (reason !== undefined) records.agentMaintenance = unhealthy('maintenance', reason);
     store.onRecovered(() => void this.#queue(() => this.#undo()).catch(() => {}));
@@ -34,13 +34,13 @@ export class AgentMaintenance {
 
   /** Tells the other members of a maintenance that has lasted through a restart. */
   restore(): void {
-    const { records, rows } = this.#parts;
+    const { records, rows } = this.#deps;
     if (records.agentMaintenance) rows.describe({ maintenance: records.agentMaintenance.reason });
   }
 
   /** Resolves when it is stored and all rows are published. @throws as `Records.apply`. */
   set(reason: string | undefined): Promise<void> {
-    const { records, rows, runtime, log } = this.#parts;
+    const { records, rows, runtime, log } = this.#deps;
     const maintenance = reason === undefined ? undefined : unhealthy('maintenance', reason);
     return this.#queue(async () => {
       await this.#save(maintenance?.reason);
@@ -59,13 +59,13 @@ export class AgentMaintenance {
   }
 
   async #undo(): Promise<void> {
-    if (this.#isUnsaved) await this.#save(this.#parts.records.agentMaintenance?.reason);
+    if (this.#isUnsaved) await this.#save(this.#deps.records.agentMaintenance?.reason);
   }
 
   async #save(reason: string | undefined): Promise<void> {
-    this.#parts.records.checkOpen();
+    this.#deps.records.checkOpen();
     this.#isUnsaved = true;
-    await this.#parts.store.keepMaintenance(reason);
+    await this.#deps.store.keepMaintenance(reason);
     this.#isUnsaved = false;
   }
 

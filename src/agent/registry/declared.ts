@@ -8,7 +8,7 @@ import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { endpointOf } from '../../resolve/endpoint.js';
-import type { AgentParts } from '../parts.js';
+import type { AgentDeps } from '../deps.js';
 import { type Check, readChecks } from './check.js';
 import { withCheckIds } from './check-ids.js';
 import { consulId } from './consul-id.js';
@@ -71,15 +71,15 @@ const MAX_NAMED = 5;
 export class Declared {
   /** Which services differ from the configuration, and why. Absent if none does. */
   problem: string | undefined;
-  readonly #parts: Pick<AgentParts, 'node' | 'registry' | 'log'>;
+  readonly #deps: Pick<AgentDeps, 'node' | 'registry' | 'log'>;
   #last: Promise<unknown> = Promise.resolve();
   /** They are repeated when the store works again. Bounded by the services of two lists. */
   #failed: readonly Write[] = [];
   #isFirst = true;
 
-  constructor(parts: Pick<AgentParts, 'node' | 'registry' | 'log' | 'store'>) {
-    this.#parts = parts;
-    parts.store.onRecovered(() => this.#run(() => this.#failed));
+  constructor(deps: Pick<AgentDeps, 'node' | 'registry' | 'log' | 'store'>) {
+    this.#deps = deps;
+    deps.store.onRecovered(() => this.#run(() => this.#failed));
   }
 
   /** Registers the new and changed services, and ends those of earlier lists. Never rejects. */
@@ -102,13 +102,13 @@ export class Declared {
       );
       const more = causes.length > MAX_NAMED ? ` (and ${causes.length - MAX_NAMED} more)` : '';
       this.problem = `services of the configuration are not up to date: ${causes.slice(0, MAX_NAMED).join('; ')}${more}`;
-      this.#parts.log.warn({ code: asDisgoverError(errors.find(Boolean)).code }, this.problem);
+      this.#deps.log.warn({ code: asDisgoverError(errors.find(Boolean)).code }, this.problem);
     });
     await this.#last;
   }
 
   #writesFor(services: readonly DeclaredService[]): readonly Write[] {
-    const { node, registry } = this.#parts;
+    const { node, registry } = this.#deps;
     const wanted = services.map((service) => registrationOf(service, node.id, (id) => this.#checksOf(id)));
     const ids = new Set(wanted.map(({ contact }) => contact.id));
     const ended = [...registry.records()].filter((one) => one.isDeclared && !ids.has(one.contact.id));
@@ -136,13 +136,13 @@ export class Declared {
 
   /** The checks of a record that the configuration replaces. */
   #checksOf(id: ContactId): readonly Check[] {
-    const { checks = [], declaredChecks = [] } = this.#parts.registry.record(id) ?? {};
+    const { checks = [], declaredChecks = [] } = this.#deps.registry.record(id) ?? {};
     return checks.map(({ check }) => check).filter((check) => declaredChecks.includes(check.id));
   }
 
   /** A repeated write gives way to what a client has written since the first attempt. */
   #yielding({ id, data }: Contact, write: (options: WriteOptions) => Promise<unknown>): Write {
-    const stampNow = () => this.#parts.registry.record(id)?.stamp;
+    const stampNow = () => this.#deps.registry.record(id)?.stamp;
     let first: { readonly stamp: number | undefined } | undefined;
     const expect = () => {
       first ??= { stamp: stampNow() };

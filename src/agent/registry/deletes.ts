@@ -12,7 +12,7 @@ import type { WriteOrder } from './write-order.js';
 /** How long a delete of an unknown id waits for a row that may be on its way. */
 const IN_FLIGHT_MS = 300;
 
-export interface DeletesParts {
+export interface DeletesDeps {
   readonly node: Disgover;
   readonly rows: AgentRows;
   readonly records: Records;
@@ -24,15 +24,15 @@ export interface DeletesParts {
 }
 
 export class Deletes {
-  readonly #parts: DeletesParts;
+  readonly #deps: DeletesDeps;
 
-  constructor(parts: DeletesParts) {
-    this.#parts = parts;
+  constructor(deps: DeletesDeps) {
+    this.#deps = deps;
   }
 
   /** As `Registry.delete`, without a handle. */
   async delete(id: ContactId, options: WriteOptions): Promise<boolean> {
-    const { order, records, rivals, whyNotAdmitted } = this.#parts;
+    const { order, records, rivals, whyNotAdmitted } = this.#deps;
     let ended = await order.run(id, () => this.#delete(id, options));
     if (ended === undefined && (await this.#appears(id, options)))
       // A record that is here by now comes from a later put.
@@ -49,7 +49,7 @@ export class Deletes {
 
   /** Resolves to the deleted rows of other hosts; `undefined` if the list has no such entity. */
   async #delete(id: ContactId, options: WriteOptions): Promise<readonly Listing[] | undefined> {
-    const { node, rows, records, rivals, preconditions } = this.#parts;
+    const { node, rows, records, rivals, preconditions } = this.#deps;
     const record = preconditions.check(id, options);
     const listed = rows.directory.find(id);
     const others = record?.isStandby ? [] : rivals.all(id);
@@ -84,10 +84,10 @@ export class Deletes {
 
   /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`. */
   async #appears(id: ContactId, { authorize }: WriteOptions): Promise<boolean> {
-    const { rows, records, rivals } = this.#parts;
+    const { rows, records, rivals } = this.#deps;
     const hasRow = () => rivals.all(id).some(isLiving);
     if (rows.members.living > 1 && (await rivals.until(hasRow, IN_FLIGHT_MS))) return true;
-    const found = await this.#parts.find(id, { fresh: true, timeoutMs: HOST_MS });
+    const found = await this.#deps.find(id, { fresh: true, timeoutMs: HOST_MS });
     if (!found || hasRow() || records.get(id)) return hasRow();
     authorize?.(found);
     throw hostedByProgram(`the node at ${addressOf(found)}`);

@@ -17,14 +17,14 @@ export interface Instance {
   readonly last_update: number;
 }
 
-export interface InstancesParts {
+export interface InstancesDeps {
   readonly node: { readonly id: ContactId };
   readonly cluster: Cluster;
   readonly registry: Pick<Registry, 'put' | 'record' | 'delete' | 'supersede' | 'unlisted' | 'rowsOf'>;
 }
 
 export class Instances {
-  readonly #parts: InstancesParts;
+  readonly #deps: InstancesDeps;
   // Address → contact id → entry. Bounded by the list of the cluster.
   readonly #entries = new Map<string, Map<ContactId, Instance>>();
   // Contact id → address. Bounded likewise.
@@ -34,8 +34,8 @@ export class Instances {
   /** The number of the last change of the cluster that was applied. */
   #read = 0;
 
-  constructor(parts: InstancesParts) {
-    this.#parts = parts;
+  constructor(deps: InstancesDeps) {
+    this.#deps = deps;
     this.#readAll();
     this.#follow();
   }
@@ -67,7 +67,7 @@ export class Instances {
    * @throws as `registry.put`.
    */
   async register(instance: Instance, authorize = (_service: string) => {}): Promise<Instance> {
-    const { registry, node } = this.#parts;
+    const { registry, node } = this.#deps;
     const { address, app_name: service, last_update } = instance;
     const current = this.get(address);
     const unlisted = (this.#unlisted.get(address) ?? []).flatMap((id) => registry.unlisted(id));
@@ -89,13 +89,13 @@ export class Instances {
   }
 
   #idOf({ address, last_update }: Instance): ContactId {
-    const text = `registry ${this.#parts.node.id} ${last_update} ${address}`;
+    const text = `registry ${this.#deps.node.id} ${last_update} ${address}`;
     return contactIdOfBytes(createHash('sha256').update(text).digest());
   }
 
   /** Applies changes even while the list is not read, so that older entries are withdrawn. */
   #follow(): void {
-    const { changes } = this.#parts.cluster;
+    const { changes } = this.#deps.cluster;
     if (changes.isEnded) return;
     changes.onNext(() =>
       queueMicrotask(() => {
@@ -106,7 +106,7 @@ export class Instances {
   }
 
   #catchUp(): void {
-    const { changes } = this.#parts.cluster;
+    const { changes } = this.#deps.cluster;
     const news = changes.after(this.#read);
     if (news === undefined) return this.#readAll();
     this.#read = changes.last;
@@ -118,7 +118,7 @@ export class Instances {
   }
 
   #readAll(): void {
-    const { cluster, registry } = this.#parts;
+    const { cluster, registry } = this.#deps;
     const { changes, services } = cluster;
     this.#read = changes.last;
     this.#entries.clear();
@@ -136,7 +136,7 @@ export class Instances {
     const address = instanceOf(contact)?.address;
     if (address === undefined) return;
     const known = new Set([...(this.#unlisted.get(address) ?? []), contact.id]);
-    const ids = [...known].filter((id) => this.#parts.registry.unlisted(id).length > 0);
+    const ids = [...known].filter((id) => this.#deps.registry.unlisted(id).length > 0);
     if (ids.length === 0) this.#unlisted.delete(address);
     else this.#unlisted.set(address, ids);
   }
@@ -167,7 +167,7 @@ export class Instances {
     const newest = this.#newest(address) as Instance;
     for (const [id, entry] of entries) {
       const isOwn = id === this.#idOf(entry);
-      if (isOwn && isNewer(newest, entry)) this.#parts.registry.supersede(id);
+      if (isOwn && isNewer(newest, entry)) this.#deps.registry.supersede(id);
     }
   }
 }

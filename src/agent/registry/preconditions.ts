@@ -17,7 +17,7 @@ export interface WriteOptions {
   readonly handle?: string | undefined;
 }
 
-export interface PreconditionsParts {
+export interface PreconditionsDeps {
   readonly records: Records;
   readonly rivals: Rivals;
   /** Why the agent is not admitted, if it is not. Only writes of clients call it. */
@@ -25,10 +25,10 @@ export interface PreconditionsParts {
 }
 
 export class Preconditions {
-  readonly #parts: PreconditionsParts;
+  readonly #deps: PreconditionsDeps;
 
-  constructor(parts: PreconditionsParts) {
-    this.#parts = parts;
+  constructor(deps: PreconditionsDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -41,7 +41,7 @@ export class Preconditions {
     { expect, authorize, handle }: WriteOptions,
     isTakeOver = false,
   ): RegistrationRecord | undefined {
-    const { records, rivals } = this.#parts;
+    const { records, rivals } = this.#deps;
     const stored = records.get(id);
     const living = stored && !rivals.isDeleted(stored) ? stored : undefined;
     if (authorize !== undefined)
@@ -60,7 +60,7 @@ export class Preconditions {
 
   /** A write on an outdated list would end the registrations of others much later, at the next admission. */
   checkAdmitted(): void {
-    const cause = this.#parts.whyNotAdmitted();
+    const cause = this.#deps.whyNotAdmitted();
     if (cause !== undefined)
       throw new DisgoverError('NOT_READY', `${cause}, so it cannot end the registration of another host`);
   }

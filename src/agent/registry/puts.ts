@@ -66,7 +66,7 @@ interface Checked extends CheckChange {
 
 const ID_BYTES = 24;
 
-export interface PutsParts {
+export interface PutsDeps {
   readonly rows: AgentRows;
   readonly runtime: Runtime;
   readonly policy: CheckPolicy;
@@ -78,16 +78,16 @@ export interface PutsParts {
 }
 
 export class Puts {
-  readonly #parts: PutsParts;
+  readonly #deps: PutsDeps;
   readonly #records: Records;
   readonly #rivals: Rivals;
   readonly #preconditions: Preconditions;
 
-  constructor(parts: PutsParts) {
-    this.#parts = parts;
-    this.#records = parts.records;
-    this.#rivals = parts.rivals;
-    this.#preconditions = parts.preconditions;
+  constructor(deps: PutsDeps) {
+    this.#deps = deps;
+    this.#records = deps.records;
+    this.#rivals = deps.rivals;
+    this.#preconditions = deps.preconditions;
   }
 
   /** As `Registry.put`. */
@@ -97,7 +97,7 @@ export class Puts {
     const checked = this.#admit(options);
     const id =
       contact.id === undefined
-        ? contactIdOfBytes(this.#parts.runtime.randomBytes(ID_BYTES))
+        ? contactIdOfBytes(this.#deps.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
     let known: readonly number[] | undefined;
     const probe = () => {
@@ -105,7 +105,7 @@ export class Puts {
       const isListedLater = options.isDeclared && this.#records.get(id) === undefined;
       return isListedLater ? Promise.resolve() : this.#probe(id, checked, options);
     };
-    const { ended, ...registered } = await this.#parts.order.runProbed(id, checked.checks, probe, () => {
+    const { ended, ...registered } = await this.#deps.order.runProbed(id, checked.checks, probe, () => {
       // A client that has given up may have sent its next write to another agent.
       if (known && options.isAbandoned?.() && this.#otherWrites(id).some((stamp) => !known?.includes(stamp)))
         throw new DisgoverError('SUPERSEDED', 'another agent took a write of this id during the first probe');
@@ -123,7 +123,7 @@ export class Puts {
   ): Promise<boolean> {
     const checked = this.#admit({ ...options, check });
     const probe = async () => this.#records.get(id) && this.#probe(id, checked, options);
-    return this.#parts.order.runProbed(id, checked.checks, probe, async () => {
+    return this.#deps.order.runProbed(id, checked.checks, probe, async () => {
       const record = this.#preconditions.check(id, options);
       if (record)
         await this.#records.apply(id, { type: 'checks', ...checked, others: othersOf(record, checked) });
@@ -134,13 +134,13 @@ export class Puts {
   /** The stamps of the id's tombstones, and of its rows at other agents. */
   #otherWrites(id: ContactId): readonly number[] {
     const states = this.#rivals.all(id).flatMap(({ state }) => (state && !state.isStandby ? state : []));
-    return [...states, ...this.#parts.rows.rules.tombstones.of(id)].map(({ stamp }) => stamp);
+    return [...states, ...this.#deps.rows.rules.tombstones.of(id)].map(({ stamp }) => stamp);
   }
 
   #admit({ check, checks: more, from, isDeclared }: PutOptions): Checked {
     const checks = readChecks(check, more);
     // The machine may get an address of the configuration only later. Until then, the policy fails each probe.
-    const remote = isDeclared ? undefined : this.#parts.policy.admit(checks, from);
+    const remote = isDeclared ? undefined : this.#deps.policy.admit(checks, from);
     return { checks, remote, results: new Map() };
   }
 
@@ -181,7 +181,7 @@ export class Puts {
     const stamp = isSame ? same.stamp : next;
     const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
     const filled = same?.filled ?? filledFields(given, contact);
-    const isOfConsul = hasConsulId(given, this.#parts.rows.host.contact.id) || undefined;
+    const isOfConsul = hasConsulId(given, this.#deps.rows.host.contact.id) || undefined;
     const declared = declaredTerms(isDeclared, before, { ...checked, others });
     const terms = { contact, stamp, handle, digest, filled, isStandby, isOfConsul, ttl, ...declared };
     const maintenance =
@@ -192,7 +192,7 @@ export class Puts {
       { type: 'put', terms, ...checked, others, isHeartbeat, maintenance },
       [...tombstones, ...this.#rivals.marksFor(contact, ended)],
     )) as RegistrationRecord;
-    const listed = this.#parts.rows.directory.find(id);
+    const listed = this.#deps.rows.directory.find(id);
     const isMerged =
       listed !== undefined && listed !== contact && !isStandby && this.#rivals.areParts(contact, listed);
     return {
@@ -214,13 +214,13 @@ export class Puts {
     const record = this.#preconditions.check(id, { authorize });
     const fresh = checks.filter((check) => !check.ttl && !check.status && !keptState(record, check));
     await Promise.all(
-      fresh.map(async (check) => results.set(check, await this.#parts.prober.first(check, remote))),
+      fresh.map(async (check) => results.set(check, await this.#deps.prober.first(check, remote))),
     );
   }
 
   /** The arbiter's choice between the client's contact and that of the record. */
   #versionOf(given: Given, before: RegistrationRecord | undefined): EncodedContact {
-    const { host } = this.#parts.rows;
+    const { host } = this.#deps.rows;
     const next = nextVersion(host, given);
     if (before === undefined) return next;
     // A put replaces this agent's part of a set, also if it has no set any more.
@@ -243,7 +243,7 @@ export class Puts {
   }
 
   #winsAsNewVersion({ contact: { id, data } }: EncodedContact, rival: Listing): boolean {
-    const next = nextVersion(this.#parts.rows.host, { id, ...(data !== undefined && { data }) });
+    const next = nextVersion(this.#deps.rows.host, { id, ...(data !== undefined && { data }) });
     return this.#rivals.decide(rival.contact, next).equals(next);
   }
 }

@@ -19,7 +19,7 @@ import { HOST_MS, type Rivals } from './rivals.js';
 /** The time in which a new row normally reaches all members. */
 const GOSSIP_MS = 1_000;
 
-export interface ReconcilerParts {
+export interface ReconcilerDeps {
   readonly node: Disgover;
   readonly rows: AgentRows;
   readonly records: Records;
@@ -27,7 +27,7 @@ export interface ReconcilerParts {
 }
 
 export class Reconciler {
-  readonly #parts: ReconcilerParts;
+  readonly #deps: ReconcilerDeps;
   // Puts that the holders have not acknowledged yet. Their replicas predate the put. Bounded by the records.
   readonly #announcing = new Set<EncodedContact>();
   // Versions whose rival in the DHT is being examined. Bounded by the records.
@@ -36,11 +36,11 @@ export class Reconciler {
   #isPublishing = false;
   #isReviewDue = false;
 
-  constructor(parts: ReconcilerParts) {
-    this.#parts = parts;
-    parts.rows.host.registrations.onChange((change) => this.#onRegistration(change));
-    parts.node.on('displaced', ({ own, standing }) => {
-      const record = parts.records.get(own.id);
+  constructor(deps: ReconcilerDeps) {
+    this.#deps = deps;
+    deps.rows.host.registrations.onChange((change) => this.#onRegistration(change));
+    deps.node.on('displaced', ({ own, standing }) => {
+      const record = deps.records.get(own.id);
       if (record && !this.#announcing.has(record.contact))
         void this.#contest(record.contact, standing, false);
     });
@@ -48,7 +48,7 @@ export class Reconciler {
 
   /** The record has changed. */
   onPublished(id: ContactId, cause: RecordEvent['type']): void {
-    const { records, rows } = this.#parts;
+    const { records, rows } = this.#deps;
     const { versions } = rows.host;
     const record = records.get(id);
     if (this.#stopped.signal.aborted) return;
@@ -73,14 +73,14 @@ export class Reconciler {
 
   /** The rows or tombstones of an id have changed. */
   review(id: ContactId): void {
-    const { records, rivals, rows } = this.#parts;
+    const { records, rivals, rows } = this.#deps;
     records.later(id, async () => {
       const record = records.get(id);
       if (record === undefined) return;
       if (rivals.isDeleted(record)) {
         // A backup may start before it can reach the members that know of its later key.
         if (isMarked(rows, record) && rivals.isRepeated(record))
-          return takeBack({ ...this.#parts, host: rows.host }, record);
+          return takeBack({ ...this.#deps, host: rows.host }, record);
         return records.drop(record, 'was deleted or moved at another agent');
       }
       const winner = rivals.winnerOver(record);
@@ -97,7 +97,7 @@ export class Reconciler {
 
   /** A tombstone may be for the id that one of them had under an earlier key. Those of one moment share a scan. */
   reviewConsulServices(): void {
-    const { records, rivals, rows } = this.#parts;
+    const { records, rivals, rows } = this.#deps;
     if (this.#isReviewDue) return;
     this.#isReviewDue = true;
     rows.host.runtime.setTimer(0, () => {
@@ -112,8 +112,8 @@ export class Reconciler {
   }
 
   #isListable(record: RegistrationRecord): boolean {
-    if (isFailing(this.#parts.records.healthOf(record))) return false;
-    const { rows, rivals } = this.#parts;
+    if (isFailing(this.#deps.records.healthOf(record))) return false;
+    const { rows, rivals } = this.#deps;
     const listed = record.isStandby ? rows.directory.find(record.contact.id) : undefined;
     if (listed === undefined || listed.equals(record.contact)) return true;
     return (
@@ -128,7 +128,7 @@ export class Reconciler {
     rival: EncodedContact,
     isEarlier: boolean,
   ): Promise<void> {
-    const { records, rivals, rows } = this.#parts;
+    const { records, rivals, rows } = this.#deps;
     const { id } = rival;
     const drop = () => records.drop(record, `has lost to the registration at ${addressOf(rival.contact)}`);
     const contact = isEarlier ? versionAfter(rows.host, record, rival.contact) : undefined;
@@ -138,7 +138,7 @@ export class Reconciler {
 
   /** The holders prefer another contact, or a withdrawal. `isEarlier`: they had it before the put. */
   async #contest(own: EncodedContact, other: Contact, isEarlier: boolean): Promise<void> {
-    const { rows, rivals, records } = this.#parts;
+    const { rows, rivals, records } = this.#deps;
     const { id } = own;
     const rival = EncodedContact.from(other);
     if (this.#contested.has(own) || (!rival.equals(own) && rivals.areParts(own, rival))) return;
@@ -161,7 +161,7 @@ export class Reconciler {
 
   /** Republishes. Holders in the cluster now know that the rival has ended; others need a new version. */
   #announceAgain(own: EncodedContact, ended: EncodedContact): void {
-    const { versions } = this.#parts.rows.host;
+    const { versions } = this.#deps.rows.host;
     // Answers that still name the rival must not start the next round.
     this.#contested.add(own);
     this.#asOwnChange(() =>
@@ -177,13 +177,13 @@ export class Reconciler {
 
   async #isHosted(rival: EncodedContact): Promise<boolean> {
     const { signal } = this.#stopped;
-    const hosted = await this.#parts.node.ping(rival.contact, { signal }).catch(() => undefined);
+    const hosted = await this.#deps.node.ping(rival.contact, { signal }).catch(() => undefined);
     return hosted !== undefined && EncodedContact.from(hosted).equals(rival);
   }
 
   /** Stores and publishes the version after `known`, if there is one. Retries while the store fails. */
   #revise(own: EncodedContact, known: Contact | undefined): void {
-    const { records, rows, rivals } = this.#parts;
+    const { records, rows, rivals } = this.#deps;
     const { id } = own;
     records.later(id, async () => {
       const record = records.get(id);
@@ -204,7 +204,7 @@ export class Reconciler {
 
   /** A program that embeds the agent may register or unregister a record's id at the node. */
   #onRegistration({ id, contact }: RegistrationChange): void {
-    const { records, rows } = this.#parts;
+    const { records, rows } = this.#deps;
     const own = this.#isPublishing ? undefined : records.get(id)?.contact;
     if (own === undefined || own === contact) return;
     records.later(id, async () => {

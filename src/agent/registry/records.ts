@@ -27,7 +27,7 @@ import {
 import { unmarked } from './repetitions.js';
 import { Timers } from './timers.js';
 
-export interface RecordsParts {
+export interface RecordsDeps {
   readonly rows: AgentRows;
   readonly store: Store;
   readonly runtime: Runtime;
@@ -48,7 +48,7 @@ export class Records {
   readonly #timers: Timers;
   readonly #checkIndex = new CheckIndex();
   readonly #listeners: ((id: ContactId) => void)[] = [];
-  readonly #parts: RecordsParts;
+  readonly #parts: RecordsDeps;
   readonly #queues = new Queues<ContactId>();
   // Bounded by the registrations through this agent.
   readonly #records = new Map<ContactId, RegistrationRecord>();
@@ -63,7 +63,7 @@ export class Records {
   #lastSave: Promise<void> | undefined;
   #isClosed = false;
 
-  constructor(parts: RecordsParts) {
+  constructor(parts: RecordsDeps) {
     const { runtime, prober, store } = parts;
     this.#parts = parts;
     this.#lastStamp = store.lastStamp();

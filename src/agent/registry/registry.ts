@@ -41,7 +41,7 @@ export interface ReportOptions extends WriteOptions {
   readonly needsTtl?: boolean;
 }
 
-export interface RegistryParts {
+export interface RegistryDeps {
   readonly node: Disgover;
   readonly rows: AgentRows;
   readonly store: Store;
@@ -57,7 +57,7 @@ export interface RegistryParts {
 }
 
 export class Registry implements RowListener {
-  readonly #parts: RegistryParts;
+  readonly #deps: RegistryDeps;
   readonly #records: Records;
   readonly #order: WriteOrder;
   readonly #rivals: Rivals;
@@ -69,33 +69,33 @@ export class Registry implements RowListener {
   readonly #storedTombstones: StoredTombstones;
   #onMembers = (_id: ContactId) => {};
 
-  constructor(parts: RegistryParts) {
-    this.#parts = parts;
-    this.#rivals = new Rivals(parts.rows, parts.store.nodeIds());
-    const policy = new CheckPolicy({ runtime: parts.runtime, networks: parts.checkNetworks ?? [] });
-    const prober = new Prober({ ...parts, policy });
+  constructor(deps: RegistryDeps) {
+    this.#deps = deps;
+    this.#rivals = new Rivals(deps.rows, deps.store.nodeIds());
+    const policy = new CheckPolicy({ runtime: deps.runtime, networks: deps.checkNetworks ?? [] });
+    const prober = new Prober({ ...deps, policy });
     this.#records = new Records({
-      ...parts,
+      ...deps,
       prober,
       onPublished: (id, cause) => this.#reconciler.onPublished(id, cause),
     });
-    this.#order = new WriteOrder({ ...parts, records: this.#records });
-    const shared = { ...parts, records: this.#records, order: this.#order, rivals: this.#rivals };
+    this.#order = new WriteOrder({ ...deps, records: this.#records });
+    const shared = { ...deps, records: this.#records, order: this.#order, rivals: this.#rivals };
     const preconditions = new Preconditions(shared);
     this.#preconditions = preconditions;
     this.#puts = new Puts({ ...shared, preconditions, policy, prober });
     this.#deletes = new Deletes({ ...shared, preconditions, find: (id, options) => this.find(id, options) });
     this.#maintenance = new AgentMaintenance(shared);
     this.#reconciler = new Reconciler(shared);
-    this.#storedTombstones = new StoredTombstones({ ...parts, save: (id) => this.onTombstone(id) });
+    this.#storedTombstones = new StoredTombstones({ ...deps, save: (id) => this.onTombstone(id) });
   }
 
   /** Lists the stored records again, except those that were deleted or have moved meanwhile. */
   restore(): Promise<void> {
     this.#storedTombstones.settle();
     this.#maintenance.restore();
-    const { host } = this.#parts.rows;
-    return restore({ ...this.#parts, host, records: this.#records, rivals: this.#rivals });
+    const { host } = this.#deps.rows;
+    return restore({ ...this.#deps, host, records: this.#records, rivals: this.#rivals });
   }
 
   /** Number of entities that are registered through this agent. */
@@ -139,12 +139,12 @@ export class Registry implements RowListener {
 
   /** The listed contact of an id, whichever member hosts it. */
   get(id: ContactId): Contact | undefined {
-    return this.#parts.rows.directory.find(id)?.contact;
+    return this.#deps.rows.directory.find(id)?.contact;
   }
 
   /** As `node.find`. Without other nodes, a lone node or a tombstone proves that the id is absent. */
   find(id: ContactId, options: FindOptions): Promise<Contact | undefined> {
-    const { node, rows } = this.#parts;
+    const { node, rows } = this.#deps;
     // The id is passed as bytes. As text, a client's bare name would cause a warning in the agent's log.
     return node.find(bytesOfContactId(id), options).catch((error) => {
       const isAbsent = node.state === 'alone' || rows.rules.tombstones.of(id).length > 0;
@@ -155,7 +155,7 @@ export class Registry implements RowListener {
 
   /** The rows of an id that fail, or whose agent may return. */
   unlisted(id: ContactId): readonly Listing[] {
-    const { directory } = this.#parts.rows;
+    const { directory } = this.#deps.rows;
     return directory
       .listings(id)
       .filter(({ status, state }) => state && ['failing', 'hidden'].includes(status));
@@ -163,7 +163,7 @@ export class Registry implements RowListener {
 
   /** When a listed id was last registered, in Unix milliseconds. For library hosts, their start time. */
   registeredAt(id: ContactId): number {
-    const { directory, members } = this.#parts.rows;
+    const { directory, members } = this.#deps.rows;
     const times = directory.listings(id).map(({ origin, state, status }) => {
       const host = members.get(origin);
       if (status !== 'counts' || host === undefined) return 0;
@@ -174,7 +174,7 @@ export class Registry implements RowListener {
 
   /** The rows of a member, listed or not. */
   rowsOf(member: ContactId): readonly Row[] {
-    return this.#parts.rows.directory.origin(member)?.living() ?? [];
+    return this.#deps.rows.directory.origin(member)?.living() ?? [];
   }
 
   /**

@@ -26,7 +26,7 @@ const FIRST_PROBES_MS = 1_500;
 const awaitsProbe = (record: RegistrationRecord | undefined) =>
   record?.checks?.some(({ result }) => result?.reason === NOT_PROBED);
 
-export interface RestoreParts {
+export interface RestoreDeps {
   readonly host: NodeExtensionHost;
   readonly rows: Pick<AgentRows, 'own' | 'rules'>;
   readonly records: Records;
@@ -35,23 +35,23 @@ export interface RestoreParts {
   readonly log: Logger;
 }
 
-export async function restore(parts: RestoreParts): Promise<void> {
-  const { host, records, store, log } = parts;
+export async function restore(deps: RestoreDeps): Promise<void> {
+  const { host, records, store, log } = deps;
   // The first record of each rule tells whether the arbiter was changed to one that fills in other fields.
   const changedRules = new Map<object, boolean>();
   const restoreOne = async (stored: StoredRecord | LegacyRecord, id: ContactId) => {
     const { contact } = stored;
     try {
-      if (!('stamp' in stored)) return await restoreLegacy(parts, stored);
-      if (id !== contact.id) return await move(parts, stored, id);
+      if (!('stamp' in stored)) return await restoreLegacy(deps, stored);
+      if (id !== contact.id) return await move(deps, stored, id);
       // It was moved here from an earlier page.
       if (records.get(id)) return;
-      const rule = parts.rows.rules.ruleOf(id);
+      const rule = deps.rows.rules.ruleOf(id);
       const hasNewFields =
         changedRules.get(rule) ??
         Object.keys(host.versions.next(contact, undefined).contact).some((name) => !(name in contact));
       changedRules.set(rule, hasNewFields);
-      await restoreRecord(parts, stored, hasNewFields);
+      await restoreRecord(deps, stored, hasNewFields);
     } catch (error) {
       // The record stays in the store for the next start.
       const { code, message } = error as DisgoverError;
@@ -67,26 +67,22 @@ export async function restore(parts: RestoreParts): Promise<void> {
         return records.run(id, () => restoreOne(stored, id));
       }),
     );
-    parts.rows.own.draft();
+    deps.rows.own.draft();
     // The node answers other members between two pages.
     await sleep(host.runtime, 0);
   }
   // Readers see the records only after the restore. So a quick restart does not take healthy instances out of the list.
   let waiting = [...records.all()].filter(awaitsProbe).map(({ contact }) => contact.id);
-  await parts.rivals.until(() => {
+  await deps.rivals.until(() => {
     waiting = waiting.filter((id) => awaitsProbe(records.get(id)));
     return waiting.length === 0;
   }, FIRST_PROBES_MS);
 }
 
 /** Restores the stored version at the present address. A new address alone is not stored. */
-async function restoreRecord(
-  parts: RestoreParts,
-  stored: StoredRecord,
-  hasNewFields: boolean,
-): Promise<void> {
-  const { host, records, rivals } = parts;
-  const isSigned = parts.rows.rules.isSigned(stored.contact.id);
+async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFields: boolean): Promise<void> {
+  const { host, records, rivals } = deps;
+  const isSigned = deps.rows.rules.isSigned(stored.contact.id);
   const contact = EncodedContact.from(
     isSigned ? stored.contact : relocated(host, stored.contact, hasNewFields),
   );
@@ -97,7 +93,7 @@ async function restoreRecord(
   const record = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
   const winner = rivals.winnerOver(record);
   const isDeleted = rivals.isDeleted(record);
-  if (isDeleted && rivals.isRepeated(record)) await takeBack(parts, record);
+  if (isDeleted && rivals.isRepeated(record)) await takeBack(deps, record);
   else if (isDeleted) records.dropStored(record, DELETED);
   else if (winner !== undefined && !rivals.isOnlyRenewed(winner, record)) records.dropStored(record, LOST);
   else if (!isSigned) await records.restore(record, hasNewFields || mark !== false);
@@ -114,7 +110,7 @@ async function restoreRecord(
 
 /** Restores a record of a backup that the agent has put again under a later key, in place of that put. */
 export async function takeBack(
-  { host, records, rivals }: Pick<RestoreParts, 'host' | 'records' | 'rivals'>,
+  { host, records, rivals }: Pick<RestoreDeps, 'host' | 'records' | 'rivals'>,
   record: RegistrationRecord,
 ): Promise<void> {
   const { id } = record.contact;
@@ -130,13 +126,13 @@ export async function takeBack(
 }
 
 /** Restores a Consul service that was stored under an earlier key of the agent. */
-async function move(parts: RestoreParts, stored: StoredRecord, id: ContactId): Promise<void> {
-  const { host, records, rivals } = parts;
+async function move(deps: RestoreDeps, stored: StoredRecord, id: ContactId): Promise<void> {
+  const { host, records, rivals } = deps;
   const { id: former, service, data } = stored.contact;
   const record = withCheckList({ ...stored, contact: EncodedContact.from(stored.contact) }, host.contact.id);
   if (rivals.isDeleted(record)) return records.dropStored(record, DELETED);
   if (records.get(id)) return records.saveLater(former);
-  const terms = termsOf(parts, defined({ id, service, data }) as Given);
+  const terms = termsOf(deps, defined({ id, service, data }) as Given);
   // Both writes begin in one turn, so they share a transaction.
   records.saveLater(former);
   // The stamp stays, so that a tombstone of the former id still ends the record.
@@ -153,15 +149,15 @@ function relocated(host: NodeExtensionHost, stored: Contact, hasNewFields: boole
 }
 
 /** Without a stored version, any other registration of the id counts as the later one. */
-function restoreLegacy(parts: RestoreParts, stored: LegacyRecord): Promise<void> | void {
-  const { records, rivals } = parts;
-  const record = withCheckList(migrated(parts, stored), parts.host.contact.id);
+function restoreLegacy(deps: RestoreDeps, stored: LegacyRecord): Promise<void> | void {
+  const { records, rivals } = deps;
+  const record = withCheckList(migrated(deps, stored), deps.host.contact.id);
   const hasRival = rivals.of(record.contact).length > 0;
   return hasRival ? records.dropStored(record, LOST) : records.restore(record, true);
 }
 
 /** The terms of a new registration. */
-function termsOf({ host, records }: RestoreParts, given: Given): Terms {
+function termsOf({ host, records }: RestoreDeps, given: Given): Terms {
   const contact = nextVersion(host, given);
   const stamp = records.nextStamp(given.id);
   return {
@@ -175,10 +171,10 @@ function termsOf({ host, records }: RestoreParts, given: Given): Terms {
 }
 
 function migrated(
-  parts: RestoreParts,
+  deps: RestoreDeps,
   { contact: given, ttl, expiresAt, check }: LegacyRecord,
 ): RegistrationRecord & SingleCheck {
-  const terms = termsOf(parts, given);
+  const terms = termsOf(deps, given);
   // Schema 1 kept the TTL check of a Consul service as a lease.
   if (ttl !== undefined && terms.isOfConsul) return { ...terms, check: { ttl }, dueAt: expiresAt };
   return {
@@ -186,6 +182,6 @@ function migrated(
     ttl,
     expiresAt,
     check,
-    dueAt: check?.ttl && wallClock(parts.host.runtime) + 1_000 * check.ttl,
+    dueAt: check?.ttl && wallClock(deps.host.runtime) + 1_000 * check.ttl,
   };
 }

@@ -6,7 +6,7 @@ import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import type { Store } from '../store/store.js';
 
-export interface StoredTombstonesParts {
+export interface StoredTombstonesDeps {
   readonly store: Store;
   readonly rows: AgentRows;
   /** Stores the tombstones of the id as they are in memory. */
@@ -14,15 +14,15 @@ export interface StoredTombstonesParts {
 }
 
 export class StoredTombstones {
-  readonly #parts: StoredTombstonesParts;
+  readonly #deps: StoredTombstonesDeps;
   readonly #formerPeers: ReadonlySet<unknown>;
   // Bounded by the store.
   readonly #waiting = new Map<ContactId, Tombstone[]>();
 
-  constructor(parts: StoredTombstonesParts) {
-    this.#parts = parts;
-    this.#formerPeers = new Set(parts.store.peers().map(({ id }) => id));
-    for (const tombstone of parts.store.tombstones())
+  constructor(deps: StoredTombstonesDeps) {
+    this.#deps = deps;
+    this.#formerPeers = new Set(deps.store.peers().map(({ id }) => id));
+    for (const tombstone of deps.store.tombstones())
       this.#waiting.set(tombstone.id, [...(this.#waiting.get(tombstone.id) ?? []), tombstone]);
     if (this.#formerPeers.size === 0) this.#loadAll();
   }
@@ -36,7 +36,7 @@ export class StoredTombstones {
     const stored = this.#waiting.get(id);
     if (stored === undefined) return;
     this.#waiting.delete(id);
-    const { rows, save } = this.#parts;
+    const { rows, save } = this.#deps;
     for (const tombstone of stored) {
       rows.rules.tombstones.add(tombstone);
       // It has expired while the agent was stopped.
@@ -46,7 +46,7 @@ export class StoredTombstones {
 
   /** Call it after joining. In another cluster, the waiting tombstones are kept in memory only. */
   settle(): void {
-    const { store, rows, save } = this.#parts;
+    const { store, rows, save } = this.#deps;
     if (rows.members.living === 1) return this.#loadAll();
     if (this.#waiting.size === 0) return;
     for (const page of store.records()) for (const { contact } of page) this.load(contact.id);

@@ -8,7 +8,7 @@ import type { Outages } from './outages.js';
 import type { Prober, Probing } from './probes/prober.js';
 import type { TimerEvent, Transition } from './record.js';
 
-export interface TimersParts {
+export interface TimersDeps {
   readonly runtime: Runtime;
   readonly prober: Prober;
   readonly outages: Outages;
@@ -28,15 +28,15 @@ interface CheckTimer {
 }
 
 export class Timers {
-  readonly #parts: TimersParts;
+  readonly #deps: TimersDeps;
   readonly #alarms: Alarms;
   // Both bounded by the records.
   readonly #leases = new Map<ContactId, Alarm>();
   readonly #checks = new Map<ContactId, readonly (CheckTimer | undefined)[]>();
 
-  constructor(parts: TimersParts) {
-    this.#parts = parts;
-    this.#alarms = new Alarms(parts.runtime);
+  constructor(deps: TimersDeps) {
+    this.#deps = deps;
+    this.#alarms = new Alarms(deps.runtime);
   }
 
   apply(id: ContactId, next: Transition): void {
@@ -46,7 +46,7 @@ export class Timers {
 
   stop(): void {
     this.#alarms.clear();
-    this.#parts.outages.stop();
+    this.#deps.outages.stop();
   }
 
   #setLease(id: ContactId, { record, leaseMs }: Transition): void {
@@ -54,7 +54,7 @@ export class Timers {
     if (expiresAt !== undefined && leaseMs === undefined) return;
     this.#leases.get(id)?.cancel();
     if (expiresAt === undefined) return void this.#leases.delete(id);
-    const ring = () => this.#parts.onEvent(id, () => ({ type: 'lease end', expiresAt }));
+    const ring = () => this.#deps.onEvent(id, () => ({ type: 'lease end', expiresAt }));
     this.#leases.set(id, this.#afterUptime(leaseMs as number, ring));
   }
 
@@ -76,7 +76,7 @@ export class Timers {
   }
 
   #after(ms: number, id: ContactId, state: CheckState): CheckTimer {
-    const { prober, outages, onEvent } = this.#parts;
+    const { prober, outages, onEvent } = this.#deps;
     const { check, remote } = state;
     const since = outages.totalMs();
     const probe = async () => {
@@ -95,11 +95,11 @@ export class Timers {
 
   /** An alarm whose time stands still during the agent's outages. */
   #afterUptime(ms: number, ring: () => void): Alarm {
-    let since = this.#parts.outages.totalMs();
+    let since = this.#deps.outages.totalMs();
     const check = () => {
       const excusedMs = this.#excusedMs(since);
       if (excusedMs === 0) return ring();
-      since = this.#parts.outages.totalMs();
+      since = this.#deps.outages.totalMs();
       alarm = this.#alarms.after(Math.min(excusedMs, Math.max(ms, MIN_EXCUSED_MS)), check);
     };
     let alarm = this.#alarms.after(ms, check);
@@ -108,7 +108,7 @@ export class Timers {
 
   /** `since`: an earlier total of the outages. */
   #excusedMs(since: number): number {
-    const ms = this.#parts.outages.totalMs() - since;
+    const ms = this.#deps.outages.totalMs() - since;
     return ms > 0 ? Math.max(ms, MIN_EXCUSED_MS) : 0;
   }
 }

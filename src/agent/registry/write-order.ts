@@ -17,24 +17,24 @@ interface Pending {
   readonly hurry: () => void;
 }
 
-export interface WriteOrderParts {
+export interface WriteOrderDeps {
   readonly runtime: Pick<Runtime, 'setTimer'>;
   readonly records: Records;
 }
 
 export class WriteOrder {
-  readonly #parts: WriteOrderParts;
+  readonly #deps: WriteOrderDeps;
   readonly #queues = new Queues<ContactId>();
   // The writes that bring checks. Bounded by the calls under way.
   readonly #pending = new Set<Pending>();
 
-  constructor(parts: WriteOrderParts) {
-    this.#parts = parts;
+  constructor(deps: WriteOrderDeps) {
+    this.#deps = deps;
   }
 
   /** As `Records.run`, after the earlier writes of the id. */
   run<Result>(id: ContactId, task: () => Promise<Result>): Promise<Result> {
-    return this.#queue(id, () => this.#parts.records.run(id, task));
+    return this.#queue(id, () => this.#deps.records.run(id, task));
   }
 
   /** As `run`, but the task first waits for `probe`, unless a later write would have to wait long. */
@@ -45,7 +45,7 @@ export class WriteOrder {
     task: () => Promise<Result>,
   ): Promise<Result> {
     if (checks.length === 0) return this.run(id, task);
-    const { runtime, records } = this.#parts;
+    const { runtime, records } = this.#deps;
     const hurried = withResolvers();
     let timer: Timer | undefined;
     const hurry = () => {

@@ -12,7 +12,7 @@ const MAX_EARLY_CLAIMS = 1_000;
 /** The time until unadmitted members are removed. A new control plane admits the members one by one. */
 const TIMEOUT_MS = 10_000;
 
-export interface AdmissionFilterParts {
+export interface AdmissionFilterDeps {
   readonly alarms: Alarms;
   readonly gate: Gate;
   readonly members: () => Members;
@@ -21,19 +21,19 @@ export interface AdmissionFilterParts {
 }
 
 export class AdmissionFilter {
-  readonly #parts: AdmissionFilterParts;
+  readonly #deps: AdmissionFilterDeps;
   // Claims about nodes whose admission may arrive a moment later. Bounded by MAX_EARLY_CLAIMS.
   readonly #early = new Map<ContactId, { readonly claim: Claim; readonly from: ContactId }>();
   #alarm: Alarm | undefined;
 
-  constructor(parts: AdmissionFilterParts) {
-    this.#parts = parts;
+  constructor(deps: AdmissionFilterDeps) {
+    this.#deps = deps;
   }
 
   /** Whether the claim has to wait until its node is admitted. Then it is kept here. */
   holds(claim: Claim, from: ContactId): boolean {
     const { id } = claim.contact;
-    const { gate, members } = this.#parts;
+    const { gate, members } = this.#deps;
     if (isLiving(members().list.get(id)) || hasEnded(claim) || gate.isAdmitted(id)) return false;
     if (this.#early.has(id) || this.#early.size < MAX_EARLY_CLAIMS) this.#early.set(id, { claim, from });
     return true;
@@ -41,7 +41,7 @@ export class AdmissionFilter {
 
   /** Call it after each decision. `ended` lists the nodes that have lost their membership. */
   onDecided(ended: readonly ContactId[]): void {
-    const { alarms, gate, members, requestRows } = this.#parts;
+    const { alarms, gate, members, requestRows } = this.#deps;
     for (const id of ended) this.#end(id);
     for (const [id, { claim, from }] of this.#early) {
       if (!gate.isAdmitted(id)) continue;
@@ -60,7 +60,7 @@ export class AdmissionFilter {
    * `dead`, which other members take as a suspicion that the node can refute.
    */
   #end(id: ContactId): void {
-    const { gate, members } = this.#parts;
+    const { gate, members } = this.#deps;
     const leader = gate.leader && members().list.get(gate.leader);
     members().end(id, isLiving(leader) ? 'left' : 'dead');
   }

@@ -35,7 +35,7 @@ import { UnconfirmedPositions } from './unconfirmed-positions.js';
 /** The cause must leave room in the contact of a controller. */
 const MAX_CAUSE_LENGTH = 400;
 
-export interface AdmissionsParts {
+export interface AdmissionsDeps {
   readonly contact: EncodedContact;
   readonly decisions: Decisions;
   readonly authority: Authority | undefined;
@@ -69,7 +69,7 @@ export interface AdmissionsParts {
 export class Admissions {
   readonly gate: Gate;
   readonly joinHandler: JoinHandler;
-  readonly #parts: AdmissionsParts;
+  readonly #deps: AdmissionsDeps;
   readonly #controllers: Controllers;
   #running: Running | undefined;
   #founding: Founding | undefined;
@@ -78,14 +78,14 @@ export class Admissions {
   /** The proof of this node's last admission. It outlasts its row, which the epoch after a restore may lack. */
   #admitted: Pick<Admitted, 'member' | 'receipt'> | undefined;
 
-  constructor(parts: AdmissionsParts) {
-    const { contact, decisions, authority, host, members, isSeed } = parts;
-    this.#parts = parts;
+  constructor(deps: AdmissionsDeps) {
+    const { contact, decisions, authority, host, members, isSeed } = deps;
+    this.#deps = deps;
     this.#controllers = new Controllers(decisions);
     const isLed = () => this.#controllers.isLed;
     const now = () => host().runtime.now();
     const isController = authority !== undefined;
-    const requireControl = parts.requireControl || authority?.isSelective === true;
+    const requireControl = deps.requireControl || authority?.isSelective === true;
     const isRefused = () => this.#running?.joinRequester.standing === 'refused';
     this.gate = new Gate({ own: contact.id, decisions, now, requireControl, isController, isLed, isRefused });
     this.joinHandler = new JoinHandler({
@@ -97,7 +97,7 @@ export class Admissions {
   }
 
   get view(): ControlView {
-    const { decisions, contact, authority } = this.#parts;
+    const { decisions, contact, authority } = this.#deps;
     const view = viewOf({
       own: contact.id,
       decisions,
@@ -107,19 +107,19 @@ export class Admissions {
       isOpen: this.gate.isOpen,
       controllers: this.#controllers,
     });
-    const cause = this.#parts.whyOutside();
+    const cause = this.#deps.whyOutside();
     return cause === undefined || view.state === 'none' ? view : { state: 'guest', cause };
   }
 
   /** Nodes that wait for admission and have asked this member. */
   get guests(): readonly Guest[] {
-    const { decisions } = this.#parts;
+    const { decisions } = this.#deps;
     return this.joinHandler.guests.list().filter(({ id }) => decisions.admitted(id) === undefined);
   }
 
   /** Call it when the stored decisions are loaded, before the node looks for members. */
   start(store: DirectoryStore | undefined, unconfirmed: readonly StoredRow[]): void {
-    const { host, contact, decisions, authority, members, isSeed, retry, onView } = this.#parts;
+    const { host, contact, decisions, authority, members, isSeed, retry, onView } = this.#deps;
     this.gate.isCurrent = decisions.system === undefined;
     const alarms = new Alarms(host().runtime);
     const onAnswer = (peer: ContactId, answer: Contact) => this.#onAnswer(peer, answer);
@@ -164,7 +164,7 @@ export class Admissions {
 
   /** Call it when the node has looked for members. Resolves when it knows whether it is admitted. */
   async join(hasJoined: boolean): Promise<void> {
-    const { authority } = this.#parts;
+    const { authority } = this.#deps;
     this.gate.isCurrent ||= hasJoined;
     await authority?.start(this.#authorityHost());
     const hasToWait = !hasJoined && (await this.#hasToAsk());
@@ -177,17 +177,17 @@ export class Admissions {
   onMember(member: Member | undefined, before: Member | undefined): void {
     const { isLed: wasLed } = this.#controllers;
     const isController = this.#controllers.onMember(member, before);
-    this.#parts.authority?.onMember();
+    this.#deps.authority?.onMember();
     if (this.#running === undefined || !isController) return;
     // A controller that has become a member here confirms or replaces the stored decisions.
     this.gate.isCurrent ||= !wasLed && this.#controllers.isLed;
     this.#running.search.review(runOf(member) !== runOf(before));
-    this.#parts.onView();
+    this.#deps.onView();
   }
 
   /** The decisions have changed. */
   onDecided(): void {
-    const { contact, decisions, authority, onView } = this.#parts;
+    const { contact, decisions, authority, onView } = this.#deps;
     const { member, receipt } = decisions.admitted(contact.id) ?? {};
     if (member !== undefined && receipt !== undefined) this.#admitted = { member, receipt };
     authority?.onDecided?.();
@@ -210,15 +210,15 @@ export class Admissions {
     this.#running?.joinRequester.end();
     this.#running?.search.end();
     this.#founding?.end();
-    return this.#parts.authority?.close();
+    return this.#deps.authority?.close();
   }
 
   #authorityHost(): AuthorityHost {
-    const { host, contact, members, decisions, publish } = this.#parts;
+    const { host, contact, members, decisions, publish } = this.#deps;
     return {
       own: requestIn(contact),
       runtime: host().runtime,
-      members: () => [...members().list].map((member) => memberOf(member, this.#parts.graceEndOf(member))),
+      members: () => [...members().list].map((member) => memberOf(member, this.#deps.graceEndOf(member))),
       isAdmitted: (node) => decisions.admitted(node) !== undefined,
       guests: () => this.guests,
       cluster: () => decisions.system?.cluster,
@@ -227,7 +227,7 @@ export class Admissions {
       show: (position) => this.#running?.search.show(position),
       isJoining: () => !this.#hasLooked || this.#running?.joinRequester.isAsking === true,
       isCutOff: () => members().isCutOff,
-      whyOutside: this.#parts.whyOutside,
+      whyOutside: this.#deps.whyOutside,
       publish,
       report: (health, cause) => this.#report(health, cause),
     };
@@ -235,7 +235,7 @@ export class Admissions {
 
   /** Puts the state of this node's controller into its contact. */
   #report(health: ControlHealth | undefined, cause: string | undefined): void {
-    const { members, decisions, describe, retry } = this.#parts;
+    const { members, decisions, describe, retry } = this.#deps;
     const { contact } = members().me.contact;
     // Seeds that were guests before the control plane began have yet to see its pass.
     if (contact.control === FOUNDING && health === 'normal') void retry();
@@ -247,12 +247,12 @@ export class Admissions {
   /** Asks for admission, and resolves to whether it is needed. @throws `ERR_NOT_ADMITTED` if refused. */
   async #hasToAsk(): Promise<boolean> {
     const { joinRequester } = this.#running as Running;
-    return (this.#parts.isAnswered() || this.#isControlled()) && joinRequester.begin();
+    return (this.#deps.isAnswered() || this.#isControlled()) && joinRequester.begin();
   }
 
   /** Whether this node needs an admission although no member has answered its request. */
   #isControlled(): boolean {
-    const { host, decisions, authority } = this.#parts;
+    const { host, decisions, authority } = this.#deps;
     if (decisions.system === undefined && authority === undefined && !this.gate.isOpen) return true;
     return host()
       .peers()
@@ -260,7 +260,7 @@ export class Admissions {
   }
 
   async #found(authority: Authority): Promise<void> {
-    const { host, contact, members, decisions, retry, meet } = this.#parts;
+    const { host, contact, members, decisions, retry, meet } = this.#deps;
     const { joinRequester } = this.#running as Running;
     this.#founding = new Founding({
       runtime: host().runtime,
@@ -279,7 +279,7 @@ export class Admissions {
   }
 
   async #onAdmitted(leader: ContactId | undefined): Promise<boolean> {
-    const { spare, retry, meet } = this.#parts;
+    const { spare, retry, meet } = this.#deps;
     spare(leader);
     await retry();
     const hasJoined = await meet();
@@ -289,7 +289,7 @@ export class Admissions {
 
   /** Trusts a peer that the known decisions do not list, if its answer shows that it has newer ones. */
   #onAnswer(peer: ContactId, answer: Contact): void {
-    const { decisions, authority, members, forgetDecisions, judge } = this.#parts;
+    const { decisions, authority, members, forgetDecisions, judge } = this.#deps;
     const { gate } = this;
     // A restore may lose the denial.
     if (answer.standing === 'refused') this.#admitted = undefined;
@@ -310,7 +310,7 @@ export class Admissions {
 
   /** Whether to believe that the peer has later decisions. A node with a leader gets them from the leader. */
   #isAhead(peer: ContactId, theirs: LogPosition | undefined, certificate: unknown): boolean {
-    const { contact, decisions, isSeed } = this.#parts;
+    const { contact, decisions, isSeed } = this.#deps;
     const own = decisions.position;
     const hasLeader = this.#controllers.deciding.some(({ id }) => id !== contact.id);
     if (own === undefined || theirs === undefined || hasLeader) return false;
@@ -319,7 +319,7 @@ export class Admissions {
   }
 
   #trust(peer: ContactId): void {
-    const { judge } = this.#parts;
+    const { judge } = this.#deps;
     this.gate.trust(peer);
     judge();
     this.#running?.alarms.after(TRUST_MS, judge);

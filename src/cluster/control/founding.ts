@@ -22,7 +22,7 @@ const POLL_MS = 200;
 const TIMEOUT_MS = 15_000;
 const RETRY_MS = 1_000;
 
-export interface FoundingParts {
+export interface FoundingDeps {
   readonly runtime: Runtime;
   readonly own: ContactId;
   /** As `Authority.isSelective`. */
@@ -40,12 +40,12 @@ export interface FoundingParts {
 }
 
 export class Founding {
-  readonly #parts: FoundingParts;
+  readonly #deps: FoundingDeps;
   readonly #end = new AbortScope();
   #hasAskedStore = false;
 
-  constructor(parts: FoundingParts) {
-    this.#parts = parts;
+  constructor(deps: FoundingDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -53,7 +53,7 @@ export class Founding {
    * @throws DisgoverError `ERR_CONTROL_FILE_UNREADABLE`, `ERR_CONTROL_DENIED`, `ERR_NOT_ADMITTED`.
    */
   async begin(): Promise<void> {
-    const { runtime, isSelective, isSettled } = this.#parts;
+    const { runtime, isSelective, isSettled } = this.#deps;
     if (isSettled()) return;
     await sleep(runtime, jittered(runtime, isSelective ? SELECTIVE_WAIT_MS : WAIT_MS, 0.2), this.#end);
     const done = new AbortScope();
@@ -68,11 +68,11 @@ export class Founding {
   }
 
   get #isOver(): boolean {
-    return this.#end.aborted || this.#parts.isSettled();
+    return this.#end.aborted || this.#deps.isSettled();
   }
 
   async #found(): Promise<void> {
-    const { runtime, meet, found, onFailed } = this.#parts;
+    const { runtime, meet, found, onFailed } = this.#deps;
     if (!this.#isOver) await meet();
     while (!this.#isOver && this.#isPreceded()) await sleep(runtime, POLL_MS, this.#end);
     if (this.#isOver) return;
@@ -93,7 +93,7 @@ export class Founding {
 
   /** Whether another controller already has a control plane, or is founding one and has a lower id. */
   #isPreceded(): boolean {
-    const { own, others } = this.#parts;
+    const { own, others } = this.#deps;
     return others().some(({ id, contact: { control } }) =>
       control === FOUNDING ? id < own : control !== undefined,
     );

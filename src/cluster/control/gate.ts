@@ -15,7 +15,7 @@ export const TRUST_MS = 15_000;
 /** Twice as many as there can be sessions. */
 const MAX_PEERS = 2 * limits.sessions;
 
-export interface GateParts {
+export interface GateDeps {
   readonly own: ContactId;
   readonly decisions: Decisions;
   readonly now: () => number;
@@ -28,7 +28,7 @@ export interface GateParts {
 }
 
 export class Gate {
-  readonly #parts: GateParts;
+  readonly #deps: GateDeps;
   /** The last greeting of each peer. `plain`: it has not greeted as a member. */
   readonly #peers = new LatestMap<ContactId, Pass | 'plain' | undefined>(MAX_PEERS);
   readonly #joining = new LatestMap<ContactId, true>(MAX_PEERS);
@@ -40,41 +40,41 @@ export class Gate {
   /** False while the decisions are known only from a store: another epoch may have begun since. */
   isCurrent = false;
 
-  constructor(parts: GateParts) {
-    this.#parts = parts;
+  constructor(deps: GateDeps) {
+    this.#deps = deps;
   }
 
   /** True if no control plane is known or required: every node is a member. */
   get isOpen(): boolean {
-    return !this.#parts.requireControl && !this.#parts.decisions.wasControlled;
+    return !this.#deps.requireControl && !this.#deps.decisions.wasControlled;
   }
 
   get hasCurrentDecisions(): boolean {
-    return this.isCurrent && this.#parts.decisions.system !== undefined;
+    return this.isCurrent && this.#deps.decisions.system !== undefined;
   }
 
   /** The leader that the decisions name. */
   get leader(): ContactId | undefined {
-    return this.#parts.decisions.system?.leader;
+    return this.#deps.decisions.system?.leader;
   }
 
   /** Whether the node may be in the list of members. */
   isAdmitted(node: ContactId): boolean {
-    const { decisions } = this.#parts;
+    const { decisions } = this.#deps;
     return decisions.system === undefined || decisions.admitted(node) !== undefined || this.#isTrusted(node);
   }
 
   /** Whether the peer is kept from the lists. Before decisions are known, any peer with a pass is let in. */
   isGuest(peer: ContactId): boolean {
     if (this.isOpen || this.#isTrusted(peer)) return false;
-    if (this.#parts.decisions.system === undefined) return this.passOf(peer) === undefined;
+    if (this.#deps.decisions.system === undefined) return this.passOf(peer) === undefined;
     return !this.isAdmitted(peer) || this.isForeign(peer);
   }
 
   /** Whether the peer may read the lists without being a member. */
   isReader(peer: ContactId): boolean {
     const isPlain = this.#peers.get(peer) === 'plain' && !this.#joining.has(peer);
-    return isPlain && this.#parts.decisions.system?.readers === true;
+    return isPlain && this.#deps.decisions.system?.readers === true;
   }
 
   /** Call it when a peer that dialled as a plain node starts to join. It stops being a reader. */
@@ -84,14 +84,14 @@ export class Gate {
 
   /** Whether the peer belongs to another control plane. */
   isForeign(peer: ContactId): boolean {
-    const { system } = this.#parts.decisions;
+    const { system } = this.#deps.decisions;
     const pass = this.passOf(peer);
     return system !== undefined && pass !== undefined && !areRelated(system, pass);
   }
 
   /** Whether the peer's pass shows a later epoch of this node's control plane, or of one that has succeeded it. */
   isInLaterEpoch(peer: ContactId): boolean {
-    const { system } = this.#parts.decisions;
+    const { system } = this.#deps.decisions;
     const pass = this.passOf(peer);
     return (
       system !== undefined && pass !== undefined && areRelated(system, pass) && pass.epoch > system.epoch
@@ -105,17 +105,17 @@ export class Gate {
 
   /** Treats the peer as a member for a while, so that it can bring newer decisions. */
   trust(peer: ContactId): void {
-    this.#trustedUntil.set(peer, this.#parts.now() + TRUST_MS);
+    this.#trustedUntil.set(peer, this.#deps.now() + TRUST_MS);
   }
 
   greeting(): Uint8Array {
-    const { decisions, isController, isLed } = this.#parts;
+    const { decisions, isController, isLed } = this.#deps;
     const system = this.#hasPass ? decisions.system : undefined;
     return greetingOf(system && { ...system, isController, isLeaderless: !isLed() });
   }
 
   get #hasPass(): boolean {
-    return this.hasCurrentDecisions && this.isAdmitted(this.#parts.own) && !this.#parts.isRefused();
+    return this.hasCurrentDecisions && this.isAdmitted(this.#deps.own) && !this.#deps.isRefused();
   }
 
   /** Records the greeting of a session. */
@@ -140,12 +140,12 @@ export class Gate {
   /** A guest asks for admission when it sees a pass. So a session without one ends once we have a pass. */
   #isUninformed(greeting: Uint8Array): boolean {
     if (this.#hasPass) return this.#early.has(greeting);
-    if (this.#parts.isController) this.#early.add(greeting);
+    if (this.#deps.isController) this.#early.add(greeting);
     return false;
   }
 
   #refusal(greeting: Uint8Array): Admission | undefined {
-    const { decisions, isController, isLed, now } = this.#parts;
+    const { decisions, isController, isLed, now } = this.#deps;
     const { system, epochSince } = decisions;
     const pass = passIn(greeting);
     if (system === undefined || pass === undefined || !this.isCurrent) return undefined;
@@ -159,6 +159,6 @@ export class Gate {
   }
 
   #isTrusted(node: ContactId): boolean {
-    return this.#parts.now() < (this.#trustedUntil.get(node) ?? Number.NEGATIVE_INFINITY);
+    return this.#deps.now() < (this.#trustedUntil.get(node) ?? Number.NEGATIVE_INFINITY);
   }
 }

@@ -17,7 +17,7 @@ const DECIDING_MS = 4_000;
 /** Time limit for an answer. It includes the time in which the asked member asks the leader. */
 const ANSWER_MS = 6_000;
 
-export interface JoinHandlerParts {
+export interface JoinHandlerDeps {
   readonly host: () => ExtensionHost;
   readonly decisions: Decisions;
   readonly gate: Gate;
@@ -34,19 +34,19 @@ export interface JoinHandlerParts {
 
 export class JoinHandler {
   readonly guests: PendingJoins;
-  readonly #parts: JoinHandlerParts;
+  readonly #deps: JoinHandlerDeps;
 
-  constructor(parts: JoinHandlerParts) {
-    this.#parts = parts;
-    this.guests = new PendingJoins(() => parts.host().runtime.now());
+  constructor(deps: JoinHandlerDeps) {
+    this.#deps = deps;
+    this.guests = new PendingJoins(() => deps.host().runtime.now());
   }
 
   /** Returns `undefined` if no known control plane could admit the node. The promise does not reject. */
   answer(ask: EncodedContact): Promise<EncodedContact> | undefined {
-    const { decisions, authority } = this.#parts;
+    const { decisions, authority } = this.#deps;
     const { system } = decisions;
     // The decisions of a former member are out of date.
-    if (system === undefined || (authority === undefined && this.#parts.isOutside())) return undefined;
+    if (system === undefined || (authority === undefined && this.#deps.isOutside())) return undefined;
     const [belongsTo, position] = [ask.contact.belongsTo, ask.contact.position].map(positionIn);
     const theirs = belongsTo ?? position;
     const isForeign = theirs !== undefined && !areRelated(system, theirs);
@@ -55,7 +55,7 @@ export class JoinHandler {
   }
 
   async #answer(ask: EncodedContact): Promise<EncodedContact> {
-    const { host, decisions, gate, authority, controllers, trust } = this.#parts;
+    const { host, decisions, gate, authority, controllers, trust } = this.#deps;
     let answer = await this.#decide(ask);
     if (answer.standing === 'guest' && this.#isNeededController(ask)) {
       trust(ask.id);
@@ -77,7 +77,7 @@ export class JoinHandler {
 
   /** If no controller can decide, the node waits as a guest. */
   async #decide(ask: EncodedContact): Promise<Contact> {
-    const { host, authority, decisions, contactOf, controllers } = this.#parts;
+    const { host, authority, decisions, contactOf, controllers } = this.#deps;
     const { id } = ask;
     const known = decisions.admitted(id);
     const decided =
@@ -94,7 +94,7 @@ export class JoinHandler {
 
   /** Without a leader, a member lets in a controller of its store, and a seed that can begin a new store. */
   #isNeededController({ id, contact: { certificate, isFounder } }: EncodedContact): boolean {
-    const { decisions, controllers, isSeed } = this.#parts;
+    const { decisions, controllers, isSeed } = this.#deps;
     if (controllers.isLed) return false;
     return (isFounder === true && isSeed(id)) || isCertified(decisions.system?.key, id, certificate);
   }

@@ -18,7 +18,7 @@ const FULL_ROUND = 4;
 /** Pause if no member answers or the node is refused. An operator may still approve it. */
 const LATER_MS = 5_000;
 
-export interface JoinRequesterParts {
+export interface JoinRequesterDeps {
   readonly alarms: Alarms;
   readonly host: ExtensionHost;
   /** The contact of this node, with its roles and tags. Does not reject. */
@@ -39,7 +39,7 @@ export interface JoinRequesterParts {
 }
 
 export class JoinRequester {
-  readonly #parts: JoinRequesterParts;
+  readonly #deps: JoinRequesterDeps;
   #isEnded = false;
   #isAsking = false;
   /** Set during a long pause. */
@@ -52,8 +52,8 @@ export class JoinRequester {
   #rounds = 0;
   #standing: Standing['standing'] = 'member';
 
-  constructor(parts: JoinRequesterParts) {
-    this.#parts = parts;
+  constructor(deps: JoinRequesterDeps) {
+    this.#deps = deps;
   }
 
   get standing(): Standing['standing'] {
@@ -75,7 +75,7 @@ export class JoinRequester {
    * @throws DisgoverError `ERR_NOT_ADMITTED` if the node is refused.
    */
   async begin(): Promise<boolean> {
-    const { meet, host, isControlled } = this.#parts;
+    const { meet, host, isControlled } = this.#deps;
     if (this.#isAsking) return true;
     await meet();
     // The seed may have refused an earlier greeting, sent before this node asked to be a member.
@@ -106,7 +106,7 @@ export class JoinRequester {
     this.#isAsking = true;
     this.#later = undefined;
     const isBrief = this.#last?.leader !== undefined && ++this.#rounds % FULL_ROUND !== 0;
-    if (!isBrief) await this.#parts.meet();
+    if (!isBrief) await this.#deps.meet();
     this.#applyAnswer(await this.#ask(isBrief ? this.#lastPeer : undefined));
   }
 
@@ -120,11 +120,11 @@ export class JoinRequester {
     const isStillRefused =
       this.#standing === 'refused' && answered === 'guest' && this.#last?.leader === undefined;
     if (answered !== undefined && !isStillRefused) this.#standing = answered;
-    this.#parts.onStanding();
+    this.#deps.onStanding();
   }
 
   #askAfter(ms: number): void {
-    const { alarms, host } = this.#parts;
+    const { alarms, host } = this.#deps;
     this.#later?.cancel();
     const alarm = alarms.after(jittered(host.runtime, ms, 0.5), () => void this.#round());
     this.#later = ms === LATER_MS ? alarm : undefined;
@@ -132,7 +132,7 @@ export class JoinRequester {
 
   /** Resolves to `undefined` if no member answers. Does not reject. */
   async #ask(only?: ContactId): Promise<Standing['standing'] | undefined> {
-    const { isDeciding, admittedAt, onAdmitted } = this.#parts;
+    const { isDeciding, admittedAt, onAdmitted } = this.#deps;
     // The host throws if the node has closed meanwhile.
     const answer = await this.#answer(only).catch(() => undefined);
     this.#last = answer;
@@ -155,7 +155,7 @@ export class JoinRequester {
    * that are cut off or removed themselves may still have this node in theirs.
    */
   async #answer(only: ContactId | undefined): Promise<Contact | undefined> {
-    const { host, question, onAnswer } = this.#parts;
+    const { host, question, onAnswer } = this.#deps;
     const ask = await question();
     let best: Contact | undefined;
     const peers = host.peers();

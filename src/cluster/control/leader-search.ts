@@ -17,7 +17,7 @@ import type { UnconfirmedPositions } from './unconfirmed-positions.js';
 
 const ROUND_MS = 3_000;
 
-export interface LeaderSearchParts {
+export interface LeaderSearchDeps {
   readonly alarms: Alarms;
   readonly host: ExtensionHost;
   /** The contact of this node, with its roles and tags. */
@@ -39,17 +39,17 @@ export interface LeaderSearchParts {
 }
 
 export class LeaderSearch {
-  readonly #parts: LeaderSearchParts;
+  readonly #deps: LeaderSearchDeps;
   #isRunning = false;
   #isEnded = false;
 
-  constructor(parts: LeaderSearchParts) {
-    this.#parts = parts;
+  constructor(deps: LeaderSearchDeps) {
+    this.#deps = deps;
   }
 
   /** Call it when controllers or decisions change. `isNew`: a controller has just started. */
   review(isNew = false): void {
-    const { alarms, host, decisions, unconfirmed, controllers } = this.#parts;
+    const { alarms, host, decisions, unconfirmed, controllers } = this.#deps;
     if (this.#isEnded) return;
     const { position } = decisions;
     if (position !== undefined && (isNew || controllers().length === 0)) unconfirmed.add(position);
@@ -65,7 +65,7 @@ export class LeaderSearch {
 
   /** Queues a position other than this node's own for a controller's check. */
   show(position: LogPosition): void {
-    if (!this.#isEnded) this.#parts.unconfirmed.add(position);
+    if (!this.#isEnded) this.#deps.unconfirmed.add(position);
     this.review();
   }
 
@@ -75,7 +75,7 @@ export class LeaderSearch {
 
   /** Stops at the first position that needs another round. */
   async #confirmAll(): Promise<void> {
-    const { unconfirmed } = this.#parts;
+    const { unconfirmed } = this.#deps;
     for (const position of unconfirmed.all) {
       if (!(await this.#confirm(position)) || this.#isEnded) return;
       unconfirmed.delete(position);
@@ -84,7 +84,7 @@ export class LeaderSearch {
 
   /** Resolves to whether the position needs no further check. */
   async #confirm(position: LogPosition): Promise<boolean> {
-    const { host, contact, decisions, authority, controllers } = this.#parts;
+    const { host, contact, decisions, authority, controllers } = this.#deps;
     const { system } = decisions;
     if (system === undefined) return false;
     // This node has moved to another cluster.
@@ -100,7 +100,7 @@ export class LeaderSearch {
 
   /** Asks peers outside the member list that may have newer decisions. */
   async #askStrangers(): Promise<void> {
-    const { host, decisions, gate, isMember, isSeed, meet, onAnswer, askToJoin } = this.#parts;
+    const { host, decisions, gate, isMember, isSeed, meet, onAnswer, askToJoin } = this.#deps;
     await meet();
     const { position } = decisions;
     const strangers = host.peers().filter((peer) => {
@@ -119,6 +119,6 @@ export class LeaderSearch {
   }
 
   #question(position: LogPosition): EncodedContact {
-    return EncodedContact.from({ ...this.#parts.contact.contact, position });
+    return EncodedContact.from({ ...this.#deps.contact.contact, position });
   }
 }

@@ -68,14 +68,14 @@ function shardOf(id: ContactId, shards: number): number {
   return Math.floor((place / 2 ** 32) * shards) + 1;
 }
 
-export interface OrdersParts {
+export interface OrdersDeps {
   /** The node of a member number. */
   readonly nodeOf: (member: number) => ContactId | undefined;
   readonly addressOf: (node: ContactId) => Contact['transport'];
 }
 
 export class Orders {
-  readonly #parts: OrdersParts;
+  readonly #deps: OrdersDeps;
   // By the ids of their rows. Bounded by the rows of the control plane.
   readonly #orders = new Map<ContactId, OrderFields>();
   // Bounded by the rows of the control plane.
@@ -83,8 +83,8 @@ export class Orders {
   // Order → highest term seen in requests. Bounded by the orders.
   readonly #terms = new Map<string, number>();
 
-  constructor(parts: OrdersParts) {
-    this.#parts = parts;
+  constructor(deps: OrdersDeps) {
+    this.#deps = deps;
   }
 
   /** By name. */
@@ -137,7 +137,7 @@ export class Orders {
   /** The office that a node holds. */
   officeOf(node: ContactId): Office | undefined {
     for (const { order, herald, term } of this.#orders.values())
-      if (this.#parts.nodeOf(herald) === node) return { order, term };
+      if (this.#deps.nodeOf(herald) === node) return { order, term };
     return undefined;
   }
 
@@ -161,7 +161,7 @@ export class Orders {
   }
 
   #orderOf({ order: name, members, herald, term, shards }: OrderFields): Order {
-    const { nodeOf, addressOf } = this.#parts;
+    const { nodeOf, addressOf } = this.#deps;
     const id = nodeOf(herald);
     const transport = id && addressOf(id);
     return {

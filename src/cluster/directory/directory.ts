@@ -15,7 +15,7 @@ import { WholeTables } from './whole-tables.js';
 
 const DIGEST_BYTES = 16;
 
-export interface DirectoryParts extends MergeRules {
+export interface DirectoryDeps extends MergeRules {
   /** Milliseconds of a monotonic clock. */
   readonly now: () => number;
   /** Whether the rows of an origin are hidden, because it is dead, has left, or is not a member. */
@@ -42,7 +42,7 @@ type OriginView = Readonly<
 >;
 
 export class Directory {
-  readonly #parts: DirectoryParts;
+  readonly #deps: DirectoryDeps;
   // Bounded by limits.members.
   readonly #origins = new Map<ContactId, OriginRows>();
   /** The sorted ids of the origins; `undefined` after a change of the set. */
@@ -59,15 +59,15 @@ export class Directory {
   #size = 0;
   #hiddenSize = 0;
 
-  constructor(parts: DirectoryParts) {
-    this.#parts = parts;
-    this.#merged = new MergedContacts(parts);
+  constructor(deps: DirectoryDeps) {
+    this.#deps = deps;
+    this.#merged = new MergedContacts(deps);
   }
 
   /** Loads the rows from the store. Call it before anything else. Returns the rows of `UNCONFIRMED`. */
   load(): readonly StoredRow[] {
     let unconfirmed: readonly StoredRow[] = [];
-    for (const { origin: id, upTo, rows } of this.#parts.store?.load() ?? []) {
+    for (const { origin: id, upTo, rows } of this.#deps.store?.load() ?? []) {
       if (id === UNCONFIRMED) {
         unconfirmed = rows;
         continue;
@@ -141,9 +141,9 @@ export class Directory {
       return 'applied';
     }
     const rows = this.#write(origin, whole);
-    this.#parts.store?.save({ origin: origin.id, upTo: origin.upTo, rows: rows.map(storedOf) });
+    this.#deps.store?.save({ origin: origin.id, upTo: origin.upTo, rows: rows.map(storedOf) });
     this.#notify(origin, rows);
-    this.#parts.onApplied?.(origin.id);
+    this.#deps.onApplied?.(origin.id);
     return 'applied';
   }
 
@@ -180,7 +180,7 @@ export class Directory {
       this.#toggle(origin);
       this.#inOrder = undefined;
     }
-    if (origin.isHidden === this.#parts.isHidden(id)) return;
+    if (origin.isHidden === this.#deps.isHidden(id)) return;
     // The next comparison fetches all of its rows.
     if (origin.isEvicted) return this.forget(id);
     origin.isHidden = !origin.isHidden;
@@ -200,7 +200,7 @@ export class Directory {
   retire(id: ContactId): void {
     const origin = this.#origins.get(id);
     if (origin === undefined || !origin.hasStates || origin.size === 0) return this.forget(id);
-    const now = this.#parts.now();
+    const now = this.#deps.now();
     this.#toggle(origin);
     this.#retired.set(id, now);
     this.#inOrder = undefined;
@@ -261,7 +261,7 @@ export class Directory {
     this.#count(origin, -1);
     origin.clear();
     origin.isEvicted = true;
-    this.#parts.store?.delete(origin.id);
+    this.#deps.store?.delete(origin.id);
     this.#notify(origin, rows);
   }
 
@@ -280,7 +280,7 @@ export class Directory {
   #originOf(id: ContactId): OriginRows {
     const known = this.#origins.get(id);
     if (known !== undefined) return known;
-    const origin = new OriginRows(id, this.#parts.isHidden(id));
+    const origin = new OriginRows(id, this.#deps.isHidden(id));
     this.#origins.set(id, origin);
     return origin;
   }
@@ -296,7 +296,7 @@ export class Directory {
     for (const row of news) {
       const before = origin.add(row);
       if (before !== undefined) this.#ended.delete(before);
-      if (row.contact === undefined) this.#ended.set(row, { origin, at: this.#parts.now() });
+      if (row.contact === undefined) this.#ended.set(row, { origin, at: this.#deps.now() });
     }
     this.#count(origin, 1);
     this.#move(origin, upTo);
@@ -306,7 +306,7 @@ export class Directory {
   }
 
   #forgetEnded(): void {
-    const until = this.#parts.now() - limits.endedMs;
+    const until = this.#deps.now() - limits.endedMs;
     for (const [row, { origin, at }] of this.#ended) {
       if (at > until && this.#ended.size <= limits.endedRows) break;
       this.#ended.delete(row);
@@ -317,13 +317,13 @@ export class Directory {
 
   #notify(origin: OriginRows, rows: readonly Row[]): void {
     if (origin.id === CONTROL)
-      return this.#parts.onDecided?.(rows.map(({ id, number }) => origin.get(id) ?? { id, number }));
+      return this.#deps.onDecided?.(rows.map(({ id, number }) => origin.get(id) ?? { id, number }));
     this.#report(this.#merged.refresh(origin, rows), rows);
   }
 
   #report(changes: readonly Change[], rows: readonly Pick<Row, 'id'>[]): void {
-    if (changes.length > 0) this.#parts.onChange(changes);
-    this.#parts.onRows?.(rows);
+    if (changes.length > 0) this.#deps.onChange(changes);
+    this.#deps.onRows?.(rows);
   }
 
   /** Adds the origin's position to the digest, or removes it. */

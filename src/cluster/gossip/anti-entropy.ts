@@ -45,7 +45,7 @@ export interface Compared {
 
 type Count = { -readonly [Way in keyof Compared]: number };
 
-export interface AntiEntropyParts {
+export interface AntiEntropyDeps {
   readonly alarms: Alarms;
   readonly host: ExtensionHost;
   readonly members: KnownMembers;
@@ -67,7 +67,7 @@ export class AntiEntropy {
   readonly tombstones: TombstoneSync;
   /** Whether a comparison has succeeded. */
   hasCompared = false;
-  readonly #parts: AntiEntropyParts;
+  readonly #deps: AntiEntropyDeps;
   // At most one comparison per member.
   readonly #underWay = new Map<ContactId, Promise<Compared | undefined>>();
   // The row counts of running `compareFully` calls. Bounded by the members.
@@ -81,19 +81,19 @@ export class AntiEntropy {
   #spared: ContactId | undefined;
   #turn: Alarm | undefined;
 
-  constructor(parts: AntiEntropyParts) {
-    this.#parts = parts;
-    const ids = () => Array.from(parts.members.list, ({ contact }) => contact.id);
-    this.#partners = new ProbeOrder(parts.host.runtime, () => ids().filter((id) => this.#isPartner(id)));
-    const { alarms, host, members, directory, hear } = parts;
-    this.tombstones = new TombstoneSync(host, parts.rules);
+  constructor(deps: AntiEntropyDeps) {
+    this.#deps = deps;
+    const ids = () => Array.from(deps.members.list, ({ contact }) => contact.id);
+    this.#partners = new ProbeOrder(deps.host.runtime, () => ids().filter((id) => this.#isPartner(id)));
+    const { alarms, host, members, directory, hear } = deps;
+    this.tombstones = new TombstoneSync(host, deps.rules);
     const onSent = (peer: ContactId, rows: number) => this.count(peer, 'sent', rows);
     this.deliveries = new Deliveries({ alarms, host, members, directory, hear, onSent });
   }
 
   /** Compares with a random member every `periodMs`. */
   start(periodMs: number): void {
-    const { alarms, host } = this.#parts;
+    const { alarms, host } = this.#deps;
     this.#turn = alarms.after(jittered(host.runtime, periodMs, 0.2), () => {
       this.start(periodMs);
       const partner = this.partner();
@@ -112,13 +112,13 @@ export class AntiEntropy {
 
   /** The next living member, in random rounds that include each of them once. */
   partner(): EncodedContact | undefined {
-    const { list } = this.#parts.members;
+    const { list } = this.#deps.members;
     const id = this.#partners.next((id) => this.#isPartner(id));
     return id && list.get(id)?.contact;
   }
 
   #isPartner(id: ContactId): boolean {
-    const { list, me } = this.#parts.members;
+    const { list, me } = this.#deps.members;
     const member = list.get(id);
     // A suspect may have moved to another cluster, and a comparison would join the two.
     return member?.state === 'alive' && id !== me.contact.id;
@@ -161,7 +161,7 @@ export class AntiEntropy {
 
   /** Compares with any member among the nodes and peers. Resolves to false if there is none. */
   async withAny(nodes: readonly Contact[], signal?: AbortSignal): Promise<boolean> {
-    const known = new Map([...this.#parts.host.peers(), ...nodes].map((contact) => [contact.id, contact]));
+    const known = new Map([...this.#deps.host.peers(), ...nodes].map((contact) => [contact.id, contact]));
     const left = [...known.values()];
     while (left.length > 0) {
       const asked = left.splice(0, MAX_PARALLEL);
@@ -182,13 +182,13 @@ export class AntiEntropy {
     // The comparison brings these rows from other members.
     if (position.origin !== CONTROL && peer === this.#spared && this.#unspared().length > 0) return;
     const [other] = this.#withoutOwn([position]);
-    if (other !== undefined && other.number > this.#parts.directory.upTo(other.origin))
+    if (other !== undefined && other.number > this.#deps.directory.upTo(other.origin))
       this.deliveries.want(peer, other);
   }
 
   /** Asks a member that keeps the states of rows for those of an agent, if possible the agent itself. */
   wantStates(origin: ContactId): void {
-    const { members, host } = this.#parts;
+    const { members, host } = this.#deps;
     const others = [...members.list].filter(
       (one) => this.#isPartner(one.contact.id) && runOf(one) !== undefined,
     );
@@ -198,7 +198,7 @@ export class AntiEntropy {
 
   /** Answers a question of another member. */
   answer(peer: ContactId, item: Item): readonly Item[] {
-    const { members } = this.#parts;
+    const { members } = this.#deps;
     switch (item.type) {
       case 'digest':
         return [{ type: 'digest', digest: this.#digest() }, ...this.tombstones.digest(), ...this.#graces()];
@@ -226,16 +226,16 @@ export class AntiEntropy {
       const question: Item = { type: 'digest', digest: this.#digest() };
       const answer = await this.#ask(contact, question, count, this.tombstones.digest());
       const theirs = answer?.find((item) => item.type === 'digest');
-      if (theirs === undefined || this.#parts.isGuest?.(contact.id)) return undefined;
+      if (theirs === undefined || this.#deps.isGuest?.(contact.id)) return undefined;
       const isEqual = equalBytes(theirs.digest, this.#digest());
-      const isLong = this.#parts.members.list.size > SHORT_LIST || !this.hasCompared;
+      const isLong = this.#deps.members.list.size > SHORT_LIST || !this.hasCompared;
       const reconcile = () => this.#reconcile(contact, theirs.digest, count, isOptional);
       const isPlaced = await (isEqual || !isLong ? reconcile() : this.#turns.run('members', reconcile));
       if (!isPlaced) return count;
       const tombstones = answer?.find((item) => item.type === 'tombstoneDigest');
       if (tombstones !== undefined) await this.tombstones.fetch(contact, tombstones.digest);
       this.hasCompared = true;
-      this.#parts.runs.onCompared();
+      this.#deps.runs.onCompared();
       return count;
     } catch {
       // The prober will detect whether the member has ended.
@@ -250,7 +250,7 @@ export class AntiEntropy {
     count: Count,
     isOptional: boolean,
   ): Promise<boolean> {
-    const { members, directory, place } = this.#parts;
+    const { members, directory, place } = this.#deps;
     if (isOptional && this.#hasLists && members.list.size > SHORT_LIST && this.#isPartner(contact.id))
       return true;
     const wasWithheld = members.list.standIn !== undefined;
@@ -267,7 +267,7 @@ export class AntiEntropy {
 
   /** `first`: a claim that the other member is known to lack. */
   async #compareMembers(contact: EncodedContact, count: Count, first?: Member): Promise<void> {
-    const { list } = this.#parts.members;
+    const { list } = this.#deps.members;
     const exchanged = new Map<ContactId, number>();
     let claims: Item[] = first === undefined ? [] : [{ type: 'claim', claim: first }];
     count.sent += claims.length;
@@ -291,7 +291,7 @@ export class AntiEntropy {
 
   /** The grace times that run or have ended early. Two members with equal lists may differ in these. */
   #graces(): Item[] {
-    const { runs, members } = this.#parts;
+    const { runs, members } = this.#deps;
     // Each member waits for the rows of one that is back.
     const isBack = ({ id, incarnation }: Grace) => (members.list.get(id)?.incarnation ?? 0) > incarnation;
     return runs.graces
@@ -301,13 +301,13 @@ export class AntiEntropy {
 
   /** A member's grace time comes first, so that no message has the claim of its departure without it. */
   #itemsOf(claim: Member): Item[] {
-    const grace = this.#parts.runs.graces.get(claim.contact.id);
+    const grace = this.#deps.runs.graces.get(claim.contact.id);
     const item: Item = { type: 'claim', claim };
     return grace?.incarnation === claim.incarnation ? [{ type: 'grace', grace }, item] : [item];
   }
 
   async #takeRows(contact: EncodedContact, count: Count): Promise<void> {
-    const { runtime } = this.#parts.host;
+    const { runtime } = this.#deps.host;
     const sources = contact.id === this.#spared ? picked(runtime, this.#unspared(), BEFORE_LEADER) : [];
     // A source may fail because it is new itself or has ended.
     for (const source of sources) await this.#compareRows(source, count).catch(() => {});
@@ -316,13 +316,13 @@ export class AntiEntropy {
   }
 
   #unspared(): readonly EncodedContact[] {
-    const { list, me } = this.#parts.members;
+    const { list, me } = this.#deps.members;
     const living = [...list].filter(isLiving).map(({ contact }) => contact);
     return living.filter(({ id }) => id !== me.contact.id && id !== this.#spared);
   }
 
   async #compareRows(contact: EncodedContact, count: Count): Promise<void> {
-    const { directory } = this.#parts;
+    const { directory } = this.#deps;
     for (let after: string | undefined = ''; after !== undefined; ) {
       const positions = directory.positions(after, POSITIONS);
       const isLast: boolean = positions.length < POSITIONS;
@@ -343,7 +343,7 @@ export class AntiEntropy {
     const theirs = new Map(positions.map(({ origin, number }) => [origin, number]));
     const end = positions.at(-1)?.origin ?? '';
     const isWithin = ({ origin }: Position) => isLast || origin <= end;
-    const { directory } = this.#parts;
+    const { directory } = this.#deps;
     const ahead = directory
       .positions(after, Number.POSITIVE_INFINITY)
       .filter((position) => isWithin(position) && position.number > (theirs.get(position.origin) ?? 0));
@@ -356,7 +356,7 @@ export class AntiEntropy {
 
   /** Removes this node's own position, as only this node writes its rows. */
   #withoutOwn(positions: readonly Position[]): readonly Position[] {
-    const { members, directory, onRemembered } = this.#parts;
+    const { members, directory, onRemembered } = this.#deps;
     const { id } = members.me.contact;
     const own = positions.find(({ origin }) => origin === id);
     if (own === undefined) return positions;
@@ -373,15 +373,15 @@ export class AntiEntropy {
   ): Promise<readonly Item[] | undefined> {
     const message = new MessageBuilder(limits.partsBytes, question);
     for (const item of news) message.add(item);
-    const answer = await this.#parts.host.ask(contact.contact, message.bytes, { timeoutMs: ANSWER_MS });
+    const answer = await this.#deps.host.ask(contact.contact, message.bytes, { timeoutMs: ANSWER_MS });
     if (answer === undefined) return undefined;
     const items = readItems(answer);
-    count.received += this.#parts.hear(contact.id, items);
+    count.received += this.#deps.hear(contact.id, items);
     return items;
   }
 
   #digest(): Uint8Array {
-    const { members, directory } = this.#parts;
+    const { members, directory } = this.#deps;
     const digest = new Uint8Array(DIGEST_BYTES);
     const view = new DataView(digest.buffer);
     for (const [i, hash] of members.list.hashes(DIGEST_GROUPS).entries()) view.setUint32(4 * i, hash);

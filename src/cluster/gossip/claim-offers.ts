@@ -15,7 +15,7 @@ const FULL_SENDS = 2;
 /** The field of a member's contact that says it takes offers. Members of earlier releases lack it. */
 export const TAKES_OFFERS = { v: 2 } as const;
 
-export interface ClaimOffersParts {
+export interface ClaimOffersDeps {
   readonly host: ExtensionHost;
   readonly list: Pick<MemberList, 'get' | 'living'>;
   /** Receives the bytes that a member has sent with an answer. */
@@ -23,19 +23,19 @@ export interface ClaimOffersParts {
 }
 
 export class ClaimOffers {
-  readonly #parts: ClaimOffersParts;
+  readonly #deps: ClaimOffersDeps;
   /** The latest claims that were heard or sent, by their fingerprints. */
   readonly #recent = new LatestMap<number, { readonly id: ContactId; sends: number }>(2 * limits.memberNews);
   // Bounded by limits.memberNews.
   readonly #asked = new Set<number>();
 
-  constructor(parts: ClaimOffersParts) {
-    this.#parts = parts;
+  constructor(deps: ClaimOffersDeps) {
+    this.#deps = deps;
   }
 
   /** The claim, or an offer of it. Suspicions and deaths are urgent, and always travel in full. */
   itemFor(claim: Claim, peer: ContactId): Item {
-    const { list } = this.#parts;
+    const { list } = this.#deps;
     const recent = this.note(claim);
     const takesOffers = Number(list.get(peer)?.contact.contact.v) >= TAKES_OFFERS.v;
     const isOffered = recent !== undefined && takesOffers && ++recent.sends > FULL_SENDS;
@@ -44,7 +44,7 @@ export class ClaimOffers {
 
   /** Records that this member has the claim. */
   note(claim: Claim): { sends: number } | undefined {
-    if (claim.state !== 'alive' || this.#parts.list.living <= NEIGHBOURS) return undefined;
+    if (claim.state !== 'alive' || this.#deps.list.living <= NEIGHBOURS) return undefined;
     const fingerprint = fingerprintOf(claim);
     if (!this.#recent.has(fingerprint)) this.#recent.set(fingerprint, { id: claim.contact.id, sends: 0 });
     return this.#recent.get(fingerprint);
@@ -52,7 +52,7 @@ export class ClaimOffers {
 
   /** Asks the peer for the offered claims that are new here. */
   take(peer: ContactId, offered: readonly number[]): void {
-    const { host, list, hear } = this.#parts;
+    const { host, list, hear } = this.#deps;
     const lacking = offered.filter((one) => !this.#recent.has(one) && !this.#asked.has(one));
     if (lacking.length === 0 || this.#asked.size >= limits.memberNews) return;
     // A new member may be offered claims before it knows the sender.
@@ -73,7 +73,7 @@ export class ClaimOffers {
   answer(fingerprints: readonly number[]): readonly Item[] {
     return fingerprints.flatMap((fingerprint): Item[] => {
       const id = this.#recent.get(fingerprint)?.id;
-      const claim = id && this.#parts.list.get(id);
+      const claim = id && this.#deps.list.get(id);
       return claim === undefined ? [] : [{ type: 'claim', claim }];
     });
   }

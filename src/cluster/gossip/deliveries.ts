@@ -15,7 +15,7 @@ const MAX_IN_FLIGHT = 16;
 /** Time without rows after which an origin may be asked for again. */
 const TIMEOUT_MS = 2_000;
 
-export interface DeliveriesParts {
+export interface DeliveriesDeps {
   readonly alarms: Alarms;
   readonly host: ExtensionHost;
   readonly members: KnownMembers;
@@ -44,7 +44,7 @@ interface Wanted {
 }
 
 export class Deliveries {
-  readonly #parts: DeliveriesParts;
+  readonly #deps: DeliveriesDeps;
   // One for each pair of member and origin.
   readonly #underWay = new Map<string, Promise<void>>();
   // The deliveries under way for which the member has asked again.
@@ -54,8 +54,8 @@ export class Deliveries {
   // One for each comparison.
   readonly #awaited = new Set<Awaited>();
 
-  constructor(parts: DeliveriesParts) {
-    this.#parts = parts;
+  constructor(deps: DeliveriesDeps) {
+    this.#deps = deps;
   }
 
   /** Asks the member for the missing rows of an origin, unless they are on their way. */
@@ -71,7 +71,7 @@ export class Deliveries {
 
   /** Asks the member for the missing rows of an origin, once. */
   request(peer: ContactId, origin: ContactId): void {
-    const { directory } = this.#parts;
+    const { directory } = this.#deps;
     const position = { origin, number: directory.upTo(origin) };
     void this.#send(peer, itemBytes({ type: 'want', position }));
   }
@@ -83,7 +83,7 @@ export class Deliveries {
     const deliverAll = async () => {
       // A request during a delivery is for the rows that were written after it began.
       for (let after = number, isAsked = true; isAsked; ) {
-        const upTo = this.#parts.directory.upTo(origin);
+        const upTo = this.#deps.directory.upTo(origin);
         const isDelivered = await this.#deliver(peer, origin, after);
         isAsked = this.#askedAgain.delete(key) && isDelivered;
         after = upTo;
@@ -111,7 +111,7 @@ export class Deliveries {
   /** Rows of an origin have arrived. */
   onRows(origin: ContactId): void {
     const wanted = this.#wanted.get(origin);
-    if (wanted === undefined || this.#parts.directory.upTo(origin) >= wanted.number) {
+    if (wanted === undefined || this.#deps.directory.upTo(origin) >= wanted.number) {
       wanted?.alarm.cancel();
       this.#wanted.delete(origin);
     } else this.#wait(origin, Object.assign(wanted, { isAsked: false, hasNews: true }));
@@ -136,7 +136,7 @@ export class Deliveries {
   /** No rows have come for a while. Gossip tells of a number only once, so this node has to ask again. */
   #askAgain(origin: ContactId): void {
     const wanted = this.#wanted.get(origin);
-    if (wanted?.hasNews && this.#parts.directory.upTo(origin) < wanted.number)
+    if (wanted?.hasNews && this.#deps.directory.upTo(origin) < wanted.number)
       this.#ask(wanted.peer, origin, wanted);
     else this.#wanted.delete(origin);
   }
@@ -148,11 +148,11 @@ export class Deliveries {
   }
 
   #patience(onOver: () => void): Alarm {
-    return this.#parts.alarms.after(TIMEOUT_MS, onOver);
+    return this.#deps.alarms.after(TIMEOUT_MS, onOver);
   }
 
   #check(awaited: Awaited): void {
-    const { directory } = this.#parts;
+    const { directory } = this.#deps;
     if (awaited.positions.every(({ origin, number }) => directory.upTo(origin) >= number)) this.#end(awaited);
   }
 
@@ -164,11 +164,11 @@ export class Deliveries {
 
   /** Resolves to false if the member has stopped taking the rows. */
   async #deliver(peer: ContactId, origin: ContactId, after: number): Promise<boolean> {
-    const { directory } = this.#parts;
+    const { directory } = this.#deps;
     const inFlight = new Set<Promise<boolean>>();
     for (const batch of directory.batches(origin, after, limits.partsBytes)) {
       const sent = this.#send(peer, itemBytes({ type: 'batch', batch })).finally(() => inFlight.delete(sent));
-      void sent.then((isTaken) => isTaken && this.#parts.onSent(peer, batch.rows.length));
+      void sent.then((isTaken) => isTaken && this.#deps.onSent(peer, batch.rows.length));
       inFlight.add(sent);
       if (inFlight.size >= MAX_IN_FLIGHT && !(await Promise.race(inFlight))) return false;
     }
@@ -177,7 +177,7 @@ export class Deliveries {
 
   /** Resolves to whether to send more. A timeout does not stop it: a busy member is only late. */
   async #send(peer: ContactId, bytes: Uint8Array): Promise<boolean> {
-    const { members, host, hear } = this.#parts;
+    const { members, host, hear } = this.#deps;
     const member = members.list.get(peer);
     if (member !== undefined && hasEnded(member)) return false;
     // An observer is not in the list of members, but it has a session.

@@ -39,7 +39,7 @@ const ROWS_SHARE = 0.5;
 /** How long a leaving member tries to hand its last rows to another one. */
 const LAST_ROWS_MS = 500;
 
-export interface ExchangeParts {
+export interface ExchangeDeps {
   /** The contact of this node, with its roles and tags. */
   readonly contact: EncodedContact;
   /** True: data is exchanged only in comparisons. */
@@ -57,11 +57,11 @@ export interface ExchangeParts {
   readonly ties: Ties;
   readonly extend: (extension: Extension) => NodeExtensionHost;
   readonly onMember: (member: Member | undefined, before: Member | undefined) => void;
-  /** As `AntiEntropyParts.onRemembered`. */
+  /** As `AntiEntropyDeps.onRemembered`. */
   readonly onRemembered: (number: number) => void;
-  /** As `TwinsParts.onGiveWay`. */
+  /** As `TwinsDeps.onGiveWay`. */
   readonly onGiveWay: () => void;
-  /** As `TwinsParts.onTakeOver`. */
+  /** As `TwinsDeps.onTakeOver`. */
   readonly onTakeOver: () => void;
   /** This node has left the cluster. */
   readonly onEnd: () => Promise<void> | void;
@@ -77,7 +77,7 @@ export class Exchange implements Extension {
   readonly network: SessionNetwork;
   /** How long the others keep the rows after `leave`. Default: the rest of the last run's grace time. */
   graceMs: number | undefined;
-  readonly #parts: ExchangeParts;
+  readonly #deps: ExchangeDeps;
   readonly #challenges: Challenges;
   readonly #offers: ClaimOffers;
   readonly #meetings: Meetings;
@@ -90,14 +90,14 @@ export class Exchange implements Extension {
   readonly #gossipTimer: GossipTimer;
   readonly #isQuiet: boolean;
 
-  constructor(parts: ExchangeParts) {
-    const { contact, isQuiet, list, extend, onMember, onRemembered } = parts;
+  constructor(deps: ExchangeDeps) {
+    const { contact, isQuiet, list, extend, onMember, onRemembered } = deps;
     const { directory } = list;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#list = list;
     this.#isQuiet = isQuiet;
     this.#directory = directory;
-    this.#gate = parts.gate;
+    this.#gate = deps.gate;
     this.#rows = new RowQueue({ directory, own: contact.id, members: () => this.members.list.living });
     this.host = extend(this);
     const { host } = this;
@@ -105,7 +105,7 @@ export class Exchange implements Extension {
     this.#alarms = new Alarms(runtime);
     this.#admissionFilter = new AdmissionFilter({
       alarms: this.#alarms,
-      gate: parts.gate,
+      gate: deps.gate,
       members: () => this.members,
       requestRows: (peer, node) => this.antiEntropy.deliveries.request(peer, node),
     });
@@ -117,7 +117,7 @@ export class Exchange implements Extension {
       isKnown: (id) => this.#isKnown(id),
       isOutside: () => this.twins.isSecond,
       wake: () => this.#wake(),
-      onTurnedAway: parts.onTurnedAway,
+      onTurnedAway: deps.onTurnedAway,
       compareWith: (member) => this.#meetings.returned(member),
     });
     this.network = network;
@@ -146,9 +146,9 @@ export class Exchange implements Extension {
       ...contact.contact,
       ...TAKES_OFFERS,
       run,
-      states: parts.hasStates || undefined,
+      states: deps.hasStates || undefined,
     });
-    this.members = new Members({ contact: claimed, runtime, network, probeMs: parts.probeMs, onChange });
+    this.members = new Members({ contact: claimed, runtime, network, probeMs: deps.probeMs, onChange });
     this.antiEntropy = new AntiEntropy({
       alarms: this.#alarms,
       host,
@@ -156,7 +156,7 @@ export class Exchange implements Extension {
       directory,
       rules: list.rules,
       runs: list.runs,
-      isGuest: (peer) => parts.gate.isGuest(peer),
+      isGuest: (peer) => deps.gate.isGuest(peer),
       hear: (peer, items) => this.#learn(peer, items),
       onRemembered,
       place: () => this.twins.place(),
@@ -175,15 +175,15 @@ export class Exchange implements Extension {
       members: this.members,
       compareWith: async (member) => (await this.antiEntropy.with(member)) !== undefined,
       countAbove: onRemembered,
-      onGiveWay: parts.onGiveWay,
-      onTakeOver: parts.onTakeOver,
+      onGiveWay: deps.onGiveWay,
+      onTakeOver: deps.onTakeOver,
     });
   }
 
   start(): void {
     if (this.#isQuiet) return;
     this.members.start();
-    this.antiEntropy.start(this.#parts.compareMs);
+    this.antiEntropy.start(this.#deps.compareMs);
   }
 
   stop(): Promise<void> | void {
@@ -193,7 +193,7 @@ export class Exchange implements Extension {
     this.#challenges.stop();
     this.#alarms.clear();
     this.host.detach();
-    return this.#parts.onEnd();
+    return this.#deps.onEnd();
   }
 
   /** Spreads new rows of this or another node. */
@@ -324,7 +324,7 @@ export class Exchange implements Extension {
     const lacksDecisions = gate.hasCurrentDecisions
       ? this.#isStranger(peer.id) && gate.isInLaterEpoch(peer.id)
       : gate.passOf(peer.id) !== undefined;
-    if (lacksDecisions) this.#parts.onTurnedAway('ERR_GUEST');
+    if (lacksDecisions) this.#deps.onTurnedAway('ERR_GUEST');
     this.met(peer);
   }
 
@@ -471,7 +471,7 @@ export class Exchange implements Extension {
     // Stored decisions may be those of a cluster that this node has left.
     const isKnown = this.#isKnown(peer.id) && (living.length > 0 || members.list.get(peer.id) !== undefined);
     if (!isKnown) {
-      const ids = companyOf(this.host.runtime, peer.id, living, this.#parts.ties);
+      const ids = companyOf(this.host.runtime, peer.id, living, this.#deps.ties);
       return ids && itemBytes({ type: 'company', ids });
     }
     const message = new MessageBuilder(budget, { type: 'company', ids: [] });
@@ -492,7 +492,7 @@ export class Exchange implements Extension {
 
   #answer(peer: ContactId, item: Item): readonly (Item | Promise<Item>)[] {
     if (item.type === 'ask') {
-      const answer = this.#parts.answer(item.contact);
+      const answer = this.#deps.answer(item.contact);
       return answer === undefined ? [] : [answer.then((contact) => ({ type: 'answer', contact }))];
     }
     if (item.type === 'wantClaims') return this.#offers.answer(item.fingerprints);

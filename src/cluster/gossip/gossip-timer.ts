@@ -10,7 +10,7 @@ const ROUND_MS = 200;
 /** The fan-out in a large cluster. In a small one, each round goes to all members. */
 const FANOUT = 3;
 
-export interface GossipTimerParts {
+export interface GossipTimerDeps {
   readonly alarms: Alarms;
   readonly runtime: Runtime;
   hasNews(): boolean;
@@ -23,20 +23,20 @@ export interface GossipTimerParts {
 }
 
 export class GossipTimer {
-  readonly #parts: GossipTimerParts;
+  readonly #deps: GossipTimerDeps;
   #round: Alarm | undefined;
 
-  constructor(parts: GossipTimerParts) {
-    this.#parts = parts;
+  constructor(deps: GossipTimerDeps) {
+    this.#deps = deps;
   }
 
   /** Call it when there is news or a new peer. An idle timer starts in the next turn, to batch the news. */
   wake(): void {
-    this.#round ??= this.#parts.alarms.after(0, this.#run);
+    this.#round ??= this.#deps.alarms.after(0, this.#run);
   }
 
   readonly #run = (): void => {
-    const { alarms, runtime, hasNews, members, peers, send } = this.#parts;
+    const { alarms, runtime, hasNews, members, peers, send } = this.#deps;
     const all = hasNews() ? peers() : [];
     const fanout = members() <= NEIGHBOURS ? all.length : FANOUT;
     // Starts at a random place. Shuffling all peers would cost more than the messages.

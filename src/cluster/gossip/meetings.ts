@@ -10,7 +10,7 @@ import { type AntiEntropy, SHORT_LIST } from './anti-entropy.js';
 /** Time for the claim of a new member to arrive by gossip. */
 const GOSSIP_MS = 1_500;
 
-export interface MeetingsParts {
+export interface MeetingsDeps {
   readonly alarms: Alarms;
   readonly antiEntropy: Pick<AntiEntropy, 'with' | 'hasCompared'>;
   /** Number of living members. */
@@ -20,19 +20,19 @@ export interface MeetingsParts {
 }
 
 export class Meetings {
-  readonly #parts: MeetingsParts;
+  readonly #deps: MeetingsDeps;
   // Bounded by the sessions that open within GOSSIP_MS.
   readonly #waiting = new Set<ContactId>();
   #returned: EncodedContact | undefined;
   readonly #turns = new Queues<'returned'>();
 
-  constructor(parts: MeetingsParts) {
-    this.#parts = parts;
+  constructor(deps: MeetingsDeps) {
+    this.#deps = deps;
   }
 
   /** The node may be a member. If it is just joining, it fetches the lists from another member. */
   met(node: EncodedContact): void {
-    const { alarms, antiEntropy, living, isStranger } = this.#parts;
+    const { alarms, antiEntropy, living, isStranger } = this.#deps;
     const { id } = node;
     const compare = () => void (isStranger(id) && antiEntropy.with(node, true));
     if (living() <= SHORT_LIST || !antiEntropy.hasCompared) return compare();
@@ -46,7 +46,7 @@ export class Meetings {
 
   /** A dead member is back. Of those that return during a comparison, the last one is asked next. */
   returned(member: EncodedContact): void {
-    const { antiEntropy, living } = this.#parts;
+    const { antiEntropy, living } = this.#deps;
     if (living() <= SHORT_LIST) return void antiEntropy.with(member);
     this.#returned = member;
     void this.#turns.run('returned', async () => this.#returned === member && antiEntropy.with(member));

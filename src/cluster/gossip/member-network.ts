@@ -12,7 +12,7 @@ import { isLiving } from '../members/state.js';
 import { itemBytes, MessageBuilder, readItems } from '../wire/codec.js';
 import { isOurs } from './recall.js';
 
-export interface MemberNetworkParts {
+export interface MemberNetworkDeps {
   readonly host: NodeExtensionHost;
   /** Receives the bytes that a member has sent with an answer. */
   hear(peer: ContactId, bytes: Uint8Array): void;
@@ -39,19 +39,19 @@ const TURNED_AWAY: readonly ErrorCode[] = ['ERR_EPOCH_MISMATCH', 'ERR_GUEST', 'E
 export class SessionNetwork implements MemberNetwork {
   /** Why the last pings of some members have failed. */
   readonly failures = new LatestMap<ContactId, DisgoverError>(MAX_FAILURES);
-  readonly #parts: MemberNetworkParts;
+  readonly #deps: MemberNetworkDeps;
   // When a member's node has greeted as a plain one. Such a process answers pings, too.
   readonly #plainSince = new WeakMap<Claim, number>();
 
-  constructor(parts: MemberNetworkParts) {
-    this.#parts = parts;
+  constructor(deps: MemberNetworkDeps) {
+    this.#deps = deps;
   }
 
   /** The node has opened a session without the greeting of a member. */
   onPlain(id: ContactId): void {
-    const claim = this.#parts.claimOn(id);
+    const claim = this.#deps.claimOn(id);
     if (claim?.state === 'alive' && !this.#plainSince.has(claim))
-      this.#plainSince.set(claim, this.#parts.host.runtime.now());
+      this.#plainSince.set(claim, this.#deps.host.runtime.now());
   }
 
   ping(
@@ -59,7 +59,7 @@ export class SessionNetwork implements MemberNetwork {
     { timeoutMs, isAnew }: { readonly timeoutMs: number; readonly isAnew: boolean },
     onEnd: (end: 'answered' | 'silent' | 'refused') => void,
   ): void {
-    const { claimOn, isOutside } = this.#parts;
+    const { claimOn, isOutside } = this.#deps;
     if (isOutside()) return onEnd('answered');
     const claim = claimOn(contact.id);
     const how = { timeoutMs, anew: isAnew };
@@ -71,7 +71,7 @@ export class SessionNetwork implements MemberNetwork {
     (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onAnswer, (error) => {
       if (error instanceof DisgoverError) this.failures.set(contact.id, error);
       const code = error instanceof DisgoverError ? error.code : undefined;
-      if (code !== undefined && TURNED_AWAY.includes(code)) this.#parts.onTurnedAway(code);
+      if (code !== undefined && TURNED_AWAY.includes(code)) this.#deps.onTurnedAway(code);
       // This node cannot dial the member. The member counts as alive while it keeps a session open.
       const isConnected = code === 'ERR_NO_TRANSPORT_FOR' && this.peers().includes(contact.id);
       if (isConnected) onEnd('answered');
@@ -80,11 +80,11 @@ export class SessionNetwork implements MemberNetwork {
   }
 
   #hasStayedPlain(claim: Claim): boolean {
-    return this.#parts.host.runtime.now() - (this.#plainSince.get(claim) ?? Infinity) > REJOIN_MS;
+    return this.#deps.host.runtime.now() - (this.#plainSince.get(claim) ?? Infinity) > REJOIN_MS;
   }
 
   async #ping(contact: EncodedContact, how: AskOptions): Promise<'answered'> {
-    const { host, hear } = this.#parts;
+    const { host, hear } = this.#deps;
     const bytes = await host.ask(contact.contact, undefined, how);
     if (bytes !== undefined) hear(contact.id, bytes);
     return 'answered';
@@ -92,7 +92,7 @@ export class SessionNetwork implements MemberNetwork {
 
   /** Pings a suspect or a dead member, with the claim that it has to refute. */
   async #recall(claim: Claim, how: AskOptions): Promise<'answered' | 'refused'> {
-    const { host, hear, isKnown } = this.#parts;
+    const { host, hear, isKnown } = this.#deps;
     const { contact } = claim;
     const question = new MessageBuilder(limits.partsBytes, { type: 'recall' });
     question.add({ type: 'claim', claim });
@@ -112,7 +112,7 @@ export class SessionNetwork implements MemberNetwork {
     timeoutMs: number,
     onEnd: (end: 'answered' | 'silent' | 'not') => void,
   ): void {
-    const { host, hear } = this.#parts;
+    const { host, hear } = this.#deps;
     host.ask(helper.contact, itemBytes({ type: 'probe', id }), { timeoutMs }).then(
       (bytes = new Uint8Array()) => {
         hear(helper.id, bytes);
@@ -126,16 +126,16 @@ export class SessionNetwork implements MemberNetwork {
   }
 
   wake(): void {
-    this.#parts.wake();
+    this.#deps.wake();
   }
 
   peers(): readonly ContactId[] {
-    const { host, claimOn } = this.#parts;
+    const { host, claimOn } = this.#deps;
     const ids = host.peers().map(({ id }) => id);
     return ids.filter((id) => isLiving(claimOn(id)));
   }
 
   compareWith(contact: EncodedContact): void {
-    this.#parts.compareWith(contact);
+    this.#deps.compareWith(contact);
   }
 }

@@ -15,7 +15,7 @@ interface News extends Gossip {
 /** The limit on origins with news. The oldest is dropped, and anti-entropy delivers its rows later. */
 const MAX_NEWS = 1_024;
 
-export interface RowQueueParts {
+export interface RowQueueDeps {
   readonly directory: Directory;
   /** The id of this node. */
   readonly own: ContactId;
@@ -24,11 +24,11 @@ export interface RowQueueParts {
 }
 
 export class RowQueue {
-  readonly #parts: RowQueueParts;
+  readonly #deps: RowQueueDeps;
   readonly #news = new LatestMap<ContactId, News>(MAX_NEWS);
 
-  constructor(parts: RowQueueParts) {
-    this.#parts = parts;
+  constructor(deps: RowQueueDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -41,8 +41,8 @@ export class RowQueue {
     this.#news.set(origin, {
       // Includes earlier news that was not sent yet.
       after: waiting?.sends === 0 ? Math.min(waiting.after, after) : after,
-      upTo: this.#parts.directory.upTo(origin),
-      isOwn: origin === this.#parts.own,
+      upTo: this.#deps.directory.upTo(origin),
+      isOwn: origin === this.#deps.own,
       sends: 0,
       knownBy: new Set(from === undefined ? [] : [from]),
     });
@@ -58,12 +58,12 @@ export class RowQueue {
     const news = this.#news.get(origin);
     if (news === undefined || upTo < news.upTo) return;
     news.knownBy.add(member);
-    if (news.knownBy.size >= this.#parts.members() - 1) this.#news.delete(origin);
+    if (news.knownBy.size >= this.#deps.members() - 1) this.#news.delete(origin);
   }
 
   /** Adds news to a message. Rows that do not fit are replaced by their last number, and the peer asks. */
   put(message: MessageBuilder, peer: ContactId): void {
-    const { directory, members } = this.#parts;
+    const { directory, members } = this.#deps;
     const living = members();
 
     for (const [origin, news] of [...this.#news]) {

@@ -13,7 +13,7 @@ import type { OwnRows } from './own-rows.js';
 /** The wait for a rival's row, and the interval between checks of a rival that is not in the list. */
 const REVIEW_MS = 5_000;
 
-export interface DisplacementsParts {
+export interface DisplacementsDeps {
   readonly host: NodeExtensionHost;
   readonly directory: Directory;
   readonly ownRows: OwnRows;
@@ -30,19 +30,19 @@ interface Displacement {
 }
 
 export class Displacements {
-  readonly #parts: DisplacementsParts;
+  readonly #deps: DisplacementsDeps;
   readonly #alarms: Alarms;
   // Bounded by the registrations of the application.
   readonly #displaced = new Map<ContactId, Displacement>();
 
-  constructor(parts: DisplacementsParts) {
-    this.#parts = parts;
-    this.#alarms = new Alarms(parts.host.runtime);
+  constructor(deps: DisplacementsDeps) {
+    this.#deps = deps;
+    this.#alarms = new Alarms(deps.host.runtime);
   }
 
   /** The rows of an id have changed, or the node has met a rival. */
   onChange(id: ContactId): void {
-    const { host, directory, ownRows } = this.#parts;
+    const { host, directory, ownRows } = this.#deps;
     const own = host.versions.own(id);
     if (!this.#displaced.has(id)) {
       if (own === undefined || ownRows.get(id)?.state !== undefined) return;
@@ -63,7 +63,7 @@ export class Displacements {
   }
 
   #review(id: ContactId, entry: Displacement, hasWaited: boolean): void {
-    const { host, directory, ownRows, isSigned, vet } = this.#parts;
+    const { host, directory, ownRows, isSigned, vet } = this.#deps;
     const own = host.versions.own(id) as EncodedContact | undefined;
     const row = ownRows.get(id);
     if (own === undefined || row?.state !== undefined) return void this.#displaced.delete(id);
@@ -79,7 +79,7 @@ export class Displacements {
       if (isOutranked && met !== undefined) return;
       // Nobody tells a host of a successor that came while the cluster took it for dead.
       if (!isOutranked) ownRows.set({ id });
-      else if (hasWaited) this.#parts.lookUp(id);
+      else if (hasWaited) this.#deps.lookUp(id);
       return this.#plan(id, REVIEW_MS);
     }
     if (rival !== undefined && !hasWaited && !entry.rival?.equals(rival)) return this.#plan(id, REVIEW_MS);
@@ -96,10 +96,10 @@ export class Displacements {
   }
 
   #announce(own: EncodedContact, rival: EncodedContact): void {
-    const { versions } = this.#parts.host;
+    const { versions } = this.#deps.host;
     try {
       // Holders and members reject a signed contact as a replay once they have seen a later one.
-      const next = this.#parts.isSigned(own.id)
+      const next = this.#deps.isSigned(own.id)
         ? (versions.next(own.contact, rival.contact) as EncodedContact)
         : own;
       next.lifetimeSeconds = own.lifetimeSeconds;

@@ -8,7 +8,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Batch, Row } from '../directory/batch.js';
 import type { Directory } from '../directory/directory.js';
 
-export interface OwnRowsParts {
+export interface OwnRowsDeps {
   /** The id of this node. */
   readonly origin: ContactId;
   readonly directory: Directory;
@@ -30,7 +30,7 @@ export interface OwnRowsParts {
 type Entry = Omit<Row, 'number'>;
 
 export class OwnRows {
-  readonly #parts: OwnRowsParts;
+  readonly #deps: OwnRowsDeps;
   // Registrations without a row. Bounded by the registrations of the application.
   readonly #waiting = new Map<ContactId, Entry>();
   /** Registrations of names that belong to another key. They stay out, also while the owner restarts. */
@@ -46,9 +46,9 @@ export class OwnRows {
   /** The run in which the draft has begun. After a raise of the run, its rows need new numbers. */
   #draftRun: number | undefined;
 
-  constructor(parts: OwnRowsParts) {
-    const { registrations, directory, origin, run, isHeld = false } = parts;
-    this.#parts = parts;
+  constructor(deps: OwnRowsDeps) {
+    const { registrations, directory, origin, run, isHeld = false } = deps;
+    this.#deps = deps;
     this.#run = run;
     this.#number = run;
     this.#hasPast = isHeld;
@@ -65,7 +65,7 @@ export class OwnRows {
     if (above >= (this.#isHeld ? this.#run : this.#number)) {
       this.#number = Math.max(this.#number, above) + 1;
       this.#run = this.#number;
-      this.#parts.onRun?.(this.#run);
+      this.#deps.onRun?.(this.#run);
     }
     if (!this.#isHeld) this.#writeTable();
   }
@@ -75,7 +75,7 @@ export class OwnRows {
    * page of its records, because listing 100,000 at the release would block the event loop for a second.
    */
   draft(): void {
-    const { directory, origin } = this.#parts;
+    const { directory, origin } = this.#deps;
     if (!this.#isHeld || directory.upTo(origin) > 0) return;
     this.#draftRun ??= this.#run;
     this.#hasTable = true;
@@ -85,7 +85,7 @@ export class OwnRows {
 
   /** Starts to write rows. Other members get all current registrations at once. */
   release(): void {
-    const { directory, origin, hasStates = false, onRows } = this.#parts;
+    const { directory, origin, hasStates = false, onRows } = this.#deps;
     const isDrafted = this.#draftRun === this.#run;
     if (isDrafted) this.draft();
     this.#isHeld = false;
@@ -114,7 +114,7 @@ export class OwnRows {
     const contact = packed as EncodedContact | undefined;
     const row = this.get(id);
     if (row?.state !== undefined || (contact !== undefined && row?.contact === contact)) return;
-    if (contact !== undefined && this.#parts.isAdmitted?.(contact) === false) this.#refused.add(contact);
+    if (contact !== undefined && this.#deps.isAdmitted?.(contact) === false) this.#refused.add(contact);
     this.set(contact === undefined || this.#refused.has(contact) ? { id } : { id, contact });
   }
 
@@ -125,7 +125,7 @@ export class OwnRows {
     try {
       if (!this.#hasTable) this.#writeTable();
       for (const [id, entry] of this.#waiting) {
-        if (!this.#parts.directory.isComplete) break;
+        if (!this.#deps.directory.isComplete) break;
         this.#waiting.delete(id);
         this.#write(entry);
       }
@@ -135,14 +135,14 @@ export class OwnRows {
   }
 
   #written(id: ContactId): Row | undefined {
-    const { directory, origin } = this.#parts;
+    const { directory, origin } = this.#deps;
     const row = this.#hasTable ? directory.origin(origin)?.get(id) : undefined;
     return row?.contact && row;
   }
 
   /** The first batch of a run is a whole table, which ends the rows of the run before. */
   #writeTable(): void {
-    const { directory, origin } = this.#parts;
+    const { directory, origin } = this.#deps;
     const present = directory.origin(origin)?.living() ?? [];
     const kept = this.#hasTable ? present : [];
     const added = this.#takeWaiting(directory.room + present.length - kept.length);
@@ -158,7 +158,7 @@ export class OwnRows {
   }
 
   #write(entry: Entry): void {
-    const { directory, origin } = this.#parts;
+    const { directory, origin } = this.#deps;
     const row = this.#numbered(entry);
     if (this.#isHeld) directory.draft(origin, [row]);
     else this.#apply({ origin, after: directory.upTo(origin), upTo: row.number, rows: [row] });
@@ -171,7 +171,7 @@ export class OwnRows {
   }
 
   #apply(batch: Batch): void {
-    const { directory, hasStates, onRows } = this.#parts;
+    const { directory, hasStates, onRows } = this.#deps;
     directory.apply(hasStates ? { ...batch, hasStates } : batch);
     onRows(batch.after);
   }

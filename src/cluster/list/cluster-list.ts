@@ -51,7 +51,7 @@ export interface WatchOptions extends ReadOptions {
 export type ChangeFeed = Pick<Feed<ClusterChange>, 'last' | 'isEnded' | 'after' | 'onNext'>;
 
 /** `host` and `known` are functions because they are created later. The first change needs them. */
-export interface ClusterListParts {
+export interface ClusterListDeps {
   readonly host: () => NodeExtensionHost;
   readonly known: () => Pick<MemberList, 'get' | typeof Symbol.iterator>;
   readonly store?: DirectoryStore | undefined;
@@ -73,23 +73,23 @@ export class ClusterList {
   readonly runs: Runs;
   readonly health = new HealthList();
   readonly decisions = new Decisions(
-    () => this.#parts.host().runtime.now(),
+    () => this.#deps.host().runtime.now(),
     (): number => this.directory.upTo(CONTROL),
   );
   readonly orders = new Orders({
     nodeOf: (member) => this.decisions.nodeOf(member),
-    addressOf: (node) => this.#parts.known().get(node)?.contact.contact.transport,
+    addressOf: (node) => this.#deps.known().get(node)?.contact.contact.transport,
   });
-  readonly #parts: ClusterListParts;
+  readonly #deps: ClusterListDeps;
   readonly #feed = new Feed<ClusterChange>(limits.feedChanges);
   #control: ControlView = { state: 'none' };
   #office: Office | undefined;
 
-  constructor(parts: ClusterListParts) {
-    this.#parts = parts;
+  constructor(deps: ClusterListDeps) {
+    this.#deps = deps;
     this.directory = new Directory({
-      now: () => parts.host().runtime.now(),
-      arbitrate: (a, b) => EncodedContact.from(parts.host().arbitrate(a.contact, b.contact)),
+      now: () => deps.host().runtime.now(),
+      arbitrate: (a, b) => EncodedContact.from(deps.host().arbitrate(a.contact, b.contact)),
       isHidden: (origin) => this.runs.isHidden(origin),
       isDeleted: (origin, contact, stamp) => this.rules.isDeleted(origin, contact, stamp),
       isAdmitted: (origin, contact, known) => this.rules.isAdmitted(origin, contact, known),
@@ -99,10 +99,10 @@ export class ClusterList {
       },
       onChange: (changes) => this.#onRows(changes),
       onDecided: (rows) => this.#onDecided(rows),
-      ...(parts.store && { store: parts.store }),
+      ...(deps.store && { store: deps.store }),
     });
     const { directory } = this;
-    const { host, known, onTombstone = () => {} } = parts;
+    const { host, known, onTombstone = () => {} } = deps;
     this.runs = new Runs({
       host,
       known,
@@ -120,7 +120,7 @@ export class ClusterList {
 
   /** Starts the change numbers above those of earlier processes, and returns the starting number. */
   start(): number {
-    this.#feed.continueAfter(Math.floor(wallClock(this.#parts.host().runtime)) * 1_000);
+    this.#feed.continueAfter(Math.floor(wallClock(this.#deps.host().runtime)) * 1_000);
     return this.#feed.last;
   }
 
@@ -132,7 +132,7 @@ export class ClusterList {
   }
 
   members(): readonly Member[] {
-    return Array.from(this.#parts.known(), (member) => this.#shown(member));
+    return Array.from(this.#deps.known(), (member) => this.#shown(member));
   }
 
   /**
@@ -168,7 +168,7 @@ export class ClusterList {
     const counting = this.directory.listings(id).filter(({ status }) => status === 'counts');
     const isMerge = this.directory.isMerge(listed);
     const hasPart = ({ contact }: Listing) =>
-      isMerge || contact.equals(listed) || this.#parts.host().isShared(contact.contact, listed.contact);
+      isMerge || contact.equals(listed) || this.#deps.host().isShared(contact.contact, listed.contact);
     return counting.filter(hasPart).map(({ origin }) => origin);
   }
 
@@ -177,7 +177,7 @@ export class ClusterList {
     let latest = this.get(id);
     for (const { status, contact } of this.directory.listings(id))
       if (status !== 'counts' && status !== 'refused')
-        latest = latest ? this.#parts.host().arbitrate(latest, contact.contact) : contact.contact;
+        latest = latest ? this.#deps.host().arbitrate(latest, contact.contact) : contact.contact;
     return latest;
   }
 
@@ -191,7 +191,7 @@ export class ClusterList {
   /** Checks a DHT replica against the list. `isCurrent`: the list should be complete. */
   vet(copy: EncodedContact, isCurrent: boolean): Staleness | undefined {
     const { directory, runs } = this;
-    if (directory.find(copy.id)?.equals(copy) || this.#parts.known().get(copy.id)) return undefined;
+    if (directory.find(copy.id)?.equals(copy) || this.#deps.known().get(copy.id)) return undefined;
     const listings = directory.listings(copy.id).filter(({ contact }) => contact.equals(copy));
     if (listings.some(({ status }) => status === 'counts')) return undefined;
     // A node outside the cluster may host the same contact at the address of an ended run.
@@ -262,16 +262,16 @@ export class ClusterList {
       const change = this.#emit({ type: 'health', ...changed });
       if (before !== undefined) replaced.set(change, EncodedContact.from(before));
       for (const service of new Set([before?.service, changed.contact.service]))
-        if (typeof service === 'string') this.#parts.services?.touch(service, change.number);
+        if (typeof service === 'string') this.#deps.services?.touch(service, change.number);
     }
-    this.#parts.onListings?.(id, listings);
+    this.#deps.onListings?.(id, listings);
   }
 
   #onDecided(rows: readonly Row[]): void {
     const cluster = this.decisions.system?.cluster;
     const ended = this.decisions.take(rows);
     for (const id of ended) {
-      const member = this.#parts.known().get(id);
+      const member = this.#deps.known().get(id);
       if (member?.state === 'left') this.#emit({ type: 'member', member: memberOf(member) });
     }
     this.runs.onDecided();
@@ -279,7 +279,7 @@ export class ClusterList {
     for (const order of orders.changed) this.#emit({ type: 'order', order });
     for (const name of orders.ended) this.#emit({ type: 'disbanded', name });
     this.#onOffice();
-    this.#parts.onDecided?.(ended);
+    this.#deps.onDecided?.(ended);
   }
 
   /** Present if this node is the herald of an order, as far as it knows. */
@@ -290,7 +290,7 @@ export class ClusterList {
   #onOffice(): void {
     // A removed member does not hear of its successor.
     const isOutside = this.#control.state === 'guest' || this.#control.state === 'refused';
-    const office = isOutside ? undefined : this.orders.officeOf(this.#parts.host().contact.id as ContactId);
+    const office = isOutside ? undefined : this.orders.officeOf(this.#deps.host().contact.id as ContactId);
     const before = this.#office;
     if (office?.order === before?.order && office?.term === before?.term) return;
     this.#office = office;
@@ -313,7 +313,7 @@ export class ClusterList {
         if (before !== undefined) replaced.set(change, before);
       } else if (before !== undefined) this.#emit({ type: 'ended', contact: before.contact });
     }
-    this.#parts.services?.change(changes, this.#feed.last);
+    this.#deps.services?.change(changes, this.#feed.last);
     // A parsed contact takes ten times the memory of its bytes, and few are read.
     for (const { contact } of changes) contact?.forgetParsed();
   }

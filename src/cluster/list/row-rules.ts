@@ -12,7 +12,7 @@ import { hashOf, ownerOf, type Tombstone, Tombstones } from '../directory/tombst
 
 const RETRY_MS = 250;
 
-export interface RowRulesParts {
+export interface RowRulesDeps {
   readonly host: () => NodeExtensionHost;
   readonly contactOf: (member: ContactId) => EncodedContact | undefined;
   /** The rules may give another result for the rows of this id. */
@@ -22,30 +22,30 @@ export interface RowRulesParts {
 
 export class RowRules {
   readonly tombstones: Tombstones;
-  readonly #parts: RowRulesParts;
+  readonly #deps: RowRulesDeps;
   readonly #admitted = new WeakSet<EncodedContact>();
   // Ids with a row whose admission check was rate-limited. Bounded by the rows.
   readonly #deferred = new Set<ContactId>();
   #retry: Timer | undefined;
 
-  constructor(parts: RowRulesParts) {
-    this.#parts = parts;
+  constructor(deps: RowRulesDeps) {
+    this.#deps = deps;
     this.tombstones = new Tombstones(
-      () => wallClock(parts.host().runtime),
+      () => wallClock(deps.host().runtime),
       (id) => {
-        parts.refresh(id);
-        parts.onTombstone(id);
+        deps.refresh(id);
+        deps.onTombstone(id);
       },
     );
   }
 
   get #idRules(): IdRules {
-    return this.#parts.host().versions;
+    return this.#deps.host().versions;
   }
 
   /** Whether only signed contacts of the id are admitted. */
   isSigned(id: ContactId): boolean {
-    return this.#parts.host().refusalOf !== undefined && this.#idRules.isScreened(id);
+    return this.#deps.host().refusalOf !== undefined && this.#idRules.isScreened(id);
   }
 
   /** The same object for all ids that have the same arbiter. */
@@ -62,12 +62,12 @@ export class RowRules {
   }
 
   isAdmitted(origin: ContactId, contact: EncodedContact, known: EncodedContact | undefined): boolean {
-    const host = this.#parts.host();
+    const host = this.#deps.host();
     const { refusalOf } = host;
     if (refusalOf === undefined || !this.isSigned(contact.id)) return true;
     const isRival = known !== undefined && this.ownerOf(known) !== this.ownerOf(contact);
     if (!isRival && (origin === host.contact.id || this.#admitted.has(contact))) return true;
-    const member = this.#parts.contactOf(origin);
+    const member = this.#deps.contactOf(origin);
     const isListed = member !== undefined && haveSameAddresses(member, contact);
     const refusal = refusalOf(contact.contact, known?.contact, isListed);
     if (refusal === undefined) this.#admitted.add(contact);
@@ -80,7 +80,7 @@ export class RowRules {
 
   /** The tombstone that ends a row; `undefined` if another key has signed the row. */
   tombstoneFor(origin: ContactId, contact: EncodedContact, stamp: number): Tombstone | undefined {
-    const { runtime } = this.#parts.host();
+    const { runtime } = this.#deps.host();
     const plain = { id: contact.id, origin, stamp, at: Math.floor(wallClock(runtime) / 1_000) };
     const owner = this.ownerOf(contact);
     if (owner === '') return plain;
@@ -110,7 +110,7 @@ export class RowRules {
     for (const id of this.#deferred) {
       if (this.#retry !== undefined) return;
       this.#deferred.delete(id);
-      this.#parts.refresh(id);
+      this.#deps.refresh(id);
     }
   }
 

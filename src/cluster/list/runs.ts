@@ -30,7 +30,7 @@ export function hasStates(member: Pick<Member, 'contact'> | undefined): boolean 
   return member?.contact.contact.states === true;
 }
 
-export interface RunsParts {
+export interface RunsDeps {
   readonly host: () => ExtensionHost;
   readonly known: () => Pick<MemberList, 'get'>;
   readonly directory: Directory;
@@ -42,7 +42,7 @@ export interface RunsParts {
 
 export class Runs {
   readonly graces: Graces;
-  readonly #parts: RunsParts;
+  readonly #deps: RunsDeps;
   // Members with rows of an earlier run, and the row number that replaces them. Bounded by the members.
   readonly #restarted = new Map<ContactId, number>();
   // Members that are back in the same run. They may have deleted rows meanwhile. Bounded likewise.
@@ -53,10 +53,10 @@ export class Runs {
   /** The addresses that members have had, each with its latest member. */
   readonly #places = new LatestMap<string, ContactId>(limits.members);
 
-  constructor(parts: RunsParts) {
-    this.#parts = parts;
+  constructor(deps: RunsDeps) {
+    this.#deps = deps;
     this.graces = new Graces(
-      () => parts.host().runtime,
+      () => deps.host().runtime,
       (id) => this.#reviewGrace(id),
     );
   }
@@ -103,20 +103,20 @@ export class Runs {
   onForgotten(id: ContactId): void {
     this.graces.delete(id);
     this.#turn(id);
-    this.#parts.directory.retire(id);
+    this.#deps.directory.retire(id);
   }
 
   /** Whether the contact has the address of a present or former member. */
   isOfMember(contact: EncodedContact): boolean {
     const place = placeOf(contact);
-    const own = this.#parts.known().get(this.#parts.host().contact.id as ContactId);
+    const own = this.#deps.known().get(this.#deps.host().contact.id as ContactId);
     return place !== '' && (this.#places.has(place) || (own !== undefined && placeOf(own.contact) === place));
   }
 
   /** Another member has changed. */
   onMember(member: Member, before: Member | undefined): void {
-    const { directory } = this.#parts;
-    const host = this.#parts.host();
+    const { directory } = this.#deps;
+    const host = this.#deps.host();
     const { id, contact } = member.contact;
     const place = placeOf(member.contact);
     const wasOver = !isLiving(before);
@@ -142,7 +142,7 @@ export class Runs {
 
   /** The origin has new rows. */
   onRows(origin: ContactId): void {
-    const { directory } = this.#parts;
+    const { directory } = this.#deps;
     if (directory.upTo(origin) >= (this.#restarted.get(origin) ?? Number.POSITIVE_INFINITY)) {
       this.#restarted.delete(origin);
       this.#turn(origin);
@@ -156,7 +156,7 @@ export class Runs {
     this.#catchUp = undefined;
     for (const id of this.#returning) {
       this.#returning.delete(id);
-      this.#parts.directory.turned(id);
+      this.#deps.directory.turned(id);
     }
   }
 
@@ -168,17 +168,17 @@ export class Runs {
   /** Whether a grace time covers the member: it has left, or is back and has not sent its rows yet. */
   #isInGrace(id: ContactId): boolean {
     const grace = this.graces.running(id);
-    const member = grace && this.#parts.known().get(id);
-    if (grace === undefined || member === undefined || !this.#parts.isAdmitted(id)) return false;
+    const member = grace && this.#deps.known().get(id);
+    if (grace === undefined || member === undefined || !this.#deps.isAdmitted(id)) return false;
     if (isLiving(member)) return member.incarnation > grace.incarnation && this.#restarted.has(id);
     return member.incarnation <= grace.incarnation && member.endedAt !== LONG_AGO;
   }
 
   /** When the rows of an agent with a new key are here, those of its former id end. */
   #endReplaced(successor: ContactId): void {
-    const member = this.#parts.known().get(successor);
+    const member = this.#deps.known().get(successor);
     const former = member && replacedBy(member);
-    if (former === undefined || this.#parts.directory.upTo(successor) < (runOf(member) ?? 0)) return;
+    if (former === undefined || this.#deps.directory.upTo(successor) < (runOf(member) ?? 0)) return;
     if (this.graces.running(former.id)?.incarnation !== former.incarnation) return;
     this.graces.end({ ...former, ms: SPREAD_MS });
     this.#reviewGrace(former.id);
@@ -186,14 +186,14 @@ export class Runs {
 
   #reviewGrace(id: ContactId): void {
     if (this.#isInGrace(id) === this.#kept.has(id)) return;
-    const member = this.#parts.known().get(id);
-    if (member !== undefined && hasEnded(member)) this.#parts.onGrace(member);
+    const member = this.#deps.known().get(id);
+    if (member !== undefined && hasEnded(member)) this.#deps.onGrace(member);
     this.#turn(id);
   }
 
   /** Shows or hides the rows of a member. */
   #turn(id: ContactId): void {
-    const { directory, known } = this.#parts;
+    const { directory, known } = this.#deps;
     const kept = this.#kept.get(id);
     if (this.#isInGrace(id)) {
       if (directory.origin(id)?.isHidden && kept === undefined) this.#awaitComparison(id);
@@ -211,9 +211,9 @@ export class Runs {
 
   /** A run has ended. The copies of its contacts end with it, unless another member has its address now. */
   #vacate(former: EncodedContact): void {
-    const host = this.#parts.host();
+    const host = this.#deps.host();
     const place = placeOf(former);
-    const member = this.#parts.known().get(former.id);
+    const member = this.#deps.known().get(former.id);
     host.gone(former.contact, { isSilent: member?.state === 'dead' && placeOf(member.contact) === place });
     const successor = this.#living(this.#places.get(place) ?? former.id)?.contact;
     if (successor !== undefined && placeOf(successor) === place) host.answered(successor.contact);
@@ -221,7 +221,7 @@ export class Runs {
 
   /** Keeps the rows of a member hidden until they are current. */
   #await(id: ContactId, run: number, formerRun: number): void {
-    const { directory } = this.#parts;
+    const { directory } = this.#deps;
     if (directory.origin(id)?.isEvicted) directory.forget(id);
     const upTo = directory.upTo(id);
     // With a clock that was set back, the run is lower until the process hears of its former rows.
@@ -232,14 +232,14 @@ export class Runs {
   }
 
   #awaitComparison(id: ContactId): void {
-    const { directory, host } = this.#parts;
+    const { directory, host } = this.#deps;
     if (!directory.origin(id)?.size) return;
     this.#returning.add(id);
     this.#catchUp ??= host().runtime.setTimer(CATCH_UP_MS, () => this.onCompared());
   }
 
   #living(id: ContactId): Member | undefined {
-    const member = this.#parts.known().get(id);
+    const member = this.#deps.known().get(id);
     return !isLiving(member) ? undefined : member;
   }
 }

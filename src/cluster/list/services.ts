@@ -59,7 +59,7 @@ export interface WaitOptions {
   readonly timeoutMs?: number;
 }
 
-export interface ServicesParts {
+export interface ServicesDeps {
   readonly register: (contact: ContactInput, options: RegisterOptions) => Promise<Contact>;
   readonly list: ServiceList;
   readonly runtime: Pick<Runtime, 'setTimer'>;
@@ -78,16 +78,16 @@ const CHANGED = ['name', 'signal'] satisfies (keyof ChangedOptions)[];
 const WAIT = ['min', 'signal', 'timeoutMs'] satisfies (keyof WaitOptions)[];
 
 export class Services {
-  readonly #parts: ServicesParts;
+  readonly #deps: ServicesDeps;
 
   /** Not for applications: `cluster.services` is one. */
-  constructor(parts: ServicesParts) {
-    this.#parts = parts;
+  constructor(deps: ServicesDeps) {
+    this.#deps = deps;
   }
 
   /** Names of all services with instances, sorted. */
   get names(): readonly string[] {
-    return [...this.#parts.list.names].sort();
+    return [...this.#deps.list.names].sort();
   }
 
   /**
@@ -101,7 +101,7 @@ export class Services {
   ): Promise<ServiceInstance<Data>> {
     checkName(name);
     checkOptionNames('services.register', options, REGISTER);
-    if (this.#parts.list.isEnded) throw hasLeft();
+    if (this.#deps.list.isEnded) throw hasLeft();
     const { data, name: ownName, id, ...others } = options;
     const contact = {
       ...(ownName !== undefined && { id: idOf(ownName), name: ownName }),
@@ -109,7 +109,7 @@ export class Services {
       ...(data !== undefined && { data }),
       service: name as string,
     };
-    return (await this.#parts.register(contact, others)) as ServiceInstance<Data>;
+    return (await this.#deps.register(contact, others)) as ServiceInstance<Data>;
   }
 
   /**
@@ -118,7 +118,7 @@ export class Services {
    */
   find<Data>(name: ServiceName<Data> | string): readonly ServiceInstance<Data>[] {
     checkName(name);
-    const { list, isUnreachable } = this.#parts;
+    const { list, isUnreachable } = this.#deps;
     const instances = list.get(name).instances as readonly ServiceInstance<Data>[];
     const reachable = instances.filter((instance) => !isUnreachable(instance));
     return reachable.length > 0 ? reachable : [...instances];
@@ -126,9 +126,9 @@ export class Services {
 
   /** The number of the last change of a service, or of all. It only grows, even across restarts. */
   number(name?: string): number {
-    if (name === undefined) return this.#parts.list.number;
+    if (name === undefined) return this.#deps.list.number;
     checkName(name);
-    return this.#parts.list.get(name).number;
+    return this.#deps.list.get(name).number;
   }
 
   /**
@@ -137,7 +137,7 @@ export class Services {
    */
   async changed(after: number, options: ChangedOptions = {}): Promise<void> {
     const { name, signal } = checkSignal('services.changed', options, CHANGED);
-    const { list } = this.#parts;
+    const { list } = this.#deps;
     if (this.number(name) !== after || list.isEnded) return;
     await this.#nextChange(name ?? ANY_SERVICE, signal);
   }
@@ -153,7 +153,7 @@ export class Services {
   ): AsyncIterableIterator<ServiceChange<Data>, undefined> {
     checkName(name);
     const { signal } = checkCall('services.subscribe', options);
-    const { list } = this.#parts;
+    const { list } = this.#deps;
     const { feed, release } = list.feed(name);
     const reader = new Reader(feed, () => list.get(name), { signal }, release);
     return reader as Reader<object> as Reader<ServiceChange<Data>>;
@@ -171,7 +171,7 @@ export class Services {
     if (!Number.isInteger(min) || min < 1)
       throw new DisgoverError('BAD_OPTION', `min must be an integer from 1, got ${shown(min)}`);
     checkDuration('timeoutMs', timeoutMs);
-    const { list, runtime } = this.#parts;
+    const { list, runtime } = this.#deps;
     const reason = () => new DisgoverError('SERVICE_MISSING', this.#missing(names, min));
     await withTimeout({ timers: runtime, ms: timeoutMs, signal, reason }, async (scope) => {
       for (;;) {
@@ -185,7 +185,7 @@ export class Services {
   }
 
   #nextChange(name: string, signal: Abortable | undefined): Promise<void> {
-    const { feed, release } = this.#parts.list.feed(name);
+    const { feed, release } = this.#deps.list.feed(name);
     return firstEvent(
       (wake) => feed.onNext(wake),
       (wake) => onAbort(signal, wake),
@@ -195,7 +195,7 @@ export class Services {
   /** `printing has 0 of 1, billing has 1 of 2`. */
   #missing(names: readonly string[], min: number): string {
     return names
-      .map((name) => ({ name, count: this.#parts.list.get(name).instances.length }))
+      .map((name) => ({ name, count: this.#deps.list.get(name).instances.length }))
       .filter(({ count }) => count < min)
       .map(({ name, count }) => `${name} has ${count} of ${min}`)
       .join(', ');

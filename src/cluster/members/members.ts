@@ -34,7 +34,7 @@ const CONTESTED_MS = 1_000;
 /** From this local health score on, the node counts as cut off. */
 const CUT_OFF_SCORE = 4;
 
-export interface MembersParts {
+export interface MembersDeps {
   /** The contact of this node, with its roles and tags. */
   readonly contact: EncodedContact;
   readonly runtime: Runtime;
@@ -46,7 +46,7 @@ export interface MembersParts {
 }
 
 export class Members {
-  readonly #parts: MembersParts;
+  readonly #deps: MembersDeps;
   readonly #id: ContactId;
   readonly #hash: number;
   readonly #alarms: Alarms;
@@ -59,9 +59,9 @@ export class Members {
   #contestedAt = Number.NEGATIVE_INFINITY;
   #newUntil = Number.POSITIVE_INFINITY;
 
-  constructor(parts: MembersParts) {
-    const { runtime, network, contact } = parts;
-    this.#parts = parts;
+  constructor(deps: MembersDeps) {
+    const { runtime, network, contact } = deps;
+    this.#deps = deps;
     this.#id = contact.id;
     this.#hash = hashOf(contact.id);
     this.#alarms = new Alarms(runtime);
@@ -70,7 +70,7 @@ export class Members {
       alarms: this.#alarms,
       runtime,
       list: this.#list,
-      periodMs: () => parts.probeMs * this.#health.factor,
+      periodMs: () => deps.probeMs * this.#health.factor,
       onWait: (member) => {
         // Gossip the suspicion again. A member that knows the refutation will answer with it.
         this.#news.add(member, this.#id);
@@ -82,7 +82,7 @@ export class Members {
     const ids = () => Array.from(this.#list, ({ contact }) => contact.id);
     this.#order = new ProbeOrder(runtime, () => ids().filter(isProbed));
     this.#prober = new Prober({
-      periodMs: parts.probeMs,
+      periodMs: deps.probeMs,
       alarms: this.#alarms,
       network,
       health: this.#health,
@@ -95,7 +95,7 @@ export class Members {
   }
 
   start(): void {
-    const { probeMs, runtime } = this.#parts;
+    const { probeMs, runtime } = this.#deps;
     this.#newUntil = runtime.now() + NEW_MS;
     this.#prober.start(probeMs * randomFraction(runtime));
     this.#alarms.after(RETRY_MS * randomFraction(runtime), () => this.#retry());
@@ -123,7 +123,7 @@ export class Members {
     const incarnation = Math.min((predecessor?.incarnation ?? 0) + 1, 2 * REFUTABLE - 1);
     if (me.state === 'left') return;
     if (!this.#take(alive(me.contact, incarnation))) this.#news.add(me);
-    this.#parts.network.wake();
+    this.#deps.network.wake();
   }
 
   /** Marks this member as left. Send the news before `stop`. `contact`: its last one, if that differs. */
@@ -148,7 +148,7 @@ export class Members {
 
   /** Pings some dead members. They may be alive in a separated part of the network. */
   recall(count: number): void {
-    const { runtime, network, probeMs } = this.#parts;
+    const { runtime, network, probeMs } = this.#deps;
     const dead = [...this.#list].filter(
       ({ state, contact }) => state === 'dead' && this.#isNeighbour(contact.id),
     );
@@ -244,7 +244,7 @@ export class Members {
     const contact = this.#contactOf(id);
     if (contact === undefined) return onEnd(false);
     const how = { timeoutMs: INDIRECT_PROBE_MS, isAnew: false };
-    this.#parts.network.ping(contact, how, (end) => onEnd(end === 'answered'));
+    this.#deps.network.ping(contact, how, (end) => onEnd(end === 'answered'));
   }
 
   /**
@@ -254,7 +254,7 @@ export class Members {
   #isPrematureDeath(claim: Claim, known: Member | undefined): boolean {
     const isProbing = this.#newUntil !== Number.POSITIVE_INFINITY;
     if (claim.state !== 'dead' || !isLiving(known) || !isProbing) return false;
-    return !this.#suspicions.isOverdue(claim, this.#parts.probeMs);
+    return !this.#suspicions.isOverdue(claim, this.#deps.probeMs);
   }
 
   /** Applies a claim and spreads it. `from`: the member that has sent it. Returns whether it was new. */
@@ -266,15 +266,15 @@ export class Members {
     if (hasEnded(member)) this.#news.ended(id);
     if (before !== undefined || !this.#isOld(claim)) {
       this.#news.add(member, from);
-      if (from === undefined || !this.#isSuspicionGossip(member, before)) this.#parts.network.wake();
+      if (from === undefined || !this.#isSuspicionGossip(member, before)) this.#deps.network.wake();
     }
     this.#suspicions.follow(member);
     if (id !== this.#id) this.#follow(member, before);
     if (member.state !== before?.state || member.contact !== before.contact)
-      this.#parts.onChange(member, before);
+      this.#deps.onChange(member, before);
     if (member.endedAt === LONG_AGO) {
       this.#list.remove(member);
-      this.#parts.onChange(undefined, member);
+      this.#deps.onChange(undefined, member);
     }
     return true;
   }
@@ -287,7 +287,7 @@ export class Members {
 
   /** Whether to skip gossip of a claim. A new member must not spread the whole list it receives. */
   #isOld({ incarnation }: Claim): boolean {
-    const { runtime } = this.#parts;
+    const { runtime } = this.#deps;
     return runtime.now() < this.#newUntil && incarnation < wallClock(runtime) - NEW_MS;
   }
 
@@ -299,17 +299,17 @@ export class Members {
       // Members that were separated together come back together, so compare the whole lists.
       // The same contact after `left` is the same process: it was removed, and its rows were dropped.
       if (before?.state === 'dead' || before?.contact.equals(contact))
-        this.#parts.network.compareWith(contact);
+        this.#deps.network.compareWith(contact);
     }
     if (state === 'suspect' && before?.state !== 'suspect' && this.#isNeighbour(id)) {
       const neighbours = Math.min(NEIGHBOURS, this.#list.living - 2);
-      if (randomFraction(this.#parts.runtime) * neighbours < CONFIRMING) this.#order.hurry(id);
+      if (randomFraction(this.#deps.runtime) * neighbours < CONFIRMING) this.#order.hurry(id);
     }
   }
 
   #hearOfSelf(claim: Claim, from: ContactId): void {
     const { me, predecessor } = this;
-    const { runtime } = this.#parts;
+    const { runtime } = this.#deps;
     if (this.#list.standIn !== undefined) {
       const member = { ...(predecessor ? joined(predecessor, claim) : claim), since: runtime.now() };
       this.#list.standIn = { id: this.#id, member };
@@ -336,7 +336,7 @@ export class Members {
 
   #retry(): void {
     this.#alarms.after(RETRY_MS, () => this.#retry());
-    for (const member of this.#list.reap()) this.#parts.onChange(undefined, member);
+    for (const member of this.#list.reap()) this.#deps.onChange(undefined, member);
     this.recall(1);
   }
 
@@ -350,14 +350,14 @@ export class Members {
 
   /** Members with an open session, which need no dial. */
   #helpers(count: number, id: ContactId): EncodedContact[] {
-    const peers = this.#parts.network
+    const peers = this.#deps.network
       .peers()
       .filter((peer) => peer !== id && this.#list.get(peer)?.state === 'alive');
-    return picked(this.#parts.runtime, peers, count).map((peer) => this.#contactOf(peer) as EncodedContact);
+    return picked(this.#deps.runtime, peers, count).map((peer) => this.#contactOf(peer) as EncodedContact);
   }
 
   #seconds(): number {
-    return Math.max(LONG_AGO + 1, Math.floor(wallClock(this.#parts.runtime) / 1_000));
+    return Math.max(LONG_AGO + 1, Math.floor(wallClock(this.#deps.runtime) / 1_000));
   }
 }
 

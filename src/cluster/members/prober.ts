@@ -11,7 +11,7 @@ import type { MemberNetwork } from './network.js';
 const TRIES = 4;
 const HELPERS = 3;
 
-export interface ProberParts {
+export interface ProberDeps {
   /** Multiplied by `LocalHealth.factor`, like all times in this file. */
   readonly periodMs: number;
   readonly alarms: Alarms;
@@ -26,20 +26,20 @@ export interface ProberParts {
 }
 
 export class Prober {
-  readonly #parts: ProberParts;
+  readonly #deps: ProberDeps;
   // At most one per member. Each ends with its period.
   readonly #probes = new Map<ContactId, Probe>();
   #turn: Alarm | undefined;
 
-  constructor(parts: ProberParts) {
-    this.#parts = parts;
+  constructor(deps: ProberDeps) {
+    this.#deps = deps;
   }
 
   /** `afterMs` should be random, so that members that start together do not probe at the same time. */
   start(afterMs: number): void {
-    this.#turn = this.#parts.alarms.after(afterMs, () => {
-      this.start(this.#parts.periodMs * this.#parts.health.factor);
-      const next = this.#parts.next();
+    this.#turn = this.#deps.alarms.after(afterMs, () => {
+      this.start(this.#deps.periodMs * this.#deps.health.factor);
+      const next = this.#deps.next();
       if (next !== undefined) this.probe(next);
     });
   }
@@ -53,7 +53,7 @@ export class Prober {
   probe(contact: EncodedContact): void {
     const { id } = contact;
     if (this.#probes.has(id)) return;
-    const probe = new Probe(contact, this.#parts, () => this.#probes.delete(id));
+    const probe = new Probe(contact, this.#deps, () => this.#probes.delete(id));
     this.#probes.set(id, probe);
     probe.begin();
   }
@@ -61,7 +61,7 @@ export class Prober {
 
 class Probe {
   readonly #contact: EncodedContact;
-  readonly #parts: ProberParts;
+  readonly #deps: ProberDeps;
   readonly #onEnd: () => void;
   readonly #factor: number;
   #alarm: Alarm | undefined;
@@ -69,11 +69,11 @@ class Probe {
   #silent = 0;
   #hasEnded = false;
 
-  constructor(contact: EncodedContact, parts: ProberParts, onEnd: () => void) {
+  constructor(contact: EncodedContact, deps: ProberDeps, onEnd: () => void) {
     this.#contact = contact;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#onEnd = onEnd;
-    this.#factor = parts.health.factor;
+    this.#factor = deps.health.factor;
   }
 
   begin(): void {
@@ -90,14 +90,14 @@ class Probe {
 
   #try(before: number): void {
     if (before === TRIES) return this.#fail();
-    const leftMs = this.#parts.periodMs * this.#factor * (1 - before / TRIES);
-    this.#alarm = this.#parts.alarms.after(leftMs / (TRIES - before), () => this.#try(before + 1));
+    const leftMs = this.#deps.periodMs * this.#factor * (1 - before / TRIES);
+    this.#alarm = this.#deps.alarms.after(leftMs / (TRIES - before), () => this.#try(before + 1));
     if (before === TRIES / 2) this.#tryOtherWays(leftMs);
     if (!this.#hasEnded) this.#ping(leftMs, false);
   }
 
   #tryOtherWays(timeoutMs: number): void {
-    const { network, helpers } = this.#parts;
+    const { network, helpers } = this.#deps;
     const { id } = this.#contact;
     const asked = helpers(HELPERS, id);
     this.#asked = asked.length;
@@ -112,11 +112,11 @@ class Probe {
   }
 
   #ping(timeoutMs: number, isAnew: boolean): void {
-    this.#parts.network.ping(this.#contact, { timeoutMs, isAnew }, (end) => {
+    this.#deps.network.ping(this.#contact, { timeoutMs, isAnew }, (end) => {
       if (end === 'answered') this.#succeed();
       if (end === 'refused' && !this.#hasEnded) {
         this.end();
-        this.#parts.onSilent(this.#contact.id, true);
+        this.#deps.onSilent(this.#contact.id, true);
       }
     });
   }
@@ -124,13 +124,13 @@ class Probe {
   #succeed(): void {
     if (this.#hasEnded) return;
     this.end();
-    this.#parts.health.better();
+    this.#deps.health.better();
   }
 
   #fail(): void {
     this.end();
     // If helpers are also silent, or there are none, the fault may be on this side.
-    this.#parts.health.worse(this.#asked === 0 ? 1 : this.#silent);
-    this.#parts.onSilent(this.#contact.id, false);
+    this.#deps.health.worse(this.#asked === 0 ? 1 : this.#silent);
+    this.#deps.onSilent(this.#contact.id, false);
   }
 }

@@ -6,7 +6,7 @@ import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { Member, MemberList } from './member-list.js';
 import { neededConfirmations, suspicionMs } from './suspicion.js';
 
-export interface SuspicionsParts {
+export interface SuspicionsDeps {
   readonly alarms: Alarms;
   readonly runtime: Runtime;
   readonly list: MemberList;
@@ -27,15 +27,15 @@ interface Suspect {
 }
 
 export class Suspicions {
-  readonly #parts: SuspicionsParts;
+  readonly #deps: SuspicionsDeps;
   // One for each suspected member.
   readonly #suspects = new Map<ContactId, Suspect>();
   #needed = 0;
   /** The highest number of simultaneous suspects since the last time there were none. */
   #peak = 0;
 
-  constructor(parts: SuspicionsParts) {
-    this.#parts = parts;
+  constructor(deps: SuspicionsDeps) {
+    this.#deps = deps;
   }
 
   /** Call it after each change of a member. */
@@ -47,7 +47,7 @@ export class Suspicions {
       this.#suspects.delete(id);
     } else if (known?.incarnation !== incarnation) {
       known?.alarm?.cancel();
-      const [since, periodMs] = [this.#parts.runtime.now(), this.#parts.periodMs()];
+      const [since, periodMs] = [this.#deps.runtime.now(), this.#deps.periodMs()];
       this.#suspects.set(id, { incarnation, since, periodMs, isRefused: false, alarm: undefined });
     }
     this.#peak = this.#suspects.size === 0 ? 0 : Math.max(this.#peak, this.#suspects.size);
@@ -65,7 +65,7 @@ export class Suspicions {
   isOverdue({ contact, incarnation }: Pick<Member, 'contact' | 'incarnation'>, roundMs: number): boolean {
     const suspect = this.#suspects.get(contact.id);
     if (suspect?.incarnation !== incarnation) return false;
-    return this.#parts.runtime.now() - suspect.since >= roundMs * Math.log2(this.#peak + 1);
+    return this.#deps.runtime.now() - suspect.since >= roundMs * Math.log2(this.#peak + 1);
   }
 
   /** The address of the suspect refuses connections. */
@@ -78,11 +78,11 @@ export class Suspicions {
 
   /** Members that could confirm a suspicion, without its first author. */
   get #others(): number {
-    return Math.max(0, this.#parts.list.living - this.#suspects.size - 1);
+    return Math.max(0, this.#deps.list.living - this.#suspects.size - 1);
   }
 
   #setAlarm(id: ContactId): void {
-    const { alarms, runtime, list, onWait, onOver } = this.#parts;
+    const { alarms, runtime, list, onWait, onOver } = this.#deps;
     const suspect = this.#suspects.get(id) as Suspect;
     const { isRefused, periodMs } = suspect;
     const ms = suspicionMs({

@@ -13,7 +13,7 @@ import { ANSWER_MS } from './twins.js';
 /** A younger process has just looked for its predecessor itself, so its claim is taken at once. */
 const FRESH_MS = 3_000;
 
-export interface ChallengesParts {
+export interface ChallengesDeps {
   readonly host: ExtensionHost;
   readonly members: Members;
   /** Receives the bytes that a member has sent with an answer. */
@@ -21,12 +21,12 @@ export interface ChallengesParts {
 }
 
 export class Challenges {
-  readonly #parts: ChallengesParts;
+  readonly #deps: ChallengesDeps;
   // At most one for each member.
   readonly #held = new Map<ContactId, { readonly claim: Claim; readonly from: ContactId }>();
 
-  constructor(parts: ChallengesParts) {
-    this.#parts = parts;
+  constructor(deps: ChallengesDeps) {
+    this.#deps = deps;
   }
 
   /** Whether a claim about the member is held. Rows of its id may then be those of the other process. */
@@ -36,7 +36,7 @@ export class Challenges {
 
   /** Whether the claim has to wait. Then it is kept here. */
   holds(claim: Claim, from: ContactId): boolean {
-    const { host, members, hear } = this.#parts;
+    const { host, members, hear } = this.#deps;
     const { id } = claim.contact;
     const known = members.list.get(id);
     if (known?.state !== 'alive' || known === members.me || claim.incarnation <= known.incarnation)

@@ -50,7 +50,7 @@ export interface Twin {
   readonly otherTransport?: Contact['transport'];
 }
 
-export interface TwinsParts {
+export interface TwinsDeps {
   readonly alarms: Alarms;
   readonly host: NodeExtensionHost;
   readonly members: Members;
@@ -65,7 +65,7 @@ export interface TwinsParts {
 }
 
 export class Twins {
-  readonly #parts: TwinsParts;
+  readonly #deps: TwinsDeps;
   #standing: (typeof standings)[number] = 'new';
   #other: { readonly contact: EncodedContact; readonly heardAt: number } | undefined;
   #placing: Promise<void> | undefined;
@@ -76,9 +76,9 @@ export class Twins {
   #checkedAt = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
-  constructor(parts: TwinsParts) {
-    this.#parts = parts;
-    parts.members.withhold();
+  constructor(deps: TwinsDeps) {
+    this.#deps = deps;
+    deps.members.withhold();
   }
 
   get isPlaced(): boolean {
@@ -138,7 +138,7 @@ export class Twins {
 
   /** Call it with each claim about this id, before the members hear it. */
   heard(claim: Claim): void {
-    const { members, host } = this.#parts;
+    const { members, host } = this.#deps;
     const { contact, incarnation } = claim;
     if (!this.isPlaced || !mayBeTwins(contact, this.#own)) return;
     if (isLiving(claim) && this.#now - this.#checkedAt >= POLL_MS) void this.#check(contact);
@@ -163,21 +163,21 @@ export class Twins {
   }
 
   get #own(): EncodedContact {
-    return this.#parts.members.me.contact;
+    return this.#deps.members.me.contact;
   }
 
   get #now(): number {
-    return this.#parts.host.runtime.now();
+    return this.#deps.host.runtime.now();
   }
 
   /** Counts this process's rows from above all that a twin writes in its run. */
   #outnumber(run: number): void {
-    const { host, countAbove } = this.#parts;
+    const { host, countAbove } = this.#deps;
     countAbove(Math.max(run + ROWS_OF_TWIN, Math.floor(wallClock(host.runtime)) * 1_000));
   }
 
   async #place(): Promise<void> {
-    const { members } = this.#parts;
+    const { members } = this.#deps;
     const former = members.predecessor;
     if (former !== undefined && former.state !== 'left' && mayBeTwins(former.contact, this.#own)) {
       this.#follow(former.contact);
@@ -196,18 +196,18 @@ export class Twins {
     if (!isDialable(twin)) return false;
     this.#checkedAt = this.#now;
     const how = { timeoutMs: ANSWER_MS, anew: true };
-    return this.#parts.host.ask(twin.contact, undefined, how).then(() => false, isRefused);
+    return this.#deps.host.ask(twin.contact, undefined, how).then(() => false, isRefused);
   }
 
   /** Makes this process the later one, whatever its clock says. */
   #follow(earlier: EncodedContact): void {
     const born = startOf(earlier) + 1;
     if (born > startOf(this.#own))
-      this.#parts.members.describe(EncodedContact.from({ ...this.#own.contact, born }));
+      this.#deps.members.describe(EncodedContact.from({ ...this.#own.contact, born }));
   }
 
   #yieldTo(first: EncodedContact): void {
-    const { members, host, alarms, onGiveWay } = this.#parts;
+    const { members, host, alarms, onGiveWay } = this.#deps;
     const wasSecond = this.isSecond;
     this.#standing = 'second';
     this.#other = { contact: first, heardAt: this.#now };
@@ -222,7 +222,7 @@ export class Twins {
 
   #report(other: EncodedContact): void {
     this.#other = { contact: other, heardAt: this.#now };
-    this.#parts.host.warn(new DisgoverError('KEY_USED_TWICE', twinText(this.twin as Twin)));
+    this.#deps.host.warn(new DisgoverError('KEY_USED_TWICE', twinText(this.twin as Twin)));
   }
 
   /** `askedAt`: when a member has last answered. */
@@ -236,16 +236,16 @@ export class Twins {
       if (this.#isStopped) return;
       if (isTaken !== undefined) lastAt = this.#now;
       const isFree = isTaken === false || this.#now - lastAt >= ALONE_MS;
-      const hasLeft = this.#parts.members.predecessor?.state === 'left';
+      const hasLeft = this.#deps.members.predecessor?.state === 'left';
       if (isFree && (hasEnded || hasLeft)) return this.#takeOver('has ended');
       if (isFree && silentMs() >= GIVEN_UP_MS) return this.#takeOver('has been silent for 10 minutes');
     }
-    if (!this.#isStopped) this.#parts.alarms.after(POLL_MS, () => void this.#wait(lastAt));
+    if (!this.#isStopped) this.#deps.alarms.after(POLL_MS, () => void this.#wait(lastAt));
   }
 
   /** Whether the cluster has another living process of this id. `undefined` if there is no answer. */
   async #isTaken(): Promise<boolean | undefined> {
-    const { members, host, compareWith } = this.#parts;
+    const { members, host, compareWith } = this.#deps;
     const [member] = picked(host.runtime, members.others(), 1);
     if (member === undefined) return false;
     this.#asked = member.id;
@@ -261,7 +261,7 @@ export class Twins {
   }
 
   #takeOver(why: string): void {
-    const { members, host, onTakeOver } = this.#parts;
+    const { members, host, onTakeOver } = this.#deps;
     const first = addressOf(this.#other?.contact.contact as Contact);
     const text = `this process takes over the id ${this.#own.id}: the one at ${first} ${why}`;
     host.warn(new DisgoverError('KEY_USED_TWICE', text));

@@ -10,7 +10,7 @@ import type { OrderSizes } from './order-sizes.js';
 /** Delay before an update, so that members that join together are assigned in one decision. */
 const SETTLE_MS = 2_000;
 
-export interface ArrangerParts {
+export interface ArrangerDeps {
   readonly alarms: Alarms;
   readonly log: ControlLog;
   readonly members: () => readonly Member[];
@@ -23,17 +23,17 @@ export interface ArrangerParts {
 }
 
 export class Arranger {
-  readonly #parts: ArrangerParts;
+  readonly #deps: ArrangerDeps;
   #settling: Alarm | undefined;
   #isWriting = false;
 
-  constructor(parts: ArrangerParts) {
-    this.#parts = parts;
+  constructor(deps: ArrangerDeps) {
+    this.#deps = deps;
   }
 
   /** Call it when members or decisions may have changed. */
   review(): void {
-    const { log, alarms, sizes, lost, isHeld } = this.#parts;
+    const { log, alarms, sizes, lost, isHeld } = this.#deps;
     if (!log.isLeader || this.#isWriting || isHeld()) return;
     const isAlive = this.#isAlive();
     if (lacksHerald(log.decided, isAlive)) void this.#write();
@@ -43,7 +43,7 @@ export class Arranger {
 
   /** Writes the next orders now; with `epoch`, the first of that epoch. @throws as `append` of the log. */
   async arrange(epoch?: number): Promise<boolean> {
-    const { log, sizes, lost, isHeld } = this.#parts;
+    const { log, sizes, lost, isHeld } = this.#deps;
     const entry = await log.append((state) =>
       state.epoch === epoch || !isHeld() ? nextOrders(state, this.#isAlive(), sizes, lost()) : undefined,
     );
@@ -55,14 +55,14 @@ export class Arranger {
     this.#settling = undefined;
     this.#isWriting = true;
     // After an error, the controller tries again every few seconds.
-    const isWritten = await this.arrange().catch(this.#parts.onFault);
+    const isWritten = await this.arrange().catch(this.#deps.onFault);
     this.#isWriting = false;
     // Another herald may have died during the write.
     if (isWritten) this.review();
   }
 
   #isAlive(): (member: number) => boolean {
-    const { log, members } = this.#parts;
+    const { log, members } = this.#deps;
     const living = members().filter(isLiving);
     const here = new Set<string>(living.map(({ id }) => id));
     return (member) => here.has(log.decided.members.get(member)?.node ?? '');

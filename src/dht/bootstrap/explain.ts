@@ -2,7 +2,7 @@
 
 import { type DisgoverError, type FaultCode, SAID_BY_PEER } from '../../base/errors.js';
 import { addressesOf } from '../../base/wire/addresses.js';
-import type { Join, JoinParts } from './join.js';
+import type { Join, JoinDeps } from './join.js';
 import type { BootstrapFault, BootstrapReport, SeedReport, SourceReport } from './report.js';
 import type { KnownSeed } from './seed-list.js';
 import type { SourceWatch } from './source-watch.js';
@@ -11,7 +11,7 @@ export interface ExplainInput {
   readonly join: Join;
   readonly sources: readonly SourceWatch[];
   readonly expected: number | undefined;
-  readonly isKnown: JoinParts['isKnown'];
+  readonly isKnown: JoinDeps['isKnown'];
   /** Add this to a time from `runtime.now()` to get Unix time in milliseconds. */
   readonly clockShiftMs: number;
 }

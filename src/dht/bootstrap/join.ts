@@ -25,7 +25,7 @@ export interface SeedAnswer {
   readonly named: readonly EncodedContact[];
 }
 
-export interface JoinParts {
+export interface JoinDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   /** The initial size of the group, including this node. Absent: any size. */
@@ -78,7 +78,7 @@ export class Join {
   /** The most recent error of a seed. */
   lastFault: DisgoverError | undefined;
   wasJoined = false;
-  readonly #parts: JoinParts;
+  readonly #deps: JoinDeps;
   readonly seeds = new SeedList(() => this.#isAnswered || this.#awaitsSources);
   /** Whether a regular seed (not a fallback) has answered. */
   #isAnswered = false;
@@ -90,8 +90,8 @@ export class Join {
   #isStarted = false;
   #isClosed = false;
 
-  constructor(parts: JoinParts) {
-    this.#parts = parts;
+  constructor(deps: JoinDeps) {
+    this.#deps = deps;
     this.seeds.changedAt = this.#now;
   }
 
@@ -102,7 +102,7 @@ export class Join {
   /** Replaces the seeds from one origin. A node that has not joined asks new seeds at once. */
   offer(by: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
-    const nextAt = this.#parts.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
+    const nextAt = this.#deps.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
     if (this.seeds.offer(by, targets, nextAt)) this.seeds.changedAt = this.#now;
     this.update();
   }
@@ -143,7 +143,7 @@ export class Join {
   /** Asks the seeds that are due, and computes the state. Called whenever one of its facts has changed. */
   update(): void {
     if (this.#isClosed || !this.#isStarted) return;
-    const { expected, hasNodes, hasFewNodes, sources, selfLookup, alarms, onState } = this.#parts;
+    const { expected, hasNodes, hasFewNodes, sources, selfLookup, alarms, onState } = this.#deps;
     const askAt = this.#askDue();
     const { state, wakeAt = NEVER } = joinStatus({
       ...{ now: this.#now, seeds: this.seeds, round: this.#round, wasJoined: this.wasJoined, expected },
@@ -164,8 +164,8 @@ export class Join {
   /** Called when a node leaves the routing table. */
   onNodeGone(id: ContactId): void {
     if (this.#isClosed) return;
-    const isAlone = !this.#parts.hasNodes();
-    if (isAlone) this.#parts.selfLookup.onAlone();
+    const isAlone = !this.#deps.hasNodes();
+    if (isAlone) this.#deps.selfLookup.onAlone();
     // The jitter keeps nodes that have lost the same seed from retrying together.
     const retryAt = MIN_BACKOFF_MS / 2 + this.#randomTimeWithin(MIN_BACKOFF_MS);
     for (const seed of this.seeds.others)
@@ -180,33 +180,33 @@ export class Join {
   }
 
   get #now(): number {
-    return this.#parts.runtime.now();
+    return this.#deps.runtime.now();
   }
 
   /** Whether this round still waits for the first seeds of a source. */
   get #awaitsSources(): boolean {
-    return this.#round !== undefined && this.#now < this.#round.until && this.#parts.sources().waitedFor > 0;
+    return this.#round !== undefined && this.#now < this.#round.until && this.#deps.sources().waitedFor > 0;
   }
 
   get #startMs(): number {
-    const { expected, isDialOnly } = this.#parts;
+    const { expected, isDialOnly } = this.#deps;
     if (expected !== undefined) return Math.min(expected * START_MS_PER_NODE, MAX_START_MS);
     return this.seeds.others.length > 1 && !isDialOnly() ? START_MS : 0;
   }
 
   #randomTimeWithin(ms: number): number {
-    return this.#now + randomFraction(this.#parts.runtime) * ms;
+    return this.#now + randomFraction(this.#deps.runtime) * ms;
   }
 
   /** A seed's answer starts the self-lookup. If the seeds are slow, it starts from the nodes that we have. */
   get #selfLookupAt(): number {
-    if (this.#parts.selfLookup.isRequested || !this.#parts.hasNodes()) return NEVER;
+    if (this.#deps.selfLookup.isRequested || !this.#deps.hasNodes()) return NEVER;
     const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
     return Math.max(this.#now, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
   }
 
   #wake(): void {
-    if (this.#selfLookupAt <= this.#now) void this.#parts.selfLookup.request().then(() => this.update());
+    if (this.#selfLookupAt <= this.#now) void this.#deps.selfLookup.request().then(() => this.update());
     this.update();
   }
 
@@ -216,9 +216,9 @@ export class Join {
       const at = Math.max(seed.nextAt, this.#headStartUntil);
       if (at > this.#now) return at;
       // A seed that its source has dropped is asked only while this node has no peers.
-      const isFormer = seed.namedBy.size === 0 && this.#parts.hasNodes();
+      const isFormer = seed.namedBy.size === 0 && this.#deps.hasNodes();
       const isWatched = seed.answers > 0 && this.#isWatched(seed);
-      if (isFormer || (!isWatched && this.#parts.isKnown(seed.target, seed.id))) this.#met(seed);
+      if (isFormer || (!isWatched && this.#deps.isKnown(seed.target, seed.id))) this.#met(seed);
       else {
         this.#headStartUntil = this.#now + limits.dialHeadStartMs;
         void this.#ask(seed, isWatched && seed.failures === 0);
@@ -236,7 +236,7 @@ export class Join {
     const isLast = isReplaced && this.seeds.others.every(({ failures }) => failures > 0);
     const target = isLast ? addressesOf(seed.target) : seed.target;
     try {
-      const { id, named } = await this.#parts.ask(target, fallback, isWatch);
+      const { id, named } = await this.#deps.ask(target, fallback, isWatch);
       this.#isAnswered ||= fallback === undefined;
       if (isLast) seed.target = target;
       const wasCutOff = seed.answers === 0 && seed.failures > 0;
@@ -245,9 +245,9 @@ export class Join {
       seed.failures = 0;
       seed.hasNamed ||= named.length > 0;
       this.#met(seed);
-      if (named.length > 0 && !this.#parts.selfLookup.isRequested) this.#spread();
-      if (!this.#isClosed) await this.#parts.selfLookup.onSeed(named, !isWatch, wasCutOff);
-      if (!this.#parts.hasNodes()) seed.nextAt = this.#retryAt(seed);
+      if (named.length > 0 && !this.#deps.selfLookup.isRequested) this.#spread();
+      if (!this.#isClosed) await this.#deps.selfLookup.onSeed(named, !isWatch, wasCutOff);
+      if (!this.#deps.hasNodes()) seed.nextAt = this.#retryAt(seed);
     } catch (error) {
       this.#failed(seed, asDisgoverError(error));
     }
@@ -261,33 +261,33 @@ export class Join {
     if (this.#isClosed) return;
     const isKnownFault = seed.fault?.code === fault.code && this.#state === 'joined';
     this.lastFault = fault;
-    seed.id = this.#parts.idAt?.(seed.target) ?? seed.id;
+    seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
     this.#isAnswered ||= NOT_YET_ADMITTED.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
     seed.nextAt = this.#retryAt(seed);
-    if (!isKnownFault) this.#parts.onSeedFailed(seed.target, fault);
+    if (!isKnownFault) this.#deps.onSeedFailed(seed.target, fault);
   }
 
   #met(seed: KnownSeed): void {
     seed.answers++;
     const ms = this.#isWatched(seed) ? this.#watchMs : REVISIT_MS;
-    seed.nextAt = this.#now + jittered(this.#parts.runtime, ms, 0.25);
+    seed.nextAt = this.#now + jittered(this.#deps.runtime, ms, 0.25);
   }
 
   #isWatched(seed: KnownSeed): boolean {
-    const { isDialOnly, hasFewNodes } = this.#parts;
+    const { isDialOnly, hasFewNodes } = this.#deps;
     if (seed.namedBy.size === 0 || fallbackOf(seed) !== undefined) return false;
     return !isDialOnly() || (hasFewNodes() && seed.answers <= DIAL_ONLY_WATCHES);
   }
 
   get #watchMs(): number {
-    const ms = Math.max(WATCH_MS, this.#parts.networkSize() * WATCH_MS_PER_NODE);
+    const ms = Math.max(WATCH_MS, this.#deps.networkSize() * WATCH_MS_PER_NODE);
     return ms * Math.max(1, this.seeds.others.length / WATCHED_SEEDS);
   }
 
   #retryAt(seed: KnownSeed): number {
-    const { runtime, hasNodes } = this.#parts;
+    const { runtime, hasNodes } = this.#deps;
     const maxMs = NOT_YET_ADMITTED.has(seed.fault?.fault ?? '') ? MAX_BACKOFF_MS : RETRY_MS;
     // In a large group, many nodes wait for the same seed.
     const scale = hasNodes() ? this.#watchMs / WATCH_MS : 1;

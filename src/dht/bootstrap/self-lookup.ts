@@ -5,7 +5,7 @@ import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Routing } from '../routing/routing.js';
 
-export interface SelfLookupParts {
+export interface SelfLookupDeps {
   readonly options: { readonly k: number };
   readonly alarms: Alarms;
   readonly self: { readonly isDialOnly: boolean };
@@ -27,7 +27,7 @@ export class SelfLookup {
   named: readonly EncodedContact[] = [];
   /** Whether a lookup was requested since the routing table was last empty. */
   isRequested = false;
-  readonly #parts: SelfLookupParts;
+  readonly #deps: SelfLookupDeps;
   /** The lookups that run or wait for their turn: two at most. */
   #pending = 0;
   #done = Promise.resolve();
@@ -39,8 +39,8 @@ export class SelfLookup {
   /** The neighbours since the last lookup that were in the network before we met them. */
   #missed = 0;
 
-  constructor(parts: SelfLookupParts) {
-    this.#parts = parts;
+  constructor(deps: SelfLookupDeps) {
+    this.#deps = deps;
   }
 
   /** From this time on, other nodes can find this one. Infinite while a lookup runs. */
@@ -53,8 +53,8 @@ export class SelfLookup {
     this.#isJoining ||= !this.isRequested || named.length > 0;
     this.isRequested = true;
     this.named = [...named, ...this.named].slice(0, limits.lookupCandidates);
-    if (this.#parts.self.isDialOnly && !this.#isHurried)
-      this.#deferral ??= this.#parts.alarms.after(DEFER_MS, () => this.hurry());
+    if (this.#deps.self.isDialOnly && !this.#isHurried)
+      this.#deferral ??= this.#deps.alarms.after(DEFER_MS, () => this.hurry());
     else if (this.#pending < 2)
       this.#done = this.#pending++ === 0 ? this.#run() : this.#done.then(() => this.#run());
     return this.#done;
@@ -74,7 +74,7 @@ export class SelfLookup {
    * that was cut off ever since we joined may have its own network, even if it names no node near us.
    */
   async onSeed(named: readonly EncodedContact[], isNew: boolean, wasCutOff: boolean): Promise<void> {
-    const { routing } = this.#parts;
+    const { routing } = this.#deps;
     if (this.#pending > 0) await this.#done;
     if (routing.size === 0) return;
     const unknown = routing.newNeighbours(named);
@@ -87,7 +87,7 @@ export class SelfLookup {
    * network that we have missed, so we ask it for more. Those do the same, until the two parts are one.
    */
   onNode(node: EncodedContact): void {
-    const { options, alarms, routing, peers } = this.#parts;
+    const { options, alarms, routing, peers } = this.#deps;
     if (!this.isRequested || this.#pending > 0 || this.#deferral || peers.isJoiner(node)) return;
     alarms.after(JOINER_MS, () => {
       if (peers.isJoiner(node) || !routing.isNeighbour(node)) return;
@@ -106,7 +106,7 @@ export class SelfLookup {
   }
 
   async #run(): Promise<void> {
-    const { peers, routing } = this.#parts;
+    const { peers, routing } = this.#deps;
     const [named, isJoining] = [this.named, this.#isJoining];
     [this.#isJoining, this.#missed] = [false, 0];
     this.#knownAt = await peers.lookUpSelf(named, isJoining);

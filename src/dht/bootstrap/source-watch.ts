@@ -12,7 +12,7 @@ import { resolveSeed } from './seed.js';
 /** The minimum time between two updates. */
 const UPDATE_GAP_MS = 100;
 
-export interface SourceWatchParts {
+export interface SourceWatchDeps {
   readonly source: BootstrapSource;
   readonly context: SourceContext;
   readonly alarms: Alarms;
@@ -33,21 +33,21 @@ export class SourceWatch {
   nextTryAt: number | undefined;
   /** The unusable parts of the last update. Bounded by limits.seedsPerSource. */
   faults: readonly DisgoverError[] = [];
-  readonly #parts: SourceWatchParts;
+  readonly #deps: SourceWatchDeps;
   readonly #abort = new AbortController();
   #failures = 0;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(parts: SourceWatchParts) {
-    this.#parts = parts;
+  constructor(deps: SourceWatchDeps) {
+    this.#deps = deps;
   }
 
   get name(): string {
-    return this.#parts.source.name;
+    return this.#deps.source.name;
   }
 
   get fallback(): BootstrapSource['fallback'] {
-    return this.#parts.source.fallback;
+    return this.#deps.source.fallback;
   }
 
   /** Whether the source works. Only then does an empty list of seeds mean that there are no other nodes. */
@@ -66,7 +66,7 @@ export class SourceWatch {
   }
 
   async #run(): Promise<void> {
-    const { source, context } = this.#parts;
+    const { source, context } = this.#deps;
     const { signal } = this.#abort;
     while (!signal.aborted) {
       const startedAt = context.runtime.now();
@@ -89,7 +89,7 @@ export class SourceWatch {
   }
 
   #accept(update: SeedUpdate): void {
-    const { source, context, transports, onSeeds, onFault } = this.#parts;
+    const { source, context, transports, onSeeds, onFault } = this.#deps;
     const seeds = update?.seeds;
     if (!Array.isArray(seeds))
       throw new DisgoverError('BAD_SEED', `${source.name}: seeds must be an array, got ${typeName(seeds)}`);
@@ -112,7 +112,7 @@ export class SourceWatch {
   }
 
   async #failed(fault: DisgoverError): Promise<void> {
-    const { context, onFault } = this.#parts;
+    const { context, onFault } = this.#deps;
     const ms = backoffMs(context.runtime, ++this.#failures);
     this.fault = fault;
     this.nextTryAt = context.runtime.now() + ms;
@@ -122,7 +122,7 @@ export class SourceWatch {
 
   /** Resolves after `ms`, or when the watch is closed. */
   #wait(ms: number): Promise<void> {
-    const timeout = { timers: this.#parts.alarms, ms, signal: this.#abort.signal };
+    const timeout = { timers: this.#deps.alarms, ms, signal: this.#abort.signal };
     return withTimeout(timeout, (stop) => new Promise((end) => onAbort(stop, end)));
   }
 }

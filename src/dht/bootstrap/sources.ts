@@ -5,7 +5,7 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
-import { SourceWatch, type SourceWatchParts } from './source-watch.js';
+import { SourceWatch, type SourceWatchDeps } from './source-watch.js';
 
 /** How long `close` waits for the sources to send their goodbyes and end. */
 const CLOSE_MS = 500;
@@ -15,7 +15,7 @@ export class Sources {
   readonly #runtime: Runtime;
 
   /** @throws DisgoverError `ERR_BAD_OPTION`. */
-  constructor(sources: readonly BootstrapSource[], parts: Omit<SourceWatchParts, 'source'>) {
+  constructor(sources: readonly BootstrapSource[], deps: Omit<SourceWatchDeps, 'source'>) {
     if (sources.length > limits.sources)
       throw new DisgoverError(
         'BAD_OPTION',
@@ -23,8 +23,8 @@ export class Sources {
       );
     for (const { name } of sources)
       if (typeof name !== 'string') throw new DisgoverError('BAD_OPTION', 'seeds: a source needs a name');
-    this.#runtime = parts.context.runtime;
-    this.all = sources.map((source) => new SourceWatch({ ...parts, source }));
+    this.#runtime = deps.context.runtime;
+    this.all = sources.map((source) => new SourceWatch({ ...deps, source }));
   }
 
   /** The number of sources that have neither delivered an update nor failed. */

@@ -23,11 +23,11 @@ import {
   keptOf,
   type Word,
 } from '../contacts/copy.js';
+import type { NodeDeps } from '../deps.js';
 import type { HandOverReceiver } from '../holder/hand-over-receiver.js';
-import type { NodeParts } from '../parts.js';
 import { times } from '../times.js';
 
-export interface FormerOwnersParts extends Pick<NodeParts, 'options' | 'alarms' | 'contacts'> {
+export interface FormerOwnersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
   readonly handOver: { readonly receiver: Pick<HandOverReceiver, 'of' | 'drop'> };
 }
@@ -48,17 +48,17 @@ const NOTICES = 5;
 const ASKED_AT_ONCE = 96;
 
 export class FormerOwners {
-  readonly #parts: FormerOwnersParts;
+  readonly #deps: FormerOwnersDeps;
   // By host. Bounded by limits.takenOver.
   readonly #owners = new LazyMap<string, FormerOwner>();
 
-  constructor(parts: FormerOwnersParts) {
-    this.#parts = parts;
+  constructor(deps: FormerOwnersDeps) {
+    this.#deps = deps;
   }
 
   /** The successor's claim has won, with the hosts of copies up to that stamp counted as dead. `held`: before its announce. */
   onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, held: readonly Copy[]): void {
-    const { contacts, handOver } = this.#parts;
+    const { contacts, handOver } = this.#deps;
     const isDead = (copy: Copy) => !copy.isMerge && copy.stamp <= deadStamp && !isHostedAt(copy, successor);
     const copies = [...held, ...handOver.receiver.of(id)].filter(isHostCopy).filter(isDead);
     if (copies.length === 0) return;
@@ -68,7 +68,7 @@ export class FormerOwners {
 
   /** Drops the copy of a host that this node has found silent, and tells the host when it returns. */
   retire(copy: HostCopy): void {
-    const { contacts, handOver } = this.#parts;
+    const { contacts, handOver } = this.#deps;
     const isNew = contacts.takenOver.add(copy);
     contacts.replicas.denied(copy, this.#now);
     handOver.receiver.drop(copy.contact.id, (other) => other.contact.equals(copy.contact));
@@ -96,12 +96,12 @@ export class FormerOwners {
   }
 
   get #now(): number {
-    return this.#parts.options.runtime.now();
+    return this.#deps.options.runtime.now();
   }
 
   /** The successor's last find has usually just made this node ask the host, so the answer is known. */
   async #retireIfSilent(copy: HostCopy): Promise<void> {
-    const word = await this.#parts.hostChecks.askWithin(copy, 2 * limits.requestFloorMs, times.silentHostMs);
+    const word = await this.#deps.hostChecks.askWithin(copy, 2 * limits.requestFloorMs, times.silentHostMs);
     if (word.type === 'silent') this.retire(copy);
   }
 
@@ -115,7 +115,7 @@ export class FormerOwners {
     owner.isBeingAsked = true;
     while (owner.taken.size > 0 && this.#now - owner.activeAt < times.awayMs) {
       await this.#askAll(owner);
-      if (owner.taken.size > 0) await this.#parts.alarms.sleep(PAUSE_MS);
+      if (owner.taken.size > 0) await this.#deps.alarms.sleep(PAUSE_MS);
     }
     owner.isBeingAsked = false;
     if (owner.taken.size === 0) this.#owners.delete(key);
@@ -134,7 +134,7 @@ export class FormerOwners {
 
   /** Resolves to whether the host has answered or has gone. */
   async #askAbout(owner: FormerOwner, copy: HostCopy): Promise<boolean> {
-    const { hostChecks, contacts } = this.#parts;
+    const { hostChecks, contacts } = this.#deps;
     const word = await hostChecks.ask(copy, true);
     if (word.type === 'silent' && !(word.isRefused && hasOwnAddress(copy.contact))) return false;
     const notices = (owner.taken.get(copy) ?? 0) + 1;
@@ -150,7 +150,7 @@ export class FormerOwners {
 
   #forget(owner: FormerOwner, copy: HostCopy): void {
     owner.taken.delete(copy);
-    this.#parts.contacts.takenOver.delete(copy);
+    this.#deps.contacts.takenOver.delete(copy);
   }
 }
 

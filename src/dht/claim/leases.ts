@@ -17,11 +17,11 @@ import { closestOf } from '../../base/id/closest-list.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { NodeDeps } from '../deps.js';
 import type { Liveness } from '../liveness/liveness.js';
 import type { Quorum } from '../liveness/quorum.js';
-import type { NodeParts } from '../parts.js';
 
-export interface LeasesParts extends Pick<NodeParts, 'options' | 'alarms' | 'self' | 'routing'> {
+export interface LeasesDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing'> {
   readonly liveness: Liveness;
   readonly quorum: Pick<Quorum, 'ping'>;
   readonly registrar: { readonly relays: readonly EncodedContact[] };
@@ -48,7 +48,7 @@ const REPEAT_MS = 30_000;
 const LEAST_NODES = 3;
 
 export class Leases {
-  readonly #parts: LeasesParts;
+  readonly #deps: LeasesDeps;
   readonly #endClaims: EndClaims;
   // By length. Bounded by the claims.
   readonly #groups = new LazyMap<number, Group>();
@@ -60,8 +60,8 @@ export class Leases {
   #alarm: Alarm | undefined;
   #reviewAt = Number.POSITIVE_INFINITY;
 
-  constructor(parts: LeasesParts, endClaims: EndClaims) {
-    this.#parts = parts;
+  constructor(deps: LeasesDeps, endClaims: EndClaims) {
+    this.#deps = deps;
     this.#endClaims = endClaims;
   }
 
@@ -73,7 +73,7 @@ export class Leases {
       return;
     }
     // Without claims, nobody has followed the witnesses.
-    if (this.#groups.size === 0) this.#witnesses = this.#parts.liveness.silent();
+    if (this.#groups.size === 0) this.#witnesses = this.#deps.liveness.silent();
     this.#groups.set(leaseMs, { count: 1, wonAt });
     this.review();
   }
@@ -88,7 +88,7 @@ export class Leases {
   review(): void {
     this.#alarm?.cancel();
     if (this.#groups.size === 0) return;
-    const now = this.#parts.options.runtime.now();
+    const now = this.#deps.options.runtime.now();
     this.#renew(now);
     let nextAt = Number.POSITIVE_INFINITY;
     for (const [leaseMs, group] of this.#groups) {
@@ -104,17 +104,17 @@ export class Leases {
       nextAt = Math.min(nextAt, from + lastsMs, dueAt <= now ? now + repeatMs : dueAt);
     }
     this.#reviewAt = nextAt;
-    if (this.#groups.size > 0) this.#alarm = this.#parts.alarms.at(nextAt, () => this.review());
+    if (this.#groups.size > 0) this.#alarm = this.#deps.alarms.at(nextAt, () => this.review());
   }
 
   /** Does the work of an alarm that is late. */
   reviewIfDue(): void {
-    if (this.#parts.options.runtime.now() > this.#reviewAt) this.review();
+    if (this.#deps.options.runtime.now() > this.#reviewAt) this.review();
   }
 
   /** This node counts as one of its k closest, if others can dial it. */
   get #own(): number {
-    return Number(!this.#parts.self.isDialOnly);
+    return Number(!this.#deps.self.isDialOnly);
   }
 
   /** How many witnesses must answer. */
@@ -124,13 +124,13 @@ export class Leases {
 
   /** When this node has last reached a relay, if it needs one. */
   get #relayedAt(): number {
-    const { self, registrar, liveness } = this.#parts;
+    const { self, registrar, liveness } = this.#deps;
     if (!self.isDialOnly) return Number.POSITIVE_INFINITY;
     return Math.max(...registrar.relays.map((relay) => liveness.reachedAt(relay)));
   }
 
   #renew(now: number): void {
-    const { self, routing, liveness, options } = this.#parts;
+    const { self, routing, liveness, options } = this.#deps;
     const { key } = self.contact;
     const count = Math.max(options.k, LEAST_NODES) - this.#own;
     const hasLeft = (node: EncodedContact) =>
@@ -148,6 +148,6 @@ export class Leases {
   #ask(now: number, asksAll: boolean): void {
     this.#askedAt = now;
     const witnesses = asksAll ? this.#witnesses : this.#witnesses.slice(0, this.#needed + 1);
-    for (const node of [...witnesses, ...this.#parts.registrar.relays]) void this.#parts.quorum.ping(node);
+    for (const node of [...witnesses, ...this.#deps.registrar.relays]) void this.#deps.quorum.ping(node);
   }
 }

@@ -25,16 +25,16 @@ import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
-import type { HostChecksParts } from '../confirm/host-checks.js';
+import type { HostChecksDeps } from '../confirm/host-checks.js';
 import { askAbout } from '../confirm/questions.js';
 import { type HostCopy, hasOwnAddress, hostKeyOf } from '../contacts/copy.js';
+import type { NodeDeps } from '../deps.js';
 import type { Liveness } from '../liveness/liveness.js';
 import type { Quorum } from '../liveness/quorum.js';
-import type { NodeParts } from '../parts.js';
 import { times } from '../times.js';
 
-export type SilentHostsParts = HostChecksParts &
-  Pick<NodeParts, 'options' | 'routing'> & {
+export type SilentHostsDeps = HostChecksDeps &
+  Pick<NodeDeps, 'options' | 'routing'> & {
     readonly quorum: Pick<Quorum, 'reachesMost' | 'pingMs'>;
     readonly roundTrip: { readonly pauseMs: number };
     readonly liveness: Pick<Liveness, 'silent'>;
@@ -77,12 +77,12 @@ const UNPROBED_MS = 6 * times.probeMs;
 const SPREAD_MS = 200;
 
 export class SilentHosts {
-  readonly #parts: SilentHostsParts;
+  readonly #deps: SilentHostsDeps;
   // Bounded by the claims of the last LINGER_MS.
   readonly #hosts = new LazyMap<string, SilentHost>();
 
-  constructor(parts: SilentHostsParts) {
-    this.#parts = parts;
+  constructor(deps: SilentHostsDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -134,13 +134,13 @@ export class SilentHosts {
     const key = keyOf(copy);
     const host = this.#hosts.get(key);
     if (host === undefined) return true;
-    const spreadMs = host.waiting.size > 0 ? SPREAD_MS * randomFraction(this.#parts.options.runtime) : 0;
+    const spreadMs = host.waiting.size > 0 ? SPREAD_MS * randomFraction(this.#deps.options.runtime) : 0;
     const ms = Math.min(
       until + spreadMs - this.#now,
       host.canProbe ? Number.POSITIVE_INFINITY : times.probeMs,
     );
     const { promise: woken, resolve: wake } = withResolvers();
-    const alarm = this.#parts.alarms.after(ms, wake);
+    const alarm = this.#deps.alarms.after(ms, wake);
     host.waiting.add(wake);
     try {
       await abortable(woken, signal);
@@ -163,7 +163,7 @@ export class SilentHosts {
   }
 
   async #test(key: string, host: SilentHost, copy: HostCopy): Promise<boolean> {
-    const { quorum, alarms, liveness } = this.#parts;
+    const { quorum, alarms, liveness } = this.#deps;
     if (!(await this.#reachesMost(copy))) return false;
     // The host may be a holder, too. The ballots then find their own test of it done.
     void this.#reachesMost(
@@ -186,13 +186,13 @@ export class SilentHosts {
       if (!hasMost || !hadMost) this.#restart(host);
       hadMost = hasMost;
       const isCutOff = !hasMost && heardBy === undefined;
-      await this.#parts.alarms.sleep(this.#stretched(isCutOff ? times.probeMs : MAJORITY_MS, host));
+      await this.#deps.alarms.sleep(this.#stretched(isCutOff ? times.probeMs : MAJORITY_MS, host));
     }
   }
 
   /** The pause before the next check. Each asks k nodes, so a slow group gets fewer, but still four in a lease. */
   #stretched(usualMs: number, { leaseMs }: SilentHost): number {
-    const slowness = this.#parts.roundTrip.pauseMs / limits.requestFloorMs;
+    const slowness = this.#deps.roundTrip.pauseMs / limits.requestFloorMs;
     return Math.max(usualMs, Math.min(slowness * usualMs, leaseMs / 4));
   }
 
@@ -202,7 +202,7 @@ export class SilentHosts {
   }
 
   #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy, only?: EncodedContact): void {
-    const { routing, options, client } = this.#parts;
+    const { routing, options, client } = this.#deps;
     // A host that only dials needs a relay for its lease, and the probes ask those.
     if (id === undefined || !hasOwnAddress(contact)) return;
     const suspect = EncodedContact.from({ id, transport: addressesOf(contact) });
@@ -219,11 +219,11 @@ export class SilentHosts {
   }
 
   #reachesMost(copy: HostCopy, unheard: readonly EncodedContact[] = []): Promise<boolean> {
-    return this.#parts.quorum.reachesMost(copy.contact.key, [], unheard);
+    return this.#deps.quorum.reachesMost(copy.contact.key, [], unheard);
   }
 
   get #now(): number {
-    return this.#parts.options.runtime.now();
+    return this.#deps.options.runtime.now();
   }
 
   #end(key: string): void {
@@ -237,9 +237,9 @@ export class SilentHosts {
       void this.#probe(key, host, copy);
       if (host.waiting.size > 0 && this.#now - host.since >= TESTED_AFTER_MS) void this.isDead(copy, 0);
       // The host is a holder of some of its ids. Their finds would each wait for it.
-      if (copy.host !== undefined) this.#parts.routing.onProbed(copy.host, copy.contact, 2 * times.probeMs);
+      if (copy.host !== undefined) this.#deps.routing.onProbed(copy.host, copy.contact, 2 * times.probeMs);
       const dueAt = this.#now + times.probeMs;
-      await this.#parts.alarms.sleep(times.probeMs);
+      await this.#deps.alarms.sleep(times.probeMs);
       // While this process was stalled, it has probed nothing.
       const lateMs = this.#now - dueAt;
       if (lateMs > times.probeMs) host.since = Math.min(host.since + lateMs, this.#now);
@@ -251,7 +251,7 @@ export class SilentHosts {
 
   async #probe(key: string, host: SilentHost, copy: HostCopy, anew = false): Promise<void> {
     try {
-      const word = await askAbout(copy, false, this.#parts, this.#now, {
+      const word = await askAbout(copy, false, this.#deps, this.#now, {
         extraMs: limits.requestCeilingMs,
         anew,
       });
@@ -262,7 +262,7 @@ export class SilentHosts {
         host.restartedAt ??= this.#now;
       }
     } catch (error) {
-      if (!(error instanceof DisgoverError)) return this.#parts.reports.fault(error);
+      if (!(error instanceof DisgoverError)) return this.#deps.reports.fault(error);
       if (!wasNotDialled(error) || !host.canProbe) return;
       host.canProbe = false;
       for (const wake of host.waiting) wake();

@@ -12,13 +12,13 @@ import { DisgoverError, type FaultCode } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { NodeDeps } from '../deps.js';
 import type { Quorum } from '../liveness/quorum.js';
-import type { NodeParts } from '../parts.js';
 import type { Receipt } from '../registrar/publish/acks.js';
 import { times } from '../times.js';
 import { type Dead, isTransient } from './rounds.js';
 
-export interface TakingParts extends Pick<NodeParts, 'options' | 'alarms'> {
+export interface TakingDeps extends Pick<NodeDeps, 'options' | 'alarms'> {
   readonly quorum: Pick<Quorum, 'isAlone' | 'reachesMost'>;
   readonly roundTrip: { readonly deadlineMs: number };
   readonly registrar: { readonly triggers: { onDeferred(id: ContactId): void } };
@@ -46,23 +46,23 @@ export class Taking {
   winner: Contact | undefined;
   /** `CLAIM_LOST`: it was taken over, or its lease has ended. Any other refusal fails the claim. */
   refusal: FaultCode | undefined;
-  readonly #parts: TakingParts;
+  readonly #deps: TakingDeps;
   // The last receipt of each node. Bounded by the requests of the announces.
   readonly #receipts = new Map<ContactId, Receipt>();
   readonly #storedByHalf = withResolvers<void>();
 
-  constructor(parts: TakingParts, win: Win | undefined) {
-    this.#parts = parts;
+  constructor(deps: TakingDeps, win: Win | undefined) {
+    this.#deps = deps;
     this.win = win;
   }
 
   /** Whether the holders may have given the reservations to a rival. */
   get isOverdue(): boolean {
-    return this.win !== undefined && this.#parts.options.runtime.now() - this.win.at >= times.reservedMs;
+    return this.win !== undefined && this.#deps.options.runtime.now() - this.win.at >= times.reservedMs;
   }
 
   onReceipt(from: ContactId, receipt: Receipt): void {
-    const { replicas } = this.#parts.options;
+    const { replicas } = this.#deps.options;
     const holders = Math.min(this.win?.holders?.length ?? replicas, replicas);
     this.#receipts.set(from, receipt);
     if (this.#count('stored') >= holders / 2) this.#storedByHalf.resolve();
@@ -74,7 +74,7 @@ export class Taking {
     { id, key }: EncodedContact,
     lost: AbortSignal,
   ): Promise<boolean> {
-    const { quorum, registrar, alarms } = this.#parts;
+    const { quorum, registrar, alarms } = this.#deps;
     const isPrompt = await this.#await(announce);
     if (quorum.isAlone) return true;
     for (const ms of REPEATS_MS) {
@@ -92,7 +92,7 @@ export class Taking {
    * Resolves to whether the announce has ended within that time.
    */
   async #await(announce: Promise<unknown>): Promise<boolean> {
-    const { alarms, roundTrip } = this.#parts;
+    const { alarms, roundTrip } = this.#deps;
     // The dead owner is often a holder itself.
     const patienceMs = roundTrip.deadlineMs * (this.win?.dead.owner === undefined ? 2 : 0.25);
     const enough = withResolvers<void>();

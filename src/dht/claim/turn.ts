@@ -10,7 +10,7 @@ import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { Semaphore } from '../../base/runtime/semaphore.js';
 
-export interface TurnParts {
+export interface TurnDeps {
   readonly runtime: Pick<Runtime, 'now'>;
   readonly alarms: Alarms;
   readonly ballots: Semaphore;
@@ -28,7 +28,7 @@ export interface Deadline {
 export class Turn {
   /** Aborts with the application's signal, or when the time is up. */
   readonly signal = new AbortScope();
-  readonly #parts: TurnParts;
+  readonly #deps: TurnDeps;
   readonly #deadline: Deadline;
   readonly #forgetSignal: () => void;
   #release: (() => void) | undefined;
@@ -37,9 +37,9 @@ export class Turn {
   #usedMs = 0;
   #clock: { readonly startedAt: number; readonly alarm: Alarm } | undefined;
 
-  constructor(parts: TurnParts, deadline: Deadline) {
+  constructor(deps: TurnDeps, deadline: Deadline) {
     const { timeoutMs, deadAfterMs, signal } = deadline;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#deadline = deadline;
     this.#ms = timeoutMs ?? limits.lookupMs + deadAfterMs;
     this.#forgetSignal = onAbort(signal, () => this.signal.abort(signal?.reason));
@@ -47,7 +47,7 @@ export class Turn {
 
   /** Waits for a place in the first queue. Returns `undefined` if one is free. @throws the signal's reason. */
   begin(): Promise<void> | undefined {
-    const { ballots } = this.#parts;
+    const { ballots } = this.#deps;
     this.#release = ballots.tryAcquire();
     if (this.#release !== undefined) return void this.#startClock();
     return ballots.acquire(this.signal).then((release) => {
@@ -58,7 +58,7 @@ export class Turn {
 
   /** Runs a find when the second queue has room. */
   async find<Result>(run: () => Promise<Result>): Promise<Result> {
-    const { finds } = this.#parts;
+    const { finds } = this.#deps;
     this.leaveQueue();
     this.#stopClock();
     const release = finds.tryAcquire() ?? (await finds.acquire(this.signal));
@@ -86,7 +86,7 @@ export class Turn {
   }
 
   #startClock(): void {
-    const { runtime, alarms } = this.#parts;
+    const { runtime, alarms } = this.#deps;
     const alarm = alarms.after(this.#ms - this.#usedMs, () =>
       this.signal.abort(this.#deadline.reason(this.#ms)),
     );
@@ -96,7 +96,7 @@ export class Turn {
   #stopClock(): void {
     if (this.#clock === undefined) return;
     this.#clock.alarm.cancel();
-    this.#usedMs += this.#parts.runtime.now() - this.#clock.startedAt;
+    this.#usedMs += this.#deps.runtime.now() - this.#clock.startedAt;
     this.#clock = undefined;
   }
 }

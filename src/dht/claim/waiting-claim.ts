@@ -11,14 +11,14 @@ import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, onAbort, withTimeout } from '../../base/runtime/abort.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { NodeParts } from '../parts.js';
-import { type AskingParts, askHost } from '../relay/ask-host.js';
+import type { NodeDeps } from '../deps.js';
+import { type AskingDeps, askHost } from '../relay/ask-host.js';
 import type { Watches } from '../watch/watches.js';
 import type { Claims } from './claims.js';
 import type { ClaimResult } from './ownerships.js';
 
-export type WaitingParts = AskingParts &
-  Pick<NodeParts, 'options' | 'alarms' | 'contacts'> & {
+export type WaitingDeps = AskingDeps &
+  Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> & {
     readonly claims: Pick<Claims, 'claim'>;
     readonly watches: Pick<Watches, 'watch'>;
   };
@@ -29,45 +29,45 @@ const LAST_PAUSE_MS = 2_000;
 
 /** Resolves when this node owns the id. `closed` aborts with the node. @throws as `Disgover.claim`. */
 export function claimWhenFree(
-  parts: WaitingParts,
+  deps: WaitingDeps,
   given: EncodedContact,
   { timeoutMs: ms, signal, ...terms }: ClaimOptions,
   closed: Abortable,
 ): Promise<ClaimResult> {
   const reason = () =>
     new DisgoverError('CLAIM_UNDECIDED', `this node has not got ${quoteId(given.id)} in ${ms} ms`);
-  return withTimeout({ timers: parts.alarms, ms, signal, reason }, (stop) => {
+  return withTimeout({ timers: deps.alarms, ms, signal, reason }, (stop) => {
     const forget = onAbort(closed, () => stop.abort(closed.reason));
-    return claimUntilWon(parts, given, terms, stop.toSignal()).finally(forget);
+    return claimUntilWon(deps, given, terms, stop.toSignal()).finally(forget);
   });
 }
 
 async function claimUntilWon(
-  parts: WaitingParts,
+  deps: WaitingDeps,
   given: EncodedContact,
   terms: ClaimOptions,
   signal: AbortSignal,
 ): Promise<ClaimResult> {
   for (let pauseMs = 0; ; signal.throwIfAborted()) {
-    const result = await parts.claims.claim(given, { ...terms, signal }).catch((error) => {
+    const result = await deps.claims.claim(given, { ...terms, signal }).catch((error) => {
       if (signal.aborted || error?.code !== 'ERR_CLAIM_UNDECIDED') throw error;
     });
     if (result?.isMine && !result.lost.aborted) return result;
-    const hadOwner = result !== undefined && (await outlastOwners(parts, given.id, signal));
+    const hadOwner = result !== undefined && (await outlastOwners(deps, given.id, signal));
     pauseMs = hadOwner ? 0 : Math.min(Math.max(2 * pauseMs, FIRST_PAUSE_MS), LAST_PAUSE_MS);
-    if (pauseMs > 0) await sleep(parts.options.runtime, pauseMs, signal);
+    if (pauseMs > 0) await sleep(deps.options.runtime, pauseMs, signal);
   }
 }
 
 /** Waits until no other living host has the id. Resolves to whether one has had it. */
-async function outlastOwners(parts: WaitingParts, id: ContactId, signal: AbortSignal): Promise<boolean> {
+async function outlastOwners(deps: WaitingDeps, id: ContactId, signal: AbortSignal): Promise<boolean> {
   let link: AbortScope | undefined;
   try {
-    for await (const owner of parts.watches.watch(id, signal)) {
-      if (owner === undefined || parts.contacts.registrations.own(id)?.equals(owner)) break;
+    for await (const owner of deps.watches.watch(id, signal)) {
+      if (owner === undefined || deps.contacts.registrations.own(id)?.equals(owner)) break;
       link?.abort(undefined);
       link = new AbortScope();
-      void keepLink(parts, owner, link);
+      void keepLink(deps, owner, link);
     }
     return link !== undefined;
   } finally {
@@ -76,9 +76,9 @@ async function outlastOwners(parts: WaitingParts, id: ContactId, signal: AbortSi
 }
 
 /** Keeps a session with the owner open. If its process is killed, the broken link tells the watch at once. */
-async function keepLink(parts: WaitingParts, owner: EncodedContact, stop: Abortable): Promise<void> {
+async function keepLink(deps: WaitingDeps, owner: EncodedContact, stop: Abortable): Promise<void> {
   while (!stop.aborted) {
-    await askHost(owner, parts, undefined, () => {}).catch(() => {});
-    await sleep(parts.options.runtime, limits.idleMs / 2, stop);
+    await askHost(owner, deps, undefined, () => {}).catch(() => {});
+    await sleep(deps.options.runtime, limits.idleMs / 2, stop);
   }
 }

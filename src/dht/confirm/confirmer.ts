@@ -9,7 +9,7 @@ import { type Copy, type HostCopy, hasOwnAddress, isYoung, type Word } from '../
 import type { Values } from '../contacts/values.js';
 import type { HostChecks } from './host-checks.js';
 
-export interface ConfirmerParts {
+export interface ConfirmerDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly contacts: { readonly values: Values };
   readonly hostChecks: Pick<HostChecks, 'askWithin'>;
@@ -26,24 +26,24 @@ const MAX_NAMED = 3;
 const NAMED_AT_ONCE = 100;
 
 export class Confirmer {
-  readonly #parts: ConfirmerParts;
+  readonly #deps: ConfirmerDeps;
   readonly #named = new RateLimit(NAMED_AT_ONCE, limits.verificationsPerSecond);
 
-  constructor(parts: ConfirmerParts) {
-    this.#parts = parts;
+  constructor(deps: ConfirmerDeps) {
+    this.#deps = deps;
   }
 
   /** The value. It is a promise only if a host must be asked, and it never rejects. */
   valueOf(copies: readonly Copy[], needs: Needs): Copy | undefined | Promise<Copy | undefined> {
-    const since = this.#parts.options.runtime.now() - needs.maxAgeMs;
-    const value = this.#parts.contacts.values.of(copies);
+    const since = this.#deps.options.runtime.now() - needs.maxAgeMs;
+    const value = this.#deps.contacts.values.of(copies);
     const deciding = value?.isMerge ? copies : value === undefined ? [] : [value];
     return deciding.every((copy) => isYoung(copy, since)) ? value : this.#confirm(copies, since, needs);
   }
 
   /** Asks all hosts at once, so that a silent winner leaves time for the next best. */
   async #confirm(copies: readonly Copy[], since: number, needs: Needs): Promise<Copy | undefined> {
-    const { contacts, hostChecks, options } = this.#parts;
+    const { contacts, hostChecks, options } = this.#deps;
     const { values } = contacts;
     const deadline = options.runtime.now() + needs.waitMs;
     const met = [...copies];

@@ -8,7 +8,7 @@ import type { Replicas } from '../contacts/replicas.js';
 import { times } from '../times.js';
 import type { HostChecks } from './host-checks.js';
 
-export interface NoticesParts {
+export interface NoticesDeps {
   readonly alarms: Alarms;
   readonly options: { readonly runtime: { now(): number } };
   readonly contacts: { readonly replicas: Pick<Replicas, 'denied'> };
@@ -19,12 +19,12 @@ const PAUSE_MS = 15_000;
 const ATTEMPTS = times.awayMs / PAUSE_MS;
 
 export class Notices {
-  readonly #parts: NoticesParts;
+  readonly #deps: NoticesDeps;
   // By id and host. Bounded by limits.noticesAtOnce.
   readonly #running = new Set<string>();
 
-  constructor(parts: NoticesParts) {
-    this.#parts = parts;
+  constructor(deps: NoticesDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -33,7 +33,7 @@ export class Notices {
 
   /** A later process has the key of the copy's host. So the copy ends unless that host still answers. */
   async checkTwin(earlier: HostCopy): Promise<void> {
-    const { options, hostChecks, contacts } = this.#parts;
+    const { options, hostChecks, contacts } = this.#deps;
     const askedAt = options.runtime.now();
     if ((await hostChecks.ask(earlier)).type === 'silent') contacts.replicas.denied(earlier, askedAt);
   }
@@ -42,11 +42,11 @@ export class Notices {
     const key = `${loser.contact.id} ${hostKeyOf(loser.contact, loser.host)}`;
     if (this.#running.has(key) || this.#running.size >= limits.noticesAtOnce) return;
     this.#running.add(key);
-    if (afterMs > 0) await this.#parts.alarms.sleep(afterMs);
+    if (afterMs > 0) await this.#deps.alarms.sleep(afterMs);
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-      const word = await this.#parts.hostChecks.ask(loser, true);
+      const word = await this.#deps.hostChecks.ask(loser, true);
       if (word.type !== 'silent' || word.isRefused) break;
-      await this.#parts.alarms.sleep(PAUSE_MS);
+      await this.#deps.alarms.sleep(PAUSE_MS);
     }
     this.#running.delete(key);
   }

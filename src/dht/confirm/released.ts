@@ -50,7 +50,7 @@ export function wordOfReleased(asked: Copy, seen: HostCopy, contact: EncodedCont
     : { type: 'confirmed', copy: seen, better };
 }
 
-export interface LiftWithdrawalsParts {
+export interface LiftWithdrawalsDeps {
   readonly client: Pick<RpcClient, 'findNode'>;
   readonly contacts: Pick<Contacts, 'registrations' | 'isBuriedBy' | 'buried'>;
   readonly relayService: { isRelayed(contact: EncodedContact): boolean };
@@ -64,7 +64,7 @@ export async function liftWithdrawals(
   holder: EncodedContact,
   query: NodesQuery,
   first: Nodes,
-  { client, contacts, relayService }: LiftWithdrawalsParts,
+  { client, contacts, relayService }: LiftWithdrawalsDeps,
   options: RequestOptions,
 ): Promise<Nodes> {
   const isOwn = (contact: EncodedContact) => contacts.registrations.own(contact.id)?.equals(contact) === true;

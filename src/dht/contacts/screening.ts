@@ -10,7 +10,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Circumstances } from './admission.js';
 import { reportConflict } from './conflict.js';
 import { asConfirmed, asUnconfirmed, type Copy, hearsay, lifetimeMsOf } from './copy.js';
-import type { ContactStores, ContactsParts } from './parts.js';
+import type { ContactStores, ContactsDeps } from './deps.js';
 
 /** `known` counts only if this node has no version of the id. */
 type How = Partial<Omit<Circumstances, 'from'>> & { readonly from?: EncodedContact | undefined };
@@ -20,11 +20,11 @@ const LISTED_MS = 5_000;
 const NOT_VOUCHED: Verdict = Object.freeze({ isVouched: false });
 
 export class Screening {
-  readonly #parts: ContactsParts;
+  readonly #deps: ContactsDeps;
   readonly #stores: ContactStores;
 
-  constructor(parts: ContactsParts, stores: ContactStores) {
-    this.#parts = parts;
+  constructor(deps: ContactsDeps, stores: ContactStores) {
+    this.#deps = deps;
     this.#stores = stores;
   }
 
@@ -32,7 +32,7 @@ export class Screening {
   verdictOn(contact: EncodedContact, how: How): Verdict | Refusal {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
-    const { admission, reports, self } = this.#parts;
+    const { admission, reports, self } = this.#deps;
     if (!admission?.screens(contact.id) || contact.id === self.contact.id) return NOT_VOUCHED;
     const { from, isWithdrawal = false, isAnnounced = false, isFromHost = false } = how;
     const known = this.#owned(contact.id) ?? how.known;
@@ -40,7 +40,7 @@ export class Screening {
     if (known === undefined) return verdict;
     // Two keys claim the id, and this node cannot tell which one owns it.
     if (verdict instanceof Refusal && verdict.code === 'ID_KEY_MISMATCH')
-      reportConflict(this.#parts, known, contact);
+      reportConflict(this.#deps, known, contact);
     else if (!(verdict instanceof Refusal) && verdict.isEquivocal)
       reports.happened('equivocation', { incumbent: known.contact, candidate: contact.contact });
     known.forgetParsed(); // or refused announces would leave each registration parsed
@@ -54,7 +54,7 @@ export class Screening {
 
   /** How stale the copy is, judged by take-overs, dead hosts and extensions. `undefined` if none objects. */
   staleness(copy: Copy): Staleness | undefined {
-    const { extensions, arbitration, self } = this.#parts;
+    const { extensions, arbitration, self } = this.#deps;
     const { deadHosts, takenOver } = this.#stores;
     const { contact } = copy;
     if (copy.isMerge) return undefined;
@@ -67,7 +67,7 @@ export class Screening {
 
   /** Leaves out the copies that have ended. An extension's own contact of the id takes their place. */
   vetted(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
-    const { extensions, arbitration, options } = this.#parts;
+    const { extensions, arbitration, options } = this.#deps;
     const { deadHosts, takenOver } = this.#stores;
     if (extensions?.isEmpty !== false && deadHosts.size + takenOver.size === 0) return copies;
     const now = options.runtime.now();

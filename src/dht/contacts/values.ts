@@ -5,7 +5,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Arbitration } from './arbitrate.js';
 import { type Copy, isSameHost, weakestOf } from './copy.js';
 
-export interface ValuesParts {
+export interface ValuesDeps {
   readonly arbitration: Pick<Arbitration, 'decide' | 'isPart' | 'isSet'>;
   readonly admission?: { hasOwner(id: string): boolean } | undefined;
 }
@@ -17,14 +17,14 @@ interface Decided {
 }
 
 export class Values {
-  readonly #parts: ValuesParts;
+  readonly #deps: ValuesDeps;
   // A large set takes milliseconds to merge. An entry lives as long as the bytes of its first copy.
   readonly #decided = new WeakMap<Uint8Array, Decided>();
   // The copies that each stored merge contains. An entry lives as long as the bytes of the merge.
   readonly #contained = new WeakMap<Uint8Array, readonly Uint8Array[]>();
 
-  constructor(parts: ValuesParts) {
-    this.#parts = parts;
+  constructor(deps: ValuesDeps) {
+    this.#deps = deps;
   }
 
   /** The winning copy itself, or a merge if the result equals none of the copies. */
@@ -32,7 +32,7 @@ export class Values {
     if (copies.length <= 1) return copies[0];
     const ordered = copies.toSorted(inOrder);
     const contact = this.#decide(ordered.map((copy) => copy.contact));
-    const isPart = this.#parts.arbitration.isPart(contact);
+    const isPart = this.#deps.arbitration.isPart(contact);
     const winner = ordered.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
     // A set that contains all others outranks none of them.
     const isOfOne = (one: Copy) => !this.isSet(one) || copies.every((copy) => isSameHost(copy, one));
@@ -54,18 +54,18 @@ export class Values {
     const all = this.of([...living, ...silent]);
     if (all === undefined || silent.length === 0) return all;
     // Of a signed id, only the owner's latest version counts.
-    const isOwned = this.#parts.admission?.hasOwner(all.contact.id) === true;
+    const isOwned = this.#deps.admission?.hasOwner(all.contact.id) === true;
     const isLatestSilent =
       isOwned && !living.some(({ contact }) => contact.equals(all.contact)) && silent.includes(all);
     if (living.length === 0 || isLatestSilent) return { ...all, silent: 'host' };
-    if (alive || !this.#parts.arbitration.isPart(all.contact)) return this.of(living);
+    if (alive || !this.#deps.arbitration.isPart(all.contact)) return this.of(living);
     // A silent host's part counts until its lease ends. Its age says nothing about the others.
     return { ...all, ...weakestOf(living), silent: 'parts' };
   }
 
   /** Leaves out the versions that their hosts have replaced. A signed `seq` outranks a holder's stamp. */
   latestOf(copies: readonly Copy[]): readonly Copy[] {
-    if (copies.length <= 1 || this.#parts.admission?.hasOwner((copies[0] as Copy).contact.id)) return copies;
+    if (copies.length <= 1 || this.#deps.admission?.hasOwner((copies[0] as Copy).contact.id)) return copies;
     return copies.filter(
       (copy) => !copies.some((other) => other.stamp > copy.stamp && isSameHost(other, copy)),
     );
@@ -73,7 +73,7 @@ export class Values {
 
   /** Whether several hosts may have a share in the value. */
   isSet({ contact, isMerge }: Copy): boolean {
-    return isMerge === true || this.#parts.arbitration.isSet(contact);
+    return isMerge === true || this.#deps.arbitration.isSet(contact);
   }
 
   /** The copy that the arbiter ranks last. `undefined` if it merges the copies. */
@@ -101,7 +101,7 @@ export class Values {
 
   /** Adds to a stored merge only what it lacks. Otherwise each write would cost one merge for every host. */
   #fromStoredMerge(contacts: readonly EncodedContact[]): EncodedContact | undefined {
-    const { arbitration } = this.#parts;
+    const { arbitration } = this.#deps;
     const merge = contacts.find(({ bytes }) => this.#contained.has(bytes));
     if (merge === undefined) return undefined;
     const contained = new Set(this.#contained.get(merge.bytes));
@@ -118,7 +118,7 @@ export class Values {
     if (contacts.length === 1) return contacts[0] as EncodedContact;
     const half = Math.ceil(contacts.length / 2);
     const incumbent = this.#inHalves(contacts.slice(0, half));
-    return this.#parts.arbitration.decide(incumbent, this.#inHalves(contacts.slice(half)));
+    return this.#deps.arbitration.decide(incumbent, this.#inHalves(contacts.slice(half)));
   }
 }
 

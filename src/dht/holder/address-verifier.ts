@@ -12,7 +12,7 @@ import type { OwnNode } from '../own-node.js';
 import type { Peers } from '../peers.js';
 import type { Routing } from '../routing/routing.js';
 
-export interface AddressVerifierParts {
+export interface AddressVerifierDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly alarms: Alarms;
   readonly peers: Pick<Peers, 'pingAt'>;
@@ -45,17 +45,17 @@ const RETRIED: ReadonlySet<AddressStatus> = new Set(['silent', 'busy']);
 const UNDIALLABLE: ReadonlySet<string> = new Set(['ERR_NO_TRANSPORT_FOR', 'ERR_HOSTNAME_NOT_ALLOWED']);
 
 export class AddressVerifier {
-  readonly #parts: AddressVerifierParts;
+  readonly #deps: AddressVerifierDeps;
   readonly #results = new WeakMap<Session, Result>();
 
-  constructor(parts: AddressVerifierParts) {
-    this.#parts = parts;
+  constructor(deps: AddressVerifierDeps) {
+    this.#deps = deps;
   }
 
   /** What is known about the peer's addresses. `undefined` if the peer needs a dial-back. */
   statusOf(session: Session): AddressStatus | undefined {
     const peer = session.peer as EncodedContact;
-    const { routing, self } = this.#parts;
+    const { routing, self } = this.#deps;
     let areProved: boolean | undefined;
     // Allocates no filtered list, since this runs for each announced contact.
     for (const address of addressesOf(peer))
@@ -64,7 +64,7 @@ export class AddressVerifier {
     if (areProved === undefined) return 'undiallable';
     if (areProved) return 'proved';
     const result = this.#results.get(session);
-    return result !== undefined && this.#parts.options.runtime.now() < result.until
+    return result !== undefined && this.#deps.options.runtime.now() < result.until
       ? result.status
       : undefined;
   }
@@ -78,14 +78,14 @@ export class AddressVerifier {
   async verify(session: Session): Promise<void> {
     let status = await this.#dialBack(session);
     for (let i = 1; i < ATTEMPTS && RETRIED.has(status) && session.endedBy === undefined; i++) {
-      await this.#parts.alarms.sleep(PAUSE_MS);
+      await this.#deps.alarms.sleep(PAUSE_MS);
       status = await this.#dialBack(session);
     }
-    this.#results.set(session, { status, until: this.#parts.options.runtime.now() + RESULT_MS });
+    this.#results.set(session, { status, until: this.#deps.options.runtime.now() + RESULT_MS });
   }
 
   async #dialBack({ peer, isAddressProved }: Session): Promise<AddressStatus> {
-    const { routing, self } = this.#parts;
+    const { routing, self } = this.#deps;
     const contact = peer as EncodedContact;
     const asked = routing.askAtAddress(contact, isAddressProved);
     if (asked === undefined) return 'busy';
@@ -99,7 +99,7 @@ export class AddressVerifier {
       (address) => self.hasTransport(address.type) && !routing.hasAnsweredAt(address, contact),
     );
     const errors = await Promise.all(
-      others.map((address) => this.#parts.peers.pingAt(address, contact).catch((reason) => reason)),
+      others.map((address) => this.#deps.peers.pingAt(address, contact).catch((reason) => reason)),
     );
     const isSilent = (reason: unknown) => reason instanceof DisgoverError && !wasNotDialled(reason);
     return errors.some(isSilent) ? 'silent' : 'proved';

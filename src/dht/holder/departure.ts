@@ -20,13 +20,13 @@ import type { Patience } from '../../base/runtime/patience.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { ANY_COPY, type Nodes } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
-import type { NodeParts } from '../parts.js';
+import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
 import { sendCopies } from './hand-over-frames.js';
 import type { Holdings } from './holdings.js';
 
-export type DepartureParts = Pick<
-  NodeParts,
+export type DepartureDeps = Pick<
+  NodeDeps,
   'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner' | 'findNode'
 >;
 
@@ -52,7 +52,7 @@ const PAUSE_MS = 50;
 const LATE_MS = times.closeSilenceMs / 3;
 
 export class Departure {
-  readonly #parts: DepartureParts;
+  readonly #deps: DepartureDeps;
   readonly #holdings: Holdings;
   readonly #newcomers: () => readonly EncodedContact[];
   readonly #patience: Patience;
@@ -64,24 +64,24 @@ export class Departure {
   #due: Set<ContactId> | 'all' = 'all';
 
   constructor(
-    parts: DepartureParts,
+    deps: DepartureDeps,
     holdings: Holdings,
     newcomers: () => readonly EncodedContact[],
     patience: Patience,
   ) {
-    this.#parts = parts;
+    this.#deps = deps;
     this.#holdings = holdings;
     this.#newcomers = newcomers;
     this.#patience = patience;
-    const known = parts.routing.closest(parts.self.contact.key, CANDIDATES);
-    this.#before = [parts.self.contact, ...known];
+    const known = deps.routing.closest(deps.self.contact.key, CANDIDATES);
+    this.#before = [deps.self.contact, ...known];
     for (const node of newcomers()) this.#meet(node, false);
     for (const node of known) this.#meet(node, true);
   }
 
   /** Copies that arrive until `others`, the rest of the closing, has ended are passed on, too. Never rejects. */
   async run(others: Promise<unknown>): Promise<void> {
-    const closest = closestOf(this.#parts.self.contact.key, this.#neighbours.values(), NEIGHBOURS);
+    const closest = closestOf(this.#deps.self.contact.key, this.#neighbours.values(), NEIGHBOURS);
     if (this.#holdings.size > 0)
       await this.#await(closest.map((neighbour) => [neighbour, this.#greet(neighbour)]));
     let isLast = false;
@@ -91,7 +91,7 @@ export class Departure {
     // The patience bounds `others`, so it bounds the passes before its end, too.
     for (let passes = 0; passes < MAX_PASSES; passes += Number(isLast)) {
       await this.#pass();
-      if (!isLast && !this.#isDue) await Promise.race([othersEnded, this.#parts.alarms.sleep(PAUSE_MS)]);
+      if (!isLast && !this.#isDue) await Promise.race([othersEnded, this.#deps.alarms.sleep(PAUSE_MS)]);
       for (const node of this.#newcomers()) this.#meet(node, false);
       if (this.#patience.isSpent || (isLast && !this.#isDue)) return;
     }
@@ -108,13 +108,13 @@ export class Departure {
   }
 
   #meet(node: EncodedContact, wasSettled: boolean): void {
-    if (this.#neighbours.has(node.id) || !this.#parts.self.canDial(node)) return;
+    if (this.#neighbours.has(node.id) || !this.#deps.self.canDial(node)) return;
     this.#neighbours.set(node.id, { node, key: node.key, wasSettled, state: 'stays', given: new Set() });
     this.#due = 'all';
   }
 
   async #greet(neighbour: Neighbour): Promise<void> {
-    const { self, lookupRunner } = this.#parts;
+    const { self, lookupRunner } = this.#deps;
     const { contacts } = await this.#request(neighbour, {
       target: { id: self.contact.idBytes },
       wanted: ANY_COPY,
@@ -139,14 +139,14 @@ export class Departure {
     else for (const id of due) assign(id);
     const send = (receiver: Neighbour, ids: readonly ContactId[]) => {
       const route = { to: receiver.node, request: (query: NodesQuery) => this.#request(receiver, query) };
-      return sendCopies(this.#holdings.handedOver(ids), route, this.#parts.alarms);
+      return sendCopies(this.#holdings.handedOver(ids), route, this.#deps.alarms);
     };
     await this.#await(Array.from(lists, ([receiver, ids]) => [receiver, send(receiver, ids)]));
   }
 
   /** The nodes that should hold the id when all closing ones have gone, and do not have it yet. */
   #receiversOf(id: ContactId, staying: readonly Neighbour[]): readonly Neighbour[] {
-    const { replicas } = this.#parts.options;
+    const { replicas } = this.#deps.options;
     const [copy, another] = this.#holdings.of(id);
     if (copy === undefined) return [];
     const key = keyOfId(id);
@@ -191,7 +191,7 @@ export class Departure {
 
   /** @throws as a request; `ERR_CLOSED` if the neighbour is closing. */
   async #request(neighbour: Neighbour, query: NodesQuery): Promise<Nodes> {
-    const nodes = await this.#parts.findNode(
+    const nodes = await this.#deps.findNode(
       neighbour.node,
       { ...query, closing: { withdrawsAll: false } },
       {},

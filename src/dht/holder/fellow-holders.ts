@@ -8,10 +8,10 @@ import { keyOfId } from '../../base/id/key.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
-import type { NodeParts } from '../parts.js';
+import type { NodeDeps } from '../deps.js';
 
-export interface FellowHoldersParts
-  extends Pick<NodeParts, 'alarms' | 'options' | 'routing' | 'contacts' | 'client'> {
+export interface FellowHoldersDeps
+  extends Pick<NodeDeps, 'alarms' | 'options' | 'routing' | 'contacts' | 'client'> {
   readonly pool: Pick<SessionPool, 'msSinceFrameOf'>;
 }
 
@@ -24,23 +24,23 @@ const QUIET_MS = 30_000;
 const SAMPLED_IDS = 16;
 
 export class FellowHolders {
-  readonly #parts: FellowHoldersParts;
+  readonly #deps: FellowHoldersDeps;
   #alarm: Alarm | undefined;
   #rounds = 0;
 
-  constructor(parts: FellowHoldersParts) {
-    this.#parts = parts;
+  constructor(deps: FellowHoldersDeps) {
+    this.#deps = deps;
   }
 
   /** Starts the checks. They go on for as long as this node holds a copy. */
   onHeld(): void {
-    const { alarms, options } = this.#parts;
+    const { alarms, options } = this.#deps;
     if (options.replicas > FEW_REPLICAS || options.replicas >= options.k) return;
     this.#alarm ??= alarms.after(ROUND_MS, () => this.#check());
   }
 
   #check(): void {
-    const { contacts, pool, client } = this.#parts;
+    const { contacts, pool, client } = this.#deps;
     this.#alarm = undefined;
     if (contacts.held.size === 0) return;
     this.onHeld();
@@ -52,7 +52,7 @@ export class FellowHolders {
 
   /** The other holders of some ids. Each round takes other ids. */
   #sample(): ReadonlySet<EncodedContact> {
-    const { contacts, routing, options } = this.#parts;
+    const { contacts, routing, options } = this.#deps;
     const fellows = new Set<EncodedContact>();
     const stride = Math.ceil(contacts.held.size / SAMPLED_IDS);
     let index = this.#rounds++;

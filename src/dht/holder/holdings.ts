@@ -10,7 +10,7 @@ import type { Copy } from '../contacts/copy.js';
 import { handedOverOf } from './hand-over-frames.js';
 import type { HandOverReceiver } from './hand-over-receiver.js';
 
-export interface HoldingsParts {
+export interface HoldingsDeps {
   readonly options: { readonly runtime: Runtime };
   readonly contacts: Contacts;
 }
@@ -19,22 +19,22 @@ export interface HoldingsParts {
 const SLICE = 512;
 
 export class Holdings {
-  readonly #parts: HoldingsParts;
+  readonly #deps: HoldingsDeps;
   readonly #receiver: HandOverReceiver;
   #isClosed = false;
 
-  constructor(parts: HoldingsParts, receiver: HandOverReceiver) {
-    this.#parts = parts;
+  constructor(deps: HoldingsDeps, receiver: HandOverReceiver) {
+    this.#deps = deps;
     this.#receiver = receiver;
   }
 
   get size(): number {
-    const { held, registrations } = this.#parts.contacts;
+    const { held, registrations } = this.#deps.contacts;
     return held.size + registrations.size + this.#receiver.size;
   }
 
   of(id: ContactId): readonly Copy[] {
-    const { contacts } = this.#parts;
+    const { contacts } = this.#deps;
     const own = contacts.registrations.has(id) ? contacts.ownCopy(id) : undefined;
     return [...contacts.held.of(id), ...this.#receiver.of(id), ...(own ? [own] : [])];
   }
@@ -42,7 +42,7 @@ export class Holdings {
   /** The copies of the ids as they are when their turn comes. */
   *handedOver(ids: Iterable<ContactId>): Iterable<HandedOver> {
     for (const id of ids)
-      for (const copy of this.of(id)) yield handedOverOf(copy, this.#parts.options.runtime.now());
+      for (const copy of this.of(id)) yield handedOverOf(copy, this.#deps.options.runtime.now());
   }
 
   /** Visits each id, and yields to the event loop now and then. Returns `undefined` if it has finished at once. */
@@ -58,14 +58,14 @@ export class Holdings {
 
   /** A copy may move from one store to another during a scan, so the ids are listed first. */
   #ids(): readonly ContactId[] {
-    const { held, registrations } = this.#parts.contacts;
+    const { held, registrations } = this.#deps.contacts;
     return [...held.ids(), ...this.#receiver.ids(), ...registrations.ids()];
   }
 
   async #scanInSlices(ids: readonly ContactId[], visit: (id: ContactId) => void): Promise<void> {
     for (let start = 0; start < ids.length && !this.#isClosed; start += SLICE) {
       for (const id of ids.slice(start, start + SLICE)) visit(id);
-      await sleep(this.#parts.options.runtime, 0);
+      await sleep(this.#deps.options.runtime, 0);
     }
   }
 }

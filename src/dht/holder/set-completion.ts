@@ -5,18 +5,18 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { NodeDeps } from '../deps.js';
 import { reads } from '../lookup/reads.js';
-import type { NodeParts } from '../parts.js';
 
-export type SetCompletionParts = Pick<NodeParts, 'arbitration' | 'contacts' | 'finder'>;
+export type SetCompletionDeps = Pick<NodeDeps, 'arbitration' | 'contacts' | 'finder'>;
 
 export class SetCompletion {
-  readonly #parts: SetCompletionParts;
+  readonly #parts: SetCompletionDeps;
   // The handed-over sets. The value becomes true when a first part is confirmed, and the find is due.
   readonly #offered = new LatestMap<ContactId, boolean>(limits.setsToComplete);
   #isRunning = false;
 
-  constructor(parts: SetCompletionParts) {
+  constructor(parts: SetCompletionDeps) {
     this.#parts = parts;
   }
 

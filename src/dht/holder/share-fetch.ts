@@ -11,13 +11,13 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { idsInPart } from '../../base/wire/frames.js';
 import { ANY_COPY, type Nodes, type Share } from '../../base/wire/messages.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
+import type { NodeDeps } from '../deps.js';
 import { isSilence } from '../liveness/liveness.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
-import type { NodeParts } from '../parts.js';
 import { times } from '../times.js';
 
-export type ShareFetchParts = Pick<
-  NodeParts,
+export type ShareFetchDeps = Pick<
+  NodeDeps,
   'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner' | 'findNode'
 > & { readonly roundTrip: { readonly pauseMs: number } };
 
@@ -47,7 +47,7 @@ const hasAnswered = ({ state }: Source) => state === 'joining' || state === 'set
 export class ShareFetch {
   /** For the requests of the self-lookup. */
   readonly part: Share;
-  readonly #parts: ShareFetchParts;
+  readonly #deps: ShareFetchDeps;
   // Bounded by MAX_SOURCES and the answers in flight.
   readonly #sources = new Map<ContactId, Source>();
   // The nodes that have more, each with the promise of its end. Bounded by `#sources`.
@@ -61,11 +61,11 @@ export class ShareFetch {
   #knowsAllSenders = false;
   #isCancelled = false;
 
-  constructor(parts: ShareFetchParts) {
-    this.#parts = parts;
-    this.#startedAt = parts.options.runtime.now();
+  constructor(deps: ShareFetchDeps) {
+    this.#deps = deps;
+    this.#startedAt = deps.options.runtime.now();
     this.part = {
-      number: Math.floor(randomFraction(parts.options.runtime) * 2 ** 32),
+      number: Math.floor(randomFraction(deps.options.runtime) * 2 ** 32),
       wantsSettled: false,
       ids: [],
     };
@@ -90,7 +90,7 @@ export class ShareFetch {
 
   /** Runs after the self-lookup. Resolves to whether the share has arrived, or to false if no node has answered. */
   async finish(seeds: readonly EncodedContact[]): Promise<boolean> {
-    const { self, options } = this.#parts;
+    const { self, options } = this.#deps;
     const answered = closestOf(self.contact.key, [...this.#sources.values()].filter(hasAnswered), options.k);
     if (answered.length === 0) return false;
     const joining = answered.find(({ state }) => state === 'joining');
@@ -104,7 +104,7 @@ export class ShareFetch {
 
   /** Waits for the senders. While unheard nodes could be most holders of an id, it asks them again: they may be busy. */
   async #awaitSources(): Promise<void> {
-    const { options, alarms } = this.#parts;
+    const { options, alarms } = this.#deps;
     for (let round = 0; round < MAX_POLLS; round++) {
       const elders = this.#elders();
       const unheard = elders.filter(isUnheard);
@@ -121,7 +121,7 @@ export class ShareFetch {
 
   /** The k closest nodes that were there before the newcomers came, or may have been. Long silent ones do not count. */
   #elders(): readonly Source[] {
-    const { self, options } = this.#parts;
+    const { self, options } = this.#deps;
     const since = options.runtime.now() - times.silentNodeMs;
     const counts = (source: Source) =>
       source.state === 'settled' || (isUnheard(source) && source.since > since);
@@ -133,7 +133,7 @@ export class ShareFetch {
     const elders = this.#elders();
     if (!elders.some(isUnheard)) return false;
     return ids.some((id) => {
-      const holders = closestOf(keyOfId(id), elders, this.#parts.options.replicas);
+      const holders = closestOf(keyOfId(id), elders, this.#deps.options.replicas);
       return holders.filter(isUnheard).length > holders.length / 2;
     });
   }
@@ -175,7 +175,7 @@ export class ShareFetch {
 
   /** Asks the `start` nodes for settled nodes, and then the k closest of those. */
   async #askSettled(start: readonly EncodedContact[]): Promise<void> {
-    const { self, options, alarms, lookupRunner } = this.#parts;
+    const { self, options, alarms, lookupRunner } = this.#deps;
     const named = new Set<Source>();
     const ask = async (node: EncodedContact) => {
       for (const other of await this.#ask(node))
@@ -222,7 +222,7 @@ export class ShareFetch {
     source.state = unsure === 'joining' ? 'joining' : 'settled';
     if (hasMore && !this.#senders.has(source)) this.#senders.set(source, this.#awaitRest(source));
     if (this.#sources.size >= MAX_SOURCES) return;
-    for (const other of contacts) if (other.id !== this.#parts.self.contact.id) this.#sourceOf(other);
+    for (const other of contacts) if (other.id !== this.#deps.self.contact.id) this.#sourceOf(other);
   }
 
   async #awaitRest(sender: Source): Promise<void> {
@@ -235,20 +235,20 @@ export class ShareFetch {
         if (state === 'gone' || ++failures === MAX_FAILURES) sender.state = state;
       }
     }
-    sender.since = this.#parts.options.runtime.now();
+    sender.since = this.#deps.options.runtime.now();
     this.#senders.delete(sender);
   }
 
   /** How long a sender may hold back its answer while it has more. */
   get #pollMs(): number {
-    return Math.floor(Math.min(2 * this.#parts.roundTrip.pauseMs, limits.requestCeilingMs));
+    return Math.floor(Math.min(2 * this.#deps.roundTrip.pauseMs, limits.requestCeilingMs));
   }
 
   /** The target is the receiver's own id, so that its answer lists no nodes but the settled ones. */
   #request(node: EncodedContact, share: Share, waitMs = this.#pollMs): Promise<Nodes> {
     if (this.#isCancelled) return Promise.reject(new DisgoverError('CLOSED', 'another attempt has begun'));
     const query = { target: { id: node.idBytes }, exactWillDo: true, wanted: { ...ANY_COPY, waitMs }, share };
-    return this.#parts.findNode(node, query, {});
+    return this.#deps.findNode(node, query, {});
   }
 }
 

@@ -12,12 +12,12 @@ import type { Share } from '../../base/wire/messages.js';
 import { isWithin, type Reach } from '../../base/wire/reach.js';
 import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
-import type { NodeParts } from '../parts.js';
+import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
 import { type Route, sendCopies } from './hand-over-frames.js';
 import type { Holdings } from './holdings.js';
 
-export type ShareSenderParts = Pick<NodeParts, 'options' | 'alarms' | 'self' | 'routing'>;
+export type ShareSenderDeps = Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing'>;
 
 /** A node that has asked for its share over this session. The copies go back over it, so no dial is needed. */
 interface Newcomer {
@@ -55,15 +55,15 @@ const RECEIVER_MS = times.silentNodeMs / 2;
 const PROOF_POLL_MS = 16;
 
 export class ShareSender {
-  readonly #parts: ShareSenderParts;
+  readonly #deps: ShareSenderDeps;
   readonly #holdings: Holdings;
   // Bounded by limits.sessions.
   readonly #newcomers = new LazyMap<Session, Newcomer>();
   readonly #askedAt = new LatestMap<ContactId, number>(limits.changesRemembered);
   #isScanning = false;
 
-  constructor(parts: ShareSenderParts, holdings: Holdings) {
-    this.#parts = parts;
+  constructor(deps: ShareSenderDeps, holdings: Holdings) {
+    this.#deps = deps;
     this.#holdings = holdings;
   }
 
@@ -90,7 +90,7 @@ export class ShareSender {
     if (!isOwed(newcomer) || waitMs === 0) return ids.length > 0 || isOwed(newcomer);
     return new Promise((resolve) => {
       newcomer.wake?.();
-      const alarm = this.#parts.alarms.after(waitMs, () => resolve(true));
+      const alarm = this.#deps.alarms.after(waitMs, () => resolve(true));
       newcomer.wake = () => {
         alarm.cancel();
         resolve(isOwed(newcomer));
@@ -106,7 +106,7 @@ export class ShareSender {
 
   /** The closest nodes of the routing table that are not known to be joining. */
   settledAround({ key }: EncodedContact, reach: Reach): readonly EncodedContact[] {
-    const { routing, options } = this.#parts;
+    const { routing, options } = this.#deps;
     const joining = new Set(this.newcomers.map(({ id }) => id));
     return routing.closest(key, options.k + joining.size, reach).filter(({ id }) => !joining.has(id));
   }
@@ -114,13 +114,13 @@ export class ShareSender {
   /** A copy has been announced, or a closing node has brought it. If newcomers have taken this node's place, its sender did not know them yet. */
   passOn(id: ContactId): void {
     if (this.#newcomers.size === 0) return;
-    const { routing, options } = this.#parts;
+    const { routing, options } = this.#deps;
     const newcomers = this.#recent();
     // A quick test, since this runs for each announce in a young group.
     const room = options.replicas - newcomers.filter(({ node }) => routing.known(node) === undefined).length;
     if (room > 0 && routing.isAmongClosest(keyOfId(id), room)) return;
     const holders = this.#holdersOf(id, newcomers);
-    if (holders.includes(this.#parts.self.contact)) return;
+    if (holders.includes(this.#deps.self.contact)) return;
     for (const newcomer of newcomers)
       if (holders.some((holder) => holder.id === newcomer.node.id)) this.#queue(newcomer, id);
   }
@@ -133,7 +133,7 @@ export class ShareSender {
   }
 
   get #now(): number {
-    return this.#parts.options.runtime.now();
+    return this.#deps.options.runtime.now();
   }
 
   #recent(): readonly Newcomer[] {
@@ -170,7 +170,7 @@ export class ShareSender {
   async #scanForAll(): Promise<void> {
     this.#isScanning = true;
     for (;;) {
-      if (this.#holdings.size > GATHERED_FROM) await this.#parts.alarms.sleep(GATHER_MS);
+      if (this.#holdings.size > GATHERED_FROM) await this.#deps.alarms.sleep(GATHER_MS);
       const newcomers = this.#recent();
       const due = newcomers.filter(({ scan }) => scan === 'due');
       if (due.length === 0) break;
@@ -183,14 +183,14 @@ export class ShareSender {
         if (!isOwed(newcomer)) newcomer.wake?.();
       }
       const pauseMs = SCAN_PAUSE * Math.min(this.#now - startedAt, SCAN_MS_PER_ID * this.#holdings.size);
-      if (pauseMs > 0) await this.#parts.alarms.sleep(pauseMs);
+      if (pauseMs > 0) await this.#deps.alarms.sleep(pauseMs);
     }
     this.#isScanning = false;
   }
 
   /** Queues the id for those of the `due` newcomers that should hold it, unless other holders will send it. */
   #assign(id: ContactId, due: readonly Newcomer[], newcomers: readonly Newcomer[]): void {
-    const own = this.#parts.self.contact;
+    const own = this.#deps.self.contact;
     const holders = this.#holdersOf(id, newcomers);
     const isSettled = (holder: EncodedContact) => newcomers.every(({ node }) => node.id !== holder.id);
     for (const newcomer of due) {
@@ -203,7 +203,7 @@ export class ShareSender {
 
   /** The nodes that should hold the id now. Its host is not among them, since it announces to others. */
   #holdersOf(id: ContactId, newcomers: readonly Newcomer[]): readonly EncodedContact[] {
-    const { self, routing, options } = this.#parts;
+    const { self, routing, options } = this.#deps;
     const [copy, another] = this.#holdings.of(id);
     if (copy === undefined) return [];
     const key = keyOfId(id);
@@ -234,9 +234,9 @@ export class ShareSender {
     const { session, ids, node } = newcomer;
     newcomer.isSending = true;
     await undefined; // ids that are queued in one loop share a request
-    while (!session.isProved && session.endedBy === undefined) await this.#parts.alarms.sleep(PROOF_POLL_MS);
+    while (!session.isProved && session.endedBy === undefined) await this.#deps.alarms.sleep(PROOF_POLL_MS);
     // It is about to hold copies, so lookups must find it.
-    this.#parts.routing.verify(node, session.isAddressProved);
+    this.#deps.routing.verify(node, session.isAddressProved);
     while (ids.size > 0) {
       // If the newcomer asks again, all begins anew.
       if (!(await this.#send(newcomer, drained(ids)))) return this.forget(session);
@@ -253,7 +253,7 @@ export class ShareSender {
         extraMs: RECEIVER_MS,
       });
     try {
-      await sendCopies(this.#holdings.handedOver(ids), { to: node, request }, this.#parts.alarms);
+      await sendCopies(this.#holdings.handedOver(ids), { to: node, request }, this.#deps.alarms);
       newcomer.activeAt = this.#now;
       return true;
     } catch {

@@ -11,26 +11,26 @@ import { limits } from '../../base/limits.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
+import type { NodeDeps } from '../deps.js';
 import { isSilence } from '../liveness/liveness.js';
-import type { NodeParts } from '../parts.js';
 import { times } from '../times.js';
 import { sendCopies } from './hand-over-frames.js';
 import type { Holdings } from './holdings.js';
 
-export type StandInParts = Pick<NodeParts, 'alarms' | 'options' | 'routing' | 'client'>;
+export type StandInDeps = Pick<NodeDeps, 'alarms' | 'options' | 'routing' | 'client'>;
 
 /** A closing node has usually gone this long after its last copy. */
 const GONE_MS = limits.closeMs / 2;
 
 export class StandIn {
-  readonly #parts: StandInParts;
+  readonly #deps: StandInDeps;
   readonly #holdings: Holdings;
   // Bounded by limits.heldEntries. Further ids wait for their republish.
   readonly #ids: ContactId[] = [];
   #alarm: Alarm | undefined;
 
-  constructor(parts: StandInParts, holdings: Holdings) {
-    this.#parts = parts;
+  constructor(deps: StandInDeps, holdings: Holdings) {
+    this.#deps = deps;
     this.#holdings = holdings;
   }
 
@@ -39,11 +39,11 @@ export class StandIn {
     if (this.#ids.length >= limits.heldEntries) return;
     this.#ids.push(id);
     this.#alarm?.cancel();
-    this.#alarm = this.#parts.alarms.after(GONE_MS, () => void this.#offer());
+    this.#alarm = this.#deps.alarms.after(GONE_MS, () => void this.#offer());
   }
 
   async #offer(): Promise<void> {
-    const { routing, options } = this.#parts;
+    const { routing, options } = this.#deps;
     const lists = new Map<EncodedContact, ContactId[]>();
     await this.#holdings.scan((id) => {
       const key = keyOfId(id);
@@ -62,7 +62,7 @@ export class StandIn {
   }
 
   async #deliver(to: EncodedContact, ids: readonly ContactId[]): Promise<void> {
-    const { options, client, alarms } = this.#parts;
+    const { options, client, alarms } = this.#deps;
     const request = (query: NodesQuery) => client.findNode(to, query);
     const until = options.runtime.now() + times.silentNodeMs;
     while (options.runtime.now() < until) {

@@ -24,7 +24,7 @@ import type { Routing } from '../routing/routing.js';
 import { times } from '../times.js';
 import { isSilence, type Liveness } from './liveness.js';
 
-export interface QuorumParts {
+export interface QuorumDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'runtime'>;
   readonly alarms: Alarms;
   readonly self: Pick<OwnNode, 'contact' | 'isDialOnly'>;
@@ -48,23 +48,23 @@ const FRESH_MS = limits.requestFloorMs;
 const PING_REQUESTS = 3;
 
 export class Quorum {
-  readonly #parts: QuorumParts;
+  readonly #deps: QuorumDeps;
   // The PINGs in flight. Bounded by the routing table and the silent nodes.
   readonly #pings = new LazyMap<ContactId, Promise<void>>();
   readonly #tests = new LatestMap<ContactId, Test>(limits.silentHosts);
 
-  constructor(parts: QuorumParts) {
-    this.#parts = parts;
+  constructor(deps: QuorumDeps) {
+    this.#deps = deps;
   }
 
   /** The time after which a PING counts as unanswered. */
   get pingMs(): number {
-    return PING_REQUESTS * this.#parts.roundTrip.deadlineMs;
+    return PING_REQUESTS * this.#deps.roundTrip.deadlineMs;
   }
 
   /** Whether the application allows a group of one, and this node is its first or its last. */
   get isAlone(): boolean {
-    const { options, bootstrap, routing, liveness } = this.#parts;
+    const { options, bootstrap, routing, liveness } = this.#deps;
     const isOnItsOwn = routing.knowsNobody && (bootstrap.state === 'alone' || bootstrap.wasJoined);
     return options.expected === 1 && isOnItsOwn && liveness.silent().length === 0;
   }
@@ -85,7 +85,7 @@ export class Quorum {
   }
 
   async #isSilent(holder: EncodedContact, hasMost: () => Promise<boolean>): Promise<boolean> {
-    const { options, liveness } = this.#parts;
+    const { options, liveness } = this.#deps;
     const now = options.runtime.now();
     const isValid = ({ at }: Test) => liveness.reachedAt(holder) < at && now - at < times.silentNodeMs;
     let test = this.#tests.get(holder.id);
@@ -100,7 +100,7 @@ export class Quorum {
 
   /** It needs a dial of its own, since one that has begun during a partition may fail after its end. */
   async #pingAnew(node: EncodedContact): Promise<void> {
-    const { client, alarms, liveness } = this.#parts;
+    const { client, alarms, liveness } = this.#deps;
     const limit = { timers: alarms, ms: this.pingMs, reason: () => 'late' };
     liveness.follow(node);
     await withTimeout(limit, (signal) => client.ping(node, node.idBytes, { signal, anew: true })).catch(
@@ -109,7 +109,7 @@ export class Quorum {
   }
 
   #hasMost(key: Key, named: readonly EncodedContact[], unheard: readonly EncodedContact[]): Promise<boolean> {
-    const { options, alarms, self, routing, liveness } = this.#parts;
+    const { options, alarms, self, routing, liveness } = this.#deps;
     const own = self.isDialOnly ? [] : [self.contact];
     const nodes = closestOf(
       key,
@@ -142,7 +142,7 @@ export class Quorum {
    * Resolves to whether it answers.
    */
   async presumeSilent(node: EncodedContact): Promise<boolean> {
-    const { client, liveness } = this.#parts;
+    const { client, liveness } = this.#deps;
     liveness.reportedSilent(node);
     const error = await client.confirm(node, { id: node.idBytes }).then(
       () => undefined,
@@ -156,9 +156,9 @@ export class Quorum {
   ping(node: EncodedContact): Promise<void> {
     const running = this.#pings.get(node.id);
     if (running !== undefined) return running;
-    this.#parts.liveness.follow(node);
+    this.#deps.liveness.follow(node);
     const end = () => void this.#pings.delete(node.id);
-    const ping = this.#parts.client.ping(node, node.idBytes).then(end, end);
+    const ping = this.#deps.client.ping(node, node.idBytes).then(end, end);
     this.#pings.set(node.id, ping);
     return ping;
   }

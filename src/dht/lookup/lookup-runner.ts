@@ -25,7 +25,7 @@ import { type Holders, likelyHolders } from './holders.js';
 import { Lookup, type LookupEnd } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
 import { OnBehalf } from './on-behalf.js';
-import { type DriverParts, type QueryStep, runLookup, type Visit } from './run-lookup.js';
+import { type DriverDeps, type QueryStep, runLookup, type Visit } from './run-lookup.js';
 import { stepsOf } from './steps.js';
 
 export interface RunOptions {
@@ -63,7 +63,7 @@ export interface RunOptions {
   readonly check?: (nodes: Nodes, from: EncodedContact) => Promise<void> | undefined;
 }
 
-export interface LookupRunnerParts {
+export interface LookupRunnerDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'alpha'> & {
     readonly replicas?: number;
     readonly runtime: Pick<Runtime, 'now'>;
@@ -112,27 +112,27 @@ export class LookupRunner {
   readonly k: number;
   readonly replicas: number;
   readonly alpha: number;
-  readonly #parts: LookupRunnerParts;
+  readonly #deps: LookupRunnerDeps;
   /** The names of this node's transports. Absent if it has only one. */
   readonly #kinds: readonly string[] | undefined;
-  readonly #driver: Omit<DriverParts, 'findNode' | 'lateMs'>;
+  readonly #driver: Omit<DriverDeps, 'findNode' | 'lateMs'>;
   readonly #slots = new Semaphore(limits.lookups, limits.lookupsQueued, 'lookups');
   // `close` aborts these. Bounded by limits.lookups plus limits.lookupsQueued.
   readonly #running = new Set<AbortScope>();
   #closed: DisgoverError | undefined;
 
-  constructor(parts: LookupRunnerParts) {
-    const { k, replicas = k, alpha, runtime, transports } = parts.options;
-    this.#parts = parts;
+  constructor(deps: LookupRunnerDeps) {
+    const { k, replicas = k, alpha, runtime, transports } = deps.options;
+    this.#deps = deps;
     this.k = k;
     this.replicas = replicas;
     this.alpha = alpha;
     this.#kinds = transports.length === 1 ? undefined : transports.map(({ name }) => name);
     this.#driver = {
       now: () => runtime.now(),
-      alarms: parts.alarms,
+      alarms: deps.alarms,
       isEligible: (contact) => this.isEligible(contact),
-      onGivenUp: ({ contact }, error, askedAt) => parts.dispatcher?.onFailed(contact, error, askedAt),
+      onGivenUp: ({ contact }, error, askedAt) => deps.dispatcher?.onFailed(contact, error, askedAt),
     };
   }
 
@@ -145,7 +145,7 @@ export class LookupRunner {
    * far too low. Announces would then leave copies at nodes that are no holders, and that no withdrawal reaches.
    */
   get knowsGroup(): boolean {
-    const { routing, self, handOver } = this.#parts;
+    const { routing, self, handOver } = this.#deps;
     const isSettled = self.contact.addresses.length > 0 && handOver?.share.isSettled === true;
     return (
       isSettled &&
@@ -160,13 +160,13 @@ export class LookupRunner {
   nearest(target: Key, count: number): ClosestList<EncodedContact> {
     const capacity = this.#kinds === undefined ? count : this.#kinds.length * limits.lookupCandidates;
     const nearest = new ClosestList<EncodedContact>(target, capacity);
-    for (const contact of this.#parts.peers.start(target, count)) nearest.add(contact);
+    for (const contact of this.#deps.peers.start(target, count)) nearest.add(contact);
     return nearest;
   }
 
   /** Whether a lookup may ask the contact. False for our own node and for quarantined contacts. */
   isEligible(contact: EncodedContact): boolean {
-    const { self, routing } = this.#parts;
+    const { self, routing } = this.#deps;
     return contact.id !== self.contact.id && !routing.isQuarantined(contact.id, contact);
   }
 
@@ -192,7 +192,7 @@ export class LookupRunner {
     let lookup = this.#lookup(target, options);
     const reason = () =>
       new DisgoverError('LOOKUP_TIMEOUT', `${ms} ms, ${lookup.requests} asked, ${lookup.answers} answered`);
-    return await withTimeout({ timers: this.#parts.alarms, ms, signal, reason }, async (stop) => {
+    return await withTimeout({ timers: this.#deps.alarms, ms, signal, reason }, async (stop) => {
       this.#running.add(stop);
       let leave = () => {};
       const release = () => {
@@ -204,7 +204,7 @@ export class LookupRunner {
       try {
         leave = await this.#slots.acquire(stop);
         lookup.hear(options.start ?? (await this.#start(target, stop)));
-        this.#parts.routing.lookedUp(target);
+        this.#deps.routing.lookedUp(target);
         let end = await this.#follow(lookup, query, target, options, stop, visit);
         if (end === 'no-nodes' && options.start === undefined) {
           // Dials that began during an outage fail even after it is over, so each node gets a second try.
@@ -237,9 +237,9 @@ export class LookupRunner {
       check === undefined ? answer : answer.then((nodes) => check(nodes, from)?.then(() => nodes) ?? nodes);
     // Each transport has its own closest nodes.
     let asked = spare && !this.#kinds ? { ...query, known: start?.map(({ key }) => prefixOf(key)) } : query;
-    const findNode: DriverParts['findNode'] = ({ contact, toldBy, exactWillDo }, signal) => {
+    const findNode: DriverDeps['findNode'] = ({ contact, toldBy, exactWillDo }, signal) => {
       const request = exactWillDo ? { ...asked, exactWillDo } : asked;
-      return checked(this.#parts.findNode(contact, request, { signal }, toldBy?.contact), contact);
+      return checked(this.#deps.findNode(contact, request, { signal }, toldBy?.contact), contact);
     };
     const lateMs = (peer: LookupPeer) => this.#lateMs(peer, peer.isLikely && check !== undefined);
     const deps = { ...this.#driver, findNode, lateMs };
@@ -248,17 +248,17 @@ export class LookupRunner {
         // A holder that refuses a contact is still its holder. The next node would accept what it must not.
         if (step.type === 'failed' && !isContactRefused(step.error)) {
           asked = query;
-          lookup.hear([...spare, ...this.#parts.peers.start(target, this.k)]);
+          lookup.hear([...spare, ...this.#deps.peers.start(target, this.k)]);
         }
         return visit(step);
       });
     if (!onBehalf) return runLookup(lookup, deps, stop, visit);
-    const { self, bridges } = this.#parts;
+    const { self, bridges } = this.#deps;
     const others = new OnBehalf(target, {
       ...this.#driver,
       isBridging: (contact) => isBridging(self.transportNames, contact),
       bridges: () => bridges.contacts,
-      findThrough: (bridge, signal) => checked(this.#parts.findThrough(bridge, query, signal), bridge),
+      findThrough: (bridge, signal) => checked(this.#deps.findThrough(bridge, query, signal), bridge),
     });
     const end = await runLookup(lookup, deps, stop, (step) => {
       others.note(step);
@@ -272,7 +272,7 @@ export class LookupRunner {
   #lookup(target: Key, run: RunOptions): Lookup | DisjointLookup {
     const { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials, skipsLate } = run;
     const kinds = this.#kinds?.length ?? 1;
-    const { contact: self } = this.#parts.self;
+    const { contact: self } = this.#deps.self;
     const options = {
       k: count ?? this.k,
       alpha: concurrency ?? this.alpha,
@@ -290,7 +290,7 @@ export class LookupRunner {
   }
 
   #holders(target: Key, denials: number | undefined): Holders {
-    const { pool, routing } = this.#parts;
+    const { pool, routing } = this.#deps;
     return {
       isLikely: likelyHolders(target, this.replicas, routing.networkSize),
       isConnected: (contact) => pool.get(contact)?.isOpen === true,
@@ -300,7 +300,7 @@ export class LookupRunner {
 
   /** `mayConfirm`: the node may dial a host and ask it before it answers. */
   #lateMs({ contact, isAskedAlone }: LookupPeer, mayConfirm: boolean): number {
-    const { pool, roundTrip } = this.#parts;
+    const { pool, roundTrip } = this.#deps;
     const { lateMs, ms = 0 } = pool.roundTripOf(contact.id);
     const dials = Number(!pool.get(contact)?.isOpen) + Number(mayConfirm);
     const moreTrips = dials * DIAL_ROUND_TRIPS + Number(mayConfirm);
@@ -314,7 +314,7 @@ export class LookupRunner {
   }
 
   async #start(target: Key, signal: Abortable): Promise<readonly EncodedContact[]> {
-    const { peers, bootstrap, routing } = this.#parts;
+    const { peers, bootstrap, routing } = this.#deps;
     const known = peers.start(target, this.k);
     if (known.length > 0) return known;
     // Nodes that have just dialled us enter the table once their address is verified, so wait for that too.
@@ -326,7 +326,7 @@ export class LookupRunner {
   }
 
   #noNodes(detail: string): DisgoverError {
-    const { count, fault: cause } = this.#parts.bootstrap.tried;
+    const { count, fault: cause } = this.#deps.bootstrap.tried;
     const seeds = count === 0 ? 'no seeds' : `${count} ${count === 1 ? 'seed' : 'seeds'} tried`;
     const why = cause === undefined ? '' : `, last: ${cause.message}`;
     return new DisgoverError('NO_NODES', `${seeds}, ${detail}${why}`, { cause });

@@ -9,9 +9,9 @@ import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import { LookupPeer } from './lookup-peer.js';
-import type { DriverParts, QueryStep, Visit } from './run-lookup.js';
+import type { DriverDeps, QueryStep, Visit } from './run-lookup.js';
 
-export interface OnBehalfParts extends Pick<DriverParts, 'now' | 'alarms' | 'isEligible'> {
+export interface OnBehalfDeps extends Pick<DriverDeps, 'now' | 'alarms' | 'isEligible'> {
   /** Asks the node to search for the target. Rejects if it refuses or does not answer. */
   readonly findThrough: (contact: EncodedContact, signal: Abortable) => Promise<Nodes>;
   /** Whether the node has a transport that we lack. */
@@ -24,14 +24,14 @@ export interface OnBehalfParts extends Pick<DriverParts, 'now' | 'alarms' | 'isE
 const PAUSES_MS = [0, 100, 200, 400, 800, 1_600];
 
 export class OnBehalf {
-  readonly #parts: OnBehalfParts;
+  readonly #deps: OnBehalfDeps;
   readonly #beyond: ClosestList<LookupPeer>;
   /** The nodes of each reply. Bounded by the requests of a lookup. */
   readonly #named: (readonly EncodedContact[])[] = [];
   #isBridged = false;
 
-  constructor(target: Key, parts: OnBehalfParts) {
-    this.#parts = parts;
+  constructor(target: Key, deps: OnBehalfDeps) {
+    this.#deps = deps;
     this.#beyond = new ClosestList(target, limits.onBehalfAsked);
   }
 
@@ -40,7 +40,7 @@ export class OnBehalf {
     if (step.type !== 'answered') return;
     if (step.nodes.beyond) this.#beyond.add(step.peer);
     this.#named.push(step.nodes.contacts);
-    this.#isBridged ||= this.#parts.isBridging(step.peer.contact);
+    this.#isBridged ||= this.#deps.isBridging(step.peer.contact);
   }
 
   /**
@@ -50,7 +50,7 @@ export class OnBehalf {
   async ask(signal: Abortable, visit: Visit, isDue = false): Promise<boolean> {
     this.#isBridged &&= !isDue;
     for (const pauseMs of PAUSES_MS) {
-      if (pauseMs > 0) await abortable(this.#parts.alarms.sleep(pauseMs), signal);
+      if (pauseMs > 0) await abortable(this.#deps.alarms.sleep(pauseMs), signal);
       const steps: QueryStep[] = [];
       for (const peer of this.#toAsk()) {
         signal.throwIfAborted();
@@ -67,7 +67,7 @@ export class OnBehalf {
   #toAsk(): readonly LookupPeer[] {
     if (this.#beyond.items.length > 0) return this.#beyond.items;
     if (this.#isBridged) return [];
-    const { bridges, isBridging, isEligible } = this.#parts;
+    const { bridges, isBridging, isEligible } = this.#deps;
     const met = bridges();
     const known =
       met.length > 0 ? met : this.#named.flat().filter((node) => isBridging(node) && isEligible(node));
@@ -76,7 +76,7 @@ export class OnBehalf {
   }
 
   async #ask(peer: LookupPeer, signal: Abortable): Promise<QueryStep> {
-    const { now, findThrough } = this.#parts;
+    const { now, findThrough } = this.#deps;
     const sentAt = now();
     try {
       const nodes = await findThrough(peer.contact, signal);

@@ -19,7 +19,7 @@ export interface LookupMachine
   again?(peer: LookupPeer): void;
 }
 
-export interface DriverParts {
+export interface DriverDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Sends the request. Rejects when the peer does not answer. */
@@ -55,12 +55,12 @@ const ended = new DisgoverError('CLOSED', 'the lookup has ended');
  */
 export function runLookup(
   lookup: LookupMachine,
-  parts: DriverParts,
+  deps: DriverDeps,
   signal: Abortable,
   visit: Visit,
 ): Promise<LookupEnd | undefined> {
   if (signal.aborted) return Promise.reject(signal.reason);
-  const driver = new Driver(lookup, parts, signal, visit);
+  const driver = new Driver(lookup, deps, signal, visit);
   driver.run();
   return driver.outcome.promise;
 }
@@ -68,7 +68,7 @@ export function runLookup(
 class Driver implements Waiter {
   readonly outcome = withResolvers<LookupEnd | undefined>();
   readonly #lookup: LookupMachine;
-  readonly #parts: DriverParts;
+  readonly #deps: DriverDeps;
   readonly #signal: Abortable;
   readonly #visit: Visit;
   readonly #requests = new AbortScope();
@@ -81,9 +81,9 @@ class Driver implements Waiter {
   #isRunning = false;
   #isOver = false;
 
-  constructor(lookup: LookupMachine, parts: DriverParts, signal: Abortable, visit: Visit) {
+  constructor(lookup: LookupMachine, deps: DriverDeps, signal: Abortable, visit: Visit) {
     this.#lookup = lookup;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#signal = signal;
     this.#visit = visit;
     wait(signal, this);
@@ -115,7 +115,7 @@ class Driver implements Waiter {
       this.#take(step);
       return true;
     }
-    const move = this.#lookup.next(this.#parts.now());
+    const move = this.#lookup.next(this.#deps.now());
     if (move.type === 'ask') this.#ask(move.peer);
     else if (move.type === 'giveUp') this.#giveUp(move.peer);
     else if (move.type === 'end') this.#end(move.reason);
@@ -127,7 +127,7 @@ class Driver implements Waiter {
     if (step.type === 'failed') this.#lookup.failed(step.peer, !wasNotDialled(step.error));
     else {
       const { contacts, exact } = step.nodes;
-      const eligible = contacts.filter(this.#parts.isEligible);
+      const eligible = contacts.filter(this.#deps.isEligible);
       this.#lookup.answered(step.peer, eligible, exact !== undefined, contacts);
     }
     // A node that shares no transport with us was never asked, so there is no step to report.
@@ -139,7 +139,7 @@ class Driver implements Waiter {
   }
 
   #ask(peer: LookupPeer): void {
-    const { now, lateMs, findNode } = this.#parts;
+    const { now, lateMs, findNode } = this.#deps;
     const sentAt = now();
     this.#lookup.asked(peer, sentAt + lateMs(peer));
     this.#asked.set(peer, sentAt);
@@ -152,8 +152,8 @@ class Driver implements Waiter {
   #giveUp(peer: LookupPeer): void {
     const error = new DisgoverError('TIMEOUT', 'no answer, long after the other nodes');
     const sentAt = this.#asked.get(peer) as number;
-    this.#parts.onGivenUp?.(peer, error, sentAt);
-    this.#take({ type: 'failed', peer, error, ms: this.#parts.now() - sentAt });
+    this.#deps.onGivenUp?.(peer, error, sentAt);
+    this.#take({ type: 'failed', peer, error, ms: this.#deps.now() - sentAt });
   }
 
   #arrive(step: QueryStep): void {
@@ -167,7 +167,7 @@ class Driver implements Waiter {
     if (until >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = until;
-    this.#alarm = this.#parts.alarms.at(until, () => {
+    this.#alarm = this.#deps.alarms.at(until, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
       this.run();
     });

@@ -14,7 +14,7 @@ import type { Publisher } from './publish/publisher.js';
 import { BATCH_SIZE } from './republish-schedule.js';
 import { KeyOrder } from './sweep/key-order.js';
 
-export interface AnnounceQueueParts {
+export interface AnnounceQueueDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   readonly publisher: Pick<Publisher, 'isWorthSweeping' | 'hasNodes'>;
@@ -47,7 +47,7 @@ const GATHER_MS = 50;
 const GATHER_GROWTH = 1_000;
 
 export class AnnounceQueue {
-  readonly #parts: AnnounceQueueParts;
+  readonly #deps: AnnounceQueueDeps;
   /** Ends the running sweeps and the batches of `add`. */
   #stop = new AbortScope();
   // Bounded by the registrations and withdrawals.
@@ -60,14 +60,14 @@ export class AnnounceQueue {
   #isJoining = false;
   #isClosed = false;
 
-  constructor(parts: AnnounceQueueParts) {
-    this.#parts = parts;
+  constructor(deps: AnnounceQueueDeps) {
+    this.#deps = deps;
   }
 
   /** Enqueues the id. Calls `caller.onDone` once the id is sent, or when the routing table is empty. */
   join(id: ContactId, caller: Caller): void {
     if (this.#isClosed) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
-    if (!this.#parts.publisher.hasNodes()) {
+    if (!this.#deps.publisher.hasNodes()) {
       this.add([id]);
       return caller.onDone();
     }
@@ -88,7 +88,7 @@ export class AnnounceQueue {
       if (!this.#waiting.has(id)) this.#waiting.set(id, undefined);
       if (++count % BATCH_SIZE !== 0) continue;
       void this.#runSoon();
-      await sleep(this.#parts.runtime, 0);
+      await sleep(this.#deps.runtime, 0);
       if (stop.aborted) return;
     }
     void this.#runSoon();
@@ -109,8 +109,8 @@ export class AnnounceQueue {
 
   /** Starts as many queued ids as the limits allow. */
   run(): void {
-    if (this.#isClosed || !this.#parts.publisher.hasNodes()) return;
-    if (this.#parts.publisher.isWorthSweeping(this.#waiting.size)) return this.#gather();
+    if (this.#isClosed || !this.#deps.publisher.hasNodes()) return;
+    if (this.#deps.publisher.isWorthSweeping(this.#waiting.size)) return this.#gather();
     for (const [id, callers] of this.#waiting) {
       if (this.#running.size >= limits.announcesAtOnce) return;
       if (this.#running.has(id) || this.#swept.has(id)) continue;
@@ -161,17 +161,17 @@ export class AnnounceQueue {
       const callers = dropped.flatMap((ids) => ids.get(id)?.splice(0) ?? []);
       if (dropped[0].has(id) || !this.#running.has(id)) this.#waiting.set(id, callers);
     }
-    void forEachInSlices(callersIn(...dropped), this.#parts.runtime, abort);
+    void forEachInSlices(callersIn(...dropped), this.#deps.runtime, abort);
   }
 
   /** Starts a sweep after a short wait for more ids. Does nothing while another sweep runs. */
   #gather(): void {
     if (this.#swept.size > 0) return;
     const { size } = this.#waiting;
-    this.#gathering ??= this.#parts.alarms.after(GATHER_MS, () => {
+    this.#gathering ??= this.#deps.alarms.after(GATHER_MS, () => {
       this.#gathering = undefined;
       const { size: sizeNow } = this.#waiting;
-      if (!this.#parts.publisher.hasNodes()) this.#releaseCallers();
+      if (!this.#deps.publisher.hasNodes()) this.#releaseCallers();
       else if (sizeNow >= size + GATHER_GROWTH && sizeNow < KeyOrder.maxItems) this.#gather();
       else void this.#sweep();
     });
@@ -185,13 +185,13 @@ export class AnnounceQueue {
       const callers = swept.get(id);
       if (stop.aborted || !swept.delete(id)) return;
       settle(callers);
-      this.#parts.onDone(id, ackLevel);
+      this.#deps.onDone(id, ackLevel);
     };
     const onSwept: OnSwept = (ids, ackLevel) => {
       for (const id of ids) finish(id, ackLevel);
     };
-    await this.#parts.sweep([...swept.keys()], onSwept, stop).catch(() => {});
-    if (!stop.aborted) await forEachInSlices(swept.keys(), this.#parts.runtime, (id) => finish(id, 'none'));
+    await this.#deps.sweep([...swept.keys()], onSwept, stop).catch(() => {});
+    if (!stop.aborted) await forEachInSlices(swept.keys(), this.#deps.runtime, (id) => finish(id, 'none'));
     this.#continue();
   }
 
@@ -214,27 +214,27 @@ export class AnnounceQueue {
   async #send(id: ContactId, callers: Callers): Promise<void> {
     const stop = new AbortScope();
     this.#running.set(id, { callers, stop });
-    const ackLevel = await this.#parts.send(id, stop).catch((): AckLevel => 'none');
+    const ackLevel = await this.#deps.send(id, stop).catch((): AckLevel => 'none');
     if (!stop.aborted) {
       this.#running.delete(id);
       settle(callers);
-      this.#parts.onDone(id, ackLevel);
+      this.#deps.onDone(id, ackLevel);
     }
     this.#continue();
   }
 
   #continue(): void {
     if (this.#isClosed) return;
-    if (this.#parts.publisher.hasNodes()) this.run();
+    if (this.#deps.publisher.hasNodes()) this.run();
     else this.#releaseCallers();
   }
 
   /** With an empty routing table, callers stop waiting. Their ids stay queued. */
   #releaseCallers(): void {
-    void forEachInSlices(callersIn(this.#waiting), this.#parts.runtime, (callers) => {
-      if (!this.#parts.publisher.hasNodes()) settle(callers.splice(0));
+    void forEachInSlices(callersIn(this.#waiting), this.#deps.runtime, (callers) => {
+      if (!this.#deps.publisher.hasNodes()) settle(callers.splice(0));
     });
-    this.#parts.onNoNodes?.();
+    this.#deps.onNoNodes?.();
   }
 }
 

@@ -16,7 +16,7 @@ import type { AckLevel, OnSwept } from './publish/acks.js';
 import type { Publisher } from './publish/publisher.js';
 import { RepublishSchedule } from './republish-schedule.js';
 
-export interface AnnouncerParts {
+export interface AnnouncerDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   readonly publisher: Pick<
@@ -43,7 +43,7 @@ const SPREAD_MS = 10_000;
 const THROTTLE_MS = 10_000;
 
 export class Announcer {
-  readonly #parts: AnnouncerParts;
+  readonly #deps: AnnouncerDeps;
   readonly #queue: AnnounceQueue;
   readonly #schedule: RepublishSchedule;
   // Each of these ids is queued or scheduled. Bounded by the former registrations.
@@ -56,16 +56,16 @@ export class Announcer {
   #shutdown: Shutdown | undefined;
   #isClosing = false;
 
-  constructor(parts: AnnouncerParts) {
-    this.#parts = parts;
+  constructor(deps: AnnouncerDeps) {
+    this.#deps = deps;
     this.#queue = new AnnounceQueue({
-      ...parts,
+      ...deps,
       send: (id, signal) => this.#send(id, signal),
       sweep: (ids, onSwept, signal) => this.#sweep(ids, onSwept, signal),
       onDone: (id, ackLevel) => this.#onDone(id, ackLevel),
       onNoNodes: () => this.#shutdown?.end(),
     });
-    this.#schedule = new RepublishSchedule({ ...parts, onDue: (ids) => this.#queue.add(ids) });
+    this.#schedule = new RepublishSchedule({ ...deps, onDue: (ids) => this.#queue.add(ids) });
   }
 
   /** The scheduled republishes and the pending withdrawals, for snapshots. */
@@ -78,7 +78,7 @@ export class Announcer {
   /** Announces the id, then calls `caller.onDone`. With an empty routing table it calls that at once. */
   announce(id: ContactId, caller: Caller): void {
     if (this.#isClosing) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
-    if (!this.#parts.publisher.hasNodes() && !this.#schedule.has(id) && !this.#queue.has(id)) {
+    if (!this.#deps.publisher.hasNodes() && !this.#schedule.has(id) && !this.#queue.has(id)) {
       this.#unannounced.add(id);
       return caller.onDone();
     }
@@ -120,7 +120,7 @@ export class Announcer {
   /** Republishes at most once in THROTTLE_MS. Requests within that time share one republish at its end. */
   republishThrottled(id: ContactId): void {
     if (this.#isClosing) return;
-    const { runtime, alarms } = this.#parts;
+    const { runtime, alarms } = this.#deps;
     const run = () => {
       this.#throttled.set(id, { at: runtime.now() });
       this.republish(id);
@@ -133,7 +133,7 @@ export class Announcer {
   /** Sends every scheduled id. The holders' answers also reveal rivals that this node has missed. */
   republishAll(): void {
     if (this.#isClosing || this.#schedule.size === 0) return;
-    const { alarms, runtime } = this.#parts;
+    const { alarms, runtime } = this.#deps;
     this.#republishAllAlarm ??= alarms.after(jittered(runtime, SPREAD_MS / 2, 1), () => {
       this.#republishAllAlarm = undefined;
       this.#queue.add(this.#schedule.takeAll());
@@ -157,7 +157,7 @@ export class Announcer {
     withdrawalOf: Shutdown['withdrawalOf'],
     onProgress = () => {},
   ): Promise<void> | undefined {
-    if (!this.#parts.publisher.hasNodes() || registered.size + this.#withdrawals.size === 0)
+    if (!this.#deps.publisher.hasNodes() || registered.size + this.#withdrawals.size === 0)
       return void this.close();
     this.#stopTimers();
     this.#queue.abortAllBut(this.#withdrawals);
@@ -186,7 +186,7 @@ export class Announcer {
   }
 
   async #send(id: ContactId, signal: Abortable): Promise<AckLevel> {
-    const { publisher } = this.#parts;
+    const { publisher } = this.#deps;
     if (!this.#isWithdrawn(id)) return publisher.announce(id, signal);
     const withdrawal = this.pendingWithdrawal(id);
     return withdrawal === undefined ? 'none' : publisher.withdraw(withdrawal, signal);
@@ -194,7 +194,7 @@ export class Announcer {
 
   /** Withdrawals go to more nodes than announces, so each kind has a sweep of its own. */
   #sweep(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<unknown> {
-    const { publisher } = this.#parts;
+    const { publisher } = this.#deps;
     const announced = ids.filter((id) => !this.#isWithdrawn(id));
     const withdrawn = ids.filter((id) => this.#isWithdrawn(id));
     return Promise.allSettled([
@@ -205,7 +205,7 @@ export class Announcer {
   }
 
   #onDone(id: ContactId, ackLevel: AckLevel): void {
-    const { registrations } = this.#parts;
+    const { registrations } = this.#deps;
     if (this.#isWithdrawn(id)) this.#onWithdrawn(id, ackLevel);
     else if (registrations.has(id)) this.#schedule.set(id, ackLevel, registrations.lifetimeMs(id));
     else this.#schedule.delete(id);

@@ -9,7 +9,7 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isSameJson } from '../../base/wire/json.js';
 import { checkObject, descriptorsOf, givenId, withId } from '../contact-input.js';
 import type { Relays } from '../relay/relays.js';
-import type { RegistrarParts } from './parts.js';
+import type { RegistrarDeps } from './deps.js';
 
 const RANDOM_ID_BYTES = 20;
 /** With signed contacts, an id of 20 bytes must belong to a public key. So random ids get another length. */
@@ -25,14 +25,14 @@ const MISPLACED_OPTIONS = [
 ] as const;
 
 export class ContactBuilder {
-  readonly #parts: RegistrarParts;
+  readonly #deps: RegistrarDeps;
   readonly #relays: Pick<Relays, 'addresses'>;
 
-  constructor(parts: RegistrarParts, relays: Pick<Relays, 'addresses'>) {
-    this.#parts = parts;
+  constructor(deps: RegistrarDeps, relays: Pick<Relays, 'addresses'>) {
+    this.#deps = deps;
     this.#relays = relays;
-    for (const detail of parts.options.arbiter.warnings ?? [])
-      parts.reports.warn(new DisgoverError('BAD_OPTION', detail));
+    for (const detail of deps.options.arbiter.warnings ?? [])
+      deps.reports.warn(new DisgoverError('BAD_OPTION', detail));
   }
 
   /**
@@ -40,7 +40,7 @@ export class ContactBuilder {
    * contact can be passed in to take over its entity. @throws `ERR_BAD_CONTACT`, `ERR_BAD_ID` and the like.
    */
   read(contact: unknown): EncodedContact {
-    const { self, reports } = this.#parts;
+    const { self, reports } = this.#deps;
     const input = checkObject(contact);
     const id = parseContactId(givenId(input) ?? this.#idFor(nameIn(input)));
     if (id === self.contact.id)
@@ -66,7 +66,7 @@ export class ContactBuilder {
    * modify `given`. @throws if the arbiter's defaults throw.
    */
   fill(given: Contact, known: EncodedContact | undefined): EncodedContact {
-    const { self } = this.#parts;
+    const { self } = this.#deps;
     const { addresses } = this.#relays;
     const transport = self.contact.contact.transport ?? (addresses.length > 0 ? addresses : undefined);
     return self.fill(given, transport, known, known && this.#timeOfClaim(known));
@@ -91,7 +91,7 @@ export class ContactBuilder {
     });
     const refilled = this.fill(next.draft(), known);
     // Defaults that do not count up would make it an earlier version.
-    return this.#parts.arbitration.keeps(known, refilled) ? filled : refilled;
+    return this.#deps.arbitration.keeps(known, refilled) ? filled : refilled;
   }
 
   /**
@@ -105,9 +105,9 @@ export class ContactBuilder {
   /** The contact to send as withdrawal. `undefined` if the arbiter's defaults throw; replicas then expire. */
   withdrawalOf(own: EncodedContact): EncodedContact | undefined {
     try {
-      return this.#parts.self.withdrawalOf(own);
+      return this.#deps.self.withdrawalOf(own);
     } catch (error) {
-      this.#parts.reports.fault(error);
+      this.#deps.reports.fault(error);
       return undefined;
     }
   }
@@ -117,7 +117,7 @@ export class ContactBuilder {
    * owner would be the latest version, and nodes would refuse the successor's contact from then on.
    */
   #timeOfClaim(known: EncodedContact): number | undefined {
-    const { admission, claims, contacts } = this.#parts;
+    const { admission, claims, contacts } = this.#deps;
     const { id } = known;
     const isClaimed = claims?.ownerships.isEstablished(id) && known === contacts.registrations.own(id);
     return isClaimed && admission?.screens(id) ? known.stamp : undefined;
@@ -125,7 +125,7 @@ export class ContactBuilder {
 
   /** The id of the name, or a random id. An invalid name only causes a warning: it may be plain data. */
   #idFor(name: string | undefined): ContactId {
-    const { options, reports } = this.#parts;
+    const { options, reports } = this.#deps;
     const id = name === undefined ? undefined : idOfName(name);
     if (id !== undefined) return id;
     if (name !== undefined)
@@ -146,7 +146,7 @@ export class ContactBuilder {
   }
 
   #encode(properties: PropertyDescriptorMap): EncodedContact {
-    const { runtime, arbiterDefaults, identity } = this.#parts.options;
+    const { runtime, arbiterDefaults, identity } = this.#deps.options;
     const encoded = EncodedContact.encode(Object.create(Object.prototype, properties));
     if (!(encoded instanceof Refusal)) return encoded;
     // The bad number may be a version of NaN. The arbiter's defaults then throw a more helpful error.

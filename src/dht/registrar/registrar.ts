@@ -18,12 +18,12 @@ import type { Session } from '../../net/session/session.js';
 import { Relays } from '../relay/relays.js';
 import { times } from '../times.js';
 import { Announcer } from './announcer.js';
-import { type CallParts, CallQueue } from './calls/call.js';
+import { type CallDeps, CallQueue } from './calls/call.js';
 import { Overlaps } from './calls/overlaps.js';
 import { RegisterCall, type Terms } from './calls/register-call.js';
 import { UnregisterCall } from './calls/unregister-call.js';
 import { ContactBuilder } from './contact-builder.js';
-import type { RegistrarParts } from './parts.js';
+import type { RegistrarDeps } from './deps.js';
 import { Publisher } from './publish/publisher.js';
 import { RelayedEntities } from './relayed-entities.js';
 import { RepublishTriggers } from './republish-triggers.js';
@@ -34,12 +34,12 @@ export class Registrar {
   readonly versions: ExactVersions;
   readonly standing: Standing;
   readonly triggers: RepublishTriggers;
-  readonly #node: RegistrarParts;
-  readonly #parts: CallParts;
+  readonly #node: RegistrarDeps;
+  readonly #deps: CallDeps;
   readonly #publisher: Publisher;
   readonly #startedAt: number;
 
-  constructor(node: RegistrarParts) {
+  constructor(node: RegistrarDeps) {
     this.#node = node;
     const { options, self, contacts, alarms, routing, reports } = node;
     const { runtime } = options;
@@ -57,27 +57,27 @@ export class Registrar {
     const publisher = new Publisher(node, relays, relayed, standing);
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
     const calls = new CallQueue(runtime);
-    this.#parts = { self, contacts, reports, relays, builder, relayed, announcer, overlaps, standing, calls };
+    this.#deps = { self, contacts, reports, relays, builder, relayed, announcer, overlaps, standing, calls };
     this.standing = standing;
     this.#publisher = publisher;
     this.#startedAt = runtime.now();
-    this.versions = new ExactVersions(this.#parts, node);
+    this.versions = new ExactVersions(this.#deps, node);
     this.triggers = new RepublishTriggers({ runtime, routing, announcer, relayed });
   }
 
   /** Resolves to the current contact of the id. @throws as `Disgover.register`. */
   register(contact: unknown, options: RegisterOptions, terms?: Terms): Promise<Contact> {
-    return this.#parts.calls.start(new RegisterCall(this.#parts, contact, options, terms));
+    return this.#deps.calls.start(new RegisterCall(this.#deps, contact, options, terms));
   }
 
   /** Validates and encodes the argument of `register`. @throws as `ContactBuilder.read`. */
   read(contact: unknown): EncodedContact {
-    return this.#parts.builder.read(contact);
+    return this.#deps.builder.read(contact);
   }
 
   /** Resolves to false if the arbiter prefers the known contact. @throws as `Disgover.unregister`. */
   unregister(contact: unknown, signal: AbortSignal | undefined): Promise<boolean> {
-    return this.#parts.calls.start(new UnregisterCall(this.#parts, contact, signal));
+    return this.#deps.calls.start(new UnregisterCall(this.#deps, contact, signal));
   }
 
   /**
@@ -86,7 +86,7 @@ export class Registrar {
    */
   withdrawAll(notifiesHolders: boolean, patience: Patience): Promise<void> | undefined {
     const { contacts } = this.#node;
-    const { calls, announcer, builder } = this.#parts;
+    const { calls, announcer, builder } = this.#deps;
     calls.closedBy = new DisgoverError('CLOSED', 'the node is closed');
     const registered = contacts.releaseAll();
     if (!notifiesHolders) registered.clear();
@@ -101,19 +101,19 @@ export class Registrar {
 
   /** The nodes through which others reach this one, if it only dials. */
   get relays(): readonly EncodedContact[] {
-    return this.#parts.relays.connected;
+    return this.#deps.relays.connected;
   }
 
   /** See `Relays.leave`. */
   leaveRelay(closing: EncodedContact): Promise<unknown> | undefined {
-    return this.#parts.relays.leave(closing);
+    return this.#deps.relays.leave(closing);
   }
 
   /** A node has entered the routing table. */
   onNode(contact: EncodedContact): void {
-    this.#parts.announcer.onNodes();
+    this.#deps.announcer.onNodes();
     this.triggers.onTableChanged('added');
-    this.#parts.relays.onNode(contact);
+    this.#deps.relays.onNode(contact);
   }
 
   /** Answers a holder that asks for our registration of the id. */
@@ -138,12 +138,12 @@ export class Registrar {
   }
 
   onSessionClosed(session: Session): void {
-    this.#parts.relays.onSessionClosed(session);
+    this.#deps.relays.onSessionClosed(session);
   }
 
   /** The sizes of the collections, for snapshots. */
   sizes() {
-    const { relays, relayed, announcer } = this.#parts;
+    const { relays, relayed, announcer } = this.#deps;
     return {
       relays: relays.size,
       relaysFailed: relays.failed,
@@ -154,9 +154,9 @@ export class Registrar {
   }
 
   close(): void {
-    this.#parts.announcer.close();
+    this.#deps.announcer.close();
     this.#publisher.close();
-    this.#parts.relays.close();
+    this.#deps.relays.close();
   }
 
   #createRelays(): Relays {

@@ -11,18 +11,18 @@ import { framesOf } from '../../base/wire/frames.js';
 import { copyOfJson, isSameJson } from '../../base/wire/json.js';
 import type { Relays } from '../relay/relays.js';
 import type { ContactBuilder } from './contact-builder.js';
-import type { RegistrarParts } from './parts.js';
+import type { RegistrarDeps } from './deps.js';
 
 export class RelayedEntities {
-  readonly #parts: RegistrarParts;
+  readonly #deps: RegistrarDeps;
   readonly #builder: ContactBuilder;
   readonly #relays: Pick<Relays, 'addresses'>;
   // Bounded by the registrations.
   readonly #given = new LazyMap<ContactId, EncodedContact>();
   readonly #announced = new WeakSet<EncodedContact>();
 
-  constructor(parts: RegistrarParts, builder: ContactBuilder, relays: Pick<Relays, 'addresses'>) {
-    this.#parts = parts;
+  constructor(deps: RegistrarDeps, builder: ContactBuilder, relays: Pick<Relays, 'addresses'>) {
+    this.#deps = deps;
     this.#builder = builder;
     this.#relays = relays;
   }
@@ -54,20 +54,20 @@ export class RelayedEntities {
    * a signed contact that has moved to another host, since a new signature would take it back.
    */
   isOutdated(id: ContactId): boolean {
-    const { registrations } = this.#parts.contacts;
+    const { registrations } = this.#deps.contacts;
     const [own, current] = [registrations.own(id), registrations.current(id)];
     const transport = this.#relays.addresses;
     if (own === undefined || current === undefined || transport.length === 0) return false;
     const isStale =
       !isSameJson(own.contact.transport, transport) || (this.#announced.has(own) && this.#isEcho(own));
-    const isOutdated = isStale && (!this.#parts.admission?.screens(id) || current === own);
+    const isOutdated = isStale && (!this.#deps.admission?.screens(id) || current === own);
     own.forgetParsed(); // saves memory with many registrations
     return isOutdated;
   }
 
   /** Registers the next version of the entity. @throws if the arbiter's defaults throw. */
   renew(id: ContactId): void {
-    const { contacts, arbitration } = this.#parts;
+    const { contacts, arbitration } = this.#deps;
     const { registrations } = contacts;
     const [given, own, current] = [this.#given.get(id), registrations.own(id), registrations.current(id)];
     if (given === undefined || own === undefined || current === undefined) return;
@@ -85,7 +85,7 @@ export class RelayedEntities {
     // The arbiter has no versions, or a newer one would outrank the rival. So only the addresses change.
     const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
     moved.stamp = own.stamp;
-    if (!this.#parts.admission?.screens(id)) contacts.revise(moved);
+    if (!this.#deps.admission?.screens(id)) contacts.revise(moved);
   }
 
   /**
@@ -99,7 +99,7 @@ export class RelayedEntities {
   *#contacts(): Iterable<EncodedContact> {
     let count = 0;
     for (const id of this.#given.keys()) {
-      const own = this.#parts.contacts.registrations.own(id);
+      const own = this.#deps.contacts.registrations.own(id);
       if (own === undefined) continue;
       if (++count > limits.relayedIdsPerSession) return;
       yield own;
@@ -108,7 +108,7 @@ export class RelayedEntities {
 
   /** Whether a holder would treat another announce of this version as a replay by a third party. */
   #isEcho(own: EncodedContact): boolean {
-    const { admission, self } = this.#parts;
+    const { admission, self } = this.#deps;
     const { id } = self.contact;
     const how = { known: own, isWithdrawal: false, isAnnounced: true, isFromHost: false, from: id };
     const verdict = admission?.ask(own, how);

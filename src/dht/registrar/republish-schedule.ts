@@ -26,7 +26,7 @@ export const BATCH_SIZE = 8_192;
 /** A registration is republished early, by up to this share of its period, if it can join a sweep. */
 const EARLY_SHARE = 0.25;
 
-export interface RepublishScheduleParts {
+export interface RepublishScheduleDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   readonly publisher: Pick<Publisher, 'isWorthSweeping'>;
@@ -34,7 +34,7 @@ export interface RepublishScheduleParts {
 }
 
 export class RepublishSchedule {
-  readonly #parts: RepublishScheduleParts;
+  readonly #deps: RepublishScheduleDeps;
   // One list per period. The index says how often limits.republishMs is halved. Bounded by the registrations.
   readonly #lists: (DueList<ContactId> | undefined)[] = [];
   // Ids that no holder has acknowledged. Bounded by the registrations.
@@ -48,9 +48,9 @@ export class RepublishSchedule {
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
 
-  constructor(parts: RepublishScheduleParts) {
-    this.#parts = parts;
-    this.#retries = new DueList(parts.runtime.now());
+  constructor(deps: RepublishScheduleDeps) {
+    this.#deps = deps;
+    this.#retries = new DueList(deps.runtime.now());
     this.#all = [this.#retries];
     this.#listOf(0);
   }
@@ -74,9 +74,9 @@ export class RepublishSchedule {
     const halvings = ackLevel === 'none' ? normal : this.#halvingsAfter(id, ackLevel, normal);
     const periodMs = limits.republishMs / 2 ** halvings;
     const isRetried = ackLevel === 'none' && RETRY_MS < periodMs;
-    const dueMs = jittered(this.#parts.runtime, isRetried ? RETRY_MS : periodMs, JITTER);
+    const dueMs = jittered(this.#deps.runtime, isRetried ? RETRY_MS : periodMs, JITTER);
     const list = isRetried ? this.#retries : this.#listOf(halvings);
-    list.set(id, this.#parts.runtime.now() + dueMs);
+    list.set(id, this.#deps.runtime.now() + dueMs);
     this.#setAlarm();
   }
 
@@ -105,25 +105,25 @@ export class RepublishSchedule {
 
   /** One alarm serves all ids. It is set to the earliest due time. */
   #setAlarm(): void {
-    const { runtime, alarms } = this.#parts;
+    const { runtime, alarms } = this.#deps;
     const soonest = this.#isFull ? runtime.now() : Math.min(...this.#all.map((list) => list.soonest));
     if (soonest >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = soonest;
     this.#alarm = alarms.at(soonest, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
-      this.#parts.onDue(this.#takeDue());
+      this.#deps.onDue(this.#takeDue());
       this.#setAlarm();
     });
   }
 
   /** Takes one batch of due ids. It includes ids that are due soon if that makes a sweep worthwhile. */
   #takeDue(): ContactId[] {
-    const now = this.#parts.runtime.now();
+    const now = this.#deps.runtime.now();
     const soon = (halvings: number) => now + (EARLY_SHARE * limits.republishMs) / 2 ** halvings;
     const count = () =>
       this.#lists.reduce((sum, list, halvings) => sum + (list?.count(soon(halvings)) ?? 0), 0);
-    const isSwept = this.#isFull || this.#parts.publisher.isWorthSweeping(this.#retries.count(now) + count());
+    const isSwept = this.#isFull || this.#deps.publisher.isWorthSweeping(this.#retries.count(now) + count());
     const due = this.#take(BATCH_SIZE, (halvings) =>
       isSwept && halvings !== undefined ? soon(halvings) : now,
     );
@@ -148,7 +148,7 @@ export class RepublishSchedule {
   #listOf(halvings: number): DueList<ContactId> {
     const known = this.#lists[halvings];
     if (known !== undefined) return known;
-    const list = new DueList<ContactId>(this.#parts.runtime.now());
+    const list = new DueList<ContactId>(this.#deps.runtime.now());
     this.#lists[halvings] = list;
     this.#all.push(list);
     return list;

@@ -16,7 +16,7 @@ import { times } from '../times.js';
 import type { Announcer } from './announcer.js';
 import type { RelayedEntities } from './relayed-entities.js';
 
-interface RepublishTriggersParts {
+interface RepublishTriggersDeps {
   readonly runtime: Runtime;
   readonly routing: { readonly size: number };
   readonly announcer: Pick<Announcer, 'announce' | 'republish' | 'republishThrottled' | 'republishAll'>;
@@ -30,24 +30,24 @@ interface RepublishTriggersParts {
 const CHURN_SHARE = 0.5;
 
 export class RepublishTriggers {
-  readonly #parts: RepublishTriggersParts;
+  readonly #deps: RepublishTriggersDeps;
   readonly #sleepWatch: SleepWatch;
   #churn: { added: number; removed: number; readonly since: number };
 
-  constructor(parts: RepublishTriggersParts) {
-    this.#parts = parts;
-    this.#sleepWatch = new SleepWatch(parts.runtime);
+  constructor(deps: RepublishTriggersDeps) {
+    this.#deps = deps;
+    this.#sleepWatch = new SleepWatch(deps.runtime);
     this.#churn = this.#noChurn();
   }
 
   /** A node has answered again. This node was cut off if several nodes, or all that it knows, had failed. */
   onOutageEnded({ ms, nodes }: Outage): void {
-    const { routing, announcer } = this.#parts;
+    const { routing, announcer } = this.#deps;
     if (ms >= times.outageMs && nodes >= Math.min(OUTAGE_NODES, routing.size)) announcer.republishAll();
   }
 
   onTableChanged(change: 'added' | 'removed'): void {
-    const { runtime, routing, announcer } = this.#parts;
+    const { runtime, routing, announcer } = this.#deps;
     // The periodic republish has already made up for older changes.
     if (runtime.now() - this.#churn.since > limits.republishMs) this.#churn = this.#noChurn();
     if (++this.#churn[change] < CHURN_SHARE * routing.size) return;
@@ -57,27 +57,27 @@ export class RepublishTriggers {
 
   /** Called periodically, to detect that the machine was suspended. */
   onTick(): void {
-    if (this.#sleepWatch.hasSlept()) this.#parts.announcer.republishAll();
+    if (this.#sleepWatch.hasSlept()) this.#deps.announcer.republishAll();
   }
 
   /** A timer of `Alarms` has fired 10 seconds late or more, so the process was stopped. */
   onStalled(): void {
-    this.#parts.announcer.republishAll();
+    this.#deps.announcer.republishAll();
   }
 
   /** Another node has claimed the id and lost. Holders may have its contact instead of ours. */
   onRivalClaim(id: ContactId): void {
-    this.#parts.announcer.republishThrottled(id);
+    this.#deps.announcer.republishThrottled(id);
   }
 
   /** A claim waits for holders that were verifying this node's address. Only a new answer shows the result. */
   onDeferred(id: ContactId): void {
-    this.#parts.announcer.republish(id);
+    this.#deps.announcer.republish(id);
   }
 
   /** Republishes all relayed contacts: they list their relays, so each needs a new version. */
   onRelaysChanged(): Promise<unknown> {
-    const { relayed, announcer } = this.#parts;
+    const { relayed, announcer } = this.#deps;
     const announce = (id: ContactId) =>
       new Promise<unknown>((done) => announcer.announce(id, { onDone: () => done(id), onAbort: done }));
     return Promise.all(Array.from(relayed.ids, announce));
@@ -85,11 +85,11 @@ export class RepublishTriggers {
 
   /** Republishes outdated contacts when a relay reconnects. It may have ignored signed ones as replays. */
   onRelayReconnected(): void {
-    const { relayed, announcer } = this.#parts;
+    const { relayed, announcer } = this.#deps;
     for (const id of relayed.ids) if (relayed.isOutdated(id)) announcer.republish(id);
   }
 
   #noChurn() {
-    return { added: 0, removed: 0, since: this.#parts.runtime.now() };
+    return { added: 0, removed: 0, since: this.#deps.runtime.now() };
   }
 }

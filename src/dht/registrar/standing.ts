@@ -9,10 +9,9 @@ import { Semaphore } from '../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Copy, type HostCopy, isConfirmedSince } from '../contacts/copy.js';
 import { reads } from '../lookup/reads.js';
-import type { RegistrarParts } from './parts.js';
+import type { RegistrarDeps } from './deps.js';
 
-export interface StandingParts
-  extends Pick<RegistrarParts, 'contacts' | 'arbitration' | 'finder' | 'reports'> {
+export interface StandingDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitration' | 'finder' | 'reports'> {
   readonly options: { readonly runtime: { now(): number } };
   /** Whether a call of `register` runs for the id. It may still win, and reviews the id when it ends. */
   readonly isRegistering: (id: ContactId) => boolean;
@@ -24,20 +23,20 @@ export interface StandingParts
 const NOTICED_MS = 5_000;
 
 export class Standing {
-  readonly #parts: StandingParts;
+  readonly #deps: StandingDeps;
   // The winner that was last reported for each registration.
   readonly #reported = new WeakMap<EncodedContact, EncodedContact>();
   // Bounded by the registrations.
   readonly #reviews = new LazyMap<ContactId, Promise<boolean>>();
   readonly #slots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'reviews');
 
-  constructor(parts: StandingParts) {
-    this.#parts = parts;
+  constructor(deps: StandingDeps) {
+    this.#deps = deps;
   }
 
   /** The rival of a registration may have changed. `isConfirmed`: its host has just said that it has it. */
   onRanked(id: ContactId, isConfirmed: boolean): void {
-    const { contacts, reports, isRegistering } = this.#parts;
+    const { contacts, reports, isRegistering } = this.#deps;
     const own = contacts.registrations.own(id);
     const winner = this.winnerOver(id);
     if (own === undefined || isRegistering(id)) return;
@@ -50,7 +49,7 @@ export class Standing {
 
   /** Someone asks for the rival. Nobody tells a loser that its winner has ended, so it looks again. */
   onAsked(id: ContactId, isNotice: boolean): void {
-    const { options, isRegistering } = this.#parts;
+    const { options, isRegistering } = this.#deps;
     const since = options.runtime.now() - (isNotice ? NOTICED_MS : limits.cacheMs);
     const winner = this.winnerOver(id);
     if (winner !== undefined && !isConfirmedSince(winner, since) && !isRegistering(id)) void this.review(id);
@@ -58,19 +57,19 @@ export class Standing {
 
   /** The contact of another host that beats our registration, as far as this node has heard. */
   winnerOver(id: ContactId): HostCopy | undefined {
-    const rival = this.#parts.contacts.rivalOf(id);
+    const rival = this.#deps.contacts.rivalOf(id);
     return rival?.isMerge ? undefined : rival;
   }
 
   /** What a PING gets for a registered id. A rival that no find has confirmed may have ended. */
   current(id: ContactId): EncodedContact | undefined {
-    const own = this.#parts.contacts.registrations.own(id);
-    return own && this.winnerOver(id) ? (this.#reported.get(own) ?? own) : this.#parts.contacts.hosted(id);
+    const own = this.#deps.contacts.registrations.own(id);
+    return own && this.winnerOver(id) ? (this.#reported.get(own) ?? own) : this.#deps.contacts.hosted(id);
   }
 
   /** Whether holders have named other hosts, whose contacts or parts may have ended. */
   needsReview(id: ContactId): boolean {
-    const { contacts, arbitration } = this.#parts;
+    const { contacts, arbitration } = this.#deps;
     // A part that this node has just begun to hold clears the cache.
     const cached = contacts.cache.get(id);
     const other = cached?.status === 'unconfirmed' ? cached : contacts.held.of(id)[0];
@@ -93,14 +92,14 @@ export class Standing {
     if (!this.needsReview(id) && !isStale()) return undefined;
     return this.review(id).then(async (isOutranked) => {
       // A former holder gets no announces, so its merge may still have our old part. This read makes it ask us.
-      if (isStale()) await this.#parts.finder.valueOf(id, reads.current).catch(() => {});
+      if (isStale()) await this.#deps.finder.valueOf(id, reads.current).catch(() => {});
       return isOutranked;
     });
   }
 
   /** Whether the set, as last found, has members of the old part that our registration lacks. */
   #hasOldPart(old: EncodedContact): boolean {
-    const { contacts, arbitration } = this.#parts;
+    const { contacts, arbitration } = this.#deps;
     const includesOld = (set: EncodedContact | undefined) =>
       set !== undefined && arbitration.decide(set, old) === set;
     return (
@@ -113,12 +112,12 @@ export class Standing {
   /** Learns the best contact that holders have, as an announce does. Its host is not asked. Never rejects. */
   async survey(id: ContactId): Promise<void> {
     const release = await this.#slots.acquire(new AbortScope());
-    await this.#parts.finder.valueOf(id, reads.held).catch(() => {});
+    await this.#deps.finder.valueOf(id, reads.held).catch(() => {});
     release();
   }
 
   async #review(id: ContactId): Promise<boolean> {
-    const { contacts, arbitration, finder, onSilentRival } = this.#parts;
+    const { contacts, arbitration, finder, onSilentRival } = this.#deps;
     const release = await this.#slots.acquire(new AbortScope());
     const own = contacts.registrations.own(id);
     const stamp = own?.stamp;

@@ -8,20 +8,20 @@ import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Caller } from './announce-queue.js';
-import type { CallParts } from './calls/call.js';
+import type { CallDeps } from './calls/call.js';
 import { registerVersion } from './calls/register-call.js';
 import { endRegistration } from './calls/unregister-call.js';
-import type { RegistrarParts } from './parts.js';
+import type { RegistrarDeps } from './deps.js';
 
 const ignore = () => {};
 const NO_CALLER: Caller = { onDone: ignore, onAbort: ignore };
 
 export class ExactVersions implements Versions, IdRules {
-  readonly #parts: CallParts;
-  readonly #node: RegistrarParts;
+  readonly #deps: CallDeps;
+  readonly #node: RegistrarDeps;
 
-  constructor(parts: CallParts, node: RegistrarParts) {
-    this.#parts = parts;
+  constructor(deps: CallDeps, node: RegistrarDeps) {
+    this.#deps = deps;
     this.#node = node;
   }
 
@@ -43,20 +43,20 @@ export class ExactVersions implements Versions, IdRules {
   }
 
   latest(id: ContactId): Contact | undefined {
-    return this.#parts.contacts.latest(id)?.contact;
+    return this.#deps.contacts.latest(id)?.contact;
   }
 
   next(contact: ContactInput, known: Contact | undefined): PackedContact {
-    const { builder } = this.#parts;
+    const { builder } = this.#deps;
     return builder.nextOf(known && EncodedContact.from(known), builder.read(contact));
   }
 
   own(id: ContactId): EncodedContact | undefined {
-    return this.#parts.contacts.registrations.own(id);
+    return this.#deps.contacts.registrations.own(id);
   }
 
   rival(id: ContactId, withWithdrawals = true): Contact | undefined {
-    const { contacts, standing } = this.#parts;
+    const { contacts, standing } = this.#deps;
     const own = this.own(id);
     standing.onAsked(id, false);
     return own && (withWithdrawals ? contacts.displacerOf(own) : contacts.rivalOf(id)?.contact)?.contact;
@@ -64,16 +64,16 @@ export class ExactVersions implements Versions, IdRules {
 
   isOvertaken(id: ContactId): boolean {
     const own = this.own(id);
-    return own !== undefined && this.#parts.contacts.registrations.overtaken.has(own);
+    return own !== undefined && this.#deps.contacts.registrations.overtaken.has(own);
   }
 
   publish(packed: PackedContact, onDone: () => void = ignore): void {
-    const { contacts, builder } = this.#parts;
+    const { contacts, builder } = this.#deps;
     const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
     // The arbiter must not choose between this version and the one that it replaces.
     contacts.revise(contact);
     contacts.reinstate(contact.id);
-    registerVersion(this.#parts, contact, {
+    registerVersion(this.#deps, contact, {
       get given() {
         return builder.read(contact.contact);
       },
@@ -84,18 +84,18 @@ export class ExactVersions implements Versions, IdRules {
   }
 
   reinstate(id: ContactId): void {
-    this.#parts.contacts.reinstate(id);
+    this.#deps.contacts.reinstate(id);
   }
 
   withdraw(id: ContactId): void {
     const own = this.own(id);
-    if (own !== undefined) endRegistration(this.#parts, own, 'release', NO_CALLER);
+    if (own !== undefined) endRegistration(this.#deps, own, 'release', NO_CALLER);
   }
 
   retract({ contact }: PackedContact): void {
-    const withdrawal = this.#parts.builder.withdrawalOf(EncodedContact.from(contact));
+    const withdrawal = this.#deps.builder.withdrawalOf(EncodedContact.from(contact));
     // An id has one state, and a registration of this process is the later one.
     if (withdrawal !== undefined && this.own(withdrawal.id) === undefined)
-      this.#parts.announcer.withdraw(withdrawal.id, withdrawal, NO_CALLER);
+      this.#deps.announcer.withdraw(withdrawal.id, withdrawal, NO_CALLER);
   }
 }

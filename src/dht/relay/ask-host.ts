@@ -13,7 +13,7 @@ import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import type { RelayedHosts } from './relayed-hosts.js';
 
-export interface AskingParts {
+export interface AskingDeps {
   readonly self: OwnNode;
   readonly alarms: Alarms;
   readonly client: RpcClient;
@@ -32,26 +32,26 @@ const RELAY_LATE_MS = 250;
  */
 export function askHost<Result>(
   asked: EncodedContact,
-  parts: AskingParts,
+  deps: AskingDeps,
   signal: Abortable | undefined,
   read: (contact: EncodedContact | undefined, from?: EncodedContact) => Result,
 ): Promise<Result> {
   const addresses = addressesOf(asked);
   for (const { type } of addresses) {
-    if (!parts.self.hasTransport(type)) continue;
-    return parts.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
+    if (!deps.self.hasTransport(type)) continue;
+    return deps.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
       // The id belongs to the answering node itself, which makes it a candidate for the routing table.
-      if (isVisit && peer?.id === asked.id) parts.routing.verify(peer);
+      if (isVisit && peer?.id === asked.id) deps.routing.verify(peer);
       return read(contactIn(pong, asked), peer);
     });
   }
-  return askRelays(asked, parts, { signal }).then(({ contact }) => read(contact));
+  return askRelays(asked, deps, { signal }).then(({ contact }) => read(contact));
 }
 
 /** The first answer of the host that a relay passes on. It is empty if none does. @throws as `askHost`. */
 export async function askRelays(
   asked: EncodedContact,
-  parts: AskingParts,
+  deps: AskingDeps,
   options: RequestOptions,
   question?: Question,
 ): Promise<HostAnswer> {
@@ -72,10 +72,10 @@ export async function askRelays(
   };
   const asks: Promise<void>[] = [];
   for (const relay of relaysOf(asked)) {
-    const ask = askerOf(relay, asked, parts, options, question);
+    const ask = askerOf(relay, asked, deps, options, question);
     if (ask === undefined) continue;
     asks.push(askOne(ask));
-    const answer = await Promise.race([passed.promise, asks.at(-1), parts.alarms.sleep(RELAY_LATE_MS)]);
+    const answer = await Promise.race([passed.promise, asks.at(-1), deps.alarms.sleep(RELAY_LATE_MS)]);
     if (answer) return answer;
   }
   const answer = await Promise.race([passed.promise, Promise.all(asks).then(() => undefined)]);
@@ -88,7 +88,7 @@ export async function askRelays(
 function askerOf(
   { via, address }: RelayAddress,
   asked: EncodedContact,
-  { self, client, routing, relayService }: AskingParts,
+  { self, client, routing, relayService }: AskingDeps,
   options: RequestOptions,
   question: Question | undefined,
 ): (() => Promise<HostAnswer>) | undefined {

@@ -12,7 +12,7 @@ import { TokenBuckets } from '../../net/session/token-buckets.js';
 /** The rate limit of each host. It is keyed by node id, so a host that reconnects gets no new tokens. */
 const RATE = { atOnce: limits.onwardPerHostPerMinute, perSecond: limits.onwardPerHostPerMinute / 60 };
 
-export interface ForwarderParts {
+export interface ForwarderDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly randomBytes: (count: number) => Uint8Array;
@@ -38,7 +38,7 @@ interface Host {
 }
 
 export class Forwarder {
-  readonly #parts: ForwarderParts;
+  readonly #deps: ForwarderDeps;
   // Hosts with waiting updates, in round-robin order. An entry can outlast its session. Bounded like `#size`.
   readonly #hosts = new LazyMap<Session, Host>();
   readonly #buckets: TokenBuckets;
@@ -50,9 +50,9 @@ export class Forwarder {
   #alarm: Alarm | undefined;
   #isClosed = false;
 
-  constructor(parts: ForwarderParts) {
-    this.#parts = parts;
-    this.#buckets = new TokenBuckets(parts.randomBytes, limits.onwardShares);
+  constructor(deps: ForwarderDeps) {
+    this.#deps = deps;
+    this.#buckets = new TokenBuckets(deps.randomBytes, limits.onwardShares);
   }
 
   get size(): number {
@@ -71,7 +71,7 @@ export class Forwarder {
 
   /** Queues an update from the session's host, unless an identical one is in flight. */
   add(how: Update['how'], contact: EncodedContact, session: Session): void {
-    if (this.#isClosed || !this.#parts.isBeyond(session)) return;
+    if (this.#isClosed || !this.#deps.isBeyond(session)) return;
     const update = { how, contact, by: (session.peer as EncodedContact).id };
     if (this.#isBeingSent(update, session)) return;
     this.#drop(session, contact.id);
@@ -99,7 +99,7 @@ export class Forwarder {
   /** Sends updates round-robin over the hosts, within the limits on concurrency and rate. */
   #run(): void {
     if (this.#isClosed) return;
-    const now = this.#parts.now();
+    const now = this.#deps.now();
     let soonest = Number.POSITIVE_INFINITY;
     for (const [session, host] of this.#hosts) {
       if (this.#running >= limits.onwardAtOnce) return;
@@ -114,7 +114,7 @@ export class Forwarder {
       void this.#send(update);
     }
     this.#alarm?.cancel();
-    if (soonest < Number.POSITIVE_INFINITY) this.#alarm = this.#parts.alarms.at(soonest, () => this.#run());
+    if (soonest < Number.POSITIVE_INFINITY) this.#alarm = this.#deps.alarms.at(soonest, () => this.#run());
   }
 
   #isBeingSent({ how, contact, by }: Update, session: Session): boolean {
@@ -125,7 +125,7 @@ export class Forwarder {
 
   async #send(update: Update): Promise<void> {
     const { how, contact, by } = update;
-    const { announce, withdraw } = this.#parts;
+    const { announce, withdraw } = this.#deps;
     this.#running++;
     this.#inFlight.set(contact.id, update);
     try {

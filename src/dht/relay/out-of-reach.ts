@@ -9,7 +9,7 @@ import { isBridging, type Reach } from '../../base/wire/reach.js';
 import type { NodesQuery, RequestOptions } from '../../net/rpc/client.js';
 import { isSilence } from '../liveness/liveness.js';
 
-export interface OutOfReachParts {
+export interface OutOfReachDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly alarms: Alarms;
   readonly self: { readonly transportNames: Reach };
@@ -23,25 +23,25 @@ const YES_MS = 60_000;
 const NO_MS = 20_000;
 
 export class OutOfReach {
-  readonly #parts: OutOfReachParts;
+  readonly #deps: OutOfReachDeps;
   #yesUntil = Number.NEGATIVE_INFINITY;
   #noUntil = Number.NEGATIVE_INFINITY;
   #asking: Promise<boolean | undefined> | undefined;
 
-  constructor(parts: OutOfReachParts) {
-    this.#parts = parts;
+  constructor(deps: OutOfReachDeps) {
+    this.#deps = deps;
   }
 
   /** Whether this node has several transports, and none of them reaches all the nodes that it knows. */
   get isDivided(): boolean {
-    const { self, routing } = this.#parts;
+    const { self, routing } = this.#deps;
     const names = self.transportNames;
     return names.size > 1 && [...names].every((name) => routing.isBeyond(new Set([name])));
   }
 
   /** A node has answered a request for an id. */
   heard({ beyond, exact, copy }: Nodes, from: EncodedContact): void {
-    const { options, self, bridges } = this.#parts;
+    const { options, self, bridges } = this.#deps;
     // An earlier release says `beyond` only if it lacks the id.
     const isNo =
       bridges.size > 0 &&
@@ -53,7 +53,7 @@ export class OutOfReach {
 
   /** Whether bridges know nodes that this node cannot dial. If none has said so lately, one is asked. */
   async hasNodes(waitMs = 1_000): Promise<boolean> {
-    const { options, alarms, bridges } = this.#parts;
+    const { options, alarms, bridges } = this.#deps;
     const now = options.runtime.now();
     if (now < this.#yesUntil || now < this.#noUntil || bridges.size === 0) return now < this.#yesUntil;
     this.#asking ??= this.#ask(bridges.contacts[0] as EncodedContact);
@@ -64,8 +64,8 @@ export class OutOfReach {
 
   async #ask(bridge: EncodedContact): Promise<boolean | undefined> {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
-    const { options } = this.#parts;
-    const nodes = await this.#parts.findNode(bridge, query, {}).catch((error) => {
+    const { options } = this.#deps;
+    const nodes = await this.#deps.findNode(bridge, query, {}).catch((error) => {
       // Silent bridges are soon forgotten, and misses would then look certain.
       if (isSilence(error) && this.#yesUntil >= this.#noUntil)
         this.#yesUntil = options.runtime.now() + YES_MS;

@@ -10,15 +10,15 @@ import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
 import { exactOf } from '../confirm/wire-copies.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
-import type { NodeParts } from '../parts.js';
+import type { NodeDeps } from '../deps.js';
 import { announceFor, withdraw } from '../registrar/publish/announce.js';
 import { times } from '../times.js';
 import { FindsForOthers } from './finds-for-others.js';
 import { Forwarder } from './forwarder.js';
 import { RelayedHosts } from './relayed-hosts.js';
 
-export type RelayServiceParts = Pick<
-  NodeParts,
+export type RelayServiceDeps = Pick<
+  NodeDeps,
   'options' | 'self' | 'alarms' | 'arbitration' | 'contacts' | 'routing' | 'lookupRunner' | 'finder'
 >;
 
@@ -27,11 +27,11 @@ export class RelayService {
   readonly #forwarder: Forwarder;
   readonly finds: FindsForOthers<Exact>;
   readonly #arbitration: Arbitration;
-  readonly #alarms: RelayServiceParts['alarms'];
+  readonly #alarms: RelayServiceDeps['alarms'];
 
-  constructor(parts: RelayServiceParts) {
-    const { alarms, arbitration, self } = parts;
-    const { runtime } = parts.options;
+  constructor(deps: RelayServiceDeps) {
+    const { alarms, arbitration, self } = deps;
+    const { runtime } = deps.options;
     this.#arbitration = arbitration;
     this.#alarms = alarms;
     this.hosts = new RelayedHosts(self.contact.id);
@@ -40,16 +40,16 @@ export class RelayService {
       // Our cache would answer such a find with a value of any age.
       const fresh = maxAgeMs > limits.cacheMs;
       const asked = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
-      const value = await parts.finder.valueOf(id, asked);
+      const value = await deps.finder.valueOf(id, asked);
       return value && exactOf(value, now);
     });
     this.#forwarder = new Forwarder({
       now: () => runtime.now(),
       alarms,
       randomBytes: (count) => runtime.randomBytes(count),
-      isBeyond: (host) => parts.routing.isBeyond(reachOf(host)),
-      announce: (contact, host) => announceFor(contact, host, parts),
-      withdraw: (contact, host) => withdraw(contact, parts, {}, host),
+      isBeyond: (host) => deps.routing.isBeyond(reachOf(host)),
+      announce: (contact, host) => announceFor(contact, host, deps),
+      withdraw: (contact, host) => withdraw(contact, deps, {}, host),
     });
   }
 

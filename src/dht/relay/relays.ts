@@ -12,7 +12,7 @@ import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Session } from '../../net/session/session.js';
 
-export interface RelaysParts {
+export interface RelaysDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Whether this node has registrations that can be reached only through relays. */
@@ -50,7 +50,7 @@ const RESTART_MS = 30_000;
 const RECALL_MS = 250;
 
 export class Relays {
-  readonly #parts: RelaysParts;
+  readonly #deps: RelaysDeps;
   // Bounded by limits.relays.
   readonly #relays = new LazyMap<ContactId, Relay>();
   // Failed relays, each with the time until which it is skipped.
@@ -69,8 +69,8 @@ export class Relays {
   #alarmAt = Number.POSITIVE_INFINITY;
   #isClosed = false;
 
-  constructor(parts: RelaysParts) {
-    this.#parts = parts;
+  constructor(deps: RelaysDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -99,14 +99,14 @@ export class Relays {
   /** Call before a registration. Resolves once relays are found or all candidates failed. Does not reject. */
   async ready(): Promise<void> {
     if (this.#isClosed || this.#addresses.length > 0) return;
-    await this.#parts.meetNeighbours();
+    await this.#deps.meetNeighbours();
     await this.#checkNow();
   }
 
   /** Called when a node enters the routing table. It may serve as a relay, even if it has failed before. */
   onNode({ id }: EncodedContact): void {
     this.#failed.delete(id);
-    if (this.#relays.size < limits.relays && this.#parts.isNeeded()) this.#checkSoon();
+    if (this.#relays.size < limits.relays && this.#deps.isNeeded()) this.#checkSoon();
   }
 
   onSessionClosed(session: Session): void {
@@ -121,7 +121,7 @@ export class Relays {
     const relay = this.#relays.get(id);
     if (relay === undefined && !this.#failed.has(id)) return undefined;
     const recalled =
-      this.#former.size > 0 && Promise.race([this.#recall(), this.#parts.alarms.sleep(RECALL_MS)]);
+      this.#former.size > 0 && Promise.race([this.#recall(), this.#deps.alarms.sleep(RECALL_MS)]);
     if (relay === undefined) this.#fail(id);
     else this.#drop(relay);
     return Promise.resolve(recalled)
@@ -157,10 +157,10 @@ export class Relays {
 
   /** Replaces relays that no longer answer. */
   async #checkAll(): Promise<void> {
-    this.#checkedAt = this.#parts.now();
+    this.#checkedAt = this.#deps.now();
     await Promise.all(Array.from(this.#relays.values(), (relay) => this.#keep(relay)));
     // Only a bridge carries announces and withdrawals to the other transports, so one relay makes room for it.
-    const [last, { isBridge }] = [this.contacts[limits.relays - 1], this.#parts];
+    const [last, { isBridge }] = [this.contacts[limits.relays - 1], this.#deps];
     if (last && !this.contacts.some(isBridge) && this.#candidates().some(isBridge))
       this.#relays.delete(last.id);
     while (!this.#isClosed && this.#relays.size < limits.relays) {
@@ -172,8 +172,8 @@ export class Relays {
   }
 
   #candidates(): readonly EncodedContact[] {
-    const now = this.#parts.now();
-    return this.#parts
+    const now = this.#deps.now();
+    return this.#deps
       .candidates()
       .filter(({ id }) => !this.#relays.has(id) && (this.#failed.get(id) ?? Number.NEGATIVE_INFINITY) <= now);
   }
@@ -183,11 +183,11 @@ export class Relays {
     const session = await this.#sessionWith(contact);
     if (this.#relays.get(contact.id) !== relay || session === relay.session) return;
     // Drop a relay that is silent or whose sessions keep ending.
-    const now = this.#parts.now();
+    const now = this.#deps.now();
     if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs) return this.#drop(relay);
     relay.session = session;
     relay.renewedAt = now;
-    await this.#parts.announceAll(contact);
+    await this.#deps.announceAll(contact);
   }
 
   async #take(contact: EncodedContact): Promise<void> {
@@ -196,13 +196,13 @@ export class Relays {
     if (this.#isClosed) return;
     this.#relays.set(contact.id, { contact, session, renewedAt: Number.NEGATIVE_INFINITY });
     // A returning relay that our contacts still name needs the announces again.
-    if (this.#addresses.some(({ via }) => via === contact.id)) await this.#parts.announceAll(contact);
+    if (this.#addresses.some(({ via }) => via === contact.id)) await this.#deps.announceAll(contact);
   }
 
   /** The session over which the node answers a ping, if it does. */
   async #sessionWith(contact: EncodedContact): Promise<Session | undefined> {
     try {
-      const session = await this.#parts.ping(contact);
+      const session = await this.#deps.ping(contact);
       return session.endedBy === undefined ? session : undefined;
     } catch {
       return undefined;
@@ -212,7 +212,7 @@ export class Relays {
   #drop({ contact }: Relay): void {
     this.#relays.delete(contact.id);
     this.#fail(contact.id);
-    this.#former.set(contact, this.#parts.now() + RESTART_MS);
+    this.#former.set(contact, this.#deps.now() + RESTART_MS);
   }
 
   /**
@@ -221,13 +221,13 @@ export class Relays {
    */
   #recall(): Promise<unknown> {
     for (const [contact, until] of this.#former)
-      if (until <= this.#parts.now() || this.#relays.has(contact.id) || this.size >= limits.relays)
+      if (until <= this.#deps.now() || this.#relays.has(contact.id) || this.size >= limits.relays)
         this.#former.delete(contact);
     return Promise.all(Array.from(this.#former.keys(), (contact) => this.#sessionWith(contact)));
   }
 
   #fail(id: ContactId): void {
-    this.#failed.set(id, this.#parts.now() + limits.relayKeepAliveMs);
+    this.#failed.set(id, this.#deps.now() + limits.relayKeepAliveMs);
   }
 
   /** Updates the relay addresses. If no relay is left, the last addresses stay: those relays may return. */
@@ -235,29 +235,29 @@ export class Relays {
     const addresses = relayAddresses(this.contacts);
     if (addresses.length > 0 && addresses.map(addressKey).join() !== this.#addresses.map(addressKey).join())
       this.#addresses = addresses;
-    if (!this.#parts.isNeeded()) this.#named = this.#addresses; // no contact names other relays yet
+    if (!this.#deps.isNeeded()) this.#named = this.#addresses; // no contact names other relays yet
     if (this.#named === this.#addresses) return;
-    const now = this.#parts.now();
+    const now = this.#deps.now();
     // With its last named relay this node would look dead, and a deploy may close that one next.
     const left = this.#named.filter(({ via }) => this.#relays.has(via as ContactId));
     const isUrgent = left.length < Math.min(2, this.#named.length);
     if (!isUrgent && now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);
     this.#named = this.#addresses;
     this.#changedAt = now;
-    this.#announced = this.#parts.onChanged();
+    this.#announced = this.#deps.onChanged();
   }
 
   #checkSoon(): void {
-    if (this.#check === undefined) this.#checkAt(Math.max(this.#parts.now(), this.#checkedAt + CHECK_MS));
+    if (this.#check === undefined) this.#checkAt(Math.max(this.#deps.now(), this.#checkedAt + CHECK_MS));
   }
 
   #checkAt(moment: number): void {
     if (this.#isClosed || moment >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = moment;
-    this.#alarm = this.#parts.alarms.at(moment, () => {
+    this.#alarm = this.#deps.alarms.at(moment, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
-      if (this.#parts.isNeeded()) void this.#checkNow();
+      if (this.#deps.isNeeded()) void this.#checkNow();
       else this.rest();
     });
   }

@@ -7,11 +7,11 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { BucketFill, type FillRequest } from './bucket-fill.js';
-import type { RoutingParts, RoutingPeers } from './parts.js';
+import type { RoutingDeps, RoutingPeers } from './deps.js';
 import type { RefreshState } from './refresh-state.js';
 import type { RoutingTable } from './routing-table.js';
 
-export interface FillerParts extends Pick<RoutingParts, 'own' | 'k' | 'runtime' | 'alarms'> {
+export interface FillerDeps extends Pick<RoutingDeps, 'own' | 'k' | 'runtime' | 'alarms'> {
   readonly table: RoutingTable;
   /** The buckets to fill now, furthest first. */
   readonly due: () => readonly number[];
@@ -31,15 +31,15 @@ const MAX_STEP_MS = 60_000;
 const RECOVERY = 0.95;
 
 export class Filler {
-  readonly #parts: FillerParts;
+  readonly #deps: FillerDeps;
   // Bounded by the buckets that are due: about 20 in the largest networks.
   readonly #fills = new LazyMap<number, BucketFill>();
   #inFlight = 0;
   #stepMs = STEP_MS;
   #alarm: Alarm | undefined;
 
-  constructor(parts: FillerParts) {
-    this.#parts = parts;
+  constructor(deps: FillerDeps) {
+    this.#deps = deps;
   }
 
   /** Starts the filler, unless it is running already. */
@@ -59,7 +59,7 @@ export class Filler {
   }
 
   #stepLater(): Alarm {
-    const { alarms, runtime, due, state } = this.#parts;
+    const { alarms, runtime, due, state } = this.#deps;
     const minMs = due().every((bucket) => state.wasFilled(bucket)) ? LATER_STEP_MS : STEP_MS;
     const ms = jittered(runtime, Math.max(this.#stepMs, minMs), 0.5);
     const dueAt = runtime.now() + ms;
@@ -77,7 +77,7 @@ export class Filler {
 
   /** Sends the next request, for the emptiest bucket first. Returns false if there is no node to ask. */
   #askNext(): boolean {
-    const { table, k, due } = this.#parts;
+    const { table, k, due } = this.#deps;
     const emptiestFirst = [...due()].sort((a, b) => table.sizeOf(a) - table.sizeOf(b));
     for (const bucket of emptiestFirst) {
       const fill = table.sizeOf(bucket) < k ? this.#fillOf(bucket) : undefined;
@@ -96,13 +96,13 @@ export class Filler {
 
   #end(bucket: number): void {
     this.#fills.delete(bucket);
-    this.#parts.state.filled(bucket, this.#parts.runtime.now());
+    this.#deps.state.filled(bucket, this.#deps.runtime.now());
   }
 
   async #ask(fill: BucketFill, request: FillRequest, peer: EncodedContact): Promise<void> {
     this.#inFlight++;
     try {
-      const named = await this.#parts.peers.findNode(peer, request.target);
+      const named = await this.#deps.peers.findNode(peer, request.target);
       fill.answered(request, peer.key, named);
       for (const other of this.#fills.values()) for (const contact of named) other.hear(contact);
     } catch {
@@ -115,7 +115,7 @@ export class Filler {
   #fillOf(bucket: number): BucketFill {
     const known = this.#fills.get(bucket);
     if (known !== undefined) return known;
-    const { own, k, table, runtime, isEligible } = this.#parts;
+    const { own, k, table, runtime, isEligible } = this.#deps;
     const entries = table.entriesOf(bucket).map(({ contact }) => contact);
     const randomBytes = (count: number) => runtime.randomBytes(count);
     const fill = new BucketFill({ own, bucket, k, entries, isEligible, randomBytes });

@@ -7,9 +7,9 @@ import type { Alarm } from '../../base/runtime/alarms.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { jittered } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { RoutingParts } from './parts.js';
+import type { RoutingDeps } from './deps.js';
 
-export interface LostNodesParts extends Pick<RoutingParts, 'runtime' | 'alarms'> {
+export interface LostNodesDeps extends Pick<RoutingDeps, 'runtime' | 'alarms'> {
   /** Whether this node is one of the few that probe the lost one. */
   readonly isWanted: (contact: EncodedContact, isRecent: boolean) => boolean;
   readonly probe: (contact: EncodedContact) => void;
@@ -23,15 +23,15 @@ const RECENT_MS = 180_000;
 const RECENT_PROBES = 3;
 
 export class LostNodes {
-  readonly #parts: LostNodesParts;
+  readonly #deps: LostNodesDeps;
   readonly #lost = new LatestMap<ContactId, { contact: EncodedContact; at: number; probes: number }>(
     limits.lostNodes,
   );
   #alarm: Alarm | undefined;
   #hasProbedAll = false;
 
-  constructor(parts: LostNodesParts) {
-    this.#parts = parts;
+  constructor(deps: LostNodesDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -43,7 +43,7 @@ export class LostNodes {
   }
 
   add(contact: EncodedContact): void {
-    this.#lost.set(contact.id, { contact, at: this.#parts.runtime.now(), probes: 0 });
+    this.#lost.set(contact.id, { contact, at: this.#deps.runtime.now(), probes: 0 });
     this.#alarm ??= this.#probeLater();
   }
 
@@ -55,10 +55,10 @@ export class LostNodes {
   /** Called when a node has answered. If it was lost, the others are probably back too. */
   answered(node: EncodedContact): void {
     if (!this.#lost.delete(node.id)) return;
-    this.#parts.onBack(node);
+    this.#deps.onBack(node);
     if (this.#hasProbedAll) return;
     this.#hasProbedAll = true;
-    for (const { contact } of [...this.#lost.values()].reverse()) this.#parts.probe(contact);
+    for (const { contact } of [...this.#lost.values()].reverse()) this.#deps.probe(contact);
   }
 
   close(): void {
@@ -66,7 +66,7 @@ export class LostNodes {
   }
 
   #probeLater(): Alarm {
-    const { runtime, alarms, isWanted, probe } = this.#parts;
+    const { runtime, alarms, isWanted, probe } = this.#deps;
     return alarms.after(jittered(runtime, ROUND_MS, 0.2), () => {
       const left = { recent: RECENT_PROBES, older: 1 };
       for (const lost of [...this.#lost.values()].reverse().sort((a, b) => a.probes - b.probes)) {

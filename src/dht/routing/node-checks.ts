@@ -5,7 +5,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
-import type { RoutingParts } from './parts.js';
+import type { RoutingDeps } from './deps.js';
 import { Verifier } from './verifier.js';
 
 /** The operations of `Routing` that the checks need. `Routing` documents them. */
@@ -23,7 +23,7 @@ export interface CheckedTable {
 const NOT_ASKED: ReadonlySet<string> = new Set(['ERR_BUSY', 'ERR_CLOSED']);
 
 export class NodeChecks {
-  readonly #parts: RoutingParts;
+  readonly #deps: RoutingDeps;
   readonly #table: CheckedTable;
   /** Checks of table entries and their replacements. */
   readonly #entries: Verifier;
@@ -33,10 +33,10 @@ export class NodeChecks {
   readonly #contested = new Set<ContactId>();
   #isClosed = false;
 
-  constructor(parts: RoutingParts, table: CheckedTable) {
-    this.#parts = parts;
+  constructor(deps: RoutingDeps, table: CheckedTable) {
+    this.#deps = deps;
     this.#table = table;
-    const time = { now: () => parts.runtime.now(), alarms: parts.alarms };
+    const time = { now: () => deps.runtime.now(), alarms: deps.alarms };
     this.#entries = new Verifier({ ...time, atOnce: limits.checksAtOnce, check: (it) => this.#check(it) });
     this.#claims = new Verifier({
       ...time,
@@ -82,7 +82,7 @@ export class NodeChecks {
     if (this.#contested.has(id) || this.#contested.size >= limits.verifications) return;
     this.#contested.add(id);
     try {
-      await this.#parts.peers.pingAddress(incumbent);
+      await this.#deps.peers.pingAddress(incumbent);
     } catch (error) {
       if (this.#isClosed || wasNotAsked(error)) return;
       this.#table.remove(id);
@@ -100,7 +100,7 @@ export class NodeChecks {
 
   /** Asks a node for the nodes near us, and verifies the new ones. Never rejects. */
   async askForNeighbours(contact: EncodedContact): Promise<void> {
-    const named = await this.#parts.peers.findNode(contact, this.#parts.own).catch(() => []);
+    const named = await this.#deps.peers.findNode(contact, this.#deps.own).catch(() => []);
     for (const node of this.#table.newNeighbours(named)) this.#table.verify(node);
   }
 
@@ -109,7 +109,7 @@ export class NodeChecks {
     // Asking the neighbours one by one spreads the work of a self-lookup over time.
     if (this.#table.isNeighbour(contact)) return this.askForNeighbours(contact);
     try {
-      this.#table.add(await this.#parts.peers.ping(contact));
+      this.#table.add(await this.#deps.peers.ping(contact));
     } catch {
       // The client has counted the failure.
     }
@@ -119,7 +119,7 @@ export class NodeChecks {
   /** Resolves to the error if the node does not answer at the address in the contact. */
   async #checkClaim(contact: EncodedContact): Promise<unknown> {
     try {
-      this.#table.add(await this.#parts.peers.pingAddress(contact));
+      this.#table.add(await this.#deps.peers.pingAddress(contact));
       return undefined;
     } catch (error) {
       this.#table.claimFailed(contact, !wasNotAsked(error), asDisgoverError(error).fault === 'ID_MISMATCH');

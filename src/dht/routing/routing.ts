@@ -14,13 +14,13 @@ import { jittered } from '../../base/runtime/random.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isWithin, type Reach } from '../../base/wire/reach.js';
+import type { RoutingDeps } from './deps.js';
 import { Filler } from './filler.js';
 import { healthReport, type RoutingHealth } from './health-report.js';
 import { Hints } from './hints.js';
 import { LostNodes } from './lost-nodes.js';
 import { networkSizeOf } from './network-size.js';
 import { type CheckedTable, NodeChecks } from './node-checks.js';
-import type { RoutingParts } from './parts.js';
 import { Quarantine } from './quarantine.js';
 import { RefreshState } from './refresh-state.js';
 import { ReplacementCache } from './replacement-cache.js';
@@ -42,7 +42,7 @@ const FRESH_MS = 60_000;
 const CALM_MS = 300_000;
 
 export class Routing implements CheckedTable {
-  readonly #parts: RoutingParts;
+  readonly #deps: RoutingDeps;
   readonly #table: RoutingTable;
   readonly #replacements: ReplacementCache;
   readonly #hints: Hints;
@@ -60,22 +60,22 @@ export class Routing implements CheckedTable {
   #failedAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
-  constructor(parts: RoutingParts) {
-    this.#parts = parts;
-    this.#table = new RoutingTable(parts);
-    this.#replacements = new ReplacementCache(parts.own);
-    this.#hints = new Hints(parts.hintBytes);
-    this.#checks = new NodeChecks(parts, this);
+  constructor(deps: RoutingDeps) {
+    this.#deps = deps;
+    this.#table = new RoutingTable(deps);
+    this.#replacements = new ReplacementCache(deps.own);
+    this.#hints = new Hints(deps.hintBytes);
+    this.#checks = new NodeChecks(deps, this);
     this.#lost = new LostNodes({
-      ...parts,
+      ...deps,
       isWanted: (contact, isRecent) => this.#isMissing(contact, isRecent),
       probe: (contact) => this.#checks.add(contact),
       // Nodes may have joined on its side of the partition.
       onBack: (contact) => void this.#checks.askForNeighbours(contact),
     });
-    this.#refreshState = new RefreshState(parts.own);
+    this.#refreshState = new RefreshState(deps.own);
     this.#filler = new Filler({
-      ...parts,
+      ...deps,
       table: this.#table,
       state: this.#refreshState,
       due: () => this.#dueBuckets(),
@@ -94,7 +94,7 @@ export class Routing implements CheckedTable {
 
   /** Whether no node has failed within CALM_MS. */
   get isCalm(): boolean {
-    return this.#parts.runtime.now() - this.#failedAt >= CALM_MS;
+    return this.#deps.runtime.now() - this.#failedAt >= CALM_MS;
   }
 
   get hasFullBucket(): boolean {
@@ -103,30 +103,30 @@ export class Routing implements CheckedTable {
 
   /** An estimate of the number of nodes in the network. */
   get networkSize(): number {
-    const { own, k } = this.#parts;
+    const { own, k } = this.#deps;
     this.#networkSize ??= networkSizeOf(own, this.closest(own, k), k);
     return this.#networkSize;
   }
 
   /** Adds a node that has answered at these addresses, and forgets other nodes that were known there. */
   addAt(contact: EncodedContact, addresses: readonly TransportInfo[]): void {
-    if (this.#isClosed || !this.#parts.isDialable(contact)) return;
+    if (this.#isClosed || !this.#deps.isDialable(contact)) return;
     for (const address of addresses) this.#claimAddress(contact, address);
     this.add(contact);
   }
 
   /** Adds a node that has proved its id and answered at its address. `contact` comes from the node itself. */
   add(contact: EncodedContact): void {
-    if (this.#isClosed || !this.#parts.isDialable(contact)) return;
+    if (this.#isClosed || !this.#deps.isDialable(contact)) return;
     this.#quarantine.clear(contact.id);
-    const outcome = this.#table.add(contact, this.#parts.runtime.now());
+    const outcome = this.#table.add(contact, this.#deps.runtime.now());
     this.#networkSize = undefined;
     this.#lost.answered(contact);
-    if (outcome.type === 'added') this.#parts.events.onAdded(contact);
+    if (outcome.type === 'added') this.#deps.events.onAdded(contact);
     // A live entry is never evicted. The newcomer waits until a check finds a dead one.
     if (outcome.type === 'full') {
       this.#replacements.add(contact);
-      this.#hints.answered(contact, this.#parts.runtime.now());
+      this.#hints.answered(contact, this.#deps.runtime.now());
     } else {
       this.#replacements.remove(contact);
       this.#hints.forget(contact.key);
@@ -141,7 +141,7 @@ export class Routing implements CheckedTable {
    * replacements: two nodes would otherwise verify each other forever. See `Verifier.add` for `isAtAsker`.
    */
   verify(contact: EncodedContact, isAtAsker = false): void {
-    if (this.#isClosed || !this.#parts.isDialable(contact)) return;
+    if (this.#isClosed || !this.#deps.isDialable(contact)) return;
     const isKnown = this.known(contact)?.equals(contact) && this.#isFresh(contact);
     const hasToWait = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
     if (!isKnown && !hasToWait) this.#checks.addClaim(contact, isAtAsker);
@@ -153,11 +153,11 @@ export class Routing implements CheckedTable {
    * busy, and short-lived ones are gone by then. `isBeingAsked`: we already wait for the node's answer.
    */
   called(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
-    const bucket = bucketIndex(this.#parts.own, contact.key);
-    if (this.#isClosed || bucket === undefined || !this.#parts.isDialable(contact)) return;
+    const bucket = bucketIndex(this.#deps.own, contact.key);
+    if (this.#isClosed || bucket === undefined || !this.#deps.isDialable(contact)) return;
     const entry = this.#table.at(contact.key);
     const size = this.#table.sizeOf(bucket);
-    const isFull = size >= this.#parts.k;
+    const isFull = size >= this.#deps.k;
     const canWait = size >= FEW_ENTRIES && !this.#lost.has(contact);
     if (entry === undefined && !isFull && (canWait || isBeingAsked)) return this.#replacements.add(contact);
     const isWanted =
@@ -199,7 +199,7 @@ export class Routing implements CheckedTable {
 
   /** Stores the contacts of a reply as hints. */
   heard(contacts: readonly EncodedContact[], { key: referrer }: EncodedContact): void {
-    const { own, runtime, hintBytes } = this.#parts;
+    const { own, runtime, hintBytes } = this.#deps;
     if (hintBytes === 0 || this.#isClosed) return;
     const now = runtime.now();
     for (const contact of contacts)
@@ -209,16 +209,16 @@ export class Routing implements CheckedTable {
 
   answered(contact: EncodedContact): void {
     if (this.#table.at(contact.key)?.failures) this.#networkSize = undefined;
-    if (!this.#isClosed) this.#table.touch(contact, this.#parts.runtime.now());
+    if (!this.#isClosed) this.#table.touch(contact, this.#deps.runtime.now());
   }
 
   /**
    * Records that a node did not answer at the address in `asked`. Its table entry counts the failure only if
    * it has that address. A request sent (`askedAt`) before the entry's last failure does not count again.
    */
-  failed(asked: EncodedContact, askedAt = this.#parts.runtime.now()): void {
+  failed(asked: EncodedContact, askedAt = this.#deps.runtime.now()): void {
     if (this.#isClosed) return;
-    const now = this.#parts.runtime.now();
+    const now = this.#deps.runtime.now();
     this.#failedAt = now;
     this.#quarantine.strike(asked.id, now, asked);
     this.#hints.forget(asked.key);
@@ -252,7 +252,7 @@ export class Routing implements CheckedTable {
   hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
     const owner = this.#owners.get(addressKey(address));
     return (
-      owner?.contact.id === contact.id && this.#parts.runtime.now() < owner.answeredAt + limits.registrationMs
+      owner?.contact.id === contact.id && this.#deps.runtime.now() < owner.answeredAt + limits.registrationMs
     );
   }
 
@@ -262,7 +262,7 @@ export class Routing implements CheckedTable {
     if (entry === undefined) return;
     this.#table.remove(entry.key);
     this.#networkSize = undefined;
-    this.#parts.events.onRemoved(entry.contact);
+    this.#deps.events.onRemoved(entry.contact);
     this.#promote(entry.key);
   }
 
@@ -274,7 +274,7 @@ export class Routing implements CheckedTable {
     if (this.isElsewhere(contact)) return;
     // Requests that ended with the session may have started a shorter quarantine. Replace it.
     this.#quarantine.clear(id);
-    this.#quarantine.strike(id, this.#parts.runtime.now(), contact, limits.goodbyeMs);
+    this.#quarantine.strike(id, this.#deps.runtime.now(), contact, limits.goodbyeMs);
     this.#hints.forget(key);
     this.#filler.forget(contact);
     this.#lost.forget(contact);
@@ -282,8 +282,8 @@ export class Routing implements CheckedTable {
     this.remove(id);
     // The table is nearly empty. Checking the remaining neighbours brings new nodes.
     if (this.size < FEW_ENTRIES)
-      for (const entry of this.closest(this.#parts.own, FEW_ENTRIES)) this.#checks.add(entry);
-    this.#parts.events.onReplaced(contact);
+      for (const entry of this.closest(this.#deps.own, FEW_ENTRIES)) this.#checks.add(entry);
+    this.#deps.events.onReplaced(contact);
   }
 
   /** Queues a liveness check if the node is in the table. */
@@ -295,13 +295,13 @@ export class Routing implements CheckedTable {
   /** Removes and quarantines a node that the application has reported as unreachable. */
   unreachable(id: ContactId): void {
     this.#hints.forget(keyOfId(id));
-    this.#quarantine.strike(id, this.#parts.runtime.now(), this.get(id));
+    this.#quarantine.strike(id, this.#deps.runtime.now(), this.get(id));
     this.remove(id);
   }
 
   /** Probes test the failed node at the addresses of `at`, so lookups need not do that for the next `ms`. */
   onProbed(id: ContactId, at: EncodedContact, ms: number): void {
-    const now = this.#parts.runtime.now();
+    const now = this.#deps.runtime.now();
     this.#quarantine.prolong(id, at, now, now + ms);
   }
 
@@ -312,7 +312,7 @@ export class Routing implements CheckedTable {
 
   /** Whether lookups skip the id. With `contact`, only a failure of exactly that contact counts. */
   isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
-    const now = this.#parts.runtime.now();
+    const now = this.#deps.runtime.now();
     return contact === undefined
       ? this.#quarantine.holds(id, now)
       : this.#quarantine.holdsContact(contact, now);
@@ -320,12 +320,12 @@ export class Routing implements CheckedTable {
 
   /** Whether `times` as many nodes as hold the key are closer to it. With `reach`, only those within it count. */
   isTooFarToHold(key: Key, reach?: Reach, times = 1): boolean {
-    const { own, k, replicas = k } = this.#parts;
+    const { own, k, replicas = k } = this.#deps;
     return this.#table.areCloser(times * replicas, key, own, reach);
   }
 
   /** Whether fewer than `count` known nodes are closer to the target than we are, or than `key` is. */
-  isAmongClosest(target: Key, count: number, key = this.#parts.own): boolean {
+  isAmongClosest(target: Key, count: number, key = this.#deps.own): boolean {
     return !this.#table.areCloser(count, target, key);
   }
 
@@ -350,7 +350,7 @@ export class Routing implements CheckedTable {
 
   /** The hints that are closer than the entries that a lookup asks first. Others are not worth the risk. */
   #hintsFor(target: Key, verified: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
-    const now = this.#parts.runtime.now();
+    const now = this.#deps.runtime.now();
     const bar = verified[FIRST_ASKED - 1]?.key;
     return this.#hints
       .closest(target, limits.hintsAWalk, now, bar)
@@ -360,7 +360,7 @@ export class Routing implements CheckedTable {
 
   /** Marks the bucket of `target` as fresh. */
   lookedUp(target: Key): void {
-    this.#refreshState.lookedUp(target, this.#parts.runtime.now());
+    this.#refreshState.lookedUp(target, this.#deps.runtime.now());
   }
 
   /** Fills all buckets again, after a self-lookup. */
@@ -371,21 +371,21 @@ export class Routing implements CheckedTable {
 
   /** Starts to fill the buckets that have room and have seen no recent lookup. */
   refresh(): void {
-    if (this.#parts.fillsBuckets && !this.#isClosed && this.#dueBuckets().length > 0) this.#filler.start();
+    if (this.#deps.fillsBuckets && !this.#isClosed && this.#dueBuckets().length > 0) this.#filler.start();
   }
 
   health(): RoutingHealth {
-    return healthReport(this.#table, this.#refreshState, this.#parts.runtime.now());
+    return healthReport(this.#table, this.#refreshState, this.#deps.runtime.now());
   }
 
   /** Whether the node is one of the k closest healthy entries. */
   isNeighbour({ id }: EncodedContact): boolean {
-    return this.closest(this.#parts.own, this.#parts.k).some((other) => other.id === id);
+    return this.closest(this.#deps.own, this.#deps.k).some((other) => other.id === id);
   }
 
   /** The nodes of a reply that may be asked and would be among our k closest. */
   newNeighbours(named: readonly EncodedContact[]): readonly EncodedContact[] {
-    const { own, k } = this.#parts;
+    const { own, k } = this.#deps;
     const furthest = this.closest(own, k)[k - 1];
     const isNear = ({ key }: EncodedContact) => !furthest || compareDistance(own, key, furthest.key) < 0;
     return named.filter((node) => isNear(node) && !equalBytes(node.key, own) && this.#isCandidate(node));
@@ -396,14 +396,14 @@ export class Routing implements CheckedTable {
     return (
       this.#table.at(contact.key) === undefined &&
       !this.isQuarantined(contact.id, contact) &&
-      this.#parts.isDialable(contact)
+      this.#deps.isDialable(contact)
     );
   }
 
   /** Records a failed address check. `wasAsked` is false if the request was never sent. */
   claimFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void {
     if (isReplaced) this.#lost.forget(contact);
-    if (wasAsked) this.#quarantine.strike(contact.id, this.#parts.runtime.now(), contact);
+    if (wasAsked) this.#quarantine.strike(contact.id, this.#deps.runtime.now(), contact);
     this.#promote(contact.key);
   }
 
@@ -440,7 +440,7 @@ export class Routing implements CheckedTable {
   #claimAddress(contact: EncodedContact, address: TransportInfo): void {
     const key = addressKey(address);
     const former = this.#owners.get(key)?.contact;
-    this.#owners.set(key, { contact, answeredAt: this.#parts.runtime.now() });
+    this.#owners.set(key, { contact, answeredAt: this.#deps.runtime.now() });
     if (former === undefined || former.id === contact.id) return;
     const entry = this.#table.at(former.key)?.contact ?? former;
     // The previous owner has moved, and the table already has its new address.
@@ -449,12 +449,12 @@ export class Routing implements CheckedTable {
     this.#replacements.remove(former);
     this.#lost.forget(former);
     this.remove(former.id);
-    this.#parts.events.onReplaced(former, contact);
+    this.#deps.events.onReplaced(former, contact);
   }
 
   /** The buckets to fill now, furthest first. */
   #dueBuckets(): readonly number[] {
-    const { own, k, runtime } = this.#parts;
+    const { own, k, runtime } = this.#deps;
     const nearest = this.#table.bucketOfNearest(k);
     if (nearest === undefined) return [];
     return this.#refreshState.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
@@ -463,19 +463,19 @@ export class Routing implements CheckedTable {
   /** Whether to probe a lost node. In the long run only its closest neighbours do: lookups need just them. */
   #isMissing({ key }: EncodedContact, isRecent: boolean): boolean {
     if (isRecent) return this.#hasRoomFor(key);
-    if (this.#parts.isDialOnly()) return this.size === 0;
-    return this.#table.sizeOf(bucketIndex(this.#parts.own, key) as number) < 2;
+    if (this.#deps.isDialOnly()) return this.size === 0;
+    return this.#table.sizeOf(bucketIndex(this.#deps.own, key) as number) < 2;
   }
 
   /** Whether the node has just answered. This saves repeated checks while many nodes join at once. */
   #isFresh({ key }: EncodedContact): boolean {
     const entry = this.#table.at(key);
-    return entry !== undefined && entry.verifiedAt > this.#parts.runtime.now() - FRESH_MS;
+    return entry !== undefined && entry.verifiedAt > this.#deps.runtime.now() - FRESH_MS;
   }
 
   /** If the bucket of `key` has room, checks its newest replacement. */
   #promote(key: Key): void {
-    const bucket = bucketIndex(this.#parts.own, key);
+    const bucket = bucketIndex(this.#deps.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
     const replacement = this.#replacements.take(key);
     if (replacement === undefined) this.#refreshState.lost(bucket);
@@ -483,15 +483,15 @@ export class Routing implements CheckedTable {
   }
 
   #hasRoomFor(key: Key): boolean {
-    const bucket = bucketIndex(this.#parts.own, key);
-    return bucket !== undefined && this.#table.sizeOf(bucket) < this.#parts.k;
+    const bucket = bucketIndex(this.#deps.own, key);
+    return bucket !== undefined && this.#table.sizeOf(bucket) < this.#deps.k;
   }
 
   /** Once a minute: refreshes the buckets and promotes replacements. */
   #scheduleTick(): Alarm {
-    return this.#parts.alarms.after(jittered(this.#parts.runtime, TICK_MS, 0.2), () => {
+    return this.#deps.alarms.after(jittered(this.#deps.runtime, TICK_MS, 0.2), () => {
       this.#tick = this.#isClosed ? undefined : this.#scheduleTick();
-      this.#parts.events.onTick();
+      this.#deps.events.onTick();
       this.refresh();
       for (const key of this.#replacements.keys()) this.#promote(key);
     });
@@ -499,7 +499,7 @@ export class Routing implements CheckedTable {
 
   /** Checks the entries one by one, spread evenly over time. */
   #scheduleCheck(): Alarm {
-    const { alarms, runtime } = this.#parts;
+    const { alarms, runtime } = this.#deps;
     return alarms.after(jittered(runtime, checkIntervalMs(this.size), 0.2), () => {
       this.#nextCheck = this.#isClosed ? undefined : this.#scheduleCheck();
       const entry = nextToCheck(this.#table.entries(), runtime.now());

@@ -8,7 +8,7 @@ import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers
 import { addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-export interface VerifierParts {
+export interface VerifierDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** The maximum number of parallel checks. Each may occupy a dial until it times out. */
@@ -25,7 +25,7 @@ interface Check extends Resolvers<unknown> {
 }
 
 export class Verifier {
-  readonly #parts: VerifierParts;
+  readonly #deps: VerifierDeps;
   // Bounded by limits.verifications. Further contacts are not checked.
   readonly #queue = new LazyMap<string, Check>();
   // Bounded by `atOnce`.
@@ -33,8 +33,8 @@ export class Verifier {
   readonly #rate = new RateLimit(limits.verificationsPerSecond, limits.verificationsPerSecond);
   #alarm: Alarm | undefined;
 
-  constructor(parts: VerifierParts) {
-    this.#parts = parts;
+  constructor(deps: VerifierDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -88,16 +88,16 @@ export class Verifier {
 
   async #check(check: Check): Promise<void> {
     this.#inFlight.add(check);
-    const outcome = await this.#parts.check(check.contact);
+    const outcome = await this.#deps.check(check.contact);
     this.#inFlight.delete(check);
     check.resolve(outcome);
     this.#run();
   }
 
   #run(): void {
-    const { now, alarms } = this.#parts;
+    const { now, alarms } = this.#deps;
     for (const [key, check] of this.#queue) {
-      if (this.#inFlight.size >= this.#parts.atOnce) break;
+      if (this.#inFlight.size >= this.#deps.atOnce) break;
       if (!check.isAtAsker && !this.#rate.take(now())) continue;
       this.#queue.delete(key);
       void this.#check(check);

@@ -8,7 +8,7 @@ import { idsInPart } from '../../base/wire/frames.js';
 import type { RpcClient } from '../../net/rpc/client.js';
 import { times } from '../times.js';
 
-export interface ListenerParts {
+export interface ListenerDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly client: Pick<RpcClient, 'poll'>;
@@ -32,11 +32,11 @@ export class Listener {
   readonly #ended = new Set<ContactId>();
   heardAt: number;
 
-  constructor(node: EncodedContact, lease: number, parts: ListenerParts) {
+  constructor(node: EncodedContact, lease: number, deps: ListenerDeps) {
     this.node = node;
     this.lease = lease;
-    this.heardAt = parts.now();
-    void this.#run(parts);
+    this.heardAt = deps.now();
+    void this.#run(deps);
   }
 
   add(id: ContactId): void {
@@ -49,7 +49,7 @@ export class Listener {
     this.#ended.add(id);
   }
 
-  async #run({ now, alarms, client, signal, isEnough, onNotice, onEnd }: ListenerParts): Promise<void> {
+  async #run({ now, alarms, client, signal, isEnough, onNotice, onEnd }: ListenerDeps): Promise<void> {
     // An earlier listener may have used the lease, so the numbers must differ from its numbers.
     for (
       let number = Math.floor(now()) >>> 0;

@@ -15,10 +15,10 @@ import type { Session } from '../../net/session/session.js';
 import type { Confirmer } from '../confirm/confirmer.js';
 import type { HostChecks } from '../confirm/host-checks.js';
 import { type HostCopy, hostKeyOf, isHostCopy, isYoung } from '../contacts/copy.js';
-import type { NodeParts } from '../parts.js';
+import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
 
-export interface WatchersParts extends Pick<NodeParts, 'options' | 'alarms' | 'contacts' | 'routing'> {
+export interface WatchersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'contacts' | 'routing'> {
   readonly confirmer: Pick<Confirmer, 'valueOf'>;
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
 }
@@ -48,7 +48,7 @@ interface Watched {
 const WAIT_MS = 2_000;
 
 export class Watchers {
-  readonly #parts: WatchersParts;
+  readonly #deps: WatchersDeps;
   // Bounded by limits.watchers.
   readonly #watchers = new LazyMap<string, Watcher>();
   // Bounded by `#size`.
@@ -57,8 +57,8 @@ export class Watchers {
   #size = 0;
   #isRunning = false;
 
-  constructor(parts: WatchersParts) {
-    this.#parts = parts;
+  constructor(deps: WatchersDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -67,7 +67,7 @@ export class Watchers {
 
   /** Promises the node a notice when `answer` is no longer true. Returns its lease, or 0 if there is no room. */
   add(id: ContactId, node: EncodedContact, answer: Exact | undefined | Promise<Exact | undefined>): number {
-    const { runtime } = this.#parts.options;
+    const { runtime } = this.#deps.options;
     const known = this.#watchers.get(processOf(node));
     const isFull =
       known === undefined
@@ -96,7 +96,7 @@ export class Watchers {
 
   /** Resolves when there are notices for the peer, or after times.pollMs. */
   async poll({ lease, number, ended }: Poll, { peer, isProved }: Session): Promise<News> {
-    const { options, alarms } = this.#parts;
+    const { options, alarms } = this.#deps;
     const watcher = peer && this.#watchers.get(processOf(peer));
     if (watcher?.lease !== lease || !isProved) return { isLeased: false, changed: [] };
     watcher.heardAt = options.runtime.now();
@@ -125,7 +125,7 @@ export class Watchers {
   async #run(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    const { options, alarms, contacts } = this.#parts;
+    const { options, alarms, contacts } = this.#deps;
     contacts.held.onChange = (id) => this.#onChange(id);
     const forget = contacts.registrations.onChange(({ id }) => this.#onChange(id));
     while (this.#watchers.size > 0) {
@@ -143,7 +143,7 @@ export class Watchers {
 
   /** Pings each host once. Only the ids of a host that has not confirmed its copy need more than that. */
   async #checkAll(): Promise<void> {
-    const { options, contacts, hostChecks, confirmer, routing } = this.#parts;
+    const { options, contacts, hostChecks, confirmer, routing } = this.#deps;
     const hosts = new Map<string, Promise<boolean>>();
     const isThere = (copy: HostCopy) => {
       const key = hostKeyOf(copy.contact, copy.host);
@@ -190,7 +190,7 @@ export class Watchers {
   }
 
   #copiesOf(id: ContactId): string {
-    const { held, registrations } = this.#parts.contacts;
+    const { held, registrations } = this.#deps.contacts;
     const contacts = [registrations.own(id), ...held.of(id).map(({ contact }) => contact)];
     return contacts
       .map((contact) => textOf(contact))

@@ -9,15 +9,15 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { NodeDeps } from '../deps.js';
 import type { WatchedValue } from '../lookup/find.js';
 import { type AnsweredStep, reads } from '../lookup/reads.js';
-import type { NodeParts } from '../parts.js';
 import { times } from '../times.js';
 import { Listener } from './listener.js';
 import { textOf } from './watchers.js';
 
-export type WatchesParts = Pick<
-  NodeParts,
+export type WatchesDeps = Pick<
+  NodeDeps,
   'options' | 'alarms' | 'client' | 'contacts' | 'finder' | 'outOfReach' | 'reports'
 >;
 
@@ -42,7 +42,7 @@ const UNHEARD_MS = 2_000;
 const GAP_MS = 50;
 
 export class Watches {
-  readonly #parts: WatchesParts;
+  readonly #deps: WatchesDeps;
   // Bounded by limits.watches.
   readonly #watches = new LazyMap<ContactId, Watch>();
   // By node. Bounded by HOLDERS for each watch.
@@ -51,8 +51,8 @@ export class Watches {
   readonly #closed = new AbortScope();
   #forgetRegistrations: (() => void) | undefined;
 
-  constructor(parts: WatchesParts) {
-    this.#parts = parts;
+  constructor(deps: WatchesDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -63,7 +63,7 @@ export class Watches {
   current(id: ContactId): WatchedValue | undefined {
     const watch = this.#watches.get(id);
     if (watch?.state !== 'current') return undefined;
-    const since = this.#parts.options.runtime.now() - times.watchLeaseMs;
+    const since = this.#deps.options.runtime.now() - times.watchLeaseMs;
     return watch.listeners.some(({ heardAt }) => heardAt > since) ? watch.value : undefined;
   }
 
@@ -110,7 +110,7 @@ export class Watches {
     if (this.size >= limits.watches) throw new DisgoverError('BUSY', `${limits.watches} ids are watched`);
     const watch: Watch = { id, readers: new Set(), stop: new AbortScope(), listeners: [], state: 'due' };
     this.#watches.set(id, watch);
-    this.#forgetRegistrations ??= this.#parts.contacts.registrations.onChange((change) =>
+    this.#forgetRegistrations ??= this.#deps.contacts.registrations.onChange((change) =>
       this.#onChange(change.id),
     );
     void this.#run(watch);
@@ -132,7 +132,7 @@ export class Watches {
   }
 
   async #run(watch: Watch): Promise<void> {
-    const { alarms, reports, contacts } = this.#parts;
+    const { alarms, reports, contacts } = this.#deps;
     for (let failures = 0; !watch.stop.aborted; ) {
       try {
         await this.#find(watch);
@@ -158,7 +158,7 @@ export class Watches {
   }
 
   async #find(watch: Watch): Promise<void> {
-    const { finder, contacts } = this.#parts;
+    const { finder, contacts } = this.#deps;
     const { id, stop: signal } = watch;
     const release = await this.#turns.acquire(signal);
     watch.state = 'finding';
@@ -187,7 +187,7 @@ export class Watches {
     watch.value = value;
     watch.isOwn =
       value.contact !== undefined &&
-      this.#parts.contacts.registrations.own(watch.id)?.equals(value.contact) === true;
+      this.#deps.contacts.registrations.own(watch.id)?.equals(value.contact) === true;
     for (const wake of watch.readers) wake();
   }
 
@@ -214,7 +214,7 @@ export class Watches {
   }
 
   #listenTo({ peer: { contact: node }, nodes }: AnsweredStep): Listener {
-    const { options, alarms, client } = this.#parts;
+    const { options, alarms, client } = this.#deps;
     const listener = new Listener(node, nodes.lease as number, {
       now: () => options.runtime.now(),
       alarms,
@@ -235,7 +235,7 @@ export class Watches {
 
   /** The holders of one transport do not see the hosts of another. */
   async #areHoldersEnough(): Promise<boolean> {
-    const { outOfReach } = this.#parts;
+    const { outOfReach } = this.#deps;
     return !outOfReach.isDivided && !(await outOfReach.hasNodes());
   }
 }

@@ -13,11 +13,11 @@ import {
 import type { Extensions } from '../extensions.js';
 import type { RateLimiter } from '../session/rate-limiter.js';
 import type { Session } from '../session/session.js';
-import { answerFindNode, type FindNodeParts } from './handlers/find-node.js';
-import { answerPing, type PingParts } from './handlers/ping.js';
+import { answerFindNode, type FindNodeDeps } from './handlers/find-node.js';
+import { answerPing, type PingDeps } from './handlers/ping.js';
 
-export type ReceiveParts = PingParts &
-  FindNodeParts & {
+export type ReceiveDeps = PingDeps &
+  FindNodeDeps & {
     readonly extensions?: Extensions;
     readonly rateLimiter: Pick<RateLimiter, 'throttle'>;
     readonly reports: {
@@ -31,7 +31,7 @@ export type ReceiveParts = PingParts &
 type Extra = readonly Part[] | undefined;
 
 export class Receiver {
-  readonly #parts: ReceiveParts;
+  readonly #deps: ReceiveDeps;
   /** The extension parts of the frame that is being decoded. */
   #extra: Part[] | undefined;
   /**
@@ -40,8 +40,8 @@ export class Receiver {
    */
   #isVisitor = false;
 
-  constructor(parts: ReceiveParts) {
-    this.#parts = parts;
+  constructor(deps: ReceiveDeps) {
+    this.#deps = deps;
   }
 
   receive(session: Session, frame: Uint8Array): void {
@@ -69,14 +69,13 @@ export class Receiver {
   }
 
   readonly #onUnknownPart = (tag: number, bytes: Uint8Array): void => {
-    if (!this.#isVisitor && !this.#parts.extensions?.has(tag))
-      return this.#parts.reports.count('unknownPart');
+    if (!this.#isVisitor && !this.#deps.extensions?.has(tag)) return this.#deps.reports.count('unknownPart');
     this.#extra ??= [];
     this.#extra.push([tag, bytes.slice()]);
   };
 
   #onRequest(session: Session, request: Request, extra: Extra): void {
-    const parts = this.#parts;
+    const deps = this.#deps;
     const { requestId: id, type } = request;
     if (id <= session.lastRequestId)
       return this.#refuse(session, id, new Refusal('BAD_REQUEST_ID', `${id} after ${session.lastRequestId}`));
@@ -85,7 +84,7 @@ export class Receiver {
     if (isWrite && !session.isProved)
       return this.#refuse(session, id, new Refusal('PROOF_REQUIRED', 'an announce before PROOF'));
     // An unproved peer needs no rate limit: its session ends after a few frames.
-    const throttle = session.isProved ? parts.rateLimiter.throttle(request, session) : undefined;
+    const throttle = session.isProved ? deps.rateLimiter.throttle(request, session) : undefined;
     if (throttle !== undefined) return void this.#answerLater(session, id, throttle, undefined);
     if (session.isGuest && (isWrite || !session.isReader)) {
       if (type === 'ping' && extra !== undefined)
@@ -95,7 +94,7 @@ export class Receiver {
     }
     try {
       const reply =
-        type === 'ping' ? answerPing(request, session, parts) : answerFindNode(request, session, parts);
+        type === 'ping' ? answerPing(request, session, deps) : answerFindNode(request, session, deps);
       if (reply instanceof Promise) void this.#answerLater(session, id, reply, extra);
       else this.#answer(session, id, reply, extra);
     } catch (error) {
@@ -115,18 +114,18 @@ export class Receiver {
   #answer(session: Session, requestId: number, reply: Reply | Refusal, extra: Extra): void {
     if (reply instanceof Refusal) this.#refuse(session, requestId, reply);
     else if (extra === undefined) session.send(reply);
-    else this.#parts.extensions?.answer(session, reply, extra);
+    else this.#deps.extensions?.answer(session, reply, extra);
   }
 
   #refuse(session: Session, requestId: number, refusal: Refusal): void {
-    this.#parts.reports.refused(session.remote, refusal);
+    this.#deps.reports.refused(session.remote, refusal);
     // Errors of our own arbiter are not disclosed to the peer.
     const code = refusal.code.startsWith('ARBITER') ? 'INTERNAL' : refusal.code;
     session.send({ type: 'error', requestId, code });
   }
 
   #fail(session: Session, requestId: number, error: unknown): void {
-    this.#parts.reports.fault(error);
+    this.#deps.reports.fault(error);
     session.send({ type: 'error', requestId, code: 'INTERNAL' });
   }
 
@@ -134,14 +133,14 @@ export class Receiver {
     const whole = extra === undefined || reply.type === 'error' ? reply : { ...reply, extra };
     if (!session.pending.settle(whole)) return this.#onUnsolicited(session, reply.requestId);
     // `askExtension` has already removed its own part from `extra`.
-    if (extra !== undefined) this.#parts.extensions?.hear(session, extra);
+    if (extra !== undefined) this.#deps.extensions?.hear(session, extra);
   }
 
   #onBadFrame(session: Session, { of, code, detail, requestId }: BadFrame): void {
     if (of === 'other' || requestId === undefined) return session.refuse(code, detail);
     const refusal = new Refusal(code, detail);
     if (of === 'request') return this.#refuse(session, requestId, refusal);
-    this.#parts.reports.refused(session.remote, refusal);
+    this.#deps.reports.refused(session.remote, refusal);
     if (!session.pending.fail(requestId, DisgoverError.from(refusal)))
       this.#onUnsolicited(session, requestId);
   }
@@ -149,6 +148,6 @@ export class Receiver {
   #onUnsolicited(session: Session, requestId: number): void {
     const detail = `no request has the id ${requestId}`;
     if (++session.unsolicitedReplies > limits.unsolicitedReplies) session.refuse('UNSOLICITED_REPLY', detail);
-    else this.#parts.reports.refused(session.remote, new Refusal('UNSOLICITED_REPLY', detail));
+    else this.#deps.reports.refused(session.remote, new Refusal('UNSOLICITED_REPLY', detail));
   }
 }

@@ -25,7 +25,7 @@ export interface DialRules {
   readonly ports: ReadonlySet<number>;
 }
 
-export interface DialPolicyParts {
+export interface DialPolicyDeps {
   readonly options: {
     readonly dial: DialRules;
     /** If a secret is required, all peers are trusted and dials are not rate limited. */
@@ -62,7 +62,7 @@ export function wasNotDialled({ code }: DisgoverError): boolean {
 }
 
 export class DialPolicy {
-  readonly #parts: DialPolicyParts;
+  readonly #deps: DialPolicyDeps;
   readonly #rules: DialRules;
   // Targets marked with `trust`. They match by object identity, so an equal target from a peer does not.
   readonly #given = new WeakSet<DialTarget>();
@@ -71,10 +71,10 @@ export class DialPolicy {
   readonly #addresses: DialRate;
   readonly #prefixes: DialRate;
 
-  constructor(parts: DialPolicyParts) {
-    const { dial, runtime } = parts.options;
+  constructor(deps: DialPolicyDeps) {
+    const { dial, runtime } = deps.options;
     const randomBytes = (count: number) => runtime.randomBytes(count);
-    this.#parts = parts;
+    this.#deps = deps;
     this.#rules = dial;
     this.#addresses = new DialRate(limits.dialsPerAddressPerMinute, MINUTE_MS, randomBytes);
     const dialsPerPrefix = limits.dialsPerPrefixPerSecond * PREFIX_WINDOW_S;
@@ -112,7 +112,7 @@ export class DialPolicy {
   /** The checks that a transport runs while it dials one address of the target. */
   guard(target: DialTarget, address: TransportInfo): DialGuard {
     const isGiven = this.isGiven(target);
-    const isSeed = this.#parts.bootstrap.isSeed(addressKey(address));
+    const isSeed = this.#deps.bootstrap.isSeed(addressKey(address));
     return {
       checkName: (name) => {
         if (isGiven || isSeed || this.#rules.names) return;
@@ -136,12 +136,12 @@ export class DialPolicy {
   }
 
   get #own(): readonly TransportInfo[] {
-    return addressesOf(this.#parts.self.contact);
+    return addressesOf(this.#deps.self.contact);
   }
 
   /** The table entry with the contact's id, if it has the same addresses. */
   #known(contact: EncodedContact): EncodedContact | undefined {
-    const entry = this.#parts.routing.known(contact);
+    const entry = this.#deps.routing.known(contact);
     return entry && haveSameAddresses(entry, contact) ? entry : undefined;
   }
 
@@ -168,12 +168,12 @@ export class DialPolicy {
   }
 
   #isForeign(destination: Destination): boolean {
-    const isClosedGroup = this.#parts.options.secrets.isRequired;
+    const isClosedGroup = this.#deps.options.secrets.isRequired;
     return destination.range.scope === 'public' && !destination.isIn(this.#rules.allow) && !isClosedGroup;
   }
 
   #checkRate(destination: Destination): void {
-    const now = this.#parts.options.runtime.now();
+    const now = this.#deps.options.runtime.now();
     const places: (readonly [DialRate, string])[] = [[this.#addresses, printIp(destination.inner)]];
     // Our own network and those of the seeds have no prefix limit, because each may hold a whole cluster.
     if (!this.#isHome(destination)) places.push([this.#prefixes, destination.prefix]);

@@ -16,7 +16,7 @@ import type { Dialled, Session } from './session.js';
 
 export type DialChecks = Pick<DialPolicy, 'isGiven' | 'guard'>;
 
-export interface DiallerParts {
+export interface DiallerDeps {
   readonly transports: readonly Transport[];
   readonly alarms: Alarms;
   /** Default: every address may be dialled. */
@@ -49,7 +49,7 @@ interface Dial {
 const MAX_QUEUED_MS = 2 * limits.handshakeMs;
 
 export class Dialler {
-  readonly #parts: DiallerParts;
+  readonly #deps: DiallerDeps;
   // Running and queued dials. Bounded by #semaphore.
   readonly #dials = new Map<string, Dial>();
   // A dial takes one permit, even while it tries several addresses (at most limits.addressesInContact).
@@ -59,8 +59,8 @@ export class Dialler {
   /** Numbers the dials that no other caller may join. */
   #unshared = 0;
 
-  constructor(parts: DiallerParts) {
-    this.#parts = parts;
+  constructor(deps: DiallerDeps) {
+    this.#deps = deps;
   }
 
   /** See `SessionPool.dial`. */
@@ -74,7 +74,7 @@ export class Dialler {
     const where = `${isVisit ? 'visit ' : ''}${addressesOf(target).map(addressKey).join()}`;
     const named = `${idOfTarget(target) ?? ''} ${where}${anew ? ` ${this.#unshared++}` : ''}`;
     // The policy may deny an address that a peer named, so the application's targets get their own dial.
-    const key = this.#parts.policy?.isGiven(target) ? `given: ${named}` : named;
+    const key = this.#deps.policy?.isGiven(target) ? `given: ${named}` : named;
     const dial = this.#dials.get(key) ?? this.#begin(key, target, isVisit);
     dial.waiters++;
     try {
@@ -115,7 +115,7 @@ export class Dialler {
     if (this.#closed !== undefined) throw this.#closed;
     const addresses = this.#choose(target);
     const release = this.#semaphore.tryAcquire() ?? (await this.#queue(stop));
-    const alarm = this.#parts.alarms.after(limits.handshakeMs, () =>
+    const alarm = this.#deps.alarms.after(limits.handshakeMs, () =>
       stop.abort(new DisgoverError('DIAL_FAILED', `no link in ${limits.handshakeMs} ms`)),
     );
     try {
@@ -127,7 +127,7 @@ export class Dialler {
         link.close();
         throw stop.reason;
       }
-      return this.#parts.start(link, { address, id: idOfTarget(target), isVisit });
+      return this.#deps.start(link, { address, id: idOfTarget(target), isVisit });
     } finally {
       alarm.cancel();
       release();
@@ -137,14 +137,14 @@ export class Dialler {
   /** Waits for a permit. Resolves to its release function. @throws `ERR_BUSY`, or the scope's reason. */
   #queue(signal: AbortScope): Promise<() => void> {
     const reason = () => new DisgoverError('BUSY', `${limits.dials} dials under way for ${MAX_QUEUED_MS} ms`);
-    const timeout = { timers: this.#parts.alarms, ms: MAX_QUEUED_MS, signal, reason };
+    const timeout = { timers: this.#deps.alarms, ms: MAX_QUEUED_MS, signal, reason };
     return withTimeout(timeout, (scope) => this.#semaphore.acquire(scope));
   }
 
   async #race(target: DialTarget, addresses: readonly TransportInfo[], signal: AbortScope): Promise<Opened> {
     try {
       return await race(addresses, (address, lost) => this.#attempt(target, address, lost), {
-        alarms: this.#parts.alarms,
+        alarms: this.#deps.alarms,
         headStartMs: limits.dialHeadStartMs,
         signal,
         discard: ({ link }) => link.close(),
@@ -155,7 +155,7 @@ export class Dialler {
   }
 
   #attempt(target: DialTarget, address: TransportInfo, stop: AbortScope): Promise<Opened> {
-    const { transports, policy, onError } = this.#parts;
+    const { transports, policy, onError } = this.#deps;
     const transport = transports.find(({ name }) => name === address.type) as Transport;
     const options = { signal: stop.toSignal(), guard: policy?.guard(target, address) };
     return new Promise((resolve, reject) => {
@@ -178,7 +178,7 @@ export class Dialler {
   /** The addresses for which we have a transport, in the order of our transports, except our own. */
   #choose(target: DialTarget): readonly TransportInfo[] {
     const addresses = addressesOf(target);
-    const { transports } = this.#parts;
+    const { transports } = this.#deps;
     const supported = transports.flatMap(({ name }) => addresses.filter(({ type }) => type === name));
     if (supported.length === 0) {
       const types = addresses.map(({ type }) => JSON.stringify(type)).join(', ');

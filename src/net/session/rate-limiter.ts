@@ -13,7 +13,7 @@ import type { DialPolicy } from './dial-policy.js';
 import type { Session } from './session.js';
 import { type Allowance, TokenBuckets } from './token-buckets.js';
 
-export interface RateLimiterParts {
+export interface RateLimiterDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now' | 'randomBytes'> };
   readonly alarms: Alarms;
   readonly dialPolicy: Pick<DialPolicy, 'isStranger'>;
@@ -36,13 +36,13 @@ const SEARCH_COST = 8;
 const REFUSED_AFTER_MS = 250;
 
 export class RateLimiter {
-  readonly #parts: RateLimiterParts;
+  readonly #deps: RateLimiterDeps;
   readonly #buckets: TokenBuckets;
   readonly #peers = new WeakMap<Session, PeerBuckets>();
 
-  constructor(parts: RateLimiterParts) {
-    this.#parts = parts;
-    const { runtime } = parts.options;
+  constructor(deps: RateLimiterDeps) {
+    this.#deps = deps;
+    const { runtime } = deps.options;
     this.#buckets = new TokenBuckets((count) => runtime.randomBytes(count));
   }
 
@@ -56,7 +56,7 @@ export class RateLimiter {
     const peer = this.#bucketsOf(session);
     const { requests, contacts } = peer.isStranger ? limits.strangerShare : limits.peerShare;
     const count = contactsIn(request);
-    const now = this.#parts.options.runtime.now();
+    const now = this.#deps.options.runtime.now();
     if (count > 0) peer.contacts ??= this.#buckets.slotOf(`contacts ${peer.name}`);
     const isWithin =
       this.#buckets.take(peer.requests, costOf(request), requests, now) &&
@@ -76,16 +76,16 @@ export class RateLimiter {
 
   #takeIfStranger(kind: string, remote: string, allowance: Allowance): boolean {
     const host = hostOfEndpoint(remote);
-    if (!this.#parts.dialPolicy.isStranger(host)) return true;
+    if (!this.#deps.dialPolicy.isStranger(host)) return true;
     const slot = this.#buckets.slotOf(`${kind} ${subnetOf(host)}`);
-    return this.#buckets.take(slot, 1, allowance, this.#parts.options.runtime.now());
+    return this.#buckets.take(slot, 1, allowance, this.#deps.options.runtime.now());
   }
 
   #bucketsOf(session: Session): PeerBuckets {
     const known = this.#peers.get(session);
     if (known !== undefined) return known;
     const host = hostOfEndpoint(session.remote);
-    const isStranger = this.#parts.dialPolicy.isStranger(host);
+    const isStranger = this.#deps.dialPolicy.isStranger(host);
     const name = isStranger ? subnetOf(host) : (session.peer as EncodedContact).id;
     const requests = this.#buckets.slotOf(`requests ${name}`);
     const peer = { isStranger, name, requests, contacts: undefined };
@@ -96,7 +96,7 @@ export class RateLimiter {
   #refuse(session: Session, what: string): Promise<Refusal> {
     session.pause();
     return new Promise((resolve) => {
-      this.#parts.alarms.after(REFUSED_AFTER_MS, () => {
+      this.#deps.alarms.after(REFUSED_AFTER_MS, () => {
         session.resume();
         resolve(new Refusal('RATE_LIMITED', `too many ${what}`));
       });

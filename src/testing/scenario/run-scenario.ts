@@ -12,7 +12,7 @@ import { resultOf, type ScenarioResult, tableSizes } from './result.js';
 import type { Action, Entities, Scenario } from './scenario.js';
 import { ScenarioFailure } from './scenario-failure.js';
 import { ScenarioNetwork } from './scenario-network.js';
-import { Workload, type WorkloadParts } from './workload.js';
+import { Workload, type WorkloadDeps } from './workload.js';
 
 export interface ScenarioProgress {
   readonly phase: 'join' | 'settle' | 'register' | 'lookUp' | 'wait';
@@ -85,7 +85,7 @@ export async function runScenario(
 
 /** `fail` ends the run with an error that has occurred in the background. */
 async function play(
-  { scenario, nodes, onEvent }: WorkloadParts,
+  { scenario, nodes, onEvent }: WorkloadDeps,
   onProgress: (progress: ScenarioProgress) => void,
   fail: (error: unknown) => void,
 ): Promise<Omit<ScenarioResult, 'left'>> {

@@ -17,7 +17,7 @@ interface Entity {
   readonly holders: ReadonlyMap<ScenarioNode, number>;
 }
 
-export interface WorkloadParts {
+export interface WorkloadDeps {
   readonly scenario: ResolvedScenario;
   readonly nodes: ScenarioNetwork;
   readonly onEvent: (event: ScenarioEvent) => void;
@@ -36,17 +36,17 @@ export class Workload {
     ...{ right: 0, absent: 0, wrong: 0, missed: 0, failed: 0, interrupted: 0 },
   };
   announcesFailed = 0;
-  readonly #parts: WorkloadParts;
+  readonly #deps: WorkloadDeps;
   // Bounded by the scenario's entities.
   readonly #entities: Entity[] = [];
 
-  constructor(parts: WorkloadParts) {
-    this.#parts = parts;
+  constructor(deps: WorkloadDeps) {
+    this.#deps = deps;
   }
 
   /** Registers one entity at a random node. */
   async register(): Promise<void> {
-    const { scenario, nodes } = this.#parts;
+    const { scenario, nodes } = this.#deps;
     const host = nodes.anyUp(nodes.chance.entities);
     if (host === undefined) return this.#failed('nobody is up');
     const { data } = scenario.entities;
@@ -72,7 +72,7 @@ export class Workload {
   }
 
   #holdersOf(id: string): ReadonlyMap<ScenarioNode, number> {
-    const { nodes, scenario } = this.#parts;
+    const { nodes, scenario } = this.#deps;
     const key = keyOf(bytesOfContactId(parseContactId(id)));
     const all = nodes.up.map((node) => ({ node, key: nodes.keyOf(node) }));
     return new Map(closestOf(key, all, scenario.k).map(({ node }) => [node, node.starts]));
@@ -80,7 +80,7 @@ export class Workload {
 
   /** Makes one lookup from a random node. */
   async lookUp(): Promise<void> {
-    const { nodes, scenario, onEvent } = this.#parts;
+    const { nodes, scenario, onEvent } = this.#deps;
     const random = nodes.chance.lookups;
     const isAbsent = random.fraction() < scenario.lookups.absent;
     const entity = isAbsent ? undefined : this.#anyEntity();
@@ -112,7 +112,7 @@ export class Workload {
 
   /** Returns a random entity whose host is up. */
   #anyEntity(): Entity | undefined {
-    const random = this.#parts.nodes.chance.lookups;
+    const random = this.#deps.nodes.chance.lookups;
     for (let tries = 0; tries < TRIES; tries++) {
       const entity = this.#entities[random.integer(this.#entities.length)];
       if (entity?.host.isUp) return entity;

@@ -3,7 +3,7 @@ import type { ContactId } from '../../../src/base/id/contact-id.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Batch, Row } from '../../../src/cluster/directory/batch.js';
-import { Directory, type DirectoryParts } from '../../../src/cluster/directory/directory.js';
+import { Directory, type DirectoryDeps } from '../../../src/cluster/directory/directory.js';
 import type { Change } from '../../../src/cluster/directory/merged-contacts.js';
 import { encodedOf } from '../../support/contacts.js';
 import { StoreInMemory } from '../../support/directory-members.js';
@@ -12,16 +12,16 @@ import { idOf } from '../../support/ids.js';
 const [host, other] = [idOf('host'), idOf('other')];
 
 /** The data of both, in the order in which they met. */
-const joined: DirectoryParts['arbitrate'] = (a, b) =>
+const joined: DirectoryDeps['arbitrate'] = (a, b) =>
   EncodedContact.from({ id: a.id, data: `${a.contact.data}${b.contact.data}` });
 
-const directoryOf = (parts: Partial<DirectoryParts> = {}) =>
+const directoryOf = (deps: Partial<DirectoryDeps> = {}) =>
   new Directory({
     now: () => 0,
     arbitrate: joined,
     isHidden: () => false,
     onChange: () => {},
-    ...parts,
+    ...deps,
   });
 
 /** `name`: registered with this data; `undefined`: ended. */

@@ -10,7 +10,7 @@ import {
   measureReturn,
   measureUpdate,
 } from '../../../bench/members/scenarios.js';
-import { membersParts as parts } from '../../support/members.js';
+import { membersParts as deps } from '../../support/members.js';
 import { sized } from '../../support/size.js';
 
 const seeds = Array.from({ length: sized(2, 10) }, (_, i) => i + 1);
@@ -19,7 +19,7 @@ describe('members of a cluster', () => {
   for (const members of [2, 3, 5]) {
     it(`declare one of ${members} dead within 3 s after it is killed`, () => {
       for (const seed of seeds) {
-        const { seenAfter, falseDeaths } = measureDeath(parts, { members, seed }, 'kill');
+        const { seenAfter, falseDeaths } = measureDeath(deps, { members, seed }, 'kill');
         expect([seenAfter.length, falseDeaths]).to.deep.equal([members - 1, 0]);
         expect(Math.max(...seenAfter)).to.be.within(2_000, 3_000);
       }
@@ -28,7 +28,7 @@ describe('members of a cluster', () => {
 
   it('declare one of 5 dead within 8 s if its host is silent', () => {
     for (const seed of seeds) {
-      const { seenAfter, falseDeaths } = measureDeath(parts, { members: 5, seed }, 'stop');
+      const { seenAfter, falseDeaths } = measureDeath(deps, { members: 5, seed }, 'stop');
       expect([seenAfter.length, falseDeaths]).to.deep.equal([4, 0]);
       expect(Math.max(...seenAfter)).to.be.below(8_000);
     }
@@ -36,7 +36,7 @@ describe('members of a cluster', () => {
 
   it('take back a member that was paused, and declare no other member dead', () => {
     for (const members of [2, 5, sized(20, 50)]) {
-      const { doubts, backMs, falseDeaths } = measureReturn(parts, { members, seed: 1 }, 15_000);
+      const { doubts, backMs, falseDeaths } = measureReturn(deps, { members, seed: 1 }, 15_000);
       expect([doubts, falseDeaths]).to.deep.equal([members - 1, 0]);
       expect(backMs).to.be.below(5_000);
     }
@@ -44,7 +44,7 @@ describe('members of a cluster', () => {
 
   it('and a newcomer list each other within a second', () => {
     for (const members of [1, 5, 100]) {
-      const { joinedMs, listed, bytes } = measureJoin(parts, { members, seed: 1 });
+      const { joinedMs, listed, bytes } = measureJoin(deps, { members, seed: 1 });
       expect(listed).to.equal(members + 1);
       expect(joinedMs).to.be.below(1_000);
       expect(bytes).to.be.below(10_000);
@@ -52,14 +52,14 @@ describe('members of a cluster', () => {
   });
 
   it('all receive a change within a few gossip rounds', () => {
-    const rounds = measureUpdate(parts, { members: 100, seed: 1 });
+    const rounds = measureUpdate(deps, { members: 100, seed: 1 });
     expect(rounds).to.have.length(99);
     expect(Math.max(...rounds)).to.be.below(7.5);
   });
 
   for (const seed of seeds) {
     it(`declare no living member dead if 30 % of all frames are lost (seed ${seed})`, () => {
-      const { suspicions, falseDeaths } = measureLoss(parts, { members: sized(30, 50), seed }, 0.3, 2);
+      const { suspicions, falseDeaths } = measureLoss(deps, { members: sized(30, 50), seed }, 0.3, 2);
       expect(suspicions).to.be.above(100);
       expect(falseDeaths).to.equal(0);
     });
@@ -67,14 +67,14 @@ describe('members of a cluster', () => {
 
   it('converge soon after a partition of 5 minutes', () => {
     const half = sized(10, 25);
-    const { doubts, healedMs } = measurePartition(parts, { members: 2 * half, seed: 1 }, 5);
+    const { doubts, healedMs } = measurePartition(deps, { members: 2 * half, seed: 1 }, 5);
     expect(doubts).to.equal(2 * half * half);
     expect(healedMs).to.be.below(15_000);
   });
 
   it('have about the same traffic in a large cluster as in a small one', () => {
     const [small, large] = [100, sized(400, 1_000)].map((members) =>
-      measureLoad(parts, { members, seed: 1 }),
+      measureLoad(deps, { members, seed: 1 }),
     ) as [number, number];
     expect(large / small).to.be.within(1 / 1.5, 1.5);
     expect(large).to.be.below(5_000);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
-import { Join, type JoinParts } from '../../../src/dht/bootstrap/join.js';
+import { Join, type JoinDeps } from '../../../src/dht/bootstrap/join.js';
 import { SelfLookup } from '../../../src/dht/bootstrap/self-lookup.js';
 import type { DialTarget } from '../../../src/net/session/dial-policy.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
@@ -29,7 +29,7 @@ class Joining {
   selfLookups = 0;
   readonly join: Join;
 
-  constructor(seeds: readonly string[], deps: Partial<JoinParts> = {}, seed = 1) {
+  constructor(seeds: readonly string[], deps: Partial<JoinDeps> = {}, seed = 1) {
     this.runtime = new VirtualRuntime({ seed });
     const startMs = this.runtime.now();
     const alarms = new Alarms(this.runtime);

@@ -27,7 +27,7 @@ function isHeld({
   const receive = (receipts: readonly Receipt[]) => {
     for (const [i, receipt] of receipts.entries()) taking.onReceipt(idOf(`holder-${i}`), receipt);
   };
-  const parts = {
+  const deps = {
     options: { runtime, replicas: 3 },
     alarms: new Alarms(runtime),
     roundTrip: { deadlineMs: 500 },
@@ -41,7 +41,7 @@ function isHeld({
     at: runtime.now(),
     voteAgain: async () => isGrantedAgain,
   };
-  const taking = new Taking(parts as never, win);
+  const taking = new Taking(deps as never, win);
   const announce = runtime.sleep(announceMs).then(() => receive(first));
   return runtime.run(() => taking.isHeldAfter(announce, contact, new AbortController().signal));
 }

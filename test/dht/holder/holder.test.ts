@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import { ANY_COPY, type Wanted } from '../../../src/base/wire/messages.js';
 import { type HostCopy, UNCONFIRMED } from '../../../src/dht/contacts/copy.js';
-import { Holder, type HolderParts } from '../../../src/dht/holder/holder.js';
+import { Holder, type HolderDeps } from '../../../src/dht/holder/holder.js';
 import { AskedHosts, hostedAt, wordOn } from '../../support/asked-hosts.js';
 
 const thing = hostedAt('host');
@@ -11,7 +11,7 @@ const usual = { maxAgeMs: 30_000, waitMs: 250, alive: false };
 function holding(fields: Partial<HostCopy> = {}) {
   const world = new AskedHosts();
   world.contacts.held.set(thing.id, [world.copy(thing, 60_000, fields)]);
-  const holder = new Holder({ ...world, options: { runtime: world.runtime } } as unknown as HolderParts);
+  const holder = new Holder({ ...world, options: { runtime: world.runtime } } as unknown as HolderDeps);
   const exact = (wanted: Wanted = usual) =>
     world.runtime.run(Promise.resolve(holder.exact(thing.id, wanted)));
   return { world, holder, exact };

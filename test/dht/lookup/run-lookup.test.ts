@@ -3,7 +3,7 @@ import { DisgoverError } from '../../../src/base/errors.js';
 import { type Abortable, AbortScope } from '../../../src/base/runtime/abort.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { Lookup } from '../../../src/dht/lookup/lookup.js';
-import { type DriverParts, type QueryStep, runLookup } from '../../../src/dht/lookup/run-lookup.js';
+import { type DriverDeps, type QueryStep, runLookup } from '../../../src/dht/lookup/run-lookup.js';
 import { stepsOf } from '../../../src/dht/lookup/steps.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { keyOfName } from '../../support/ids.js';
@@ -25,9 +25,9 @@ class Driven {
   /** Milliseconds to the answer of each node; `Infinity`: never. Default 10. */
   readonly answerMs = new Map<number, number>();
   readonly dead = new Map<number, unknown>();
-  readonly deps: DriverParts;
+  readonly deps: DriverDeps;
 
-  constructor(start: readonly number[], knows: Topology = {}, deps: Partial<DriverParts> = {}) {
+  constructor(start: readonly number[], knows: Topology = {}, deps: Partial<DriverDeps> = {}) {
     this.network = topology(target, knows);
     this.lookup.hear(this.network.all(...start));
     this.deps = {

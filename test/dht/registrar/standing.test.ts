@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Displacement } from '../../../src/dht/contacts/conflict.js';
 import type { Copy } from '../../../src/dht/contacts/copy.js';
-import { Standing, type StandingParts } from '../../../src/dht/registrar/standing.js';
+import { Standing, type StandingDeps } from '../../../src/dht/registrar/standing.js';
 import { hostedAt } from '../../support/asked-hosts.js';
 import { Finding } from '../../support/finding.js';
 
@@ -19,7 +19,7 @@ class Host extends Finding {
     options: { runtime: this.hosts.runtime },
     reports: {
       happened: (_name: string, { standing }: Displacement) => this.displacedBy.push(standing),
-    } as unknown as StandingParts['reports'],
+    } as unknown as StandingDeps['reports'],
     isRegistering: () => this.isRegistering,
     onSilentRival: ({ contact }: Copy) => this.silentRivals.push(contact),
   });

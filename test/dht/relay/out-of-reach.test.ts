@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import type { Nodes } from '../../../src/base/wire/messages.js';
-import { OutOfReach, type OutOfReachParts } from '../../../src/dht/relay/out-of-reach.js';
+import { OutOfReach, type OutOfReachDeps } from '../../../src/dht/relay/out-of-reach.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 
@@ -16,7 +16,7 @@ const nodes = (said: Partial<Nodes> = {}): Nodes => ({
 });
 
 /** `answer`: what the bridge says when it is asked. Default: it is silent. */
-function setUp(answer?: Nodes, parts: Partial<OutOfReachParts> = {}) {
+function setUp(answer?: Nodes, deps: Partial<OutOfReachDeps> = {}) {
   const runtime = new VirtualRuntime();
   const asked: unknown[] = [];
   const outOfReach = new OutOfReach({
@@ -29,7 +29,7 @@ function setUp(answer?: Nodes, parts: Partial<OutOfReachParts> = {}) {
       asked.push(to);
       return answer === undefined ? new Promise(() => {}) : Promise.resolve(answer);
     },
-    ...parts,
+    ...deps,
   });
   const hasNodes = () => runtime.run(Promise.resolve(outOfReach.hasNodes()));
   return { runtime, outOfReach, asked, hasNodes };
@@ -77,7 +77,7 @@ describe('OutOfReach', () => {
 
   it('is divided if none of its transports reaches all known nodes', () => {
     const self = { transportNames: new Set(['memory', 'ws']) };
-    const isDivided = (isBeyond: OutOfReachParts['routing']['isBeyond']) =>
+    const isDivided = (isBeyond: OutOfReachDeps['routing']['isBeyond']) =>
       setUp(undefined, { self, routing: { isBeyond } }).outOfReach.isDivided;
     expect([isDivided(() => true), isDivided((reach) => reach.has('ws'))]).to.deep.equal([true, false]);
   });

@@ -5,7 +5,7 @@ import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { addressesOf } from '../../../src/base/wire/addresses.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import type { RoutingParts, RoutingPeers } from '../../../src/dht/routing/parts.js';
+import type { RoutingDeps, RoutingPeers } from '../../../src/dht/routing/deps.js';
 import { Routing } from '../../../src/dht/routing/routing.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf, fillBucket, nodesInBucket } from '../../support/contacts.js';
@@ -18,7 +18,7 @@ const MINUTE = 60_000;
 const elsewhere = (name: string) =>
   encodedNodeOf(name, { transport: { type: 'memory', host: 'elsewhere', port: 1 } });
 
-interface TableOptions extends Partial<Omit<RoutingParts, 'peers'>> {
+interface TableOptions extends Partial<Omit<RoutingDeps, 'peers'>> {
   readonly peers?: Partial<RoutingPeers>;
 }
 
@@ -637,7 +637,7 @@ describe('Routing', () => {
       ...EncodedContact[],
     ];
     const closestNamed = closestOf(target, named, 12);
-    const setUp = (options: Partial<RoutingParts> = {}) => {
+    const setUp = (options: Partial<RoutingDeps> = {}) => {
       const table = new Table(options);
       table.add(referrer);
       table.routing.heard(named, referrer);

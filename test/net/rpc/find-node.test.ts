@@ -9,7 +9,7 @@ import type { Session } from '../../../src/net/session/session.js';
 import { confirmedExact, contactOfLength, encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idBytesOf, idOf, keyOfName } from '../../support/ids.js';
-import { type Answering, receiveParts } from '../../support/receive-parts.js';
+import { type Answering, receiveDeps } from '../../support/receive-deps.js';
 
 const from = encodedNodeOf('asker');
 const session = { peer: from, linkType: 'memory' } as Session;
@@ -26,7 +26,7 @@ function answer(request: Partial<FindNode>, deps: Answering = {}): ReturnType<ty
       ...request,
     },
     session,
-    receiveParts(encodedNodeOf('holder'), deps),
+    receiveDeps(encodedNodeOf('holder'), deps),
   );
 }
 

@@ -5,7 +5,7 @@ import { answerPing } from '../../../src/net/rpc/handlers/ping.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { encodedOf } from '../../support/contacts.js';
 import { idBytesOf, idOf } from '../../support/ids.js';
-import { type Answering, receiveParts } from '../../support/receive-parts.js';
+import { type Answering, receiveDeps } from '../../support/receive-deps.js';
 
 const ask = (name: string) => ({ type: 'ping', requestId: 7, id: idBytesOf(idOf(name)) }) as const;
 const own = encodedOf('node');
@@ -21,7 +21,7 @@ const answer = (
   answerPing(
     { ...ask(name), question },
     asker,
-    receiveParts(own, {
+    receiveDeps(own, {
       hosted: (id) => (id === hosted.id ? hosted : undefined),
       passOn,
 

@@ -9,7 +9,7 @@ import type { Session } from '../../../src/net/session/session.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { keyOfName } from '../../support/ids.js';
-import { type Answering, receiveParts } from '../../support/receive-parts.js';
+import { type Answering, receiveDeps } from '../../support/receive-deps.js';
 
 const contacts = (name: string, count: number) =>
   Array.from({ length: count }, (_, i) => encodedOf(`${name}${i}`));
@@ -36,7 +36,7 @@ class Scene {
     return takeAnnounced(
       request,
       this.session,
-      receiveParts(encodedNodeOf('holder'), {
+      receiveDeps(encodedNodeOf('holder'), {
         turn: () => this.tickBudget.next(),
         announced: ({ id }) => {
           this.taken.push(id);

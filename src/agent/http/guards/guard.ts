@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Runtime } from '../../../base/contracts/runtime.js';
 import { Refusal } from '../../../base/errors.js';
 import { TokenBuckets } from '../../../net/session/token-buckets.js';
-import type { AgentState } from '../../parts.js';
+import type { AgentState } from '../../deps.js';
 import type { HttpLimits, HttpOptions } from '../options.js';
 import { moveConsulToken } from './consul-token.js';
 import { Hosts } from './hosts.js';

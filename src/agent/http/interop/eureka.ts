@@ -1,12 +1,12 @@
 // Lists the instances of services in the XML format of a Eureka server, for readers such as Prometheus.
 
-import type { AgentParts } from '../../parts.js';
+import type { AgentDeps } from '../../deps.js';
 import type { Reply } from '../answer.js';
 import { longText } from '../long-list.js';
 import { exportedInstances, type ServiceInstance } from './service-instances.js';
 
-export function eurekaApps(parts: AgentParts): Promise<Reply> {
-  return longText(elementsOf(exportedInstances(parts)), (element) => element, {
+export function eurekaApps(deps: AgentDeps): Promise<Reply> {
+  return longText(elementsOf(exportedInstances(deps)), (element) => element, {
     before: '<?xml version="1.0" encoding="UTF-8"?><applications>',
     between: '',
     after: '</applications>',

@@ -19,8 +19,8 @@ export const exportRoutes: readonly Route[] = [
       'One group for each instance. Its labels begin with `__meta_disgover_`.',
       listOf(object({ targets: listOf(textSchema), labels: texts })),
     ),
-    run: (call, parts) =>
-      longJson(exportedInstances(parts, { ...call.query, withDrained: true }), (instance) =>
+    run: (call, deps) =>
+      longJson(exportedInstances(deps, { ...call.query, withDrained: true }), (instance) =>
         JSON.stringify(targetGroup(instance)),
       ),
   }),
@@ -31,7 +31,7 @@ export const exportRoutes: readonly Route[] = [
       'A dynamic configuration with services only.',
       object({ 'http?': object({ services: { type: 'object' } }) }),
     ),
-    run: async (call, parts) => json(await traefikConfiguration(exportedInstances(parts, call.query))),
+    run: async (call, deps) => json(await traefikConfiguration(exportedInstances(deps, call.query))),
   }),
 ];
 

@@ -2,7 +2,7 @@
 
 import type { Contact } from '../../../index.js';
 import { endpointOf, targetOf } from '../../../resolve/endpoint.js';
-import type { AgentParts } from '../../parts.js';
+import type { AgentDeps } from '../../deps.js';
 import { type Instance, instanceOf, isNewer } from '../../registry/instances.js';
 import { json, type Reply } from '../answer.js';
 import { bytesOf } from '../body.js';
@@ -50,9 +50,9 @@ export const registryRoutes: readonly Route[] = [
   route('GET', '/registry/list', {
     summary: 'All healthy instances that have an address, by address.',
     answers: ok('The newest instance of each address.', byAddress(entry)),
-    run: async (_call, parts) =>
+    run: async (_call, deps) =>
       longJson(
-        inTurns((await serverList(parts)).values(), parts.runtime),
+        inTurns((await serverList(deps)).values(), deps.runtime),
         (instance) => jsonField(instance.address, entryOf(instance)),
         ['{', '}'],
       ),
@@ -63,17 +63,17 @@ export const registryRoutes: readonly Route[] = [
   route('POST', '/registry/perform_update', updating),
 ];
 
-async function register(call: Call, { instances }: AgentParts): Promise<Reply> {
+async function register(call: Call, { instances }: AgentDeps): Promise<Reply> {
   const given = readInstance(bytesOf(call.incoming), call.header('content-type'));
   const current = await instances.register(given, (service) => call.checkMayRegister({ service }));
   return json({ stored: isEqual(current, given), ...current });
 }
 
-async function update(_call: Call, parts: AgentParts): Promise<Reply> {
-  const before = await serverList(parts);
-  const compared = await parts.cluster.gossipOnce();
+async function update(_call: Call, deps: AgentDeps): Promise<Reply> {
+  const before = await serverList(deps);
+  const compared = await deps.cluster.gossipOnce();
   const { with: other = null, sent = 0, received = 0 } = compared ?? {};
-  return json({ with: other, sent, received, changed: changesBetween(before, await serverList(parts)) });
+  return json({ with: other, sent, received, changed: changesBetween(before, await serverList(deps)) });
 }
 
 const entryOf = ({ app_name, last_update }: Instance) => ({ app_name, last_update });
@@ -90,7 +90,7 @@ function changesBetween(before: ServerList, after: ServerList): object {
 }
 
 /** All instances by address. An entry of the list of servers has precedence; of others, the newest has. */
-async function serverList({ cluster, instances, registry, runtime }: AgentParts): Promise<ServerList> {
+async function serverList({ cluster, instances, registry, runtime }: AgentDeps): Promise<ServerList> {
   const { services } = cluster;
   const list = new Map<string, Instance>();
   const contacts = services.names.flatMap((name) => services.find(name));

@@ -6,7 +6,7 @@ import type { Cluster } from '../../../cluster/index.js';
 import type { Contact, ContactId } from '../../../index.js';
 import { type Endpoint, targetOf } from '../../../resolve/endpoint.js';
 import { contactsNamed, eachEndpoint, type NameSource, servingOf } from '../../../resolve/endpoints.js';
-import type { AgentParts } from '../../parts.js';
+import type { AgentDeps } from '../../deps.js';
 import { inTurns } from '../long-list.js';
 import { meetsShown } from '../shown.js';
 
@@ -30,7 +30,7 @@ export interface InstanceQuery {
  * left out, because these tools would take port 80. @throws DisgoverError `ERR_NOT_READY`.
  */
 export async function* exportedInstances(
-  { cluster, runtime, whyNotReady }: Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>,
+  { cluster, runtime, whyNotReady }: Pick<AgentDeps, 'cluster' | 'runtime' | 'whyNotReady'>,
   { service, where = [], withDrained = false }: InstanceQuery = {},
 ): AsyncGenerator<ServiceInstance, undefined> {
   const error = whyNotReady();

@@ -10,9 +10,9 @@ import type { WriteOptions } from '../../registry/preconditions.js';
 import { json, type Reply, reply } from '../answer.js';
 import type { Call } from '../call.js';
 import { checkConditions, contactAnswer, notFound } from '../contact-answer.js';
+import type { HttpDeps } from '../deps.js';
 import { type Entity, readEntity } from '../entity.js';
 import { pageOf } from '../page-of.js';
-import type { HttpParts } from '../parts.js';
 import { health, integer, text, where } from '../query.js';
 import { ok, type Route, route } from '../route.js';
 import { contact, count, listOf, object, openObject, text as textSchema } from '../schemas.js';
@@ -73,7 +73,7 @@ export function optionsOf(call: Call): WriteOptions {
 
 async function put(
   call: Call,
-  { registry, instances, whyNotReady }: HttpParts,
+  { registry, instances, whyNotReady }: HttpDeps,
   { contact: given, ...terms }: Entity,
 ): Promise<Reply> {
   call.checkMayRegister(given);
@@ -99,7 +99,7 @@ async function put(
 
 export async function noContent(
   call: Call,
-  cluster: HttpParts['cluster'],
+  cluster: HttpDeps['cluster'],
   isFound: Promise<boolean>,
 ): Promise<Reply> {
   if (await isFound) return reply(null, {}, 204);
@@ -123,7 +123,7 @@ const changes: readonly Route[] = [
       'Registers or changes an entity. `If-Match`: only if this is the current version; `If-None-Match: *`: only if the entity is new.',
     body,
     answers: { 200: registered, 201: isNew },
-    run: (call, parts) => put(call, parts, readEntity(call.body(), call.id)),
+    run: (call, deps) => put(call, deps, readEntity(call.body(), call.id)),
   }),
   route('DELETE', '/v1/contacts/:id', {
     summary:
@@ -162,13 +162,13 @@ export const contactRoutes: readonly Route[] = [
       'A page. `next`: the cursor of the next page, or null on the last one.',
       object({ contacts: listOf(contact), next: { type: ['string', 'null'] } }),
     ),
-    run: async ({ query }, parts) => json(await pageOf(parts, query)),
+    run: async ({ query }, deps) => json(await pageOf(deps, query)),
   }),
   route('POST', '/v1/contacts', {
     summary: 'Registers an entity, under a random id if the body has neither `id` nor `name`.',
     body,
     answers: { 200: registered, 201: isNew },
-    run: (call, parts) => put(call, parts, readEntity(call.body())),
+    run: (call, deps) => put(call, deps, readEntity(call.body())),
   }),
   route('GET', '/v1/contacts/:id', {
     summary: 'A contact from the list of the cluster.',

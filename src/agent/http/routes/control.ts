@@ -5,8 +5,8 @@ import type { Controller } from '../../../control/index.js';
 import { controlLimits } from '../../../control/limits.js';
 import { json } from '../answer.js';
 import { targetOf, type Verb } from '../decision-target.js';
+import type { HttpDeps } from '../deps.js';
 import { nodeParameter } from '../named-nodes.js';
-import type { HttpParts } from '../parts.js';
 import { integer, yes } from '../query.js';
 import { ok, type Route, route } from '../route.js';
 import { controlFields, count, id, listOf, object, openObject, text, transport } from '../schemas.js';
@@ -39,8 +39,8 @@ export const controlRoutes: readonly Route[] = [
       latest: yes('The latest entries instead of the first ones.'),
     },
     answers: ok('In the order of their numbers.', object({ entries: listOf(entry) })),
-    run: async ({ query: { after = 0, limit = 100, latest } }, parts) => {
-      const controller = controllerOf(parts);
+    run: async ({ query: { after = 0, limit = 100, latest } }, deps) => {
+      const controller = controllerOf(deps);
       const from = latest ? Math.max(after, (controller.log?.decided.last ?? 0) - limit) : after;
       return json({ entries: await controller.entries(from, limit) });
     },
@@ -51,9 +51,9 @@ export const controlRoutes: readonly Route[] = [
   route('POST', '/v1/control/epoch', {
     summary: 'Begins a new epoch of the log. Only at controllers. Needs the scope `admin`.',
     answers: ok('The epoch is in the log.', object({ epoch: count })),
-    run: async (call, parts) => {
+    run: async (call, deps) => {
       call.checkScope('admin');
-      return json({ epoch: await controllerOf(parts).newEpoch() });
+      return json({ epoch: await controllerOf(deps).newEpoch() });
     },
   }),
 ];
@@ -64,18 +64,18 @@ function decision(verb: Verb, summary: string): Route {
     parameter: nodeParameter,
     query: { known: yes('Refuse also a whole id that this agent has never heard of.') },
     answers: ok('The decision is in the log.', object({ node: id, 'member?': count })),
-    run: async (call, parts) => {
+    run: async (call, deps) => {
       call.checkScope('admin');
-      const controller = controllerOf(parts);
+      const controller = controllerOf(deps);
       const wanted = { verb, text: call.idText, mustBeKnown: call.query.known === true };
-      const node = targetOf(wanted, parts.cluster, controller);
+      const node = targetOf(wanted, deps.cluster, controller);
       // Only `approve` resolves to a member number.
       return json({ node, member: await controller[verb](node) });
     },
   });
 }
 
-function controllerOf({ controller, cluster }: HttpParts): Controller {
+function controllerOf({ controller, cluster }: HttpDeps): Controller {
   if (controller !== undefined) return controller;
   const { leader } = cluster.control;
   const name = cluster.members().find(({ id }) => id === leader)?.tags.name;

@@ -2,7 +2,7 @@
 
 import { parseAge } from '../../../base/duration.js';
 import { defined } from '../../defined.js';
-import type { AgentParts } from '../../parts.js';
+import type { AgentDeps } from '../../deps.js';
 import { json, type Reply } from '../answer.js';
 import type { Call } from '../call.js';
 import { contactAnswer } from '../contact-answer.js';
@@ -20,16 +20,14 @@ const query = {
 type Query = typeof query;
 const answers = ok('The contact.', contact);
 
-function found(call: Call<Query>, parts: AgentParts): Reply | Promise<Reply> {
-  const known = call.query.fresh ? undefined : parts.cluster.get(call.id);
+function found(call: Call<Query>, deps: AgentDeps): Reply | Promise<Reply> {
+  const known = call.query.fresh ? undefined : deps.cluster.get(call.id);
   const isUnlisted =
-    known === undefined && (call.query.fresh || parts.cluster.healthOf(call.id) === undefined);
-  return isUnlisted
-    ? foundOutside(call, parts)
-    : contactAnswer(call, parts.cluster, known, call.query.health);
+    known === undefined && (call.query.fresh || deps.cluster.healthOf(call.id) === undefined);
+  return isUnlisted ? foundOutside(call, deps) : contactAnswer(call, deps.cluster, known, call.query.health);
 }
 
-async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts): Promise<Reply> {
+async function foundOutside(call: Call<Query>, { registry, cluster }: AgentDeps): Promise<Reply> {
   const { fresh = false, alive = false, maxAge, timeout } = call.query;
   const options = defined({ signal: call.signal, fresh, alive, maxAgeMs: maxAge, timeoutMs: timeout });
   const contact = await registry.find(call.id, options);

@@ -3,7 +3,7 @@
 import { DisgoverError } from '../../../base/errors.js';
 import type { Orders } from '../../../client/control.js';
 import type { Cluster, Order } from '../../../cluster/index.js';
-import type { AgentParts } from '../../parts.js';
+import type { AgentDeps } from '../../deps.js';
 import { json, type Reply } from '../answer.js';
 import type { Call } from '../call.js';
 import { ok, type Route, route } from '../route.js';
@@ -24,7 +24,7 @@ function stateOf(cluster: Pick<Cluster, 'control' | 'members'>, orders: readonly
 const place = object({ shard: count, order: text, 'herald?': contact, term: count });
 const answers = ok('The order that is responsible for the id.', place);
 
-function where({ id }: Pick<Call, 'id'>, { cluster }: Pick<AgentParts, 'cluster'>): Reply {
+function where({ id }: Pick<Call, 'id'>, { cluster }: Pick<AgentDeps, 'cluster'>): Reply {
   const found = cluster.orderOf(id);
   if (found === undefined)
     throw new DisgoverError('NO_ORDERS', 'they begin with a control plane: start an agent with --control');

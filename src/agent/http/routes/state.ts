@@ -72,9 +72,9 @@ export const stateRoutes: readonly Route[] = [
         schema: health,
       },
     },
-    run: (_call, parts) => {
-      const { node, cluster, name, state, runtime, startedAt, store, whyNotReady } = parts;
-      const warnings = warningsOf(parts);
+    run: (_call, deps) => {
+      const { node, cluster, name, state, runtime, startedAt, store, whyNotReady } = deps;
+      const warnings = warningsOf(deps);
       const error = whyNotReady() ?? store.error;
       const trouble = error?.code === 'ERR_NOT_READY' ? 'waiting' : error && 'read-only';
       const body = {
@@ -92,7 +92,7 @@ export const stateRoutes: readonly Route[] = [
         twin: cluster.twin,
         version,
         uptime: Math.round((runtime.now() - startedAt) / 1_000),
-        disk: parts.diskSpace(),
+        disk: deps.diskSpace(),
       };
       return json(body, { 'Cache-Control': 'no-store' }, body.status === 'ok' ? 200 : 503);
     },

@@ -4,7 +4,7 @@ import { DisgoverError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import { onAbort } from '../../../base/runtime/abort.js';
 import { firstEvent } from '../../../base/runtime/first-event.js';
-import type { AgentParts } from '../../parts.js';
+import type { AgentDeps } from '../../deps.js';
 import { textOfJson } from '../answer.js';
 import { shownChange } from '../shown.js';
 import type { ChangeFilter } from './change-filter.js';
@@ -14,7 +14,7 @@ import type { ChangeFilter } from './change-filter.js';
  * signal aborts first. @throws DisgoverError `ERR_REVISION_GONE`.
  */
 export async function poll(
-  { cluster, runtime }: Pick<AgentParts, 'cluster' | 'runtime'>,
+  { cluster, runtime }: Pick<AgentDeps, 'cluster' | 'runtime'>,
   filter: ChangeFilter,
   after: number | undefined,
   signal: AbortSignal,

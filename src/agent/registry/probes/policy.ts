@@ -12,7 +12,7 @@ import { type Check, targetOf } from '../check.js';
 /** Reading the interfaces takes longer than a probe, so their addresses are kept for this time. */
 const INTERFACES_MS = 1_000;
 
-export interface CheckPolicyParts {
+export interface CheckPolicyDeps {
   readonly runtime: Pick<Runtime, 'now'>;
   /** Networks that the checks of all clients may reach. */
   readonly networks: readonly Cidr[];
@@ -21,12 +21,12 @@ export interface CheckPolicyParts {
 }
 
 export class CheckPolicy {
-  readonly #parts: CheckPolicyParts;
+  readonly #deps: CheckPolicyDeps;
   #own: readonly string[] = [];
   #readAt = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: CheckPolicyParts) {
-    this.#parts = parts;
+  constructor(deps: CheckPolicyDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -55,14 +55,14 @@ export class CheckPolicy {
     const address = canonical(target);
     if (remote === undefined ? this.#isOwn(address) : address === remote) return undefined;
     const bytes = parseIp(address);
-    if (bytes && this.#parts.networks.some((network) => holds(network, bytes))) return undefined;
+    if (bytes && this.#deps.networks.some((network) => holds(network, bytes))) return undefined;
     return `${address} is not ${remote === undefined ? 'this machine' : `the client, ${remote},`} or in checks.networks`;
   }
 
   /** A connection to a wildcard address reaches this machine. */
   #isOwn(address: string): boolean {
     if (isLoopback(address) || isWildcard(address)) return true;
-    const { runtime, ownAddresses = interfaceAddresses } = this.#parts;
+    const { runtime, ownAddresses = interfaceAddresses } = this.#deps;
     if (runtime.now() - this.#readAt >= INTERFACES_MS) {
       this.#own = ownAddresses();
       this.#readAt = runtime.now();

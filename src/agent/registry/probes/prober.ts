@@ -12,7 +12,7 @@ const FIRST_PROBE_MS = 5_000;
 /** A timeout that comes this late shows a pause of the agent, in which it could not read the answer. */
 const LATE_MS = 250;
 
-export interface ProberParts {
+export interface ProberDeps {
   readonly runtime: Runtime;
   readonly probe: Probe;
   readonly policy: CheckPolicy;
@@ -25,12 +25,12 @@ export interface Probing {
 }
 
 export class Prober {
-  readonly #parts: ProberParts;
+  readonly #deps: ProberDeps;
   // Bounded by the checks of the records and of the puts under way.
   readonly #running = new Set<() => void>();
 
-  constructor(parts: ProberParts) {
-    this.#parts = parts;
+  constructor(deps: ProberDeps) {
+    this.#deps = deps;
   }
 
   /** Probes a new check, while its client waits. */
@@ -39,7 +39,7 @@ export class Prober {
   }
 
   begin(check: Check, remote: string | undefined, maxMs = Infinity): Probing {
-    const { probe, runtime, policy } = this.#parts;
+    const { probe, runtime, policy } = this.#deps;
     const timeoutMs = Math.min(maxMs, 1_000 * (check.timeout ?? TIMEOUT_SECONDS));
     const refusalOf = (address: string) => policy.refusalOf(address, remote);
     const running = new Set<() => void>();

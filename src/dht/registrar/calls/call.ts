@@ -10,12 +10,12 @@ import type { Relays } from '../../relay/relays.js';
 import type { Caller } from '../announce-queue.js';
 import type { Announcer } from '../announcer.js';
 import type { ContactBuilder } from '../contact-builder.js';
-import type { RegistrarParts } from '../parts.js';
+import type { RegistrarDeps } from '../deps.js';
 import type { RelayedEntities } from '../relayed-entities.js';
 import type { Standing } from '../standing.js';
 import type { Overlaps } from './overlaps.js';
 
-export interface CallParts extends Pick<RegistrarParts, 'self' | 'contacts' | 'reports'> {
+export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'reports'> {
   readonly calls: CallQueue;
   readonly overlaps: Overlaps;
   readonly standing: Standing;
@@ -64,7 +64,7 @@ export class CallQueue {
 
 export abstract class Call<Result> implements Caller {
   readonly result: Promise<Result>;
-  protected readonly parts: CallParts;
+  protected readonly deps: CallDeps;
   protected readonly signal: AbortSignal | undefined;
   #resolve!: (result: Result) => void;
   #reject!: (reason: unknown) => void;
@@ -72,8 +72,8 @@ export abstract class Call<Result> implements Caller {
   #reason: unknown;
 
   /** `signal` must not be aborted yet. */
-  constructor(parts: CallParts, signal: AbortSignal | undefined) {
-    this.parts = parts;
+  constructor(deps: CallDeps, signal: AbortSignal | undefined) {
+    this.deps = deps;
     this.signal = signal;
     this.result = new Promise((resolve, reject) => {
       this.#resolve = resolve;
@@ -104,14 +104,14 @@ export abstract class Call<Result> implements Caller {
   onDone(): void {
     if (this.#state !== 'waiting') return;
     this.#state = 'done';
-    this.parts.calls.resumeLater(this);
+    this.deps.calls.resumeLater(this);
   }
 
   onAbort(reason: unknown): void {
     if (this.#state !== 'queued' && this.#state !== 'waiting') return;
     this.#state = 'failed';
     this.#reason = reason;
-    this.parts.calls.resumeLater(this);
+    this.deps.calls.resumeLater(this);
   }
 
   #run(step: () => Result | undefined): void {

@@ -9,7 +9,7 @@ import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
 import type { Order } from '../../contacts/contacts.js';
 import type { Caller } from '../announce-queue.js';
-import { Call, type CallParts } from './call.js';
+import { Call, type CallDeps } from './call.js';
 import type { Overlap } from './overlaps.js';
 import { UnregisterCall } from './unregister-call.js';
 
@@ -30,8 +30,8 @@ export interface Terms extends Order {
 }
 
 /** Stores and announces the contact, then calls `call.onDone`. */
-export function registerVersion(parts: CallParts, contact: EncodedContact, call: Registering): void {
-  const { contacts, self, relayed, announcer } = parts;
+export function registerVersion(deps: CallDeps, contact: EncodedContact, call: Registering): void {
+  const { contacts, self, relayed, announcer } = deps;
   const { id } = contact;
   const own = contacts.register(contact, call.terms);
   own.lifetimeSeconds = call.lifetimeSeconds;
@@ -60,8 +60,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
   #isReviewed = false;
   #isRivalConfirmed = false;
 
-  constructor(parts: CallParts, contact: unknown, { signal, ttlMs }: RegisterOptions, terms?: Terms) {
-    super(parts, signal);
+  constructor(deps: CallDeps, contact: unknown, { signal, ttlMs }: RegisterOptions, terms?: Terms) {
+    super(deps, signal);
     this.terms = terms;
     this.#given = contact;
     const isDefault = ttlMs === undefined || ttlMs === limits.registrationMs;
@@ -70,7 +70,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
 
   /** @throws as `ContactBuilder.read`. */
   get given(): EncodedContact {
-    const given = this.#given instanceof EncodedContact ? this.#given : this.parts.builder.read(this.#given);
+    const given = this.#given instanceof EncodedContact ? this.#given : this.deps.builder.read(this.#given);
     this.#given = given;
     return given;
   }
@@ -80,11 +80,11 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   protected firstStep(): Contact | undefined {
-    this.#overlap = this.parts.overlaps.begin(this.given.id);
+    this.#overlap = this.deps.overlaps.begin(this.given.id);
     this.#number = this.#overlap.last;
-    if (!this.parts.self.isDialOnly) return this.#announceFirst();
+    if (!this.deps.self.isDialOnly) return this.#announceFirst();
     // The contact has to name its relays.
-    this.parts.relays.ready().then(
+    this.deps.relays.ready().then(
       () => this.onDone(),
       (error) => this.onAbort(error),
     );
@@ -92,7 +92,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   protected nextStep(): Contact | undefined {
-    const { standing } = this.parts;
+    const { standing } = this.deps;
     const announced = this.#announced;
     if (announced === undefined) return this.#announceFirst();
     const mayRetry = this.#isLatest && this.#attempts < ATTEMPTS && !this.terms?.keepsStamp;
@@ -113,7 +113,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
 
   /** The version that may beat the rival of `announced`. `undefined` if there is no rival, or no such version. */
   #versionAfter(announced: EncodedContact): EncodedContact | undefined {
-    const { contacts, builder } = this.parts;
+    const { contacts, builder } = this.deps;
     const rival = contacts.displacerOf(announced);
     const next = rival && builder.nextAgainst(rival, this.given);
     // If the arbiter lets the later registration win a tie, a later stamp is enough.
@@ -127,8 +127,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const haveAllFailed = overlap.isTentative && overlap.calls === 1;
     if (haveAllFailed || (hasFailed && this.#replaced === undefined && this.#isLatest))
       this.#rollBack(overlap.id);
-    this.parts.overlaps.end(overlap);
-    this.parts.standing.onRanked(overlap.id, this.#isReviewed && this.#isRivalConfirmed && !hasFailed);
+    this.deps.overlaps.end(overlap);
+    this.deps.standing.onRanked(overlap.id, this.#isReviewed && this.#isRivalConfirmed && !hasFailed);
   }
 
   /** True until a later call changes the registration. */
@@ -137,7 +137,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   #announceFirst(): Contact | undefined {
-    const { contacts, builder } = this.parts;
+    const { contacts, builder } = this.deps;
     const overlap = this.#overlap as Overlap;
     const { id } = overlap;
     this.terms?.check?.();
@@ -150,7 +150,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   #predecessor(id: ContactId): EncodedContact | undefined {
-    const { contacts } = this.parts;
+    const { contacts } = this.deps;
     if (this.terms?.keepsStamp) return contacts.registrations.own(id);
     return contacts.latest(id, this.terms?.follows);
   }
@@ -160,22 +160,22 @@ export class RegisterCall extends Call<Contact> implements Registering {
     this.#announced = version;
     this.#attempts++;
     this.#isReviewed = false;
-    const { closedBy } = this.parts.calls;
-    if (closedBy === undefined) registerVersion(this.parts, version, this);
+    const { closedBy } = this.deps.calls;
+    if (closedBy === undefined) registerVersion(this.deps, version, this);
     else this.onAbort(closedBy);
   }
 
   #rollBack(id: ContactId): void {
-    const call = new UnregisterCall(this.parts, id, undefined);
+    const call = new UnregisterCall(this.deps, id, undefined);
     call.begin();
     call.result.catch((error) => {
-      if (error?.code !== 'ERR_CLOSED') this.parts.reports.fault(error);
+      if (error?.code !== 'ERR_CLOSED') this.deps.reports.fault(error);
     });
   }
 
   /** The id's current contact, or `version` if a later call has unregistered the id. */
   #currentContact(version: EncodedContact): Contact {
-    const current = this.parts.contacts.registered(version.id) ?? version;
+    const current = this.deps.contacts.registered(version.id) ?? version;
     const { contact } = current;
     current.forgetParsed(); // saves memory with many registrations (bench: `memory`)
     return contact;

@@ -4,7 +4,7 @@ import { contactIdOf, isIdAlone } from '../../../base/id/contact-id.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
 import type { Caller } from '../announce-queue.js';
-import { Call, type CallParts } from './call.js';
+import { Call, type CallDeps } from './call.js';
 
 /** With `unregister`, the arbiter may keep a known contact. With `release`, the registration always ends. */
 type Ending = 'unregister' | 'release';
@@ -14,12 +14,12 @@ type Ending = 'unregister' | 'release';
  * changes nothing, if the arbiter keeps another contact.
  */
 export function endRegistration(
-  parts: CallParts,
+  deps: CallDeps,
   contact: EncodedContact,
   how: Ending,
   caller: Caller,
 ): boolean {
-  const { contacts, self, relayed, announcer } = parts;
+  const { contacts, self, relayed, announcer } = deps;
   const { id } = contact;
   const registered = contacts.registrations.own(id);
   const withdrawal = registered && self.withdrawalOf(registered);
@@ -34,8 +34,8 @@ export class UnregisterCall extends Call<boolean> {
   /** The application's id or contact; after `ContactBuilder.readWithdrawal`, the encoded contact. */
   #given: unknown;
 
-  constructor(parts: CallParts, contact: unknown, signal: AbortSignal | undefined) {
-    super(parts, signal);
+  constructor(deps: CallDeps, contact: unknown, signal: AbortSignal | undefined) {
+    super(deps, signal);
     this.#given = contact;
   }
 
@@ -43,11 +43,11 @@ export class UnregisterCall extends Call<boolean> {
     const given = this.#given;
     if (typeof given === 'string') return;
     if (isIdAlone(given)) this.#given = contactIdOf(given);
-    else this.#given = copyOfPlain(given) ?? this.parts.builder.readWithdrawal(given);
+    else this.#given = copyOfPlain(given) ?? this.deps.builder.readWithdrawal(given);
   }
 
   protected firstStep(): boolean | undefined {
-    const { contacts, builder, overlaps } = this.parts;
+    const { contacts, builder, overlaps } = this.deps;
     const given = this.#given;
     if (given instanceof EncodedContact) return this.#withdraw(given, 'unregister');
     if (!isIdAlone(given)) return this.#withdraw(builder.readWithdrawal(given), 'unregister');
@@ -59,14 +59,14 @@ export class UnregisterCall extends Call<boolean> {
   }
 
   protected nextStep(): boolean {
-    const { contacts, overlaps, relays } = this.parts;
+    const { contacts, overlaps, relays } = this.deps;
     if (contacts.registrations.size + overlaps.size === 0) relays.rest();
     return true;
   }
 
   #withdraw(contact: EncodedContact, how: Ending): false | undefined {
-    if (!endRegistration(this.parts, contact, how, this)) return false;
-    this.parts.overlaps.overrule(contact.id);
+    if (!endRegistration(this.deps, contact, how, this)) return false;
+    this.deps.overlaps.overrule(contact.id);
     return undefined;
   }
 }

@@ -19,14 +19,14 @@ import { type ConvergeOptions, converge } from '../../lookup/converge.js';
 import type { LookupRunner } from '../../lookup/lookup-runner.js';
 import type { QueryStep } from '../../lookup/run-lookup.js';
 import { AckCounter, type AckLevel } from './acks.js';
-import { Answers, type AnswersParts, CONFLICT_CODES } from './answers.js';
+import { Answers, type AnswersDeps, CONFLICT_CODES } from './answers.js';
 
-export interface AnnounceParts extends AnswersParts {
+export interface AnnounceDeps extends AnswersDeps {
   readonly lookupRunner: LookupRunner;
 }
 
 /** The parts needed to send to holders without handling their answers. */
-type Parts = Pick<AnnounceParts, 'contacts' | 'lookupRunner'>;
+type Deps = Pick<AnnounceDeps, 'contacts' | 'lookupRunner'>;
 
 interface Options extends Pick<ConvergeOptions, 'signal' | 'start'> {
   /** Holders may take the announce for a replay of a signed version. Their refusal then means nothing. */
@@ -44,15 +44,15 @@ export function announceQuery(announced: readonly EncodedContact[]) {
  */
 export async function announce(
   own: EncodedContact,
-  parts: AnnounceParts,
+  deps: AnnounceDeps,
   { mayBeEcho, ...options }: Options = {},
 ): Promise<AckLevel> {
   // A new holder that has only our contact would serve it as the value.
-  const rival = parts.contacts.rivalOf(own.id);
-  const ttlSeconds = rival && Math.floor(Math.min(rival.until - parts.now(), limits.registrationMs) / 1_000);
+  const rival = deps.contacts.rivalOf(own.id);
+  const ttlSeconds = rival && Math.floor(Math.min(rival.until - deps.now(), limits.registrationMs) / 1_000);
   const handedOver = rival && [{ contact: rival.contact, ttlSeconds: ttlSeconds as number, origin: rival }];
   const query = { ...announceQuery([own]), handedOver };
-  const answers = new Answers(parts);
+  const answers = new Answers(deps);
   // One holder per error code.
   const refusedBy = new Map<FaultCode, EncodedContact>();
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => {
@@ -60,29 +60,29 @@ export async function announce(
     if (fault === 'STALE_SEQ' && !mayBeEcho) answers.handleOutdated(own, fault);
   };
   const onNodes = (nodes: Nodes, from: EncodedContact) => answers.handle(nodes, from, [own], true);
-  const onMissed = (holder: EncodedContact) => parts.redelivery.toHolder(holder, own.id);
+  const onMissed = (holder: EncodedContact) => deps.redelivery.toHolder(holder, own.id);
   // The next announce waits for this one, and must come before the copies expire.
   const timeoutMs = Math.min(limits.lookupMs, lifetimeMsOf(own) / 4);
   const timed = { ...options, timeoutMs, approachMs: timeoutMs };
   try {
-    const ackLevel = await sendToHolders(query, parts, timed, { onNodes, onRefused, onMissed });
+    const ackLevel = await sendToHolders(query, deps, timed, { onNodes, onRefused, onMissed });
     // A refusal does not carry the rival contact, so a lookup fetches it. The announce stands if that fails.
     const hasRival = (step: QueryStep) =>
       step.type !== 'failed' && answers.handleExact(own, step.nodes, step.peer.contact);
     if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
-      await parts.lookupRunner
+      await deps.lookupRunner
         .run({ target: query.target, wanted: ANY_COPY }, { signal: options.signal }, hasRival)
         .catch(() => {});
-    await parts.redelivery.flush();
+    await deps.redelivery.flush();
     return ackLevel;
   } finally {
-    for (const [code, holder] of refusedBy) parts.onNotHeld(own, holder, code);
+    for (const [code, holder] of refusedBy) deps.onNotHeld(own, holder, code);
   }
 }
 
 /** Announces a contact for a host that this node relays. Ignores conflicts. @throws as `announce`. */
-export function announceFor(contact: EncodedContact, host: ContactId, parts: Parts): Promise<AckLevel> {
-  return sendToHolders({ ...announceQuery([contact]), host }, parts, {});
+export function announceFor(contact: EncodedContact, host: ContactId, deps: Deps): Promise<AckLevel> {
+  return sendToHolders({ ...announceQuery([contact]), host }, deps, {});
 }
 
 /**
@@ -99,13 +99,13 @@ export const PATIENCE_MS = 500;
 /** Sends a withdrawal to the holders. `host`: the node for which a relay does so. @throws as `announce`. */
 export function withdraw(
   own: EncodedContact,
-  parts: Parts,
+  deps: Deps,
   options: Options = {},
   host?: ContactId,
 ): Promise<AckLevel> {
   const query = { target: { id: own.idBytes }, withdrawn: [own], host };
-  const count = withdrawalFanout(parts.lookupRunner.replicas);
-  return sendToHolders(query, parts, { ...options, count, approachMs: PATIENCE_MS });
+  const count = withdrawalFanout(deps.lookupRunner.replicas);
+  return sendToHolders(query, deps, { ...options, count, approachMs: PATIENCE_MS });
 }
 
 interface Listeners {
@@ -117,7 +117,7 @@ interface Listeners {
 
 async function sendToHolders(
   query: NodesQuery & { readonly target: { readonly id: Uint8Array } },
-  { lookupRunner, contacts }: Parts,
+  { lookupRunner, contacts }: Deps,
   options: ConvergeOptions,
   { onNodes, onRefused, onMissed }: Listeners = {},
 ): Promise<AckLevel> {

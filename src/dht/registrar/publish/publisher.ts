@@ -14,13 +14,13 @@ import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import { lifetimeMsOf } from '../../contacts/copy.js';
 import type { Relays } from '../../relay/relays.js';
 import { times } from '../../times.js';
-import type { RegistrarParts } from '../parts.js';
+import type { RegistrarDeps } from '../deps.js';
 import type { RelayedEntities } from '../relayed-entities.js';
 import type { Standing } from '../standing.js';
 import { LastSweep } from '../sweep/last-sweep.js';
-import { Sweep, type SweepParts, type SweepTask } from '../sweep/sweep.js';
+import { Sweep, type SweepDeps, type SweepTask } from '../sweep/sweep.js';
 import { type AckLevel, type OnSwept, receiptOf } from './acks.js';
-import { type AnnounceParts, announce, announceQuery, withdraw } from './announce.js';
+import { type AnnounceDeps, announce, announceQuery, withdraw } from './announce.js';
 import { Answers } from './answers.js';
 import { type Receiver, Redelivery } from './redelivery.js';
 
@@ -31,21 +31,21 @@ const SHORT_LIFETIME_MS = 120_000;
 export class Publisher {
   /** Set when the node closes, and all its registrations end. */
   withdrawsAll = false;
-  readonly #parts: RegistrarParts;
+  readonly #deps: RegistrarDeps;
   readonly #relays: Relays;
   readonly #relayed: RelayedEntities;
   readonly #refusals = new WeakMap<EncodedContact, Set<FaultCode>>();
   readonly #standing: Standing;
   readonly #redelivery: Redelivery;
-  readonly #sendParts: SweepParts & AnnounceParts;
+  readonly #sendParts: SweepDeps & AnnounceDeps;
   /** Finishes one region per turn of the event loop, since each may resume a thousand callers. */
   readonly #regionBudget: TickBudget;
   readonly #lastSweep: LastSweep;
 
-  constructor(parts: RegistrarParts, relays: Relays, relayed: RelayedEntities, standing: Standing) {
-    const { contacts, lookupRunner, alarms, arbitration, reports } = parts;
-    const { runtime } = parts.options;
-    this.#parts = parts;
+  constructor(deps: RegistrarDeps, relays: Relays, relayed: RelayedEntities, standing: Standing) {
+    const { contacts, lookupRunner, alarms, arbitration, reports } = deps;
+    const { runtime } = deps.options;
+    this.#deps = deps;
     this.#relays = relays;
     this.#relayed = relayed;
     this.#regionBudget = new TickBudget(runtime, 1);
@@ -62,27 +62,27 @@ export class Publisher {
       alarms,
       contacts,
       lookupRunner,
-      findNode: (contact, query, signal) => parts.findNode(contact, query, { signal }),
+      findNode: (contact, query, signal) => deps.findNode(contact, query, { signal }),
       arbitration,
       now,
       redelivery: this.#redelivery,
-      holderCount: () => Math.min(parts.options.replicas, parts.routing.size),
+      holderCount: () => Math.min(deps.options.replicas, deps.routing.size),
       count: (what) => reports.count(what),
       onBadAnswer: (from, refusal) => reports.refused(from.id, refusal),
       onNotHeld: (own, holder, code) => this.#reportRefusal(own, holder, code),
-      admission: parts.admission,
-      onReceipt: (sent, from, receipt) => parts.claims?.ownerships.onReceipt(sent, from.id, receipt),
+      admission: deps.admission,
+      onReceipt: (sent, from, receipt) => deps.claims?.ownerships.onReceipt(sent, from.id, receipt),
       onRejected: (own, code) => this.#onRejected(own, code),
     };
     this.#lastSweep = new LastSweep(this.#sendParts);
   }
 
   hasNodes(): boolean {
-    return this.#parts.routing.size > 0;
+    return this.#deps.routing.size > 0;
   }
 
   isWorthSweeping(count: number): boolean {
-    const { options, self, routing, contacts } = this.#parts;
+    const { options, self, routing, contacts } = this.#deps;
     // Each announce of a host that only dials may need new relays. Its last withdrawals do not.
     if (count <= limits.announcesAtOnce || (self.isDialOnly && contacts.registrations.size > 0)) return false;
     // A sweep cannot send to a separate k holders for each transport.
@@ -92,14 +92,14 @@ export class Publisher {
 
   /** @throws as the function `announce`. */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
-    const { contacts, self, arbitration, options } = this.#parts;
+    const { contacts, self, arbitration, options } = this.#deps;
     if (self.isDialOnly) await this.#renewRelayed(id, signal);
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted) return 'none';
     const sentAt = options.runtime.now();
     const toRelays = this.#sendToRelays(announceQuery([own]), signal);
     // Voters are of one transport, and a node with several announces to the holders of each.
-    const start = self.transportNames.size === 1 ? this.#parts.claims?.ownerships.holdersOf(id) : undefined;
+    const start = self.transportNames.size === 1 ? this.#deps.claims?.ownerships.holdersOf(id) : undefined;
     const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal, start }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
     const isHeard =
@@ -112,13 +112,13 @@ export class Publisher {
   /** @throws as the function `withdraw`. */
   async withdraw(contact: EncodedContact, signal: Abortable): Promise<AckLevel> {
     const toRelays = this.#sendToRelays({ target: { id: contact.idBytes }, withdrawn: [contact] }, signal);
-    const [ackLevel] = await Promise.all([withdraw(contact, this.#parts, { signal }), toRelays]);
+    const [ackLevel] = await Promise.all([withdraw(contact, this.#deps, { signal }), toRelays]);
     return ackLevel;
   }
 
   /** @throws the signal's reason. */
   async announceMany(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<void> {
-    const { contacts } = this.#parts;
+    const { contacts } = this.#deps;
     const answers = new Answers(this.#sendParts);
     // A refusal does not name the rival, so these are announced one by one. Bounded by the ids of a region.
     const refused: EncodedContact[] = [];
@@ -156,28 +156,28 @@ export class Publisher {
       onSwept: async (swept, ackLevel) => {
         const relayed = this.#relays.size === 0 ? [] : swept.flatMap((id) => contactOf(id) ?? []);
         const toRelays = Array.from(framesOf(relayed), (withdrawn) =>
-          this.#sendToRelays({ target: { key: this.#parts.self.contact.key }, withdrawn }, signal),
+          this.#sendToRelays({ target: { key: this.#deps.self.contact.key }, withdrawn }, signal),
         );
         await Promise.all([...toRelays, this.#regionBudget.next()]);
         onSwept(swept, ackLevel);
       },
     };
-    const { self, admission } = this.#parts;
+    const { self, admission } = this.#deps;
     // Signed withdrawals must be sent one by one, and so must those that a relay passes on.
     if (this.withdrawsAll && admission === undefined && !self.isDialOnly)
-      return this.#lastSweep.run(task, this.#parts.routing.networkSize, signal);
+      return this.#lastSweep.run(task, this.#deps.routing.networkSize, signal);
     return new Sweep(task, this.#sendParts, signal).run();
   }
 
   /** Sends all registrations to one relay. Never rejects. */
   async announceAllTo(relay: EncodedContact): Promise<void> {
-    const { key } = this.#parts.self.contact;
+    const { key } = this.#deps.self.contact;
     for (const announced of this.#relayed.batches()) await this.#send(relay, { target: { key }, announced });
   }
 
   /** Announces our registration to the host of another contact of its id, until that host answers. */
   notifyLater(other: EncodedContact): void {
-    if (this.#parts.self.isAt(addressesOf(other))) return;
+    if (this.#deps.self.isAt(addressesOf(other))) return;
     this.#redelivery.toHost(other);
     void this.#redelivery.flush();
   }
@@ -192,7 +192,7 @@ export class Publisher {
 
   /** Holders that we cannot dial may have rivals, so a bridge searches there. Resolves to whether there are any. */
   async #askBeyond(ids: readonly ContactId[]): Promise<boolean> {
-    const { outOfReach, contacts, arbitration } = this.#parts;
+    const { outOfReach, contacts, arbitration } = this.#deps;
     if (!(await outOfReach.hasNodes())) return false;
     const asked = ids.map((id) => {
       const own = contacts.registrations.own(id);
@@ -206,7 +206,7 @@ export class Publisher {
 
   /** A later `register` has its own announce. But all versions of a claim share their stamp, and their fate. */
   #onRejected(announced: EncodedContact, code: FaultCode): void {
-    const { contacts, claims } = this.#parts;
+    const { contacts, claims } = this.#deps;
     const own = contacts.registrations.own(announced.id);
     const isMeant = code === 'STALE_SEQ' ? own === announced : own?.stamp === announced.stamp;
     if (isMeant) claims?.ownerships.onRejected(announced.id, code);
@@ -214,7 +214,7 @@ export class Publisher {
 
   /** Reports each code once, unless the registration was replaced or outranked. A rate limit is soon over. */
   #reportRefusal(own: EncodedContact, holder: EncodedContact, code: FaultCode): void {
-    const { contacts, reports } = this.#parts;
+    const { contacts, reports } = this.#deps;
     const reported = this.#refusals.get(own) ?? new Set();
     if (code === 'ID_KEY_MISMATCH') contacts.disowned(own);
     if (code === 'RATE_LIMITED' || reported.has(code)) return;
@@ -225,14 +225,14 @@ export class Publisher {
 
   /** Renews an outdated contact. It first announces the old version, to learn if the entity has moved. */
   async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
-    const { contacts, reports, alarms } = this.#parts;
+    const { contacts, reports, alarms } = this.#deps;
     await this.#relays.ready();
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
     // After a cut, the holders that know of a move hear from us only by redelivery. An owner cannot wait for that: it
     // looks dead without its relays. Holders refuse each version of a claim that was taken over.
     const ackLevel = await announce(own, this.#sendParts, { signal, mayBeEcho: true });
-    if (ackLevel !== 'enough' && !this.#parts.claims?.ownerships.has(id))
+    if (ackLevel !== 'enough' && !this.#deps.claims?.ownerships.has(id))
       await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(own) / 8));
     await this.#askBeyond([id]);
     if (signal.aborted || !this.#relayed.isOutdated(id)) return;
@@ -249,7 +249,7 @@ export class Publisher {
 
   /** Never rejects. */
   #send(relay: EncodedContact, query: NodesQuery, signal?: Abortable): Promise<unknown> {
-    return this.#parts.client.findNode(relay, query, { signal }).catch(() => {});
+    return this.#deps.client.findNode(relay, query, { signal }).catch(() => {});
   }
 
   /** Announces a few at a time. Failures are ignored, since the next republish retries them. */
@@ -267,13 +267,13 @@ export class Publisher {
     const query = { ...announceQuery(announced), exactWillDo: true };
     try {
       if (to instanceof EncodedContact) {
-        const nodes = await this.#parts.findNode(to, query, {});
+        const nodes = await this.#deps.findNode(to, query, {});
         answers.handle(nodes, to, announced, announced.length === 1);
         void this.#redelivery.flush();
         return receiptOf(nodes) !== 'deferred';
       }
       // A host names its own contact among the conflicts. Only its verdict counts, or we would tell it again.
-      return await this.#parts.client.findNode(to, query, {}, (nodes, { peer }) => {
+      return await this.#deps.client.findNode(to, query, {}, (nodes, { peer }) => {
         answers.handleExact(announced[0] as EncodedContact, nodes, peer as EncodedContact);
         return receiptOf(nodes) !== 'deferred';
       });

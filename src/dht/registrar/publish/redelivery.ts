@@ -15,7 +15,7 @@ import { times } from '../../times.js';
 
 export type Receiver = EncodedContact | readonly TransportInfo[];
 
-export interface RedeliveryParts {
+export interface RedeliveryDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Resolves to false if another attempt may help. Never rejects. */
@@ -34,12 +34,12 @@ interface Delivery {
 }
 
 export class Redelivery {
-  readonly #parts: RedeliveryParts;
+  readonly #deps: RedeliveryDeps;
   // By node or by address. Bounded by limits.sweepHosts.
   readonly #deliveries = new LazyMap<string, Delivery>();
 
-  constructor(parts: RedeliveryParts) {
-    this.#parts = parts;
+  constructor(deps: RedeliveryDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -77,20 +77,20 @@ export class Redelivery {
   #add(key: string, to: Receiver, id: ContactId, ms: number): Delivery | undefined {
     const delivery = this.#deliveries.get(key) ?? { to, until: 0, ids: new Set() };
     if (delivery.ids.size === 0 && this.#deliveries.size >= limits.sweepHosts) return undefined;
-    delivery.until = this.#parts.now() + ms;
+    delivery.until = this.#deps.now() + ms;
     delivery.ids.add(id);
     this.#deliveries.set(key, delivery);
     return delivery;
   }
 
   #retryLater(key: string, delivery: Delivery): Alarm {
-    return this.#parts.alarms.after(times.redeliveryMs, () => {
+    return this.#deps.alarms.after(times.redeliveryMs, () => {
       delivery.next = this.#attempt(key, delivery);
     });
   }
 
   async #attempt(key: string, delivery: Delivery): Promise<void> {
-    const { send, now } = this.#parts;
+    const { send, now } = this.#deps;
     for (const announced of framesOf(this.#take(delivery.ids))) {
       const hasArrived = await send(delivery.to, announced);
       if (this.#deliveries.get(key) !== delivery) return;
@@ -106,7 +106,7 @@ export class Redelivery {
   /** Yields our registrations of the ids. Each id leaves the set once the caller has asked for the next. */
   *#take(ids: Set<ContactId>): Iterable<EncodedContact> {
     for (const id of ids) {
-      const own = this.#parts.own(id);
+      const own = this.#deps.own(id);
       if (own !== undefined) yield own;
       ids.delete(id);
     }

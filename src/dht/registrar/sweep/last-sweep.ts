@@ -7,26 +7,26 @@ import { LazyMap } from '../../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
-import { Sweep, type SweepParts, type SweepTask } from './sweep.js';
+import { Sweep, type SweepDeps, type SweepTask } from './sweep.js';
 
 /** The size of the sample. A node that it misses keeps its copies, and the next claim of each waits for this host. */
 const IDS_PER_NODE = 64;
 
 export class LastSweep {
-  readonly #parts: SweepParts;
+  readonly #deps: SweepDeps;
   // Whether each node has ended all our copies. Bounded by the nodes that the sweep reaches.
   readonly #withdrewAll = new LazyMap<ContactId, Promise<boolean>>();
   readonly #answers = new Set<boolean>();
 
-  constructor(parts: SweepParts) {
-    this.#parts = parts;
+  constructor(deps: SweepDeps) {
+    this.#deps = deps;
   }
 
   /** @throws the signal's reason. */
   async run(task: SweepTask, networkSize: number, signal: Abortable): Promise<void> {
-    const findNode: SweepParts['findNode'] = (...request) => this.#request(...request);
+    const findNode: SweepDeps['findNode'] = (...request) => this.#request(...request);
     const sweep = (ids: readonly ContactId[]) =>
-      new Sweep({ ...task, ids }, { ...this.#parts, findNode }, signal).run();
+      new Sweep({ ...task, ids }, { ...this.#deps, findNode }, signal).run();
     const count = IDS_PER_NODE * Math.ceil(networkSize);
     const rest = task.ids.slice(count);
     await sweep(task.ids.slice(0, count));
@@ -37,7 +37,7 @@ export class LastSweep {
 
   /** After the first request to a node, further ones only serve the sweep to find more nodes. */
   async #request(node: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes> {
-    const { findNode } = this.#parts;
+    const { findNode } = this.#deps;
     const { target } = query;
     const asked =
       this.#withdrewAll.get(node.id) ??

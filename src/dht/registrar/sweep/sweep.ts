@@ -28,7 +28,7 @@ import { KnownNodes } from './known-nodes.js';
 import type { Region } from './region.js';
 import { RegionSweep } from './region-sweep.js';
 
-export interface SweepParts {
+export interface SweepDeps {
   readonly runtime: Runtime;
   readonly lookupRunner: LookupRunner;
   readonly alarms: Alarms;
@@ -80,19 +80,19 @@ interface RegionState {
 
 export class Sweep {
   readonly #task: SweepTask;
-  readonly #parts: SweepParts;
+  readonly #deps: SweepDeps;
   readonly #signal: Abortable;
   readonly #holderCount: number;
   readonly #semaphore = new Semaphore(limits.sweepFrames, limits.requestsInFlight, 'announces');
   /** Runs work in time slices. A thousand ids for each of k nodes would otherwise block the event loop. */
   readonly #inSlice: InSlice;
 
-  constructor(task: SweepTask, parts: SweepParts, signal: Abortable) {
+  constructor(task: SweepTask, deps: SweepDeps, signal: Abortable) {
     this.#task = task;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#signal = signal;
-    this.#inSlice = awaitedSlices(parts.runtime);
-    const { replicas } = parts.lookupRunner;
+    this.#inSlice = awaitedSlices(deps.runtime);
+    const { replicas } = deps.lookupRunner;
     this.#holderCount = task.how === 'withdrawn' ? withdrawalFanout(replicas) : replicas;
   }
 
@@ -115,7 +115,7 @@ export class Sweep {
   }
 
   #pause(ms = 0): Promise<void> {
-    return abortable(this.#parts.alarms.sleep(ms), this.#signal);
+    return abortable(this.#deps.alarms.sleep(ms), this.#signal);
   }
 
   async #sweepArc(order: KeyOrder, start: number, end: number): Promise<void> {
@@ -144,7 +144,7 @@ export class Sweep {
 
   /** Runs a lookup if too few nodes around the key are known. Resolves to false if it finds no node. */
   async #discover(key: Key, known: KnownNodes): Promise<boolean> {
-    const { lookupRunner, count } = this.#parts;
+    const { lookupRunner, count } = this.#deps;
     const region = known.regionAround(prefixOf(key), this.#holderCount);
     if (known.covers(region)) return true;
     count('sweepLookup');
@@ -172,7 +172,7 @@ export class Sweep {
     known: KnownNodes,
     next: Key | undefined,
   ): Promise<void> {
-    this.#parts.count('sweepRegion');
+    this.#deps.count('sweepRegion');
     const keys = await this.#inSlice(() => ids.map(keyOfId));
     const sweep = new RegionSweep(keys, region, known, this.#holderCount);
     const state: RegionState = { known, acked: new Set(), refused: new Set() };
@@ -201,7 +201,7 @@ export class Sweep {
 
   /** Waits for all sends, but not much longer than half of them have taken. */
   async #mostOf(sends: readonly Promise<void>[]): Promise<void> {
-    const { runtime } = this.#parts;
+    const { runtime } = this.#deps;
     const startMs = runtime.now();
     const half = withResolvers();
     let left = Math.ceil(sends.length / 2);
@@ -212,7 +212,7 @@ export class Sweep {
 
   /** Adds the nodes to `known`. Those that have failed recently get no request, but count as unavailable. */
   #addNodes(nodes: readonly EncodedContact[], known: KnownNodes): void {
-    const { lookupRunner, contacts } = this.#parts;
+    const { lookupRunner, contacts } = this.#deps;
     known.add(nodes.filter((node) => lookupRunner.isEligible(node)));
     for (const node of nodes)
       if (!lookupRunner.isEligible(node) && !contacts.hosted(node.id)) known.miss(node);
@@ -266,7 +266,7 @@ export class Sweep {
         // Skips contacts that were replaced since the frame was built. Their successors may be sent already.
         contacts = contacts.filter((one) => !state.refused.has(one.id) && contactOf(one.id) === one);
         if (contacts.length === 0) return undefined;
-        return this.#parts.findNode(node, { target, [how]: contacts }, this.#signal);
+        return this.#deps.findNode(node, { target, [how]: contacts }, this.#signal);
       });
       if (nodes === undefined) return true;
       await this.#inSlice(() => {

@@ -9,7 +9,7 @@ import type { Session } from '../../session/session.js';
 /** What a host says about an id. */
 export type HostAnswer = Pick<Pong, 'contact' | 'word'>;
 
-export interface PingParts {
+export interface PingDeps {
   readonly self: { readonly contact: EncodedContact };
   readonly registrar: {
     /** The current contact of a local registration. */
@@ -31,7 +31,7 @@ export interface PingParts {
 export function answerPing(
   { requestId, id, claims, question, poll, suspect }: Ping,
   asker: Session,
-  { self, registrar, relayService, handOver, watchers, pool }: PingParts,
+  { self, registrar, relayService, handOver, watchers, pool }: PingDeps,
 ): Pong | Refusal | Promise<Pong> {
   if (claims !== undefined)
     return { type: 'pong', requestId, confirmed: claims.map((claim) => handOver.isAnnounced(claim)) };

@@ -10,7 +10,7 @@ import type { Session } from '../../session/session.js';
 /** `undefined` if the work may go on now, or else a promise to wait for. */
 type Turn = Promise<void> | undefined;
 
-export interface TakeParts {
+export interface TakeDeps {
   readonly holder: {
     ready(request: FindNode, session: Session): Turn;
     announced(contact: EncodedContact, session: Session, request: FindNode): Taken;
@@ -24,8 +24,8 @@ export interface TakeParts {
 export type Taken = readonly EncodedContact[] | Refusal;
 
 /** Stores the request's contacts. While the work waits, the session is paused (backpressure). */
-export function takeAnnounced(request: FindNode, session: Session, parts: TakeParts): Taken | Promise<Taken> {
-  const { holder, peers, tickBudget } = parts;
+export function takeAnnounced(request: FindNode, session: Session, deps: TakeDeps): Taken | Promise<Taken> {
+  const { holder, peers, tickBudget } = deps;
   const ready = holder.ready(request, session) ?? peers.ready(request, session);
   if (request.withdrawn.length + request.announced.length === 0) return ready?.then(() => []) ?? [];
   const others: EncodedContact[] = [];
@@ -58,7 +58,7 @@ export function takeAnnounced(request: FindNode, session: Session, parts: TakePa
 function* takeInBatches(
   request: FindNode,
   session: Session,
-  holder: TakeParts['holder'],
+  holder: TakeDeps['holder'],
   others: EncodedContact[],
 ): Generator<void, Taken> {
   let count = 0;

@@ -5,7 +5,7 @@ import type { HopsCell } from '../parameters.js';
 import { contactAt } from './contacts.js';
 import { keyOfPoint, type Nodes, type Point } from './nodes.js';
 
-export interface LiesParts {
+export interface LiesDeps {
   readonly nodes: Nodes;
   readonly contactOf: (index: number) => EncodedContact;
   readonly isAdversary: (index: number) => boolean;
@@ -20,7 +20,7 @@ export interface LiesParts {
 export function liesOf(
   { attack, k }: HopsCell,
   target: Point,
-  { nodes, contactOf, isAdversary }: LiesParts,
+  { nodes, contactOf, isAdversary }: LiesDeps,
 ): () => readonly EncodedContact[] {
   let forged: readonly EncodedContact[] | undefined;
   let order: number[] = [];

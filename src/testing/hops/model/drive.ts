@@ -4,7 +4,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { LookupPeer } from '../../../dht/lookup/lookup-peer.js';
 import type { LookupMachine } from '../../../dht/lookup/run-lookup.js';
 
-export interface DriveParts {
+export interface DriveDeps {
   /** What the node answers, or `undefined` when it is dead. */
   readonly ask: (contact: EncodedContact) => readonly EncodedContact[] | undefined;
   /** The time until the answer or the timeout. */
@@ -28,7 +28,7 @@ interface Arrival {
 /** Returns the time at the end. */
 export function drive(
   lookup: LookupMachine,
-  { ask, roundTrip, late, rounds, onAnswer, isEnough }: DriveParts,
+  { ask, roundTrip, late, rounds, onAnswer, isEnough }: DriveDeps,
 ): number {
   let now = 0;
   // Bounded by the requests in flight.

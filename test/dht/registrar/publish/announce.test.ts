@@ -6,7 +6,7 @@ import { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
 import { Arbitration } from '../../../../src/dht/contacts/arbitrate.js';
 import { Contacts } from '../../../../src/dht/contacts/contacts.js';
 import type { AckLevel } from '../../../../src/dht/registrar/publish/acks.js';
-import { type AnnounceParts, announce, withdraw } from '../../../../src/dht/registrar/publish/announce.js';
+import { type AnnounceDeps, announce, withdraw } from '../../../../src/dht/registrar/publish/announce.js';
 import { encodedNodeOf } from '../../../support/contacts.js';
 import { expectCode } from '../../../support/expect-code.js';
 import { LookupNetwork, type LookupNetworkOptions } from '../../../support/lookup-network.js';
@@ -19,7 +19,7 @@ class Announced extends LookupNetwork {
   /** The holders that get the announce again. */
   readonly missed: number[] = [];
   readonly contacts: Contacts;
-  readonly deps: AnnounceParts;
+  readonly deps: AnnounceDeps;
   readonly own = this.version(1, 'here');
 
   constructor(options: LookupNetworkOptions) {

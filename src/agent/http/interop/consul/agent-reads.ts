@@ -6,9 +6,9 @@ import type { RegistrationRecord } from '../../../registry/record.js';
 import { version } from '../../../version.js';
 import { json, type Reply, reply } from '../../answer.js';
 import type { Call } from '../../call.js';
+import type { HttpDeps } from '../../deps.js';
 import type { AddRoute } from '../../dispatch.js';
 import { inTurns, jsonField, longJson } from '../../long-list.js';
-import type { HttpParts } from '../../parts.js';
 import { type Catalog, topics } from './catalog.js';
 import { DATACENTER, type Host, hostOf, type Instance, ownInstance } from './instance.js';
 import { noSuchService, recordOf } from './own-records.js';
@@ -20,8 +20,8 @@ import { indexOfTime } from './topics.js';
 const HTTP_STATUS = { maintenance: 503, critical: 503, warning: 429, passing: 200 };
 type Status = keyof typeof HTTP_STATUS;
 
-export function addAgentReads(add: AddRoute, parts: HttpParts, catalog: () => Catalog): void {
-  const { cluster, registry, runtime } = parts;
+export function addAgentReads(add: AddRoute, deps: HttpDeps, catalog: () => Catalog): void {
+  const { cluster, registry, runtime } = deps;
   const ownHost = (): Host => ({ ...hostOf(cluster.me), maintenance: registry.agentMaintenance?.reason });
   const leader = () => {
     const { Addr, Port } = memberOf(cluster.me);
@@ -55,7 +55,7 @@ export function addAgentReads(add: AddRoute, parts: HttpParts, catalog: () => Ca
     if (query.has('hash')) await catalog().update();
     let service = hashedService(id);
     if (query.get('hash') === service.ContentHash) {
-      await nextChange(call, query, parts, [catalog().topics, topics.service(service.Service)]);
+      await nextChange(call, query, deps, [catalog().topics, topics.service(service.Service)]);
       service = hashedService(id);
     }
     return json(service, { 'X-Consul-ContentHash': service.ContentHash });
@@ -69,14 +69,14 @@ export function addAgentReads(add: AddRoute, parts: HttpParts, catalog: () => Ca
     await catalog().update();
     const own = catalog()
       .instances(name)
-      .filter(({ host }) => host.node.ID === parts.node.id);
+      .filter(({ host }) => host.node.ID === deps.node.id);
     if (own.length === 0) throw noSuchService(name);
     const entries = own.map(localHealthOf);
     return healthAnswer(call, worstOf(entries.map(({ AggregatedStatus }) => AggregatedStatus)), entries);
   });
 
   function whenReady(call: Call, value: unknown): Reply {
-    const error = parts.whyNotReady();
+    const error = deps.whyNotReady();
     if (error !== undefined) throw error;
     return unblocked(call, value);
   }
@@ -87,7 +87,7 @@ export function addAgentReads(add: AddRoute, parts: HttpParts, catalog: () => Ca
   }
 
   function instanceOf(serviceId: string): Instance {
-    const record = recordOf(parts, serviceId);
+    const record = recordOf(deps, serviceId);
     const instance = record && read(record, ownHost());
     if (instance === undefined) throw noSuchService(serviceId);
     return instance;

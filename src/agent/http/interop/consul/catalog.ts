@@ -9,12 +9,12 @@ import { isFailing } from '../../../../cluster/directory/row-state.js';
 import type { Member } from '../../../../cluster/index.js';
 import { isServing } from '../../../../cluster/members/state.js';
 import type { ContactId } from '../../../../index.js';
-import type { AgentParts } from '../../../parts.js';
+import type { AgentDeps } from '../../../deps.js';
 import { inTurns } from '../../long-list.js';
 import { type Host, hostOf, type Instance, listedInstance, ownInstance } from './instance.js';
 import { indexOfTime, Topics } from './topics.js';
 
-export type CatalogParts = Pick<AgentParts, 'cluster' | 'registry' | 'runtime' | 'node' | 'log'>;
+export type CatalogDeps = Pick<AgentDeps, 'cluster' | 'registry' | 'runtime' | 'node' | 'log'>;
 
 export const topics = {
   all: 'all',
@@ -28,7 +28,7 @@ export const topics = {
 
 export class Catalog {
   readonly topics: Topics;
-  readonly #parts: CatalogParts;
+  readonly #deps: CatalogDeps;
   // Bounded by the members.
   readonly #hosts = new Map<string, Host>();
   readonly #serving = new Set<string>();
@@ -40,9 +40,9 @@ export class Catalog {
   #read: number | undefined;
   #updating: Promise<void> | undefined;
 
-  constructor(parts: CatalogParts) {
-    this.#parts = parts;
-    const { cluster, registry, runtime } = parts;
+  constructor(deps: CatalogDeps) {
+    this.#deps = deps;
+    const { cluster, registry, runtime } = deps;
     this.topics = new Topics(indexOfTime(Math.max(cluster.changes.last, wallClock(runtime) * 1_000)));
     // One check can change while the row of its registration stays the same.
     registry.onChange((id) => {
@@ -74,11 +74,11 @@ export class Catalog {
   }
 
   #isBehind(): boolean {
-    return this.#outdated.size > 0 || this.#read !== this.#parts.cluster.changes.last;
+    return this.#outdated.size > 0 || this.#read !== this.#deps.cluster.changes.last;
   }
 
   #follow(): void {
-    const { changes } = this.#parts.cluster;
+    const { changes } = this.#deps.cluster;
     if (changes.isEnded) return this.topics.wakeAll();
     changes.onNext(() =>
       queueMicrotask(() => {
@@ -91,13 +91,13 @@ export class Catalog {
   #updateForWaiting(): void {
     if (this.topics.hasListeners)
       this.update().catch((err) =>
-        this.#parts.log.error({ err }, "the update of Consul's catalog has failed"),
+        this.#deps.log.error({ err }, "the update of Consul's catalog has failed"),
       );
   }
 
   async #catchUp(): Promise<void> {
     try {
-      do for await (const id of inTurns(this.#changedIds(), this.#parts.runtime)) this.#refresh(id);
+      do for await (const id of inTurns(this.#changedIds(), this.#deps.runtime)) this.#refresh(id);
       while (this.#isBehind());
     } finally {
       this.#updating = undefined;
@@ -106,7 +106,7 @@ export class Catalog {
 
   /** Applies the changes of members, and yields the ids whose instances may have changed. */
   *#changedIds(): Generator<ContactId> {
-    const { cluster } = this.#parts;
+    const { cluster } = this.#deps;
     const news = this.#read === undefined ? undefined : cluster.changes.after(this.#read);
     this.#read = cluster.changes.last;
     if (news === undefined) yield* this.#allIds();
@@ -123,7 +123,7 @@ export class Catalog {
   }
 
   *#allIds(): Generator<ContactId> {
-    const members = new Map(this.#parts.cluster.members().map((member) => [member.id as string, member]));
+    const members = new Map(this.#deps.cluster.members().map((member) => [member.id as string, member]));
     for (const id of new Set([...this.#hosts.keys(), ...members.keys()]))
       this.#setMember(id, members.get(id));
     yield* this.#instances.keys();
@@ -132,7 +132,7 @@ export class Catalog {
   }
 
   #idsOf(member: Member): readonly ContactId[] {
-    return this.#parts.registry.rowsOf(member.id).map(({ id }) => id);
+    return this.#deps.registry.rowsOf(member.id).map(({ id }) => id);
   }
 
   /** Returns whether the node of its instances has changed. */
@@ -167,7 +167,7 @@ export class Catalog {
 
   /** The listed contact of the id, or else the failing one. */
   #instanceOf(id: ContactId): Instance | undefined {
-    const { cluster, registry, node } = this.#parts;
+    const { cluster, registry, node } = this.#deps;
     const [listed, unhealthy] = [cluster.get(id), cluster.healthOf(id)];
     const contact = listed ?? unhealthy?.contact;
     if (contact === undefined) return undefined;

@@ -4,8 +4,8 @@
 import { DisgoverError } from '../../../../base/errors.js';
 import { json, reply } from '../../answer.js';
 import type { Call } from '../../call.js';
+import type { HttpDeps } from '../../deps.js';
 import { type AddRoute, METHODS } from '../../dispatch.js';
-import type { HttpParts } from '../../parts.js';
 import type { Catalog } from './catalog.js';
 import { indexHeaders, indexIn, NAME, nextChange, queryOf } from './request.js';
 
@@ -22,7 +22,7 @@ const PARTS: Readonly<Record<string, readonly string[]>> = {
   'writes to the catalog: use /v1/agent/service/register': ['catalog/register', 'catalog/deregister'],
 };
 
-export function addLeftOut(add: AddRoute, parts: HttpParts, catalog: () => Catalog): void {
+export function addLeftOut(add: AddRoute, deps: HttpDeps, catalog: () => Catalog): void {
   for (const path of ['kv', 'kv/', `kv/${NAME}`])
     add('GET', `/v1/${path}`, async (call) => {
       const isRootList = (await waited(call)).has('keys') && call.name === '';
@@ -44,7 +44,7 @@ export function addLeftOut(add: AddRoute, parts: HttpParts, catalog: () => Catal
 
   async function waited(call: Call): Promise<URLSearchParams> {
     const query = queryOf(call);
-    if (indexIn(query) === INDEX) await nextChange(call, query, parts, [catalog().topics, 'nothing']);
+    if (indexIn(query) === INDEX) await nextChange(call, query, deps, [catalog().topics, 'nothing']);
     return query;
   }
 }

@@ -2,29 +2,29 @@
 
 import { DisgoverError, quote } from '../../../../base/errors.js';
 import type { ContactId } from '../../../../index.js';
-import type { AgentParts } from '../../../parts.js';
+import type { AgentDeps } from '../../../deps.js';
 import { consulId, defaultCheckId } from '../../../registry/consul-id.js';
 import { type RegistrationRecord, stateOf } from '../../../registry/record.js';
 
-type Parts = Pick<AgentParts, 'node' | 'registry'>;
+type Deps = Pick<AgentDeps, 'node' | 'registry'>;
 
 /** A native registration has its contact id as the id of its service. */
-export function contactIdOfService({ node, registry }: Parts, serviceId: string): ContactId {
+export function contactIdOfService({ node, registry }: Deps, serviceId: string): ContactId {
   const native = serviceId as ContactId;
   const id = consulId(node.id, serviceId);
   return registry.record(id) === undefined && registry.record(native) !== undefined ? native : id;
 }
 
-export function recordOf(parts: Parts, serviceId: string): RegistrationRecord | undefined {
-  return parts.registry.record(contactIdOfService(parts, serviceId));
+export function recordOf(deps: Deps, serviceId: string): RegistrationRecord | undefined {
+  return deps.registry.record(contactIdOfService(deps, serviceId));
 }
 
 /** The registrations that have a check. One without an id of its own is `service:ID` or `service:ID:N`. */
-export function holdersOf(parts: Parts, checkId: string): ReadonlySet<ContactId> {
-  const holders = parts.registry.withCheck(checkId);
+export function holdersOf(deps: Deps, checkId: string): ReadonlySet<ContactId> {
+  const holders = deps.registry.withCheck(checkId);
   if (holders.size > 0) return holders;
   const rest = checkId.slice(defaultCheckId('').length);
-  const records = [rest, rest.replace(/:\d+$/, '')].flatMap((serviceId) => recordOf(parts, serviceId) ?? []);
+  const records = [rest, rest.replace(/:\d+$/, '')].flatMap((serviceId) => recordOf(deps, serviceId) ?? []);
   return new Set(records.filter((record) => stateOf(record, checkId)).map(({ contact }) => contact.id));
 }
 

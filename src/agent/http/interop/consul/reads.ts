@@ -1,9 +1,9 @@
 // The reads of Consul's catalog and health, with their blocking queries.
 
 import { jsonText, textOfJson } from '../../answer.js';
+import type { HttpDeps } from '../../deps.js';
 import type { AddRoute } from '../../dispatch.js';
 import { inTurns, jsonField, longBytes } from '../../long-list.js';
-import type { HttpParts } from '../../parts.js';
 import { AnswerCache } from './answer-cache.js';
 import { type Catalog, topics } from './catalog.js';
 import type { Host, Instance } from './instance.js';
@@ -26,7 +26,7 @@ const SELECTING = ['tag', 'passing', 'node-meta', 'filter', 'near'];
 /** Instances that are written at once, in about a millisecond. */
 const SLICE = 200;
 
-export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => Catalog): void {
+export function addCatalogReads(add: AddRoute, deps: HttpDeps, catalog: () => Catalog): void {
   const cache = new AnswerCache();
 
   get(`/v1/health/service/${NAME}`, topics.service, (query, name) => {
@@ -77,7 +77,7 @@ export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => 
       const indexes = catalog().topics;
       await update();
       if (indexIn(query) === indexes.indexOf(topic)) {
-        await nextChange(call, query, parts, [indexes, topic]);
+        await nextChange(call, query, deps, [indexes, topic]);
         await update();
       }
       const index = indexes.indexOf(topic);
@@ -87,7 +87,7 @@ export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => 
   }
 
   function update(): Promise<void> {
-    const error = parts.whyNotReady();
+    const error = deps.whyNotReady();
     if (error !== undefined) throw error;
     return catalog().update();
   }
@@ -109,7 +109,7 @@ export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => 
     }
     const near = query.get('near');
     if (!near) return items;
-    const isNear = (item: Item) => isNamed(hostOf(item), near === '_agent' ? parts.node.id : near);
+    const isNear = (item: Item) => isNamed(hostOf(item), near === '_agent' ? deps.node.id : near);
     return [...items.filter(isNear), ...items.filter((item) => !isNear(item))];
   }
 
@@ -186,7 +186,7 @@ export function addCatalogReads(add: AddRoute, parts: HttpParts, catalog: () => 
     const length = Math.ceil(items.length / SLICE);
     return inTurns(
       Array.from({ length }, (_, i) => items.slice(i * SLICE, (i + 1) * SLICE)),
-      parts.runtime,
+      deps.runtime,
     );
   }
 }

@@ -5,7 +5,7 @@ import { limits } from '../../../../base/limits.js';
 import { firstEvent } from '../../../../base/runtime/first-event.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
 import type { Call } from '../../call.js';
-import type { HttpParts } from '../../parts.js';
+import type { HttpDeps } from '../../deps.js';
 import { type Filter, parseFilter } from './filter.js';
 import { parseGoDuration } from './go-duration.js';
 import { DATACENTER } from './instance.js';
@@ -61,7 +61,7 @@ export function indexHeaders(index: number): Readonly<Record<string, string>> {
 export async function nextChange(
   call: Call,
   query: URLSearchParams,
-  { cluster, runtime, permits }: HttpParts,
+  { cluster, runtime, permits }: HttpDeps,
   [topics, topic]: readonly [Topics, string],
 ): Promise<void> {
   const { outgoing } = call;

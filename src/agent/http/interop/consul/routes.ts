@@ -1,22 +1,22 @@
 // Consul's HTTP API. docs/CONSUL.md lists its routes and the differences.
 
+import type { HttpDeps } from '../../deps.js';
 import type { AddRoute } from '../../dispatch.js';
-import type { HttpParts } from '../../parts.js';
 import { addAgentReads } from './agent-reads.js';
 import { Catalog } from './catalog.js';
 import { addLeftOut } from './left-out.js';
 import { addCatalogReads } from './reads.js';
 import { addWrites } from './writes.js';
 
-export function addConsulRoutes(add: AddRoute, parts: HttpParts): void {
+export function addConsulRoutes(add: AddRoute, deps: HttpDeps): void {
   let created: Catalog | undefined;
   // An agent without clients of Consul keeps no catalog.
   const catalog = () => {
-    created ??= new Catalog(parts);
+    created ??= new Catalog(deps);
     return created;
   };
-  addCatalogReads(add, parts, catalog);
-  addAgentReads(add, parts, catalog);
-  addWrites(add, parts);
-  addLeftOut(add, parts, catalog);
+  addCatalogReads(add, deps, catalog);
+  addAgentReads(add, deps, catalog);
+  addWrites(add, deps);
+  addLeftOut(add, deps, catalog);
 }

@@ -2,7 +2,7 @@
 
 import { DisgoverError, quote } from '../../../../base/errors.js';
 import type { Contact, ContactId } from '../../../../index.js';
-import type { AgentParts } from '../../../parts.js';
+import type { AgentDeps } from '../../../deps.js';
 import type { CheckStatus } from '../../../registry/check.js';
 import type { Report } from '../../../registry/check-state.js';
 import { consulId, defaultCheckId } from '../../../registry/consul-id.js';
@@ -18,8 +18,8 @@ import { readDefinition } from './service-definition.js';
 
 const REPORTS = { pass: 'passing', warn: 'warning', fail: 'critical' } as const;
 
-export function addWrites(add: AddRoute, parts: AgentParts): void {
-  const { node, registry } = parts;
+export function addWrites(add: AddRoute, deps: AgentDeps): void {
+  const { node, registry } = deps;
   const put = (path: string, write: (call: Call, query: URLSearchParams) => Promise<unknown>) =>
     add('PUT', `/v1/agent/${path}`, async (call) => {
       await write(call, queryOf(call));
@@ -34,7 +34,7 @@ export function addWrites(add: AddRoute, parts: AgentParts): void {
     const keepsOtherChecks = !flagIn(query, 'replace-existing-checks') && !isOfEarlierVersion;
     const rights = rightsOf(call);
     rights.authorize(contact);
-    if (contactIdOfService(parts, data.id) !== contact.id)
+    if (contactIdOfService(deps, data.id) !== contact.id)
       throw new DisgoverError(
         'BAD_FIELD',
         `a native registration has the ID ${quote(data.id)}: change it at /v1/contacts, or deregister it first`,
@@ -43,11 +43,11 @@ export function addWrites(add: AddRoute, parts: AgentParts): void {
   });
   put(`service/deregister/${NAME}`, async (call) => {
     const id = call.name;
-    if (!(await registry.release(contactIdOfService(parts, id), rightsOf(call)))) throw noSuchService(id);
+    if (!(await registry.release(contactIdOfService(deps, id), rightsOf(call)))) throw noSuchService(id);
   });
   put(`service/maintenance/${NAME}`, async (call, query) => {
     const [id, reason] = [call.name, reasonIn(query)];
-    const isKnown = await registry.setMaintenance(contactIdOfService(parts, id), reason, rightsOf(call));
+    const isKnown = await registry.setMaintenance(contactIdOfService(deps, id), reason, rightsOf(call));
     if (!isKnown) throw noSuchService(id);
   });
   put('maintenance', (call, query) => {
@@ -56,7 +56,7 @@ export function addWrites(add: AddRoute, parts: AgentParts): void {
   });
   put('reload', (call) => {
     call.checkScope('admin');
-    return parts.reloads.run();
+    return deps.reloads.run();
   });
 
   put('check/register', async (call) => {
@@ -65,12 +65,12 @@ export function addWrites(add: AddRoute, parts: AgentParts): void {
       fields.text('ServiceID') ?? fields.refuse('ServiceID is missing: checks of a node are not supported');
     const check = readCheck(fields);
     const added = { id: check.name ?? fields.refuse('Name is missing'), ...check };
-    const isKnown = await registry.setCheck(contactIdOfService(parts, serviceId), added, rightsOf(call));
+    const isKnown = await registry.setCheck(contactIdOfService(deps, serviceId), added, rightsOf(call));
     if (!isKnown) throw noSuchService(serviceId);
   });
   put(`check/deregister/${NAME}`, async (call) => {
     const checkId = call.name;
-    const isKnown = await writeEach(holdersOf(parts, checkId), (id) =>
+    const isKnown = await writeEach(holdersOf(deps, checkId), (id) =>
       registry.removeCheck(id, checkId, rightsOf(call)),
     );
     if (!isKnown) throw new DisgoverError('CONTACT_NOT_FOUND', `no check has the id ${quote(checkId)}`);
@@ -84,7 +84,7 @@ export function addWrites(add: AddRoute, parts: AgentParts): void {
 
   async function report(call: Call, status: CheckStatus, output: string | undefined): Promise<void> {
     const [check, rights] = [call.name, rightsOf(call)];
-    const ids = holdersOf(parts, check);
+    const ids = holdersOf(deps, check);
     const isKnown =
       ids.size === 0
         ? await reportOfService(check, { status, output }, rights)
@@ -97,7 +97,7 @@ export function addWrites(add: AddRoute, parts: AgentParts): void {
   /** Released agents take `service:ID` for a service with one check of any id, or without a check. */
   async function reportOfService(check: string, report: Report, rights: WriteOptions): Promise<boolean> {
     const serviceId = check.slice(defaultCheckId('').length);
-    const record = check === defaultCheckId(serviceId) ? recordOf(parts, serviceId) : undefined;
+    const record = check === defaultCheckId(serviceId) ? recordOf(deps, serviceId) : undefined;
     if (record === undefined) return false;
     const { contact, checks = [] } = record;
     if (checks.length > 0) return checks.length === 1 && registry.report(contact.id, report, rights);

@@ -16,7 +16,7 @@ import type { LocalRegistrations } from './local-registrations.js';
 import type { TakenOver } from './taken-over.js';
 import type { Values } from './values.js';
 
-export interface ContactsParts {
+export interface ContactsDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'>; readonly heldBytes?: number };
   readonly self: { readonly contact: EncodedContact };
   readonly arbitration: Arbitration;

@@ -2,12 +2,12 @@ import type { FaultCode } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HostCopy } from '../contacts/copy.js';
-import type { NodeParts } from '../parts.js';
+import type { NodeDeps } from '../deps.js';
 import type { Bridges } from '../relay/bridges.js';
 import type { Receipt } from './publish/acks.js';
 
 /** The parts of the node that the registrar uses. `Engine` creates all of them before the registrar. */
-export interface RegistrarParts extends NodeParts {
+export interface RegistrarDeps extends NodeDeps {
   readonly bridges: Bridges;
   readonly selfLookup: { hurry(): Promise<void> };
   readonly notices: { tell(rival: HostCopy): void };

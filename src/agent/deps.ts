@@ -14,7 +14,7 @@ import type { Store } from './store/store.js';
 /** While `starting` and `closing`, the agent answers reads and refuses writes. */
 export type AgentState = 'starting' | 'ready' | 'closing';
 
-export interface AgentParts {
+export interface AgentDeps {
   readonly node: Disgover;
   readonly cluster: Cluster;
   /** Absent if this agent is not a controller. */

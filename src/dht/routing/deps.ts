@@ -6,7 +6,7 @@ import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { RoutingTableOptions } from './routing-table.js';
 
-export interface RoutingParts extends RoutingTableOptions {
+export interface RoutingDeps extends RoutingTableOptions {
   /** How many nodes hold an id. Default k. */
   readonly replicas?: number;
   readonly runtime: Runtime;

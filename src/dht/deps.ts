@@ -15,7 +15,7 @@ import type { OutOfReach } from './relay/out-of-reach.js';
 import type { Reports } from './reports.js';
 import type { Routing } from './routing/routing.js';
 
-export interface NodeParts {
+export interface NodeDeps {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
   readonly reports: Reports;

@@ -1,20 +1,20 @@
 // The parts of a node that answer requests, each method of which a test can replace.
 
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { ReceiveParts as Parts } from '../../src/net/rpc/receive.js';
+import type { ReceiveDeps as Deps } from '../../src/net/rpc/receive.js';
 
 export type Answering = Partial<
-  Pick<Parts['holder'], 'announced' | 'withdrawn' | 'exact' | 'ready'> &
-    Parts['routing'] &
-    Parts['reports'] &
-    Parts['rateLimiter'] &
-    Parts['contacts']['held'] &
-    Pick<Parts['registrar'], 'wordOn'> & {
+  Pick<Deps['holder'], 'announced' | 'withdrawn' | 'exact' | 'ready'> &
+    Deps['routing'] &
+    Deps['reports'] &
+    Deps['rateLimiter'] &
+    Deps['contacts']['held'] &
+    Pick<Deps['registrar'], 'wordOn'> & {
       readonly k: number;
-      readonly hosted: Parts['registrar']['standing']['current'];
-      readonly passOn: Parts['relayService']['hosts']['ping'];
-      readonly findFor: Parts['relayService']['finds']['run'];
-      readonly turn: Parts['tickBudget']['next'];
+      readonly hosted: Deps['registrar']['standing']['current'];
+      readonly passOn: Deps['relayService']['hosts']['ping'];
+      readonly findFor: Deps['relayService']['finds']['run'];
+      readonly turn: Deps['tickBudget']['next'];
     }
 >;
 
@@ -22,7 +22,7 @@ const nothing = () => undefined;
 const no = () => false;
 
 /** By default the node knows nothing but its own contact. */
-export function receiveParts(own: EncodedContact, given: Answering = {}): Parts {
+export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
   const { k = 20, announced = () => [], withdrawn = nothing, exact = nothing, ready = nothing } = given;
   const { closest = () => [], isTooFarToHold = no, isBeyond = no, isDeclined = no, turn = nothing } = given;
   const { hosted = nothing, wordOn = () => ({}), passOn = nothing, findFor = unexpected } = given;
