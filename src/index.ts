@@ -51,6 +51,10 @@ export {
   parseContactId,
 } from './base/id/contact-id.js';
 export { Identity, idOfKey } from './base/identity/identity.js';
+export type { ClaimResult } from './dht/claim/ownerships.js';
+export type { ArbiterFault } from './dht/contacts/arbitrate.js';
+export type { Conflict, Displacement, Equivocation } from './dht/contacts/conflict.js';
+export type { DisgoverEvents } from './dht/events.js';
 export type {
   BootstrapFault,
   BootstrapReport,
@@ -58,11 +62,7 @@ export type {
   JoinState,
   SeedReport,
   SourceReport,
-} from './dht/bootstrap/report.js';
-export type { ClaimResult } from './dht/claim/ownerships.js';
-export type { ArbiterFault } from './dht/contacts/arbitrate.js';
-export type { Conflict, Displacement, Equivocation } from './dht/contacts/conflict.js';
-export type { DisgoverEvents } from './dht/events.js';
+} from './dht/join-report.js';
 export type { LookupOutcome, LookupStep, LookupTrace } from './dht/lookup/trace.js';
 export type { DialOption, DisgoverOptions } from './dht/options.js';
 export type { BucketHealth, RoutingHealth } from './dht/routing/health-report.js';

@@ -3,23 +3,23 @@
 import type { Key } from '../../src/base/id/key.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Conflict, Equivocation } from '../../src/dht/contacts/conflict.js';
-import type { ContactsParts } from '../../src/dht/contacts/parts.js';
-import type { LookupRunnerParts } from '../../src/dht/lookup/lookup-runner.js';
+import type { ContactsDeps } from '../../src/dht/contacts/deps.js';
+import type { LookupRunnerDeps } from '../../src/dht/lookup/lookup-runner.js';
 
 export interface PlayedNode
-  extends Pick<LookupRunnerParts, 'alarms' | 'findNode'>,
-    Partial<Pick<LookupRunnerParts, 'findThrough' | 'bridges' | 'bootstrap'>> {
-  readonly options: Omit<LookupRunnerParts['options'], 'transports'>;
-  readonly start: LookupRunnerParts['peers']['start'];
+  extends Pick<LookupRunnerDeps, 'alarms' | 'findNode'>,
+    Partial<Pick<LookupRunnerDeps, 'findThrough' | 'bridges' | 'bootstrap'>> {
+  readonly options: Omit<LookupRunnerDeps['options'], 'transports'>;
+  readonly start: LookupRunnerDeps['peers']['start'];
   /** Whether the node is another one that may be asked. Default true. */
-  readonly isEligible?: LookupRunnerParts['routing']['isQuarantined'];
+  readonly isEligible?: LookupRunnerDeps['routing']['isQuarantined'];
   readonly lateMs?: number;
   /** Default so many that nobody is likely to be a holder. */
   readonly networkSize?: number;
-  readonly onLookup?: LookupRunnerParts['routing']['lookedUp'];
+  readonly onLookup?: LookupRunnerDeps['routing']['lookedUp'];
 }
 
-export function partsOf(node: PlayedNode): LookupRunnerParts {
+export function partsOf(node: PlayedNode): LookupRunnerDeps {
   const { options, start, isEligible, lateMs = 100, networkSize = Number.POSITIVE_INFINITY } = node;
   return {
     options: { ...options, transports: [{ name: 'memory' }] },
@@ -49,16 +49,16 @@ export function partsOf(node: PlayedNode): LookupRunnerParts {
 }
 
 /** The parts of a node that its contacts need. What is not given does nothing. */
-export interface PlayedHolder extends Pick<ContactsParts, 'arbitration' | 'admission'> {
+export interface PlayedHolder extends Pick<ContactsDeps, 'arbitration' | 'admission'> {
   readonly own: EncodedContact;
   readonly now: () => number;
   readonly onConflict?: (conflict: Conflict) => void;
   readonly onEquivocation?: (equivocation: Equivocation) => void;
-  readonly tell?: ContactsParts['notices']['tell'];
-  readonly onClaimRefused?: ContactsParts['registrar']['triggers']['onRivalClaim'];
+  readonly tell?: ContactsDeps['notices']['tell'];
+  readonly onClaimRefused?: ContactsDeps['registrar']['triggers']['onRivalClaim'];
 }
 
-export function partsOfHolder(holder: PlayedHolder): ContactsParts {
+export function partsOfHolder(holder: PlayedHolder): ContactsDeps {
   const { own, now, arbitration, admission, onConflict, onEquivocation } = holder;
   const heard = { conflict: onConflict, equivocation: onEquivocation };
   return {

@@ -6,7 +6,7 @@ import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id
 import { isWholeId } from '../base/id/whole-id.js';
 import type { Twin } from '../cluster/index.js';
 import type { Member } from '../cluster/member.js';
-import type { BootstrapReport } from '../dht/bootstrap/report.js';
+import type { BootstrapReport } from '../dht/join-report.js';
 import type { LookupTrace } from '../dht/lookup/trace.js';
 import type { RoutingHealth } from '../dht/routing/health-report.js';
 import type { Snapshot } from '../node/snapshot.js';

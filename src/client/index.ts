@@ -6,7 +6,7 @@ export { type ContactId, type IdInput, idOf } from '../base/id/contact-id.js';
 export type { Office, Order } from '../cluster/control/orders.js';
 export type { ClusterChange } from '../cluster/list/changes.js';
 export type { Member } from '../cluster/member.js';
-export type { BootstrapReport } from '../dht/bootstrap/report.js';
+export type { BootstrapReport } from '../dht/join-report.js';
 export type { LookupTrace } from '../dht/lookup/trace.js';
 export {
   AgentClient,

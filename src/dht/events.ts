@@ -5,9 +5,9 @@ import type { FaultCode } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { catchRejection } from '../base/runtime/catch-rejection.js';
 import { LazyMap } from '../base/runtime/lazy-map.js';
-import type { JoinState } from './bootstrap/report.js';
 import type { ArbiterFault } from './contacts/arbitrate.js';
 import type { Conflict, Displacement, Equivocation } from './contacts/conflict.js';
+import type { JoinState } from './join-report.js';
 
 export interface RegistrationRefused {
   readonly id: ContactId;

@@ -29,7 +29,7 @@ import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import type { DialRules, DialTarget } from '../net/session/dial-policy.js';
 import { GroupSecrets, type SecretRing } from '../net/session/group-secrets.js';
 import type { Admit } from '../net/session/session.js';
-import { resolveSeed } from './bootstrap/seed.js';
+import { resolveSeed } from './seed.js';
 
 /** Address blocks are written as `10.1.0.0/16`, `2001:db8::/32`, or a single address. */
 export interface DialOption {

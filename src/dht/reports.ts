@@ -16,9 +16,9 @@ import { limits } from '../base/limits.js';
 import { addressesOf } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { DialTarget } from '../net/session/dial-policy.js';
-import type { JoinState } from './bootstrap/report.js';
 import type { ArbiterFault } from './contacts/arbitrate.js';
 import { type DisgoverEvents, Events } from './events.js';
+import type { JoinState } from './join-report.js';
 import { Warnings } from './warnings.js';
 
 const MAX_WARNED = 100;

@@ -3,10 +3,10 @@
 import type { DisgoverError } from '../base/errors.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Bootstrap } from '../dht/bootstrap/bootstrap.js';
+import type { Peers } from '../dht/bootstrap/peers.js';
 import type { Contacts } from '../dht/contacts/contacts.js';
 import type { HandOver } from '../dht/holder/hand-over.js';
 import type { Liveness } from '../dht/liveness/liveness.js';
-import type { Peers } from '../dht/peers.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { Bridges } from '../dht/relay/bridges.js';
 import type { Reports } from '../dht/reports.js';

@@ -3,11 +3,11 @@
 import { areDifferentArbiters } from '../base/arbiter/described.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { type Hello, NONCE_BYTES } from '../base/wire/messages.js';
+import type { Peers } from '../dht/bootstrap/peers.js';
 import type { HandOver } from '../dht/holder/hand-over.js';
 import type { ResolvedOptions } from '../dht/options.js';
-import type { Peers } from '../dht/peers.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
-import type { RelayService } from '../dht/relay/relay-service.js';
+import type { RelayService } from '../dht/relay-service/relay-service.js';
 import type { Reports } from '../dht/reports.js';
 import type { Watches } from '../dht/watch/watches.js';
 import type { Extensions } from '../net/extensions.js';

@@ -2,7 +2,7 @@
 
 import type { Contact } from '../base/contracts/contact.js';
 import { limits } from '../base/limits.js';
-import type { JoinState } from '../dht/bootstrap/report.js';
+import type { JoinState } from '../dht/join-report.js';
 import type { Warning } from '../dht/warnings.js';
 import type { Engine } from './engine.js';
 

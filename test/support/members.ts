@@ -1,6 +1,6 @@
 // Claims on members, and the parts that their simulation takes of the source.
 
-import type { MembersDeps } from '../../bench/members/parts.js';
+import type { MembersParts } from '../../bench/members/parts.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { GossipTimer } from '../../src/cluster/gossip/gossip-timer.js';
@@ -12,7 +12,7 @@ import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { TimerHeap } from '../../src/testing/timer-heap.js';
 import { idOf } from './ids.js';
 
-export const membersParts: MembersDeps = {
+export const membersParts: MembersParts = {
   ...{ Members, GossipTimer, Alarms, EncodedContact, SeededRandom, TimerHeap },
   ...{ claimBytes, areNeighbours, hashOf },
 };

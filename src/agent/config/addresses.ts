@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { endpoint, isLoopback, isWildcard } from '../../base/address/host.js';
 import type { DisgoverError } from '../../base/errors.js';
-import { parseAddress } from '../../dht/bootstrap/seed.js';
+import { parseAddress } from '../../dht/seed.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import type { Findings } from './findings.js';
 import type { Settings } from './keys.js';

@@ -2,7 +2,7 @@
 
 import { addressText } from '../../base/address/address-text.js';
 import { DisgoverError, quote } from '../../base/errors.js';
-import { parseAddress } from '../../dht/bootstrap/seed.js';
+import { parseAddress } from '../../dht/seed.js';
 
 const LAST_PORT = 65_535;
 

@@ -5,7 +5,7 @@ import { DisgoverError, detailOf, quote, typeName } from '../../base/errors.js';
 import { nearest } from '../../base/option-names.js';
 import { backendOfUrl } from '../../control/backends/backend-of-url.js';
 import { resolvePaths } from '../../control/backends/store-url.js';
-import { resolveSeed } from '../../dht/bootstrap/seed.js';
+import { resolveSeed } from '../../dht/seed.js';
 import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../../sources/source-of-url.js';
 import { type Environment, expand } from './expand.js';
 import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';

@@ -4,7 +4,7 @@ import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { tcp } from '../../../transports/tcp/index.js';
 import { ws } from '../../../transports/ws/index.js';
 import { isLoopback } from '../../base/address/host.js';
-import { parseAddress } from '../../dht/bootstrap/seed.js';
+import { parseAddress } from '../../dht/seed.js';
 import { DisgoverError, type Transport } from '../../index.js';
 import type { Endpoint } from './endpoint.js';
 

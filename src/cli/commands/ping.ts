@@ -1,7 +1,7 @@
 // `disgover ping`: prints the node at an address, its response time, and whether it hosts an id.
 
 import type { Command } from 'commander';
-import { parseAddress } from '../../dht/bootstrap/seed.js';
+import { parseAddress } from '../../dht/seed.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
 import type { Context } from '../context.js';
 import { nameFlag, targetOf, timeoutFlag } from '../input/flags.js';

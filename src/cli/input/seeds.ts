@@ -1,6 +1,6 @@
 // The seeds of a command, from its flags or from the environment.
 
-import { parseAddress } from '../../dht/bootstrap/seed.js';
+import { parseAddress } from '../../dht/seed.js';
 import type { BootstrapSource, Seed } from '../../index.js';
 import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../../sources/source-of-url.js';
 

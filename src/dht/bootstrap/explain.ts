@@ -2,8 +2,8 @@
 
 import { type DisgoverError, type FaultCode, SAID_BY_PEER } from '../../base/errors.js';
 import { addressesOf } from '../../base/wire/addresses.js';
+import type { BootstrapFault, BootstrapReport, SeedReport, SourceReport } from '../join-report.js';
 import type { Join, JoinDeps } from './join.js';
-import type { BootstrapFault, BootstrapReport, SeedReport, SourceReport } from './report.js';
 import type { KnownSeed } from './seed-list.js';
 import type { SourceWatch } from './source-watch.js';
 

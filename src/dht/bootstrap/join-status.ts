@@ -1,7 +1,7 @@
 // Computes the join state from the seeds, the routing table and the time. It does no I/O.
 
 import { limits } from '../../base/limits.js';
-import type { JoinState } from './report.js';
+import type { JoinState } from '../join-report.js';
 import type { KnownSeed, SeedList } from './seed-list.js';
 
 /** One attempt at each seed. It waits for silent sources `until` then. */

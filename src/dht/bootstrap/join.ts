@@ -13,9 +13,9 @@ import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
+import type { JoinState } from '../join-report.js';
 import { backoffMs, MAX_BACKOFF_MS, MIN_BACKOFF_MS } from './backoff.js';
 import { type JoinFacts, joinStatus, type Round } from './join-status.js';
-import type { JoinState } from './report.js';
 import { fallbackOf, type KnownSeed, SeedList, type SeedOrigin } from './seed-list.js';
 import type { SelfLookup } from './self-lookup.js';
 

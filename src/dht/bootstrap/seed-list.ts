@@ -8,7 +8,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { addressesOf, addressKey, idOfTarget } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
-import { overSockets } from './seed.js';
+import { overSockets } from '../seed.js';
 
 /** A seed source, or the options of the node. */
 export interface SeedOrigin {

@@ -6,8 +6,8 @@ import { limits } from '../../base/limits.js';
 import { onAbort, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
+import { resolveSeed } from '../seed.js';
 import { backoffMs, MAX_BACKOFF_MS } from './backoff.js';
-import { resolveSeed } from './seed.js';
 
 /** The minimum time between two updates. */
 const UPDATE_GAP_MS = 100;

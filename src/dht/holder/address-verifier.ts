@@ -2,6 +2,7 @@
 // have dialled there needs no dial-back. A proof lasts one hour.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
+import type { TransportInfo } from '../../base/contracts/transport.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { addressesOf } from '../../base/wire/addresses.js';
@@ -9,13 +10,12 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { Session } from '../../net/session/session.js';
 import type { OwnNode } from '../own-node.js';
-import type { Peers } from '../peers.js';
 import type { Routing } from '../routing/routing.js';
 
 export interface AddressVerifierDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly alarms: Alarms;
-  readonly peers: Pick<Peers, 'pingAt'>;
+  readonly peers: { pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> };
   readonly self: Pick<OwnNode, 'hasTransport'>;
   readonly routing: Pick<Routing, 'hasAnsweredAt' | 'askAtAddress'>;
 }

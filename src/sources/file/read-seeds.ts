@@ -2,7 +2,7 @@
 
 import type { Seed } from '../../base/contracts/bootstrap-source.js';
 import { asDisgoverError, DisgoverError, detailOf } from '../../base/errors.js';
-import { parseSeed } from '../../dht/bootstrap/seed.js';
+import { parseSeed } from '../../dht/seed.js';
 import { decodeText } from '../../io/files/decode-text.js';
 import { parseJson, tryJson } from '../../io/files/parse-json.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { faultOfPeer } from '../../../src/base/errors.js';
-import type { BootstrapReport } from '../../../src/dht/bootstrap/report.js';
+import type { BootstrapReport } from '../../../src/dht/join-report.js';
 import { type Disgover, DisgoverError } from '../../../src/index.js';
 import type { Transport } from '../../../src/plugin.js';
 import { ScriptedSource } from '../../support/scripted-source.js';

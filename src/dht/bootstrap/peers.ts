@@ -1,32 +1,32 @@
 // Connects the network layer to the routing table. It reports which peers were met, answered or failed, and
 // sends the requests that maintain the table and join the group.
 
-import type { Fallback } from '../base/contracts/bootstrap-source.js';
-import type { TransportInfo } from '../base/contracts/transport.js';
-import { DisgoverError, Refusal } from '../base/errors.js';
-import type { ContactId } from '../base/id/contact-id.js';
-import { compareDistance } from '../base/id/distance.js';
-import type { Key } from '../base/id/key.js';
-import { limits } from '../base/limits.js';
-import { LazyMap } from '../base/runtime/lazy-map.js';
-import { haveSameAddresses } from '../base/wire/addresses.js';
-import { EncodedContact } from '../base/wire/contact-codec.js';
-import type { FindNode, Nodes, Pong } from '../base/wire/messages.js';
-import { isBridging } from '../base/wire/reach.js';
-import type { RpcClient } from '../net/rpc/client.js';
-import { type DialPolicy, type DialTarget, wasNotDialled } from '../net/session/dial-policy.js';
-import type { RateLimiter } from '../net/session/rate-limiter.js';
-import type { Session } from '../net/session/session.js';
-import type { SessionPool } from '../net/session/session-pool.js';
-import type { SeedAnswer } from './bootstrap/join.js';
+import type { Fallback } from '../../base/contracts/bootstrap-source.js';
+import type { TransportInfo } from '../../base/contracts/transport.js';
+import { DisgoverError, Refusal } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { compareDistance } from '../../base/id/distance.js';
+import type { Key } from '../../base/id/key.js';
+import { limits } from '../../base/limits.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { FindNode, Nodes, Pong } from '../../base/wire/messages.js';
+import { isBridging } from '../../base/wire/reach.js';
+import type { RpcClient } from '../../net/rpc/client.js';
+import { type DialPolicy, type DialTarget, wasNotDialled } from '../../net/session/dial-policy.js';
+import type { RateLimiter } from '../../net/session/rate-limiter.js';
+import type { Session } from '../../net/session/session.js';
+import type { SessionPool } from '../../net/session/session-pool.js';
+import type { Share } from '../holder/share.js';
+import type { LookupRunner } from '../lookup/lookup-runner.js';
+import type { QueryStep } from '../lookup/run-lookup.js';
+import type { ResolvedOptions } from '../options.js';
+import type { OwnNode } from '../own-node.js';
+import type { Bridges } from '../relay/bridges.js';
+import type { Routing } from '../routing/routing.js';
 import { ConcurrentJoins, type ConcurrentJoinsDeps } from './concurrent-joins.js';
-import type { Share } from './holder/share.js';
-import type { LookupRunner } from './lookup/lookup-runner.js';
-import type { QueryStep } from './lookup/run-lookup.js';
-import type { ResolvedOptions } from './options.js';
-import type { OwnNode } from './own-node.js';
-import type { Bridges } from './relay/bridges.js';
-import type { Routing } from './routing/routing.js';
+import type { SeedAnswer } from './join.js';
 
 /** Table maintenance asks a node about once in 15 minutes, so its session closes after the reply. */
 const MAINTENANCE = Object.freeze({ once: true });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
-import { Forwarder } from '../../../src/dht/relay/forwarder.js';
+import { Forwarder } from '../../../src/dht/relay-service/forwarder.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedOf } from '../../support/contacts.js';

@@ -1,15 +1,15 @@
 // Parses seeds and addresses as the application writes them.
 
-import { addressText } from '../../base/address/address-text.js';
-import { checkHost, checkPort } from '../../base/address/host.js';
-import { readHost } from '../../base/address/read-host.js';
-import { checkUrlPath } from '../../base/address/url-path.js';
-import type { Seed } from '../../base/contracts/bootstrap-source.js';
-import type { TransportInfo } from '../../base/contracts/transport.js';
-import { DisgoverError, quote, typeName } from '../../base/errors.js';
-import { addressesOf } from '../../base/wire/addresses.js';
-import { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { DialTarget } from '../../net/session/dial-policy.js';
+import { addressText } from '../base/address/address-text.js';
+import { checkHost, checkPort } from '../base/address/host.js';
+import { readHost } from '../base/address/read-host.js';
+import { checkUrlPath } from '../base/address/url-path.js';
+import type { Seed } from '../base/contracts/bootstrap-source.js';
+import type { TransportInfo } from '../base/contracts/transport.js';
+import { DisgoverError, quote, typeName } from '../base/errors.js';
+import { addressesOf } from '../base/wire/addresses.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
+import type { DialTarget } from '../net/session/dial-policy.js';
 
 /** Transports whose hosts are IP addresses or DNS names. Other transports have their own host syntax. */
 export const overSockets: ReadonlySet<string> = new Set(['tcp', 'ws']);

@@ -2,13 +2,13 @@
 // verified address, so we delay the reply to a self-lookup until the earlier joiners are verified. As a seed,
 // we also delay it until we have joined ourselves.
 
-import { equalBytes } from '../base/id/bytes.js';
-import type { Alarms } from '../base/runtime/alarms.js';
-import { LazyMap } from '../base/runtime/lazy-map.js';
-import { type Resolvers, withResolvers } from '../base/runtime/with-resolvers.js';
-import type { EncodedContact } from '../base/wire/contact-codec.js';
-import type { FindNode } from '../base/wire/messages.js';
-import type { Session } from '../net/session/session.js';
+import { equalBytes } from '../../base/id/bytes.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { FindNode } from '../../base/wire/messages.js';
+import type { Session } from '../../net/session/session.js';
 
 export interface ConcurrentJoinsDeps {
   readonly alarms: Alarms;

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import type { Seed } from '../../../src/base/contracts/bootstrap-source.js';
-import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import { parseAddress, parseSeed } from '../../../src/dht/bootstrap/seed.js';
-import { contactOf } from '../../support/contacts.js';
-import { expectThrowsCode } from '../../support/expect-code.js';
-import { idOf } from '../../support/ids.js';
+import type { Seed } from '../../src/base/contracts/bootstrap-source.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { parseAddress, parseSeed } from '../../src/dht/seed.js';
+import { contactOf } from '../support/contacts.js';
+import { expectThrowsCode } from '../support/expect-code.js';
+import { idOf } from '../support/ids.js';
 
 describe('parseAddress', () => {
   const good: readonly [string, object][] = [

@@ -12,10 +12,10 @@ import { exactOf } from '../confirm/wire-copies.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { NodeDeps } from '../deps.js';
 import { announceFor, withdraw } from '../registrar/publish/announce.js';
+import { RelayedHosts } from '../relay/relayed-hosts.js';
 import { times } from '../times.js';
 import { FindsForOthers } from './finds-for-others.js';
 import { Forwarder } from './forwarder.js';
-import { RelayedHosts } from './relayed-hosts.js';
 
 export type RelayServiceDeps = Pick<
   NodeDeps,

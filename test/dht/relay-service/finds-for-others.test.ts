@@ -3,7 +3,7 @@ import { DisgoverError, Refusal } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Abortable } from '../../../src/base/runtime/abort.js';
 import { ANY_COPY } from '../../../src/base/wire/messages.js';
-import { FindsForOthers } from '../../../src/dht/relay/finds-for-others.js';
+import { FindsForOthers } from '../../../src/dht/relay-service/finds-for-others.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { idOf } from '../../support/ids.js';
 
