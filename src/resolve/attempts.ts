@@ -97,4 +97,5 @@ export class Attempts {
 }
 
 /** The time limit of a caller ends its call. Later calls avoid the endpoint that hung. */
-export const isTimeout = (reason: unknown): boolean => Object(reason).name === 'TimeoutError';
+export const isTimeout = (reason: unknown): boolean =>
+  [reason, Object(reason).cause].some((error) => Object(error).name === 'TimeoutError');

@@ -80,7 +80,7 @@ export const wantsTls = ({ scheme }: Endpoint): boolean => scheme === 'https' ||
 
 /** The path of an endpoint comes before that of each request. */
 export const pathAt = (endpoint: Endpoint, path: string): string =>
-  `${endpoint.path.replace(/\/$/, '')}${path}`;
+  path === '*' ? path : `${endpoint.path.replace(/\/$/, '')}${path}`;
 
 /** A name whose last label is a number is a mistyped IP address. */
 const isHost = (host: string) =>

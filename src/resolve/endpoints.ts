@@ -36,7 +36,7 @@ export function resolveName(
   return after(contactsNamed(source, name), endpointsOf);
 }
 
-/** Leaves out contacts without a valid address. Of several with one address, the first counts. */
+/** Leaves out contacts without a valid address. Of several with one address, the first counts that is not drained. */
 export function endpointsOf(contacts: readonly Contact[]): readonly Endpoint[] {
   let endpoints = known.get(contacts);
   if (endpoints === undefined) {
@@ -59,14 +59,18 @@ export function servingOf(endpoints: readonly Endpoint[]): readonly Endpoint[] {
 /** As `endpointsOf`, for a caller that pauses within a long list. */
 export function* eachEndpoint(contacts: Iterable<Contact>): Generator<Endpoint, undefined> {
   const addresses = new Set<string>();
+  const drained = new Map<string, Endpoint>();
   for (const contact of contacts) {
     const endpoint = endpointOf(contact);
     if (endpoint === undefined) continue;
     const address = `${targetOf(endpoint)}${endpoint.path}`;
     if (addresses.has(address)) continue;
-    addresses.add(address);
-    yield endpoint;
+    if (endpoint.weight > 0) {
+      addresses.add(address);
+      yield endpoint;
+    } else if (!drained.has(address)) drained.set(address, endpoint);
   }
+  for (const [address, endpoint] of drained) if (!addresses.has(address)) yield endpoint;
   return undefined;
 }
 

@@ -17,6 +17,6 @@ interface NameOptions {
   readonly connectTimeoutMs?: number;
 }
 
-/** Also the options of Node's agent. Connections are kept by default. */
-export type HttpAgentOptions = NameOptions & http.AgentOptions;
+/** Also the options of Node's agents. Those of TLS apply to endpoints whose URL begins with `https:`. */
+export type HttpAgentOptions = HttpsAgentOptions;
 export type HttpsAgentOptions = NameOptions & https.AgentOptions;

@@ -6,11 +6,12 @@
 // then no byte is sent, so a request of any method can go on to the next endpoint.
 
 import { errorMonitor } from 'node:events';
-import { Agent, type ClientRequest, type RequestOptions } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
+import { Agent, type ClientRequest } from 'node:http';
+import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
 import type { Socket } from 'node:net';
 import { checkDuration, checkType } from '../base/call-options.js';
-import { Attempts } from './attempts.js';
+import { onAbort } from '../base/runtime/abort.js';
+import { Attempts, isTimeout } from './attempts.js';
 import { connected } from './connected.js';
 import { type Endpoint, pathAt, wantsTls } from './endpoint.js';
 import { hasNoDot, isAddress } from './http.js';
@@ -36,41 +37,52 @@ const addToPool = Reflect.get(Agent.prototype, 'addRequest') as AddRequest;
 const DEFAULTS = { keepAlive: true, timeout: 5_000 };
 
 export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOptions): Agent {
-  const { isName = hasNoDot, keyOf, connectTimeoutMs: timeoutMs, ...ofNode } = options;
+  const { isName = hasNoDot, keyOf, connectTimeoutMs: timeoutMs, servername, ...ofNode } = options;
   checkType('isName', isName, 'function');
   checkType('keyOf', keyOf, 'function');
   checkDuration('connectTimeoutMs', timeoutMs);
+  const { runtime } = pools;
   // An endpoint can ask for TLS although the URL does not.
   const secure = new HttpsAgent({ ...DEFAULTS, ...ofNode });
   const agent = isSecure ? secure : new Agent({ ...DEFAULTS, ...ofNode });
 
   async function send(request: Request, given: RequestOptions, attempts: Attempts): Promise<void> {
     const signal = signalOfDestroy(request);
+    // Without a name, Node.js would check the certificate against the endpoint's address.
+    const named = { ...given, servername: servername || given.servername || String(given.host) };
+    // Many clients end a request in the same way after a timeout as when their caller cancels it.
+    const onNoResponse = () =>
+      attempts.failed(signal.aborted ? !isTimeout(signal.reason) : request.reusedSocket);
     const open = async (endpoint: Endpoint) => {
       const address = { host: endpoint.host, port: endpoint.port ?? Number(given.port) };
-      const socket = await socketFrom(wantsTls(endpoint) ? secure : agent, request, { ...given, ...address });
-      if (socket.connecting) await connected(socket, address, { runtime: pools.runtime, timeoutMs, signal });
+      const socket = await socketFrom(wantsTls(endpoint) ? secure : agent, request, { ...named, ...address });
+      if (socket.connecting)
+        await connected(socket, address, { runtime, timeoutMs, signal }).finally(
+          onAbort(signal, onNoResponse),
+        );
       setPath(request, pathAt(endpoint, request.path));
       return socket;
     };
+    // Node.js counts this time at the socket, which the request does not have yet.
+    const timer = given.timeout ? runtime.setTimer(given.timeout, () => request.emit('timeout')) : undefined;
     try {
       request.onSocket(await attempts.trace(() => attempts.connect(open, signal)));
       // Listeners of `error` and `response` would change what Node.js does if the caller has none.
-      request.once(
-        errorMonitor,
-        () => request.res || attempts.failed(request.reusedSocket || signal.aborted),
-      );
+      request.once(errorMonitor, () => request.res || onNoResponse());
       request.once('close', () => request.res && attempts.worked());
     } catch (error) {
       // A destroyed request has its own error.
       request.onSocket(undefined, signal.aborted ? undefined : error);
+    } finally {
+      timer?.cancel();
     }
   }
 
   return Object.assign(agent, {
     addRequest(request: Request, given: RequestOptions) {
       const host = String(given.host);
-      if (given.socketPath || isAddress(host) || !isName(host)) addToPool.call(agent, request, given);
+      if (given.socketPath || isAddress(host) || !isName(host))
+        addToPool.call(agent, request, { ...given, servername: servername ?? given.servername });
       else void send(request, given, new Attempts(pools, host, keyOf?.(request)));
     },
     destroy() {

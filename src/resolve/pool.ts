@@ -16,7 +16,10 @@ export interface Slot {
   /** The last backoff; 0 after a success. */
   backoffMs: number;
   failedUntil: number;
-  /** Whether its keys stay although it has failed, because it may only have closed an idle connection. */
+  /**
+   * Whether its keys stay although it has failed. It may only have closed an idle connection, or the caller has cancelled.
+   * That benefit of the doubt ends if it fails again after the first backoff.
+   */
   keepsKeys: boolean;
 }
 
@@ -64,10 +67,11 @@ export class Pool {
     this.update(left, 0);
   }
 
-  /** Takes an endpoint that has failed only if no other one is left. Those of weight 0 come after that. */
+  /** Prefers working endpoints, then working ones of weight 0, then those that have failed. */
   choose(now: number, tried: readonly Slot[], key: string | undefined): Slot | undefined {
     const untried = tried.length === 0 ? this.#slots : this.#slots.filter((slot) => !tried.includes(slot));
-    const left = withoutDrained(untried, endpointOf);
+    const mayWork = untried.filter((slot) => slot.failedUntil <= now || slot.keepsKeys);
+    const left = withoutDrained(mayWork.length > 0 ? mayWork : untried, endpointOf);
     const good = left.filter((slot) => slot.failedUntil <= now || (slot.keepsKeys && key !== undefined));
     const slots = good.length > 0 ? good : left;
     if (key === undefined) return this.#nextInTurn(this.#nearest?.(slots, endpointOf, tried) ?? slots);
@@ -87,7 +91,7 @@ export class Pool {
 
 /** Calls that were in flight together count as one failure. */
 export function markFailed(slot: Slot, now: number, keepsKeys = false): void {
-  slot.keepsKeys = keepsKeys && (slot.keepsKeys || now >= slot.failedUntil);
+  slot.keepsKeys = keepsKeys && (now < slot.failedUntil ? slot.keepsKeys : slot.backoffMs === 0);
   if (now < slot.failedUntil) return;
   slot.backoffMs = Math.min(2 * slot.backoffMs || FIRST_BACKOFF_MS, MAX_BACKOFF_MS);
   slot.failedUntil = now + slot.backoffMs;

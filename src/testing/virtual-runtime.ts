@@ -12,6 +12,9 @@ import { TimerHeap } from './timer-heap.js';
 const EVENTS_FIRST_TURN = 8;
 const EVENTS_PER_TURN = 512;
 
+// Taken at import, before the fake timers of a test runner replace it.
+const nextTurn = setImmediate;
+
 export interface VirtualRuntimeOptions {
   /** The seed of all randomness. Integer from 0 to 2^53 − 1, default 1. */
   readonly seed?: number;
@@ -166,8 +169,8 @@ export class VirtualRuntime implements Runtime {
           reject(error);
         }
       };
-      for (let event = 0; event < events; event++) setImmediate(step);
-      setImmediate(() => resolve(hasMore));
+      for (let event = 0; event < events; event++) nextTurn(step);
+      nextTurn(() => resolve(hasMore));
     });
   }
 }

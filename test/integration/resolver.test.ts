@@ -450,6 +450,11 @@ describe('the resolver', () => {
     });
   });
 
+  it('does not let a drained instance hide another one at its address', async () => {
+    for (const weight of [0, 2, 0]) await register('web', { port: 80, weight });
+    expect((await names.endpoints('web')).map(({ weight }) => weight)).to.deep.equal([2]);
+  });
+
   it('says why a name has no endpoint', async () => {
     const put = (name: string, body: object) =>
       fetch(`${agent.http}/v1/names/${name}`, {
@@ -588,6 +593,37 @@ describe('the resolver', () => {
       for (const scheme of ['https', 'https', 'http', 'http'])
         expect((await get(`${scheme}://${SECURE}/`)).data).to.equal(`a ${SECURE}/`);
       expect(await failureOf(get('https://other/'))).to.equal('ERR_TLS_CERT_ALTNAME_INVALID');
+      const withoutHost = { agent: closing(names.httpAgent({ ...options, servername: '' })), setHost: false };
+      expect(await failureOf(send('http://other/', withoutHost))).to.equal('ERR_TLS_CERT_ALTNAME_INVALID');
+    });
+
+    for (const [phase, scheme] of [
+      ['handshake', 'https'],
+      ['request', 'http'],
+    ])
+      it(`moves a key from an endpoint at which a ${phase} has timed out`, async () => {
+        const limit = new AbortController();
+        const timeOut = () => limit.abort(new DOMException('late', 'TimeoutError'));
+        const port = await listen(createTcpServer((socket) => socket.once('data', timeOut)));
+        await register('web', { url: `${scheme}://${host}:${port}`, ...first });
+        await register('web', { port: await echoing('a') });
+        names = resolver(agent.cluster, { runtime: stoppedClock });
+        const options = { agent: closing(names.httpAgent({ keyOf: () => 'cart-7' })) };
+        expect(await failureOf(send('http://web/', { ...options, signal: limit.signal }))).to.equal(
+          'ABORT_ERR',
+        );
+        expect(await send('http://web/', options)).to.equal('a web/');
+      });
+
+    it('emits the timeout of a request during its handshake, and avoids that endpoint', async () => {
+      const silent = createTcpServer();
+      await register('web', { url: `https://${host}:${await listen(silent)}`, ...first });
+      await register('web', { port: await echoing('a') });
+      const options = { agent: closing(names.httpAgent({ connectTimeoutMs: 600_000 })) };
+      const waiting = httpRequest('http://web/', { ...options, timeout: 20 }).end();
+      await Promise.all([once(waiting, 'timeout'), once(silent, 'connection')]);
+      await once(waiting.destroy(), 'error');
+      expect(await send('http://web/', options)).to.equal('a web/');
     });
 
     it('ends a handshake at its time limit, or with the signal of the request', async () => {

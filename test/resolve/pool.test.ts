@@ -65,12 +65,24 @@ describe('the pool of a name', () => {
   it('chooses an endpoint of weight 0 only when no other one is left', () => {
     const pool = poolOf({ a: 0, b: 1 });
     const other = choose(pool);
-    markFailed(other, 0);
+    markFailed(other, 0, true);
     expect(hosts(8, (i) => choose(pool, 0, i % 2 ? `key-${i}` : undefined)).join('')).to.equal('bbbbbbbb');
     expect(pool.nearest).to.deep.equal([other.endpoint]);
     expect(pool.choose(0, [other], undefined)?.endpoint.host).to.equal('a');
+    markFailed(other, 0);
+    expect([0, 1_000].map((now) => choose(pool, now).endpoint.host)).to.deep.equal(['a', 'b']);
     const drained = poolOf({ a: 0, b: 0 });
     expect(sorted(hosts(4, () => choose(drained)))).to.equal('aabb');
+  });
+
+  it('keeps the keys of an endpoint through one doubtful failure, but not through a second', () => {
+    const pool = poolOf({ a: 1, b: 1 });
+    const owner = choose(pool, 0, 'key');
+    const stays = [0, 500, 1_000].map((now) => {
+      markFailed(owner, now, true);
+      return choose(pool, now, 'key') === owner;
+    });
+    expect(stays).to.deep.equal([true, true, false]);
   });
 
   it('spreads keys by weight, and moves only the keys of an endpoint that ends', () => {
