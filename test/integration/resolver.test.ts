@@ -610,7 +610,7 @@ describe('the resolver', () => {
         names = resolver(agent.cluster, { runtime: stoppedClock });
         const options = { agent: closing(names.httpAgent({ keyOf: () => 'cart-7' })) };
         expect(await failureOf(send('http://web/', { ...options, signal: limit.signal }))).to.equal(
-          'ABORT_ERR',
+          DOMException.TIMEOUT_ERR,
         );
         expect(await send('http://web/', options)).to.equal('a web/');
       });

@@ -160,7 +160,7 @@ export const keys = {
   data_dir: one(path, {
     flag: '--data <folder>',
     about: 'The folder for the key of the agent and for the contacts that are registered through it.',
-    default: '[`~/.local/state/disgover/8642`](#the-data-folder)',
+    default: '[`~/.local/state/disgover/8642`](#the-data-directory)',
     example: '"/var/lib/disgover"',
   }),
   arbiter: one(arbiter, {
