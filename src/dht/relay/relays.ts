@@ -123,7 +123,7 @@ export class Relays {
     const recalled =
       this.#former.size > 0 && Promise.race([this.#recall(), this.#deps.alarms.sleep(RECALL_MS)]);
     if (relay === undefined) this.#fail(id);
-    else this.#drop(relay);
+    else this.#drop(relay, true);
     return Promise.resolve(recalled)
       .then(() => this.#check)
       .then(() => this.#checkNow())
@@ -184,7 +184,8 @@ export class Relays {
     if (this.#relays.get(contact.id) !== relay || session === relay.session) return;
     // Drop a relay that is silent or whose sessions keep ending.
     const now = this.#deps.now();
-    if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs) return this.#drop(relay);
+    if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs)
+      return this.#drop(relay, session === undefined);
     relay.session = session;
     relay.renewedAt = now;
     await this.#deps.announceAll(contact);
@@ -209,10 +210,10 @@ export class Relays {
     }
   }
 
-  #drop({ contact }: Relay): void {
+  #drop({ contact }: Relay, mayRestart: boolean): void {
     this.#relays.delete(contact.id);
     this.#fail(contact.id);
-    this.#former.set(contact, this.#deps.now() + RESTART_MS);
+    if (mayRestart) this.#former.set(contact, this.#deps.now() + RESTART_MS);
   }
 
   /**
@@ -223,7 +224,10 @@ export class Relays {
     for (const [contact, until] of this.#former)
       if (until <= this.#deps.now() || this.#relays.has(contact.id) || this.size >= limits.relays)
         this.#former.delete(contact);
-    return Promise.all(Array.from(this.#former.keys(), (contact) => this.#sessionWith(contact)));
+    const ping = async (contact: EncodedContact) => {
+      if ((await this.#sessionWith(contact)) !== undefined) this.#former.delete(contact);
+    };
+    return Promise.all(Array.from(this.#former.keys(), ping));
   }
 
   #fail(id: ContactId): void {
