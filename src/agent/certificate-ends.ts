@@ -1,5 +1,6 @@
 // When the certificates that an agent uses expire.
 
+import type { X509Certificate } from 'node:crypto';
 import { pems, readCertificates } from '../../transports/sockets/certificates.js';
 
 /** Times are milliseconds since the Unix epoch. */
@@ -18,22 +19,39 @@ interface Pems {
   readonly ca?: unknown;
 }
 
-/** A chain ends with its first certificate that expires. A list of authorities, which may keep old ones, with its last. */
 export function certificateEnds(http: Pems = {}, links: Pems = {}): readonly CertificateEnd[] {
   return [
-    byEnd('http.cert_file', http.cert).at(0),
-    byEnd('http.client_ca_file', http.ca).at(-1),
-    byEnd('tls.cert_file', links.cert).at(0),
-    byEnd('tls.ca_file', links.ca).at(-1),
-  ].filter((end) => end !== undefined);
+    ...endsOf(http, 'http.cert_file', 'http.client_ca_file'),
+    ...endsOf(links, 'tls.cert_file', 'tls.ca_file'),
+  ];
+}
+
+/**
+ * A chain expires with its first certificate. A CA file may also have old and future CAs, so those count that have issued
+ * the chain. If it has none of them, it expires with its last CA.
+ */
+function endsOf({ cert, ca }: Pems, certKey: string, caKey: string): CertificateEnd[] {
+  const chain = sortedByEnd(certKey, cert);
+  const authorities = sortedByEnd(caKey, ca);
+  const used = new Set(chain);
+  // The loop also visits the issuers that it adds, each once.
+  for (const certificate of used)
+    used.add(authorities.findLast((authority) => certificate.checkIssued(authority)) ?? certificate);
+  const authority = authorities.find((one) => used.has(one)) ?? authorities.at(-1);
+  return [endOf(certKey, chain[0]), endOf(caKey, authority)].filter((end) => end !== undefined);
 }
 
 // biome-ignore lint/style/noRestrictedGlobals: this reads no clock
 const msOf = Date.parse;
 
-function byEnd(key: string, given: unknown): CertificateEnd[] {
+function sortedByEnd(key: string, given: unknown): X509Certificate[] {
   return (given === undefined ? [] : pems(key, given))
     .flatMap((pem) => readCertificates(key, pem))
-    .map(({ validFrom, validTo }) => ({ key, from: msOf(validFrom), to: msOf(validTo), validTo }))
-    .sort((a, b) => a.to - b.to);
+    .sort((a, b) => msOf(a.validTo) - msOf(b.validTo));
+}
+
+function endOf(key: string, certificate: X509Certificate | undefined): CertificateEnd | undefined {
+  if (certificate === undefined) return undefined;
+  const { validFrom, validTo } = certificate;
+  return { key, from: msOf(validFrom), to: msOf(validTo), validTo };
 }

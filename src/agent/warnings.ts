@@ -64,7 +64,8 @@ function ofDisk(disk: DiskSpace | undefined): string | undefined {
 function ofNames(cluster: Cluster): string[] {
   const addresses = new Map<string, string[]>();
   for (const member of cluster.members()) {
-    const { name } = member.tags;
+    // DNS and Consul's routes ignore the case of a name.
+    const name = member.tags.name?.toLowerCase();
     if (member.state !== 'alive' || name === undefined) continue;
     addresses.set(
       name,

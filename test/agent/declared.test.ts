@@ -245,6 +245,9 @@ describe('the services of an agent’s configuration', () => {
       expect(await idsWith(beat)).to.deep.equal(['service:web']);
       await a.ask('PUT', '/v1/agent/check/pass/service:web');
       expect(await idsWith(beat, tcp)).to.deep.equal(['service:web', 'service:web:2']);
+      await a.ask('PUT', '/v1/agent/service/deregister/web');
+      expect(await idsWith(beat, tcp)).to.deep.equal(['service:web', 'service:web:2']);
+      await a.ask('PUT', '/v1/agent/check/pass/service:web');
       expect(await idsWith(tcp, { ttl: 300 })).to.deep.equal(['service:web:2', 'service:web']);
       expect(await idsWith(tcp, { tcp: '127.0.0.1:81' })).to.deep.equal(['service:web:2', 'service:web:3']);
       expect(listed(a)).to.deep.equal(['web:80']);

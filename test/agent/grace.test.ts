@@ -299,6 +299,18 @@ describe('an agent with a grace time', () => {
     }),
   );
 
+  it(
+    'does not revive an expired TTL check after a crash',
+    withGrace(async ({ a, b, sleep }) => {
+      await put(a, 'heartbeat', { check: { ttl: 10 } });
+      await a.stop('kill');
+      await sleep(20_000);
+      await a.start();
+      await sleep(1_000);
+      expect([lists(a, 'heartbeat'), lists(b, 'heartbeat')]).to.eql([false, false]);
+    }),
+  );
+
   for (const [how, prepare] of [
     ['in a cluster', async () => {}],
     ['whose clock has jumped ahead', async ({ a }) => void Object.assign(a, { clockMs: 3_600_000 })],

@@ -10,7 +10,7 @@ describe('an agent warns', () => {
   it(
     'of two members with one name, in its health, its metrics and its log',
     story(async ({ world, a, sleep }) => {
-      const twin = await world.add('agent', { name: 'm1' });
+      const twin = await world.add('agent', { name: 'M1' });
       await sleep(180_000);
       const { status, json } = await a.ask('GET', '/v1/health');
       expect([status, json.warnings[0].kind]).to.deep.equal([200, 'name']);
@@ -52,6 +52,11 @@ describe('an agent warns', () => {
     const both = pem('ca.crt') + pem('expired.crt');
     const expired = certificateEnds({}, { cert: both, ca: both }).filter(({ to }) => to < Date.now());
     expect(expired.map(({ key }) => key)).to.deep.equal(['tls.cert_file']);
+  });
+
+  it('of the CA that has issued its certificate, whichever other CA is in the file', () => {
+    const endOfCa = (ca: string) => certificateEnds({}, { cert: pem('server.crt'), ca }).at(-1);
+    expect(endOfCa(pem('ca.crt') + pem('early.crt'))).to.deep.equal(endOfCa(pem('ca.crt')));
   });
 
   it(

@@ -1,7 +1,7 @@
 // An operator changes the configuration of an agent that runs as a process.
 
 import { execFile } from 'node:child_process';
-import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
@@ -64,7 +64,7 @@ describe('an agent with a folder of configuration files', () => {
   );
 
   it(
-    'reloads only for an admin',
+    'reloads only for an admin, and keeps its tokens if their file is emptied',
     withFolder(async ({ start, write, host }) => {
       const tokenOf = (scope: string) => `${scope}-0123456789abcdef`;
       await write('.tokens', ['write', 'admin'].map((scope) => `${tokenOf(scope)} ${scope}\n`).join(''));
@@ -78,6 +78,11 @@ describe('an agent with a folder of configuration files', () => {
         headers: { 'X-Consul-Token': tokenOf('write') },
       });
       expect(asConsul.status).to.equal(403);
+      await write('http.toml', '');
+      await expectCode(reloadAs('admin'), 'ERR_RELOAD_FAILED');
+      await write('http.toml', '# no tokens');
+      await reloadAs('admin');
+      expect((await fetch(`http://${host}/v1/members`)).status).to.equal(200);
     }),
   );
 
@@ -108,16 +113,21 @@ describe('an agent with a folder of configuration files', () => {
   );
 
   it(
-    'is followed by `log --follow` through a restart',
-    withFolder(async ({ start, write, host }) => {
+    'is followed by `log --follow` through a restart, and into a new log',
+    withFolder(async ({ start, write, host, path }) => {
       await write('control.toml', 'control = "sqlite"');
       const first = await start();
       const following = new Command(['log', '--follow', '--agent', host]);
       await following.line(/^\s*3\b/);
       first.signal('SIGTERM');
       await Promise.all([first.ended, following.errorLine(/trying again/)]);
-      await start();
+      const second = await start();
       expect(Number.parseInt(await following.line(/lead/), 10)).to.be.above(3);
+      second.signal('SIGTERM');
+      await second.ended;
+      await rm(path, { recursive: true });
+      await start();
+      expect(await following.line(/found/)).to.match(/^1 /);
     }),
   );
 

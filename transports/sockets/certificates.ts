@@ -73,13 +73,14 @@ export function checkPairs(
   if (keys.length > leaves.length) throw mismatch(`${option}.key`, 'more keys than certificates');
 }
 
+// biome-ignore lint/style/noRestrictedGlobals: TLS itself compares certificates with this clock.
+const msUntil = (time: string) => Date.parse(time) - Date.now();
+
 /** @throws DisgoverError `ERR_TLS_EXPIRED`. */
 export function checkValidity(option: string, certificate: X509Certificate): void {
   const { validFrom, validTo } = certificate;
-  // biome-ignore lint/style/noRestrictedGlobals: TLS itself compares certificates with this clock.
-  const { parse, now } = Date;
-  if (now() > parse(validTo)) expired(option, certificate, `since ${validTo}`);
-  if (now() < parse(validFrom)) expired(option, certificate, `not before ${validFrom}`);
+  if (msUntil(validTo) < 0) expired(option, certificate, `since ${validTo}`);
+  if (msUntil(validFrom) > 0) expired(option, certificate, `not before ${validFrom}`);
 }
 
 function expired(option: string, certificate: X509Certificate, when: string): never {
@@ -109,7 +110,8 @@ export function withTrustAnchors(option: string, authorities: readonly string[])
   const all = authorities.flatMap((pem) => readCertificates(option, pem));
   const subjects = new Set(all.map(({ subject }) => subject));
   const anchors = all
-    .filter(({ ca, issuer }) => ca && !subjects.has(issuer))
+    // OpenSSL does not check the dates of such an anchor.
+    .filter(({ ca, issuer, validTo }) => ca && !subjects.has(issuer) && msUntil(validTo) > 0)
     .map(({ raw }) =>
       Buffer.concat([raw, TRUST])
         .toString('base64')

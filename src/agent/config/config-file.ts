@@ -1,6 +1,6 @@
 // Reads the configuration files, in any Unicode encoding and with any line ends.
 
-import { readdir } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { asDisgoverError, DisgoverError, detailOf, quote } from '../../base/errors.js';
 import { decodeText } from '../../io/files/decode-text.js';
@@ -47,6 +47,7 @@ export async function readConfigFiles({
     for (const path of (await pathsIn(folder.path).catch((error) => report(folder, error))) ?? []) {
       if (file !== undefined && resolve(path) === resolve(file.path)) continue;
       if (!/\.toml$/i.test(path)) notes.push(`${path} is ignored, because its name does not end in .toml`);
+      else if (await isPipe(path)) notes.push(`${path} is ignored, because it is a pipe`);
       else
         await read(path).catch((error) =>
           error.code === 'ERR_CONFIG_EMPTY' ? notes.push(`${path} is empty`) : report(folder, error),
@@ -56,6 +57,13 @@ export async function readConfigFiles({
   if (first !== undefined) throw new ConfigurationError([first, ...others]);
   return { files, notes };
 }
+
+/** Reading a pipe can block for good. */
+const isPipe = (path: string) =>
+  stat(path).then(
+    (entry) => entry.isFIFO(),
+    () => false,
+  );
 
 async function pathsIn(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch((cause) =>

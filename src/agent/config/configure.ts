@@ -24,6 +24,8 @@ export interface Sources extends ConfigPaths, Omit<Given, 'files'> {}
 export interface Configuration
   extends Pick<ReadSettings, 'settings' | 'written' | 'places' | 'services' | 'notes'> {
   readonly options: AgentOptions;
+  /** The files that were read, without empty ones. */
+  readonly paths: readonly string[];
 }
 
 /**
@@ -50,7 +52,15 @@ export async function configure(
   if (first !== undefined) throw new ConfigurationError([first, ...others]);
   if (options?.dataDir !== undefined || options?.control?.startsWith('sqlite:')) await loadSqlite();
   const notes = [...ofFiles, ...read.notes, ...findings.notes];
-  return { options: options as AgentOptions, settings, written, places, services, notes };
+  return {
+    options: options as AgentOptions,
+    settings,
+    written,
+    paths: files.map(({ path }) => path),
+    places,
+    services,
+    notes,
+  };
 }
 
 const ofControllers = [

@@ -1,7 +1,21 @@
 // Finds the changes of a configuration that a running agent cannot apply.
 
+import { DisgoverError, quote } from '../../base/errors.js';
 import type { Configuration } from './configure.js';
 import { type Key, type KeyName, keyNames, keys } from './keys.js';
+
+/**
+ * A full disk or a package manager can empty or rename a file. That must not open a running agent to everyone.
+ * `before` is the configuration in effect. @throws DisgoverError `ERR_CONFIG_NOT_FOUND`.
+ */
+export function checkProtectionStays(before: Configuration, after: Configuration): void {
+  for (const key of ['secret_file', 'http.token_file'] as const) {
+    const file = before.places.get(key)?.file;
+    if (file === undefined || after.written.has(key) || after.paths.includes(file)) continue;
+    const detail = `${quote(file, 256)} had ${key}, and is empty or gone; to turn the key off, comment it out there`;
+    throw new DisgoverError('CONFIG_NOT_FOUND', detail);
+  }
+}
 
 /** Changed keys that take effect at the next start. `before` is the configuration of the last start. */
 export function changesForLater(before: Configuration, after: Configuration): readonly KeyName[] {

@@ -75,7 +75,8 @@ export class Declared {
   #last: Promise<unknown> = Promise.resolve();
   /** They are repeated when the store works again. Bounded by the services of two lists. */
   #failed: readonly Write[] = [];
-  #isFirst = true;
+  /** The checks of the last list. A service that has ended meanwhile returns with their ids. */
+  #lastChecks: ReadonlyMap<ContactId, readonly Check[]> | undefined;
 
   constructor(deps: Pick<AgentDeps, 'node' | 'registry' | 'log' | 'store'>) {
     this.#deps = deps;
@@ -109,9 +110,11 @@ export class Declared {
 
   #writesFor(services: readonly DeclaredService[]): readonly Write[] {
     const { node, registry } = this.#deps;
-    const wanted = services.map((service) => registrationOf(service, node.id, (id) => this.#checksOf(id)));
-    const ids = new Set(wanted.map(({ contact }) => contact.id));
-    const ended = [...registry.records()].filter((one) => one.isDeclared && !ids.has(one.contact.id));
+    const last = this.#lastChecks;
+    const checksBefore = (id: ContactId) => last?.get(id) ?? this.#checksOf(id);
+    const wanted = services.map((service) => registrationOf(service, node.id, checksBefore));
+    const checksById = new Map(wanted.map(({ contact, checks }) => [contact.id, checks]));
+    const ended = [...registry.records()].filter((one) => one.isDeclared && !checksById.has(one.contact.id));
     const changed = wanted.filter(({ contact, checks }) => {
       const record = registry.record(contact.id);
       const isSame =
@@ -119,9 +122,9 @@ export class Declared {
         record.digest === digestOf(contact) &&
         isDeepStrictEqual(this.#checksOf(contact.id), checks);
       // The first list is put whole, to outrank the deletes that the agent has missed while it was off.
-      return !isSame || this.#isFirst;
+      return !isSame || last === undefined;
     });
-    this.#isFirst = false;
+    this.#lastChecks = checksById;
     return [
       ...ended.map(({ contact: { contact } }) =>
         this.#yielding(contact, (options) => registry.release(contact.id, options)),

@@ -100,6 +100,8 @@ interface Restored {
   readonly type: 'restored';
   /** The agent may have been restarting for this long, so that clients could not renew. */
   readonly excusedMs?: number | undefined;
+  /** The same for the reports of TTL checks, if that is less. */
+  readonly excusedReportMs?: number | undefined;
   /** Whether the others have kept the entry listed. If not, the stored results of probes say nothing. */
   readonly isInGrace: boolean;
   /** The first probes are due within this time. */
@@ -173,7 +175,7 @@ export function transition(
       return checked(record, probed(before, event.result, now), now);
     }
     case 'restored':
-      return restored(event.excusedMs ? excused(record, event.excusedMs, now) : record, event, now);
+      return restored(event.excusedMs ? excused(record, event, now) : record, event, now);
   }
 }
 
@@ -357,12 +359,17 @@ function spared({ maintenance }: RegistrationRecord, state: CheckState, now: num
   return maintenance && remainingMs(state, now) <= 0 ? postponed(state, Infinity, now) : state;
 }
 
-/** Restarts the times that only a client can restart, unless they ran out more than `ms` ago. */
-function excused(record: RegistrationRecord, ms: number, now: number): RegistrationRecord {
+/** Restarts the times that only a client can restart, unless they ran out more than `excusedMs` ago. */
+function excused(
+  record: RegistrationRecord,
+  { excusedMs: ms = 0, excusedReportMs = ms }: Restored,
+  now: number,
+): RegistrationRecord {
   const { ttl, expiresAt = now } = record;
   const checks = record.checks?.map((state) => {
     if (state.check.ttl === undefined) return state;
-    if (!isCritical(state)) return (state.dueAt ?? now) > now - ms ? extended(state, now) : state;
+    if (!isCritical(state))
+      return (state.dueAt ?? now) > now - excusedReportMs ? extended(state, now) : state;
     const leftMs = remainingMs(state, now);
     return leftMs <= 0 && leftMs > -ms ? withResult({ ...state, criticalAt: now }, state.result, now) : state;
   });

@@ -48,7 +48,7 @@ export class Records {
   readonly #timers: Timers;
   readonly #checkIndex = new CheckIndex();
   readonly #listeners: ((id: ContactId) => void)[] = [];
-  readonly #parts: RecordsDeps;
+  readonly #deps: RecordsDeps;
   readonly #queues = new Queues<ContactId>();
   // Bounded by the registrations through this agent.
   readonly #records = new Map<ContactId, RegistrationRecord>();
@@ -63,9 +63,9 @@ export class Records {
   #lastSave: Promise<void> | undefined;
   #isClosed = false;
 
-  constructor(parts: RecordsDeps) {
-    const { runtime, prober, store } = parts;
-    this.#parts = parts;
+  constructor(deps: RecordsDeps) {
+    const { runtime, prober, store } = deps;
+    this.#deps = deps;
     this.#lastStamp = store.lastStamp();
     this.#stampOffset = Math.floor(1_000 * randomFraction(runtime));
     this.#timers = new Timers({
@@ -117,7 +117,7 @@ export class Records {
 
   /** Microseconds since the Unix epoch, raised above this agent's and the id's known stamps. */
   nextStamp(id: ContactId): number {
-    const { runtime, rows } = this.#parts;
+    const { runtime, rows } = this.#deps;
     let stamp = 1_000 * Math.floor(wallClock(runtime));
     for (const known of [
       ...rows.directory.listings(id).map(({ state }) => state),
@@ -143,7 +143,7 @@ export class Records {
       this.run(id, task).catch((err) => {
         // The store has logged its errors.
         if (!(err instanceof DisgoverError))
-          this.#parts.log.error({ id, err }, 'a registration cannot be updated');
+          this.#deps.log.error({ id, err }, 'a registration cannot be updated');
       }),
     );
   }
@@ -157,7 +157,7 @@ export class Records {
     event: RecordEvent,
     given: readonly Tombstone[] = [],
   ): Promise<RegistrationRecord | undefined> {
-    const { runtime, rows } = this.#parts;
+    const { runtime, rows } = this.#deps;
     this.checkOpen();
     const before = this.get(id);
     const next = transition(before, event, wallClock(runtime));
@@ -192,14 +192,20 @@ export class Records {
   ): Promise<void> {
     const { id } = record.contact;
     this.#lastStamp = Math.max(this.#lastStamp, record.stamp);
-    const { rows, graceMs, runtime } = this.#parts;
-    const isInGrace = rows.isInGrace();
+    const { rows, graceMs, runtime } = this.#deps;
+    const isInGrace = rows.isInGrace() && !record.maintenance && !this.agentMaintenance;
     // The countdown of the other members holds even if the clock has jumped.
-    const excusedMs = isInGrace ? Number.POSITIVE_INFINITY : graceMs;
+    const excusedMs = rows.isInGrace() ? Number.POSITIVE_INFINITY : graceMs;
+    // If the other members have dropped an instance, an expired report must not list it again.
+    const excusedReportMs = !isInGrace && rows.hasCompared() ? 0 : excusedMs;
     if (record.checks?.some(({ check }) => check.ttl === undefined))
       this.#firstProbeAt = Math.max(this.#firstProbeAt + FIRST_PROBES_APART_MS, runtime.now());
     const probeMs = Math.max(0, this.#firstProbeAt - runtime.now());
-    const next = transition(record, { type: 'restored', excusedMs, isInGrace, probeMs }, wallClock(runtime));
+    const next = transition(
+      record,
+      { type: 'restored', excusedMs, excusedReportMs, isInGrace, probeMs },
+      wallClock(runtime),
+    );
     // The store still has the registration if this fails, so it is served anyway.
     if (isChanged || next.store)
       await this.#save(id, next.record, tombstones).catch(() => this.#unsaved.add(id));
@@ -215,7 +221,7 @@ export class Records {
 
   /** Stores the tombstones of an id and leaves its stored record alone, which may not be restored yet. */
   saveTombstones(id: ContactId): void {
-    const { store, rows } = this.#parts;
+    const { store, rows } = this.#deps;
     this.#unsavedTombstones.add(id);
     this.later(id, async () => {
       if (!this.#unsavedTombstones.delete(id) || this.#unsaved.has(id)) return;
@@ -229,7 +235,7 @@ export class Records {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timers.stop();
-    this.#parts.prober.stop();
+    this.#deps.prober.stop();
     await Promise.allSettled([this.#lastSave]);
     await Promise.allSettled(Array.from(this.#unsaved, (id) => this.#save(id, this.get(id))));
   }
@@ -239,7 +245,7 @@ export class Records {
     record: RegistrationRecord | undefined,
     added: readonly Tombstone[] = [],
   ): Promise<void> {
-    const { store, rows } = this.#parts;
+    const { store, rows } = this.#deps;
     const wasUnsaved = this.#unsaved.delete(id);
     const tombstones =
       wasUnsaved || added.length > 0 ? [...rows.rules.tombstones.of(id), ...added] : undefined;
@@ -270,7 +276,7 @@ export class Records {
   }
 
   #setRow(id: ContactId, record: RegistrationRecord | undefined, cause: RecordEvent['type']): void {
-    const { rows, onPublished } = this.#parts;
+    const { rows, onPublished } = this.#deps;
     rows.own.set(
       record ? { id, contact: record.contact, state: rowStateOf(record, this.agentMaintenance) } : { id },
     );
@@ -287,7 +293,7 @@ export class Records {
     const { id, service, data } = contact.contact;
     // The user of a Consul service knows it by the id in its data.
     const entity = nameOf(id) ?? [service ?? [], Object(data).id ?? id].flat().join(' ');
-    this.#parts.log[level]({ id, entity, service, ...fields }, `${JSON.stringify(entity)} ${predicate}`);
+    this.#deps.log[level]({ id, entity, service, ...fields }, `${JSON.stringify(entity)} ${predicate}`);
   }
 
   /** @throws DisgoverError `ERR_SHUTTING_DOWN`. */

@@ -6,8 +6,9 @@ import { type Configuration, configure, type Sources } from '../../agent/config/
 import { exampleOfConfiguration } from '../../agent/config/example.js';
 import { settingsInEffect, textOfSetting } from '../../agent/config/in-effect.js';
 import { keyNames } from '../../agent/config/keys.js';
-import { changesForLater } from '../../agent/config/reload.js';
+import { changesForLater, checkProtectionStays } from '../../agent/config/reload.js';
 import { type Agent, startAgent } from '../../agent/index.js';
+import { warningsOf } from '../../agent/warnings.js';
 import { endpoint } from '../../base/address/host.js';
 import { DisgoverError } from '../../base/errors.js';
 import { randomFraction } from '../../base/runtime/random.js';
@@ -86,7 +87,7 @@ async function run(
       const { needs = [] } = options;
       if (needs.length > 0)
         log.info(`waits until other members have the roles that it needs: ${needs.join(', ')}`);
-      const onReload = (running: Agent) => reload(running, configuration, sources, log);
+      const onReload = reloader(configuration, sources, log);
       return startAgent({ ...options, node, onReload }, { signal: interruption });
     });
     // The agent logs a reload that fails.
@@ -130,19 +131,25 @@ async function waitToStart(maxMs: number, log: AgentLog, interruption: AbortSign
   await sleep(runtime, ms, interruption);
 }
 
-/** `first`: the configuration of the start. @throws as `configure` and `agent.reload`. */
-async function reload(
-  agent: Agent,
+/** `first`: the configuration of the start. The result throws as `configure` and `agent.reload`. */
+function reloader(
   first: Configuration,
   sources: Sources,
   log: AgentLog,
-): Promise<Reloaded> {
-  const after = await configure(sources, { isRunning: true });
-  await agent.reload(after.options);
-  await log.setLevel(after.settings['log.level']);
-  const needsRestart = changesForLater(first, after);
-  for (const note of after.notes) log.warn(note);
-  if (needsRestart.length > 0) log.warn(`these changes need a restart: ${needsRestart.join(', ')}`);
-  log.info('the configuration was reloaded');
-  return { needsRestart, notes: after.notes };
+): (agent: Agent) => Promise<Reloaded> {
+  let inEffect = first;
+  return async (agent) => {
+    const after = await configure(sources, { isRunning: true });
+    checkProtectionStays(inEffect, after);
+    await agent.reload(after.options);
+    inEffect = after;
+    await log.setLevel(after.settings['log.level']);
+    const needsRestart = changesForLater(first, after);
+    const expiring = warningsOf(agent).filter(({ kind }) => kind === 'certificate');
+    const notes = [...after.notes, ...expiring.map(({ message }) => message)];
+    for (const note of notes) log.warn(note);
+    if (needsRestart.length > 0) log.warn(`these changes need a restart: ${needsRestart.join(', ')}`);
+    log.info('the configuration was reloaded');
+    return { needsRestart, notes };
+  };
 }

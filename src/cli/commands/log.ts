@@ -1,5 +1,6 @@
 // `disgover log`: prints the decisions of the control plane.
 
+import { isDeepStrictEqual } from 'node:util';
 import { type Command, Option } from 'commander';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
@@ -30,12 +31,23 @@ export function define(command: Command, context: Context): void {
     const read = (after: number) =>
       askOnlyAgent(flags, context, (agent, call) => decisionsAfter(agent, after, call));
     if (!follow) return output.result(await read(0), (decisions) => decisions.map(decisionLine));
-    let last = 0;
+    let last: Decision | undefined;
+    // A restored or new log uses the same numbers again, so each read begins with the last printed decision.
+    const readNew = async () => {
+      if (last === undefined) return read(0);
+      const decisions = await read(last.number - 1);
+      const [first, ...later] = decisions;
+      if (isDeepStrictEqual(first, last)) return later;
+      if (first !== undefined && first.number > last.number) return decisions;
+      output.notice('the log was replaced: printing it from its start');
+      last = undefined;
+      return read(0);
+    };
     let state: 'starting' | 'following' | 'waiting' = 'starting';
     // An agent that has answered once may be restarting.
     const readOrWait = async () => {
       try {
-        const decisions = await read(last);
+        const decisions = await readNew();
         state = 'following';
         return decisions;
       } catch (error) {
@@ -48,7 +60,7 @@ export function define(command: Command, context: Context): void {
     while (!interruption.aborted) {
       for (const decision of await readOrWait()) {
         output.line(output.isJson ? jsonText(decision) : decisionLine(decision));
-        last = decision.number;
+        last = decision;
       }
       await sleep(new SystemRuntime(), FOLLOW_MS, interruption).catch(() => {});
     }

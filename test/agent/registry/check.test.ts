@@ -19,7 +19,7 @@ const refused: readonly (readonly [checks: unknown, told: string])[] = [
   [[{ ttl: 10, intervall: 3 }], 'did you mean "interval"'],
   [[{ ttl: 0 }], 'ttl must be an integer'],
   [[{ ttl: '10s' }], 'got string "10s"'],
-  [[{ tcp, timeout: 0.05 }], 'timeout must be an integer'],
+  [[{ tcp, timeout: 0.05 }], 'timeout must be 0.1'],
   [[{ tcp: here }], 'HOST:PORT'],
   [[{ tcp: `${tcp}/path` }], 'HOST:PORT'],
   [[{ tcp: `me:secret@${tcp}` }], 'HOST:PORT'],
