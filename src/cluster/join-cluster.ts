@@ -177,7 +177,7 @@ export class Cluster {
       onRun: (run) => this.#describe({ run, born: startOf(members.me.contact) }),
       isHeld: options.restore !== undefined,
       onRows: (after) => {
-        this.#exchange.onRows(contact.id, after);
+        this.#exchange.outbox.addRows(contact.id, after);
         this.#list.runs.onRows(contact.id);
       },
     });

@@ -1,0 +1,112 @@
+// Applies received gossip to the member list and the directory, and queues what was new for other members.
+
+import type { ContactId } from '../../base/id/contact-id.js';
+import { AdmissionFilter } from '../control/admission-filter.js';
+import type { Batch } from '../directory/batch.js';
+import { CONTROL } from '../directory/control-origin.js';
+import { hasStates, runOf } from '../list/runs.js';
+import type { Claim } from '../members/claim.js';
+import { Challenges } from '../twins/challenges.js';
+import { type Item, readItems } from '../wire/codec.js';
+import type { GossipDeps } from './deps.js';
+import type { Outbox } from './outbox.js';
+
+export interface InboxDeps extends GossipDeps {
+  readonly outbox: Outbox;
+}
+
+export class Inbox {
+  readonly admissionFilter: AdmissionFilter;
+  readonly #deps: InboxDeps;
+  readonly #challenges: Challenges;
+
+  constructor(deps: InboxDeps) {
+    const { host, alarms, gate, members, antiEntropy } = deps;
+    this.#deps = deps;
+    this.admissionFilter = new AdmissionFilter({
+      alarms,
+      gate,
+      members: () => members,
+      requestRows: (peer, node) => antiEntropy.deliveries.request(peer, node),
+    });
+    this.#challenges = new Challenges({
+      host,
+      members,
+      hear: (peer, bytes) => void this.learn(peer, readItems(bytes)),
+    });
+  }
+
+  stop(): void {
+    this.#challenges.stop();
+  }
+
+  /** Applies claims and rows. Returns how many of them were new. */
+  learn(peer: ContactId, items: readonly Item[]): number {
+    const { members, antiEntropy, offers, gate, runs, isQuiet } = this.#deps;
+    if (gate.isGuest(peer)) return 0;
+    let news = 0;
+    const offered: number[] = [];
+    for (const item of items) {
+      if (item.type === 'offer') offered.push(item.fingerprint);
+      if (item.type === 'claim') news += this.#hear(peer, item.claim);
+      if (item.type === 'grace') runs.onGrace(item.grace);
+      if (item.type === 'batch') news += this.#apply(peer, item.batch);
+      if (item.type === 'has') antiEntropy.has(peer, item.position);
+      if (item.type === 'tombstoneDigest') {
+        const member = members.list.get(peer);
+        if (member !== undefined) void antiEntropy.tombstones.fetch(member.contact, item.digest);
+      }
+    }
+    if (offered.length > 0 && !isQuiet) offers.take(peer, offered);
+    return news;
+  }
+
+  #hear(peer: ContactId, claim: Claim): number {
+    const { members, twins, offers } = this.#deps;
+    if (this.admissionFilter.holds(claim, peer) || this.#challenges.holds(claim, peer)) return 0;
+    const { list, me } = members;
+    if (claim.contact.id === me.contact.id) twins.heard(claim);
+    const before = list.get(claim.contact.id);
+    members.heard(claim, peer);
+    offers.note(claim);
+    return list.get(claim.contact.id) === before ? 0 : 1;
+  }
+
+  #apply(peer: ContactId, batch: Batch): number {
+    const { members, antiEntropy, directory, outbox } = this.#deps;
+    const { origin, rows, upTo, part } = batch;
+    const { me, list } = members;
+    // Otherwise rows of a forgotten member would circulate forever.
+    if (origin !== CONTROL && list.get(origin) === undefined) return 0;
+    if (this.#challenges.has(origin) || this.#isOverruled(batch)) return 0;
+    const before = directory.upTo(origin);
+    if (this.#lacksStates(batch)) {
+      if (upTo > before) antiEntropy.wantStates(origin);
+      return 0;
+    }
+    const outcome = origin === me.contact.id ? 'missing' : directory.apply(batch);
+    if (outcome === 'missing') antiEntropy.has(peer, { origin, number: upTo });
+    if (outcome === 'known') outbox.rows.knows(peer, origin, upTo);
+    if (outcome !== 'applied' && outcome !== 'collected') return 0;
+    antiEntropy.deliveries.onRows(origin);
+    // A whole table also removes rows, so it is forwarded as a whole table.
+    if (outcome === 'applied') outbox.addRows(origin, part === undefined ? before : 0, peer);
+    return rows.length;
+  }
+
+  /** Whether the rows come from a twin that the listed process has overruled by raising its run. */
+  #isOverruled({ origin, upTo }: Batch): boolean {
+    const { members, directory } = this.#deps;
+    const member = members.list.get(origin);
+    if (member?.contact.contact.born === undefined || member === members.me) return false;
+    return upTo < (runOf(member) ?? 0) && directory.origin(origin)?.isHidden === false;
+  }
+
+  /** Whether a member of an earlier release has forwarded the rows of another agent without their states. */
+  #lacksStates({ origin, upTo, hasStates: isWhole, isEvicted }: Batch): boolean {
+    const { members } = this.#deps;
+    if (isWhole || isEvicted) return false;
+    const member = members.list.get(origin);
+    return member !== members.me && hasStates(member) && upTo >= (runOf(member) ?? 0);
+  }
+}
