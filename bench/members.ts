@@ -3,13 +3,13 @@
 import {
   Alarms,
   areNeighbours,
-  claimBytes,
   EncodedContact,
   GossipTimer,
   hashOf,
   Members,
   SeededRandom,
   TimerHeap,
+  updateBytes,
 } from './lib/internals.js';
 import { choices, file, type Given, integer, number, seed } from './lib/parameters.js';
 import { progress } from './lib/progress.js';
@@ -41,7 +41,7 @@ export const flags = {
 
 const parts: MembersParts = {
   ...{ Members, GossipTimer, Alarms, EncodedContact, SeededRandom, TimerHeap },
-  ...{ claimBytes, areNeighbours, hashOf },
+  ...{ updateBytes, areNeighbours, hashOf },
 };
 const usual: Readonly<Record<Kind, number>> = {
   ...{ killed: 50, silent: 1_000, update: 1_000, loss: 50, partition: 50, load: 10_000 },

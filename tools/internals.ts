@@ -17,7 +17,7 @@ export { decode } from '../src/base/wire/decode.js';
 export { encode } from '../src/base/wire/encode.js';
 export { Kind } from '../src/base/wire/messages.js';
 export { GossipTimer } from '../src/cluster/gossip/gossip-timer.js';
-export { claimBytes } from '../src/cluster/members/claim.js';
+export { updateBytes } from '../src/cluster/members/member-update.js';
 export { Members } from '../src/cluster/members/members.js';
 export { areNeighbours, hashOf } from '../src/cluster/members/neighbours.js';
 export { StateMachine } from '../src/control/log/state.js';

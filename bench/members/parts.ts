@@ -3,7 +3,7 @@
 import type { Alarms } from '../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { GossipTimer } from '../../src/cluster/gossip/gossip-timer.js';
-import type { claimBytes } from '../../src/cluster/members/claim.js';
+import type { updateBytes } from '../../src/cluster/members/member-update.js';
 import type { Members } from '../../src/cluster/members/members.js';
 import type { areNeighbours, hashOf } from '../../src/cluster/members/neighbours.js';
 import type { SeededRandom } from '../../src/testing/seeded-random.js';
@@ -16,7 +16,7 @@ export interface MembersParts {
   readonly EncodedContact: typeof EncodedContact;
   readonly SeededRandom: typeof SeededRandom;
   readonly TimerHeap: typeof TimerHeap;
-  readonly claimBytes: typeof claimBytes;
+  readonly updateBytes: typeof updateBytes;
   readonly hashOf: typeof hashOf;
   readonly areNeighbours: typeof areNeighbours;
 }

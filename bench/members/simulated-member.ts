@@ -4,8 +4,8 @@ import type { Timer } from '../../src/base/contracts/runtime.js';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { GossipTimer } from '../../src/cluster/gossip/gossip-timer.js';
-import type { Claim } from '../../src/cluster/members/claim.js';
 import type { Member } from '../../src/cluster/members/member-list.js';
+import type { MemberUpdate } from '../../src/cluster/members/member-update.js';
 import type { Members } from '../../src/cluster/members/members.js';
 import type { MemberNetwork } from '../../src/cluster/members/network.js';
 import type { MembersParts } from './parts.js';
@@ -122,7 +122,7 @@ export class SimulatedMember implements MemberNetwork {
     };
     const timer = this.#later(timeoutMs, () => end('silent'));
     if (peer === undefined) return this.#askOther(contact.id, () => end('answered'));
-    const ask = () => this.#ask(peer, this.members.claimsFor(peer.id, BESIDE_BYTES), () => end('answered'));
+    const ask = () => this.#ask(peer, this.members.updatesFor(peer.id, BESIDE_BYTES), () => end('answered'));
     if (!isAnew && this.#hasSession(peer)) ask();
     else this.#dial(peer, ask, () => end('refused'));
   }
@@ -184,35 +184,35 @@ export class SimulatedMember implements MemberNetwork {
 
   readonly #compareInTurn: () => void;
 
-  /** Hashes there; hashes and claims back; claims there. */
+  /** Hashes there; hashes and updates back; updates there. */
   #exchange(peer: SimulatedMember): void {
     const hashes = this.members.list.hashes();
     this.#carry(peer, FRAME_BYTES + 4 * hashes.length, () => {
       const theirs = peer.members.list.hashes(hashes.length);
-      const claims = peer.members.list.differing(hashes);
-      peer.#carry(this, FRAME_BYTES + 4 * hashes.length + this.#bytesOf(claims), () => {
-        for (const claim of claims) this.members.heard(claim, peer.id);
+      const updates = peer.members.list.differing(hashes);
+      peer.#carry(this, FRAME_BYTES + 4 * hashes.length + this.#bytesOf(updates), () => {
+        for (const update of updates) this.members.heard(update, peer.id);
         const back = this.members.list.differing(theirs);
         this.#carry(peer, FRAME_BYTES + this.#bytesOf(back), () => {
-          for (const claim of back) peer.members.heard(claim, this.id);
+          for (const update of back) peer.members.heard(update, this.id);
         });
       });
     });
   }
 
   #tell(peer: SimulatedMember): boolean {
-    const news = this.members.claimsFor(peer.id, NEWS_BYTES);
+    const news = this.members.updatesFor(peer.id, NEWS_BYTES);
     if (news.length > 0) this.#ask(peer, news, () => {});
     return news.length > 0;
   }
 
   /** PING and PONG, both with news. */
-  #ask(peer: SimulatedMember, told: readonly Claim[], onAnswer: () => void): void {
+  #ask(peer: SimulatedMember, told: readonly MemberUpdate[], onAnswer: () => void): void {
     this.#carry(peer, FRAME_BYTES + this.#bytesOf(told), () => {
-      for (const claim of told) peer.members.heard(claim, this.id);
-      const answer = peer.members.claimsFor(this.id, BESIDE_BYTES);
+      for (const update of told) peer.members.heard(update, this.id);
+      const answer = peer.members.updatesFor(this.id, BESIDE_BYTES);
       peer.#carry(this, FRAME_BYTES + this.#bytesOf(answer), () => {
-        for (const claim of answer) this.members.heard(claim, peer.id);
+        for (const update of answer) this.members.heard(update, peer.id);
         onAnswer();
       });
     });
@@ -273,9 +273,9 @@ export class SimulatedMember implements MemberNetwork {
     else if (this.state === 'stopped') this.#waiting.push(run);
   }
 
-  #bytesOf(claims: readonly Claim[]): number {
+  #bytesOf(updates: readonly MemberUpdate[]): number {
     let bytes = 0;
-    for (const claim of claims) bytes += this.#world.parts.claimBytes(claim);
+    for (const update of updates) bytes += this.#world.parts.updateBytes(update);
     return bytes;
   }
 }

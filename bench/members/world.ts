@@ -47,13 +47,13 @@ export class World {
       !isSlice || index === 0 || parts.areNeighbours(first, parts.hashOf(id), count);
     this.members = contacts.filter(runs).map((contact) => new SimulatedMember(this, contact));
     for (const member of this.members) this.#byId.set(member.id, member);
-    const claims = contacts.map((contact) => {
+    const updates = contacts.map((contact) => {
       const me = this.#byId.get(contact.id)?.members.me;
       return me ?? { contact, state: 'alive' as const, incarnation: 1, suspectedBy: [], endedAt: 0 };
     });
     // What is so old is no news.
     this.#now += MINUTE_MS;
-    for (const { members, id } of this.members) for (const claim of claims) members.heard(claim, id);
+    for (const { members, id } of this.members) for (const update of updates) members.heard(update, id);
     for (const { members } of this.members) members.start();
   }
 

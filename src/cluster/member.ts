@@ -4,7 +4,7 @@ import type { Contact } from '../base/contracts/contact.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { addressesOf } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
-import { type Claim, LONG_AGO } from './members/claim.js';
+import { LONG_AGO, type MemberUpdate } from './members/member-update.js';
 import type { MemberState } from './members/state.js';
 
 export interface Member {
@@ -31,7 +31,11 @@ export interface Member {
 
 /** The contact comes from another node, so fields of wrong types are dropped. */
 export function memberOf(
-  { contact: { contact }, state, endedAt = 0 }: Pick<Claim, 'contact' | 'state'> & Partial<Claim>,
+  {
+    contact: { contact },
+    state,
+    endedAt = 0,
+  }: Pick<MemberUpdate, 'contact' | 'state'> & Partial<MemberUpdate>,
   graceEndsAt?: number,
 ): Member {
   const { id, transport, roles, tags, waitsFor, maintenance, storeError } = contact;

@@ -114,13 +114,13 @@ export class ClusterObserver implements Extension {
     });
   }
 
-  /** Applies claims and rows like a member, but does not spread them. */
+  /** Applies updates and rows like a member, but does not spread them. */
   #learn(peer: ContactId, items: readonly Item[]): number {
     let news = 0;
     for (const item of items) {
-      if (item.type === 'claim') {
-        const before = this.#members.get(item.claim.contact.id);
-        const member = this.#members.take(item.claim);
+      if (item.type === 'update') {
+        const before = this.#members.get(item.update.contact.id);
+        const member = this.#members.take(item.update);
         if (member === undefined) continue;
         this.#list.onMember(member, before);
         news++;

@@ -8,12 +8,12 @@ import type { Members } from '../../src/cluster/members/members.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 
 describe('a removed member', () => {
-  for (const [leader, claim] of [
+  for (const [leader, update] of [
     ['alive', 'left'],
     ['dead', 'dead'],
     [undefined, 'dead'],
   ] as const) {
-    it(`is declared ${claim} by a member whose leader is ${leader ?? 'unknown'}`, () => {
+    it(`is declared ${update} by a member whose leader is ${leader ?? 'unknown'}`, () => {
       const end = sinon.spy();
       const members = { end, list: new Map(leader && [[idOf('leader'), { state: leader }]]) };
       new AdmissionFilter({
@@ -22,7 +22,7 @@ describe('a removed member', () => {
         members: () => members as unknown as Members,
         requestRows: () => {},
       }).onDecided([idOf('removed')]);
-      expect(end.args).to.deep.equal([[idOf('removed'), claim]]);
+      expect(end.args).to.deep.equal([[idOf('removed'), update]]);
     });
   }
 });

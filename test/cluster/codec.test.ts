@@ -10,7 +10,7 @@ import { bytesOfHex, hexOf, readVectors } from '../support/vectors.js';
 const number = fc.maxSafeNat();
 const position = fc.record({ origin: contactId, number });
 
-const claim = fc
+const update = fc
   .record({
     contact: encodedContact,
     state: fc.constantFrom<MemberState>('alive', 'suspect', 'dead', 'left'),
@@ -25,7 +25,7 @@ const claim = fc
   }));
 
 const item: fc.Arbitrary<Item> = fc.oneof(
-  claim.map((claim): Item => ({ type: 'claim', claim })),
+  update.map((update): Item => ({ type: 'update', update })),
   fc.oneof(batch, batchWithStates).map((batch): Item => ({ type: 'batch', batch })),
   position.map(
     ({ origin, number }): Item => ({
@@ -60,7 +60,7 @@ const item: fc.Arbitrary<Item> = fc.oneof(
   fc.constant<Item>({ type: 'recall' }),
   fc.array(contactId, { maxLength: 8 }).map((ids): Item => ({ type: 'company', ids })),
   u32.map((fingerprint): Item => ({ type: 'offer', fingerprint })),
-  fc.array(u32, { maxLength: 20 }).map((fingerprints): Item => ({ type: 'wantClaims', fingerprints })),
+  fc.array(u32, { maxLength: 20 }).map((fingerprints): Item => ({ type: 'wantUpdates', fingerprints })),
 );
 
 describe('items of a cluster', () => {
@@ -79,7 +79,7 @@ describe('items of a cluster', () => {
     const others = {
       'a kind to come': Uint8Array.of(200, 0, 2, 7, 7),
       'a digest of 31 bytes': Uint8Array.of(3, 0, 31, ...new Uint8Array(31)),
-      'a claim of no state': Uint8Array.of(1, 0, 1, 9),
+      'an update of no state': Uint8Array.of(1, 0, 1, 9),
       nothing: Uint8Array.of(2, 0, 0),
     };
     for (const [what, other] of Object.entries(others)) {

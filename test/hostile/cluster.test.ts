@@ -62,8 +62,8 @@ describe('the list of a cluster', () => {
         const contact = EncodedContact.from(world.get(name).contact);
         const endedAt = Math.floor(world.runtime.wallClock() / 1_000);
         await world.say({
-          type: 'claim',
-          claim: { contact, state: 'dead', incarnation, suspectedBy: [], endedAt },
+          type: 'update',
+          update: { contact, state: 'dead', incarnation, suspectedBy: [], endedAt },
         });
       }
     }),

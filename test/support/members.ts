@@ -1,10 +1,10 @@
-// Claims on members, and the parts that their simulation takes of the source.
+// Updates on members, and the parts that their simulation takes of the source.
 
 import type { MembersParts } from '../../bench/members/parts.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { GossipTimer } from '../../src/cluster/gossip/gossip-timer.js';
-import { type Claim, claimBytes } from '../../src/cluster/members/claim.js';
+import { type MemberUpdate, updateBytes } from '../../src/cluster/members/member-update.js';
 import { Members } from '../../src/cluster/members/members.js';
 import { areNeighbours, hashOf } from '../../src/cluster/members/neighbours.js';
 import type { MemberState } from '../../src/cluster/members/state.js';
@@ -14,7 +14,7 @@ import { idOf } from './ids.js';
 
 export const membersParts: MembersParts = {
   ...{ Members, GossipTimer, Alarms, EncodedContact, SeededRandom, TimerHeap },
-  ...{ claimBytes, areNeighbours, hashOf },
+  ...{ updateBytes, areNeighbours, hashOf },
 };
 
 export function memberContact(name: string, fields: Record<string, unknown> = {}): EncodedContact {
@@ -22,11 +22,11 @@ export function memberContact(name: string, fields: Record<string, unknown> = {}
 }
 
 /** `suspectedBy`: names. */
-export function claimOn(
+export function updateOn(
   name: string,
   state: MemberState,
   incarnation: number,
   { suspectedBy = state === 'suspect' ? ['witness'] : [], endedAt = 0, contact = memberContact(name) } = {},
-): Claim {
+): MemberUpdate {
   return { contact, state, incarnation, suspectedBy: suspectedBy.map(idOf), endedAt };
 }

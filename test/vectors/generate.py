@@ -1033,8 +1033,8 @@ def distance(value):
 
 def cluster_item(item):
     kind = item['type']
-    if kind == 'claim':
-        said = item['claim']
+    if kind == 'update':
+        said = item['update']
         state = ['alive', 'suspect', 'dead', 'left'].index(said['state']) + 1
         fields = u8(state) + fixed(said['incarnation'], 6) + long(contact(said['contact']))
         if state == 2:
@@ -1052,7 +1052,7 @@ def cluster_item(item):
         return 18, b''.join(short(id_bytes(each)) for each in item['ids'])
     if kind == 'offer':
         return 19, u32(item['fingerprint'])
-    if kind == 'wantClaims':
+    if kind == 'wantUpdates':
         return 20, b''.join(u32(each) for each in item['fingerprints'])
     if kind == 'grace':
         grace = item['grace']
@@ -1123,9 +1123,9 @@ def cluster():
     ended_hash = int.from_bytes(hashed[:4], 'big')
     groups = [ended_hash if group == hashed[4] else 0 for group in range(256)]
     items = [
-        ('a member that is alive', {'type': 'claim', 'claim': member}),
-        ('a member that two others suspect', {'type': 'claim', 'claim': {**member, 'state': 'suspect', 'suspectedBy': [OTHER['id'], name('c')]}}),
-        ('a member that is dead', {'type': 'claim', 'claim': {**member, 'state': 'dead', 'endedAt': 1767225660}}),
+        ('a member that is alive', {'type': 'update', 'update': member}),
+        ('a member that two others suspect', {'type': 'update', 'update': {**member, 'state': 'suspect', 'suspectedBy': [OTHER['id'], name('c')]}}),
+        ('a member that is dead', {'type': 'update', 'update': {**member, 'state': 'dead', 'endedAt': 1767225660}}),
         ('rows, the second of which has ended', {'type': 'batch', 'batch': {'origin': NODE['id'], 'after': first, 'upTo': first + 300, 'rows': [
             {'number': first + 1, 'id': ACTOR['id'], 'contact': ACTOR}, {'number': first + 300, 'id': name('actor-2')}]}}),
         ('the whole table of an origin that has no rows', {'type': 'batch', 'batch': {'origin': NODE['id'], 'after': 0, 'upTo': first, 'rows': [], 'part': 'last'}}),
@@ -1140,7 +1140,7 @@ def cluster():
         ('a former member that asks with its receipt', {'type': 'ask', 'contact': {
             'id': NODE['id'], 'roles': [], 'admitted': {'member': 17, 'receipt': 'A' * 86 + '=='}}}),
         ('what it is told', {'type': 'answer', 'contact': {'id': NODE['id'], 'standing': 'member', 'member': 17}}),
-        ('an agent with its run', {'type': 'claim', 'claim': {**member, 'contact': agent}}),
+        ('an agent with its run', {'type': 'update', 'update': {**member, 'contact': agent}}),
         ('rows of an agent: one passes, one warns, one has ended, one is of a program', agent_rows(
             row(1, 'db'), row(2, 'api', health={'status': 'warning', 'reason': 'slow'}), {'number': first + 3, 'id': name('job')},
             {'number': first + 4, 'id': ACTOR['id'], 'contact': ACTOR})),
@@ -1154,12 +1154,12 @@ def cluster():
         ('a question for the page behind that tombstone', {'type': 'tombstoneGroups', 'hashes': groups, 'before': {'at': ended['at'], 'hash': ended_hash}}),
         ('a question to a missing member', {'type': 'recall'}),
         ('its answer, with two members', {'type': 'company', 'ids': ['b25l', 'Zml2ZQ==']}),
-        ('the offer of a claim', {'type': 'offer', 'fingerprint': 820703447}),
-        ('a question for two offered claims', {'type': 'wantClaims', 'fingerprints': [820703447, 3799597219]}),
+        ('the offer of an update', {'type': 'offer', 'fingerprint': 820703447}),
+        ('a question for two offered updates', {'type': 'wantUpdates', 'fingerprints': [820703447, 3799597219]}),
         ('the rest of a grace time', {'type': 'grace', 'grace': {'id': 'b25l', 'incarnation': 1767225600001, 'ms': 12500}}),
-        ('an agent that has left in maintenance, with a grace time', {'type': 'claim', 'claim': {
+        ('an agent that has left in maintenance, with a grace time', {'type': 'update', 'update': {
             **member, 'contact': {**agent, 'maintenance': 'défrag', 'grace': 30000}, 'state': 'left', 'incarnation': 1767225600001, 'endedAt': 1767225660}}),
-        ('an agent that has returned with a new key', {'type': 'claim', 'claim': {
+        ('an agent that has returned with a new key', {'type': 'update', 'update': {
             **member, 'contact': {**agent, 'replaces': {'id': 'b25l', 'incarnation': 1767225600001}}}}),
     ]
 

@@ -1,14 +1,14 @@
-// Keeps nodes that are not admitted out of the list of members, even if other members send claims about them.
+// Keeps nodes that are not admitted out of the list of members, even if other members send updates about them.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
-import type { Claim } from '../members/claim.js';
+import type { MemberUpdate } from '../members/member-update.js';
 import type { Members } from '../members/members.js';
 import { hasEnded, isLiving } from '../members/state.js';
 import type { Gate } from './gate.js';
 
-/** The limit on held claims. Anti-entropy delivers dropped ones again. */
-const MAX_EARLY_CLAIMS = 1_000;
+/** The limit on held updates. Anti-entropy delivers dropped ones again. */
+const MAX_EARLY_UPDATES = 1_000;
 /** The time until unadmitted members are removed. A new control plane admits the members one by one. */
 const TIMEOUT_MS = 10_000;
 
@@ -16,26 +16,26 @@ export interface AdmissionFilterDeps {
   readonly alarms: Alarms;
   readonly gate: Gate;
   readonly members: () => Members;
-  /** Asks a peer for the rows of a node. Rows that came while its claim was held were dropped. */
+  /** Asks a peer for the rows of a node. Rows that came while its update was held were dropped. */
   readonly requestRows: (peer: ContactId, node: ContactId) => void;
 }
 
 export class AdmissionFilter {
   readonly #deps: AdmissionFilterDeps;
-  // Claims about nodes whose admission may arrive a moment later. Bounded by MAX_EARLY_CLAIMS.
-  readonly #early = new Map<ContactId, { readonly claim: Claim; readonly from: ContactId }>();
+  // Updates about nodes whose admission may arrive a moment later. Bounded by MAX_EARLY_UPDATES.
+  readonly #early = new Map<ContactId, { readonly update: MemberUpdate; readonly from: ContactId }>();
   #alarm: Alarm | undefined;
 
   constructor(deps: AdmissionFilterDeps) {
     this.#deps = deps;
   }
 
-  /** Whether the claim has to wait until its node is admitted. Then it is kept here. */
-  holds(claim: Claim, from: ContactId): boolean {
-    const { id } = claim.contact;
+  /** Whether the update has to wait until its node is admitted. Then it is kept here. */
+  holds(update: MemberUpdate, from: ContactId): boolean {
+    const { id } = update.contact;
     const { gate, members } = this.#deps;
-    if (isLiving(members().list.get(id)) || hasEnded(claim) || gate.isAdmitted(id)) return false;
-    if (this.#early.has(id) || this.#early.size < MAX_EARLY_CLAIMS) this.#early.set(id, { claim, from });
+    if (isLiving(members().list.get(id)) || hasEnded(update) || gate.isAdmitted(id)) return false;
+    if (this.#early.has(id) || this.#early.size < MAX_EARLY_UPDATES) this.#early.set(id, { update, from });
     return true;
   }
 
@@ -43,10 +43,10 @@ export class AdmissionFilter {
   onDecided(ended: readonly ContactId[]): void {
     const { alarms, gate, members, requestRows } = this.#deps;
     for (const id of ended) this.#end(id);
-    for (const [id, { claim, from }] of this.#early) {
+    for (const [id, { update, from }] of this.#early) {
       if (!gate.isAdmitted(id)) continue;
       this.#early.delete(id);
-      members().heard(claim, from);
+      members().heard(update, from);
       requestRows(from, id);
     }
     this.#alarm ??= alarms.after(TIMEOUT_MS, () => {
@@ -56,7 +56,7 @@ export class AdmissionFilter {
   }
 
   /**
-   * Without a living leader, the decisions may be outdated, and the node admitted again. Then the claim is
+   * Without a living leader, the decisions may be outdated, and the node admitted again. Then the update is
    * `dead`, which other members take as a suspicion that the node can refute.
    */
   #end(id: ContactId): void {

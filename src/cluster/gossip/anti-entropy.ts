@@ -37,7 +37,7 @@ const BEFORE_LEADER = 3;
 /** Up to this many members, a comparison is cheap and does not wait for other ones. */
 export const SHORT_LIST = 16;
 
-/** The result of a comparison: claims and rows that were new to the other member, and to this one. */
+/** The result of a comparison: updates and rows that were new to the other member, and to this one. */
 export interface Compared {
   readonly sent: number;
   readonly received: number;
@@ -56,7 +56,7 @@ export interface AntiEntropyDeps {
   readonly isGuest?: (peer: ContactId) => boolean;
   /** Called when both sides know the same members. Resolves to false if a twin holds this node's id. */
   readonly place?: () => Promise<boolean>;
-  /** Applies claims and rows. Returns how many of them were new. */
+  /** Applies updates and rows. Returns how many of them were new. */
   hear(peer: ContactId, items: readonly Item[]): number;
   /** Others have rows of this node with higher numbers than its own: they come from an earlier process. */
   onRemembered(number: number): void;
@@ -207,8 +207,8 @@ export class AntiEntropy {
       case 'groups': {
         const { length } = members.list.hashes();
         const hashes = members.list.hashes(Math.max(length, item.hashes.length));
-        const claims = members.list.differing(item.hashes).flatMap((claim) => this.#itemsOf(claim));
-        return [{ type: 'groups', hashes }, ...claims];
+        const updates = members.list.differing(item.hashes).flatMap((update) => this.#itemsOf(update));
+        return [{ type: 'groups', hashes }, ...updates];
       }
       case 'positions':
         return this.#answerPositions(peer, item);
@@ -265,25 +265,25 @@ export class AntiEntropy {
     return true;
   }
 
-  /** `first`: a claim that the other member is known to lack. */
+  /** `first`: an update that the other member is known to lack. */
   async #compareMembers(contact: EncodedContact, count: Count, first?: Member): Promise<void> {
     const { list } = this.#deps.members;
     const exchanged = new Map<ContactId, number>();
-    let claims: Item[] = first === undefined ? [] : [{ type: 'claim', claim: first }];
-    count.sent += claims.length;
+    let updates: Item[] = first === undefined ? [] : [{ type: 'update', update: first }];
+    count.sent += updates.length;
     let groups = list.hashes().length;
     for (let rounds = 0; rounds <= 4 * groups; rounds++) {
       const question: Item = { type: 'groups', hashes: list.hashes(groups) };
-      const answer = await this.#ask(contact, question, count, claims);
+      const answer = await this.#ask(contact, question, count, updates);
       const theirs = answer?.find((item) => item.type === 'groups');
       if (theirs === undefined) return;
       groups = theirs.hashes.length;
       for (const item of answer ?? [])
-        if (item.type === 'claim') exchanged.set(item.claim.contact.id, item.claim.incarnation);
+        if (item.type === 'update') exchanged.set(item.update.contact.id, item.update.incarnation);
       const differing = list.differing(theirs.hashes);
       if (differing.length === 0) return;
       const news = differing.filter(({ contact, incarnation }) => exchanged.get(contact.id) !== incarnation);
-      claims = news.flatMap((claim) => this.#itemsOf(claim));
+      updates = news.flatMap((update) => this.#itemsOf(update));
       for (const { contact, incarnation } of news) exchanged.set(contact.id, incarnation);
       count.sent += news.length;
     }
@@ -299,11 +299,11 @@ export class AntiEntropy {
       .flatMap((grace) => (grace.ms > 0 || !isBack(grace) ? { type: 'grace', grace } : []));
   }
 
-  /** A member's grace time comes first, so that no message has the claim of its departure without it. */
-  #itemsOf(claim: Member): Item[] {
-    const grace = this.#deps.runs.graces.get(claim.contact.id);
-    const item: Item = { type: 'claim', claim };
-    return grace?.incarnation === claim.incarnation ? [{ type: 'grace', grace }, item] : [item];
+  /** A member's grace time comes first, so that no message has the update of its departure without it. */
+  #itemsOf(update: Member): Item[] {
+    const grace = this.#deps.runs.graces.get(update.contact.id);
+    const item: Item = { type: 'update', update };
+    return grace?.incarnation === update.incarnation ? [{ type: 'grace', grace }, item] : [item];
   }
 
   async #takeRows(contact: EncodedContact, count: Count): Promise<void> {

@@ -8,8 +8,8 @@ import type { Runs } from '../list/runs.js';
 import type { Members } from '../members/members.js';
 import type { Twins } from '../twins/twins.js';
 import type { AntiEntropy } from './anti-entropy.js';
-import type { ClaimOffers } from './claim-offers.js';
 import type { SessionNetwork } from './member-network.js';
+import type { UpdateOffers } from './update-offers.js';
 
 /** `Exchange` is this object. Some fields are set only after the outbox is created, so read them when they are needed. */
 export interface GossipDeps {
@@ -23,6 +23,6 @@ export interface GossipDeps {
   readonly network: SessionNetwork;
   readonly members: Members;
   readonly antiEntropy: AntiEntropy;
-  readonly offers: ClaimOffers;
+  readonly offers: UpdateOffers;
   readonly twins: Twins;
 }

@@ -22,12 +22,12 @@ import { hasEnded, isLiving } from '../members/state.js';
 import { Twins } from '../twins/twins.js';
 import { readItems, TAG } from '../wire/codec.js';
 import { AntiEntropy } from './anti-entropy.js';
-import { ClaimOffers, TAKES_OFFERS } from './claim-offers.js';
 import { Inbox } from './inbox.js';
 import { Meetings } from './meetings.js';
 import { SessionNetwork } from './member-network.js';
 import { Outbox } from './outbox.js';
 import { Responder, type ResponderOptions } from './responder.js';
+import { TAKES_OFFERS, UpdateOffers } from './update-offers.js';
 
 /** How long a leaving member tries to hand its last rows to another one. */
 const LAST_ROWS_MS = 500;
@@ -72,7 +72,7 @@ export class Exchange implements Extension {
   readonly gate: Gate;
   readonly directory: Directory;
   readonly runs: Runs;
-  readonly offers: ClaimOffers;
+  readonly offers: UpdateOffers;
   readonly outbox: Outbox;
   readonly inbox: Inbox;
   readonly #deps: ExchangeDeps;
@@ -93,7 +93,7 @@ export class Exchange implements Extension {
     this.network = this.#createNetwork();
     this.members = this.#createMembers();
     this.antiEntropy = this.#createAntiEntropy();
-    this.offers = new ClaimOffers({ host: this.host, list: this.members.list, hear: this.#hear });
+    this.offers = new UpdateOffers({ host: this.host, list: this.members.list, hear: this.#hear });
     this.#meetings = this.#createMeetings();
     this.inbox = new Inbox(this);
     this.twins = this.#createTwins();
@@ -281,7 +281,7 @@ export class Exchange implements Extension {
     return new SessionNetwork({
       host: this.host,
       hear: this.#hear,
-      claimOn: (id) => this.members.list.get(id),
+      updateOn: (id) => this.members.list.get(id),
       isKnown: (id) => this.isKnown(id),
       isOutside: () => this.twins.isSecond,
       wake: () => this.outbox.wake(),

@@ -5,7 +5,7 @@ import { AdmissionFilter } from '../control/admission-filter.js';
 import type { Batch } from '../directory/batch.js';
 import { CONTROL } from '../directory/control-origin.js';
 import { hasStates, runOf } from '../list/runs.js';
-import type { Claim } from '../members/claim.js';
+import type { MemberUpdate } from '../members/member-update.js';
 import { Challenges } from '../twins/challenges.js';
 import { type Item, readItems } from '../wire/codec.js';
 import type { GossipDeps } from './deps.js';
@@ -40,7 +40,7 @@ export class Inbox {
     this.#challenges.stop();
   }
 
-  /** Applies claims and rows. Returns how many of them were new. */
+  /** Applies updates and rows. Returns how many of them were new. */
   learn(peer: ContactId, items: readonly Item[]): number {
     const { members, antiEntropy, offers, gate, runs, isQuiet } = this.#deps;
     if (gate.isGuest(peer)) return 0;
@@ -48,7 +48,7 @@ export class Inbox {
     const offered: number[] = [];
     for (const item of items) {
       if (item.type === 'offer') offered.push(item.fingerprint);
-      if (item.type === 'claim') news += this.#hear(peer, item.claim);
+      if (item.type === 'update') news += this.#hear(peer, item.update);
       if (item.type === 'grace') runs.onGrace(item.grace);
       if (item.type === 'batch') news += this.#apply(peer, item.batch);
       if (item.type === 'has') antiEntropy.has(peer, item.position);
@@ -61,15 +61,15 @@ export class Inbox {
     return news;
   }
 
-  #hear(peer: ContactId, claim: Claim): number {
+  #hear(peer: ContactId, update: MemberUpdate): number {
     const { members, twins, offers } = this.#deps;
-    if (this.admissionFilter.holds(claim, peer) || this.#challenges.holds(claim, peer)) return 0;
+    if (this.admissionFilter.holds(update, peer) || this.#challenges.holds(update, peer)) return 0;
     const { list, me } = members;
-    if (claim.contact.id === me.contact.id) twins.heard(claim);
-    const before = list.get(claim.contact.id);
-    members.heard(claim, peer);
-    offers.note(claim);
-    return list.get(claim.contact.id) === before ? 0 : 1;
+    if (update.contact.id === me.contact.id) twins.heard(update);
+    const before = list.get(update.contact.id);
+    members.heard(update, peer);
+    offers.note(update);
+    return list.get(update.contact.id) === before ? 0 : 1;
   }
 
   #apply(peer: ContactId, batch: Batch): number {

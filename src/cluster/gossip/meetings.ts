@@ -7,7 +7,7 @@ import { Queues } from '../../base/runtime/queues.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type AntiEntropy, SHORT_LIST } from './anti-entropy.js';
 
-/** Time for the claim of a new member to arrive by gossip. */
+/** Time for the update of a new member to arrive by gossip. */
 const GOSSIP_MS = 1_500;
 
 export interface MeetingsDeps {

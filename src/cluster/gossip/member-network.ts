@@ -6,7 +6,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Claim } from '../members/claim.js';
+import type { MemberUpdate } from '../members/member-update.js';
 import type { MemberNetwork } from '../members/network.js';
 import { isLiving } from '../members/state.js';
 import { itemBytes, MessageBuilder, readItems } from '../wire/codec.js';
@@ -16,8 +16,8 @@ export interface MemberNetworkDeps {
   readonly host: NodeExtensionHost;
   /** Receives the bytes that a member has sent with an answer. */
   hear(peer: ContactId, bytes: Uint8Array): void;
-  /** The claim about a member, also one that has ended. */
-  claimOn(id: ContactId): Claim | undefined;
+  /** The update about a member, also one that has ended. */
+  updateOn(id: ContactId): MemberUpdate | undefined;
   /** Whether the node is or was a member of this cluster. */
   isKnown(id: ContactId): boolean;
   /** Whether this process waits outside the cluster. It suspects no member then. */
@@ -41,7 +41,7 @@ export class SessionNetwork implements MemberNetwork {
   readonly failures = new LatestMap<ContactId, DisgoverError>(MAX_FAILURES);
   readonly #deps: MemberNetworkDeps;
   // When a member's node has greeted as a plain one. Such a process answers pings, too.
-  readonly #plainSince = new WeakMap<Claim, number>();
+  readonly #plainSince = new WeakMap<MemberUpdate, number>();
 
   constructor(deps: MemberNetworkDeps) {
     this.#deps = deps;
@@ -49,9 +49,9 @@ export class SessionNetwork implements MemberNetwork {
 
   /** The node has opened a session without the greeting of a member. */
   onPlain(id: ContactId): void {
-    const claim = this.#deps.claimOn(id);
-    if (claim?.state === 'alive' && !this.#plainSince.has(claim))
-      this.#plainSince.set(claim, this.#deps.host.runtime.now());
+    const update = this.#deps.updateOn(id);
+    if (update?.state === 'alive' && !this.#plainSince.has(update))
+      this.#plainSince.set(update, this.#deps.host.runtime.now());
   }
 
   ping(
@@ -59,16 +59,16 @@ export class SessionNetwork implements MemberNetwork {
     { timeoutMs, isAnew }: { readonly timeoutMs: number; readonly isAnew: boolean },
     onEnd: (end: 'answered' | 'silent' | 'refused') => void,
   ): void {
-    const { claimOn, isOutside } = this.#deps;
+    const { updateOn, isOutside } = this.#deps;
     if (isOutside()) return onEnd('answered');
-    const claim = claimOn(contact.id);
+    const update = updateOn(contact.id);
     const how = { timeoutMs, anew: isAnew };
-    const isMissing = claim !== undefined && (claim.state !== 'alive' || this.#hasStayedPlain(claim));
+    const isMissing = update !== undefined && (update.state !== 'alive' || this.#hasStayedPlain(update));
     const onAnswer = (end: 'answered' | 'refused') => {
       this.failures.delete(contact.id);
       onEnd(end);
     };
-    (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onAnswer, (error) => {
+    (isMissing ? this.#recall(update, how) : this.#ping(contact, how)).then(onAnswer, (error) => {
       if (error instanceof DisgoverError) this.failures.set(contact.id, error);
       const code = error instanceof DisgoverError ? error.code : undefined;
       if (code !== undefined && TURNED_AWAY.includes(code)) this.#deps.onTurnedAway(code);
@@ -79,8 +79,8 @@ export class SessionNetwork implements MemberNetwork {
     });
   }
 
-  #hasStayedPlain(claim: Claim): boolean {
-    return this.#deps.host.runtime.now() - (this.#plainSince.get(claim) ?? Infinity) > REJOIN_MS;
+  #hasStayedPlain(update: MemberUpdate): boolean {
+    return this.#deps.host.runtime.now() - (this.#plainSince.get(update) ?? Infinity) > REJOIN_MS;
   }
 
   async #ping(contact: EncodedContact, how: AskOptions): Promise<'answered'> {
@@ -90,20 +90,20 @@ export class SessionNetwork implements MemberNetwork {
     return 'answered';
   }
 
-  /** Pings a suspect or a dead member, with the claim that it has to refute. */
-  async #recall(claim: Claim, how: AskOptions): Promise<'answered' | 'refused'> {
+  /** Pings a suspect or a dead member, with the update that it has to refute. */
+  async #recall(update: MemberUpdate, how: AskOptions): Promise<'answered' | 'refused'> {
     const { host, hear, isKnown } = this.#deps;
-    const { contact } = claim;
+    const { contact } = update;
     const question = new MessageBuilder(limits.partsBytes, { type: 'recall' });
-    question.add({ type: 'claim', claim });
+    question.add({ type: 'update', update });
     const bytes = await host.ask(contact.contact, question.bytes, { ...how, visit: true });
-    if (bytes === undefined) return this.#hasStayedPlain(claim) ? 'refused' : 'answered';
-    this.#plainSince.delete(claim);
+    if (bytes === undefined) return this.#hasStayedPlain(update) ? 'refused' : 'answered';
+    this.#plainSince.delete(update);
     const answer = readItems(bytes);
     if (isOurs(answer, isKnown) === false) return 'refused';
     hear(contact.id, bytes);
     // The member has restarted and does not know this one. An ordinary link introduces them.
-    return answer.some(({ type }) => type === 'claim') ? 'answered' : this.#ping(contact, how);
+    return answer.some(({ type }) => type === 'update') ? 'answered' : this.#ping(contact, how);
   }
 
   pingThrough(
@@ -130,9 +130,9 @@ export class SessionNetwork implements MemberNetwork {
   }
 
   peers(): readonly ContactId[] {
-    const { host, claimOn } = this.#deps;
+    const { host, updateOn } = this.#deps;
     const ids = host.peers().map(({ id }) => id);
-    return ids.filter((id) => isLiving(claimOn(id)));
+    return ids.filter((id) => isLiving(updateOn(id)));
   }
 
   compareWith(contact: EncodedContact): void {

@@ -78,9 +78,9 @@ export class Outbox {
     const state = members.list.get(peer)?.state;
     if (state === undefined || state === 'left' || !twins.isPlaced || gate.isGuest(peer)) return message;
     // Each peer hears of a departure directly, because the one that would pass it on may be leaving too.
-    if (members.me.state === 'left') message.add({ type: 'claim', claim: members.me });
+    if (members.me.state === 'left') message.add({ type: 'update', update: members.me });
     const ofMembers = this.rows.size > 0 ? Math.floor(budget * (1 - ROWS_SHARE)) : budget;
-    for (const claim of members.claimsFor(peer, ofMembers)) message.add(offers.itemFor(claim, peer));
+    for (const update of members.updatesFor(peer, ofMembers)) message.add(offers.itemFor(update, peer));
     this.rows.put(message, peer);
     if (state !== 'dead') antiEntropy.tombstones.put(message, peer, members.list.living);
     return message;

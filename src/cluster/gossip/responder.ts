@@ -49,8 +49,8 @@ export class Responder {
     const packed = (items: readonly Item[]) => {
       const message = new MessageBuilder(budget);
       for (const item of items) message.add(item);
-      for (const claim of members.correctionsFor(peer.id, message.room))
-        message.add({ type: 'claim', claim });
+      for (const update of members.correctionsFor(peer.id, message.room))
+        message.add({ type: 'update', update });
       return message.bytes;
     };
     const isLater = answers.some((answer) => answer instanceof Promise);
@@ -62,7 +62,7 @@ export class Responder {
     const { host, gate } = this.#deps;
     if (!gate.isGuest(peer)) return true;
     if (!gate.isReader(peer) || items.some(({ type }) => type === 'ask' || type === 'probe')) return false;
-    if (!items.some((item) => item.type === 'claim' && item.claim.contact.id === peer)) return true;
+    if (!items.some((item) => item.type === 'update' && item.update.contact.id === peer)) return true;
     gate.onJoining(peer);
     host.judge();
     return false;
@@ -74,7 +74,7 @@ export class Responder {
       const answer = this.#options.answer(item.contact);
       return answer === undefined ? [] : [answer.then((contact) => ({ type: 'answer', contact }))];
     }
-    if (item.type === 'wantClaims') return offers.answer(item.fingerprints);
+    if (item.type === 'wantUpdates') return offers.answer(item.fingerprints);
     return item.type === 'probe' ? [this.#probe(item.id)] : antiEntropy.answer(peer, item);
   }
 
@@ -101,8 +101,8 @@ export class Responder {
     if (gate.isGuest(peer.id)) return message.bytes;
     inbox.learn(peer.id, items);
     // A node that recalls its former peers has no cluster extension yet.
-    if (items.some(({ type }) => type === 'claim')) this.#deps.met(peer);
-    message.add({ type: 'claim', claim: members.me });
+    if (items.some(({ type }) => type === 'update')) this.#deps.met(peer);
+    message.add({ type: 'update', update: members.me });
     return message.bytes;
   }
 

@@ -5,7 +5,7 @@ import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
-import type { Claim } from '../members/claim.js';
+import type { MemberUpdate } from '../members/member-update.js';
 
 export interface Grace {
   readonly id: ContactId;
@@ -28,13 +28,13 @@ interface Countdown {
 }
 
 /** The whole grace time that a member has asked for when it left, if it has. */
-export function graceOf({ contact, state, incarnation }: Claim): Grace | undefined {
+export function graceOf({ contact, state, incarnation }: MemberUpdate): Grace | undefined {
   const { id, grace: ms } = contact.contact;
   return state === 'left' && typeof ms === 'number' && ms > 0 ? { id, incarnation, ms } : undefined;
 }
 
 /** The grace time that a member ends, because it is the same agent with a new key. */
-export function replacedBy({ contact }: Pick<Claim, 'contact'>): Omit<Grace, 'ms'> | undefined {
+export function replacedBy({ contact }: Pick<MemberUpdate, 'contact'>): Omit<Grace, 'ms'> | undefined {
   const { id, incarnation } = Object(contact.contact.replaces);
   return typeof id === 'string' && typeof incarnation === 'number'
     ? { id: id as ContactId, incarnation }

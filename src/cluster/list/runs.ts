@@ -9,8 +9,8 @@ import { LatestMap } from '../../base/runtime/latest-map.js';
 import { placeOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Directory } from '../directory/directory.js';
-import { LONG_AGO } from '../members/claim.js';
 import type { Member, MemberList } from '../members/member-list.js';
+import { LONG_AGO } from '../members/member-update.js';
 import { hasEnded, isLiving } from '../members/state.js';
 import { type Grace, Graces, graceOf, replacedBy } from './graces.js';
 
@@ -201,7 +201,7 @@ export class Runs {
     } else if (kept !== undefined) {
       this.#kept.delete(id);
       const { incarnation = Number.POSITIVE_INFINITY } = this.graces.running(id) ?? {};
-      // The grace time of a later departure may arrive before its claim.
+      // The grace time of a later departure may arrive before its update.
       if (incarnation <= (known().get(id)?.incarnation ?? 0)) this.graces.end({ id, incarnation, ms: 0 });
       const successor = this.#living(id)?.contact;
       if (successor === undefined || placeOf(successor) !== placeOf(kept)) this.#vacate(kept);

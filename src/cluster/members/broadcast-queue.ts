@@ -1,14 +1,14 @@
-// The gossip queue of claims. The least retransmitted go first, so that old news does not delay new.
+// The gossip queue of updates. The least retransmitted go first, so that old news does not delay new.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
-import { type Claim, claimBytes } from './claim.js';
+import { type MemberUpdate, updateBytes } from './member-update.js';
 import { NEIGHBOURS } from './neighbours.js';
 
 /** A message with less than this share of its room left counts as full. */
 const FULL_SHARE = 1 / 16;
 
-/** How far a claim or a row has spread. */
+/** How far an update or a row has spread. */
 export interface Gossip {
   /** Whether this node is the source. */
   readonly isOwn: boolean;
@@ -18,7 +18,7 @@ export interface Gossip {
 }
 
 interface News extends Gossip {
-  readonly claim: Claim;
+  readonly update: MemberUpdate;
   readonly bytes: number;
 }
 
@@ -28,8 +28,8 @@ export class BroadcastQueue {
   readonly #news = new Map<ContactId, News>();
   /** The same news by send count. A partition creates too much news to sort it for each message. */
   readonly #bySends: Set<News>[] = [];
-  /** Newer claims for members that sent outdated ones. Both levels are bounded by limits.memberNews. */
-  readonly #corrections = new Map<ContactId, Map<ContactId, Claim>>();
+  /** Newer updates for members that sent outdated ones. Both levels are bounded by limits.memberNews. */
+  readonly #corrections = new Map<ContactId, Map<ContactId, MemberUpdate>>();
 
   /** `living`: number of living members, this one included. */
   constructor(living: () => number) {
@@ -41,13 +41,13 @@ export class BroadcastQueue {
   }
 
   /** Replaces older news about the same member. `from`: the member that has sent it. */
-  add(claim: Claim, from?: ContactId): void {
-    const { id } = claim.contact;
+  add(update: MemberUpdate, from?: ContactId): void {
+    const { id } = update.contact;
     const knownBy = new Set<ContactId>();
     if (from !== undefined && from !== id) knownBy.add(from);
-    if (from !== undefined && claim.state === 'alive') knownBy.add(id);
+    if (from !== undefined && update.state === 'alive') knownBy.add(id);
     this.#drop(this.#news.get(id));
-    const news = { claim, bytes: claimBytes(claim), isOwn: from === undefined, sends: 0, knownBy };
+    const news = { update, bytes: updateBytes(update), isOwn: from === undefined, sends: 0, knownBy };
     this.#news.set(id, news);
     this.#sent(0).add(news);
     if (this.#news.size <= limits.memberNews) return;
@@ -64,38 +64,38 @@ export class BroadcastQueue {
     for (const { knownBy } of this.#news.values()) knownBy.delete(id);
   }
 
-  /** A member has sent a claim that is already known here. */
-  knows(member: ContactId, claim: Claim): void {
-    const news = this.#news.get(claim.contact.id);
-    if (news?.claim.incarnation === claim.incarnation && news.claim.state === claim.state)
+  /** A member has sent an update that is already known here. */
+  knows(member: ContactId, update: MemberUpdate): void {
+    const news = this.#news.get(update.contact.id);
+    if (news?.update.incarnation === update.incarnation && news.update.state === update.state)
       news.knownBy.add(member);
   }
 
-  /** Sends a newer claim with the next message to a member that has sent an outdated one. */
-  correct(member: ContactId, claim: Claim): void {
-    const corrections = this.#corrections.get(member) ?? new Map<ContactId, Claim>();
-    this.#corrections.set(member, corrections.set(claim.contact.id, claim));
+  /** Sends a newer update with the next message to a member that has sent an outdated one. */
+  correct(member: ContactId, update: MemberUpdate): void {
+    const corrections = this.#corrections.get(member) ?? new Map<ContactId, MemberUpdate>();
+    this.#corrections.set(member, corrections.set(update.contact.id, update));
     for (const bounded of [corrections, this.#corrections]) {
       const [oldest] = bounded.keys();
       if (bounded.size > limits.memberNews && oldest !== undefined) bounded.delete(oldest);
     }
   }
 
-  /** The claims for one message to `peer`, up to `budget` bytes. */
-  take(peer: ContactId, budget: number): Claim[] {
+  /** The updates for one message to `peer`, up to `budget` bytes. */
+  take(peer: ContactId, budget: number): MemberUpdate[] {
     const taken = this.takeCorrections(peer, budget);
     if (this.#news.size === 0) return taken;
     const living = this.#living();
-    let left = taken.reduce((bytes, claim) => bytes - claimBytes(claim), budget);
+    let left = taken.reduce((bytes, update) => bytes - updateBytes(update), budget);
     for (const news of this.#leastSentFirst()) {
-      const { claim, bytes, knownBy } = news;
+      const { update, bytes, knownBy } = news;
       if (bytes > left && left < budget * FULL_SHARE) break;
       if (bytes <= left && !knownBy.has(peer)) {
         left -= bytes;
         this.#sent(news.sends).delete(news);
         this.#sent(++news.sends).add(news);
         knownBy.add(peer);
-        taken.push(claim);
+        taken.push(update);
       }
       // A new member keeps its news until it knows other members.
       if (living !== 1 && isSpread(news, living)) this.#drop(news);
@@ -103,13 +103,13 @@ export class BroadcastQueue {
     return taken;
   }
 
-  takeCorrections(peer: ContactId, budget: number): Claim[] {
+  takeCorrections(peer: ContactId, budget: number): MemberUpdate[] {
     const corrections = this.#corrections.get(peer);
     if (corrections === undefined) return [];
     this.#corrections.delete(peer);
     let left = budget;
-    return [...corrections.values()].filter((claim) => {
-      left -= claimBytes(claim);
+    return [...corrections.values()].filter((update) => {
+      left -= updateBytes(update);
       return left >= 0;
     });
   }
@@ -126,7 +126,7 @@ export class BroadcastQueue {
 
   #drop(news: News | undefined): void {
     if (news === undefined) return;
-    this.#news.delete(news.claim.contact.id);
+    this.#news.delete(news.update.contact.id);
     this.#sent(news.sends).delete(news);
   }
 }

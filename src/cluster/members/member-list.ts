@@ -1,4 +1,4 @@
-// The known members, each with its latest claim. Claims are joined by the rules of claim.ts.
+// The known members, each with its latest update. Updates are joined by the rules of member-update.ts.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -6,11 +6,11 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { shuffled } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
-import { type Claim, fingerprintOf, joined, LONG_AGO } from './claim.js';
+import { fingerprintOf, joined, LONG_AGO, type MemberUpdate } from './member-update.js';
 import { hashOf, mixed } from './neighbours.js';
 import { hasEnded, isLiving } from './state.js';
 
-/** How long ended members are remembered, so that an old claim cannot revive them. */
+/** How long ended members are remembered, so that an old update cannot revive them. */
 const REMEMBERED_SECONDS = 86_400;
 
 /** Average number of members in a group of `hashes`. */
@@ -18,7 +18,7 @@ const GROUP = 16;
 /** Numbers of groups for which the hashes are kept: those of the digest, of this list, and of two peers. */
 const KEPT_HASHES = 4;
 
-export interface Member extends Claim {
+export interface Member extends MemberUpdate {
   /** When this node learned the state, in the time of `runtime.now()`. */
   readonly since: number;
 }
@@ -41,7 +41,7 @@ export class MemberList implements Iterable<Member> {
   /** The results of `hashes` by group count. Each change updates them, so comparisons need no scan. */
   readonly #hashes = new LatestMap<number, Uint32Array>(KEPT_HASHES);
   #over = 0;
-  /** While this is set, comparisons use the cluster's claim about this id instead of this member's own. */
+  /** While this is set, comparisons use the cluster's update about this id instead of this member's own. */
   standIn: { readonly id: ContactId; readonly member: Member | undefined } | undefined;
 
   constructor(runtime: Runtime) {
@@ -65,22 +65,22 @@ export class MemberList implements Iterable<Member> {
     return this.#members.values();
   }
 
-  /** The claim that has made this node forget a member. */
+  /** The update that has made this node forget a member. */
   forgotten(id: ContactId): Member | undefined {
     return this.#forgotten.get(id);
   }
 
-  /** Applies a claim. Returns the changed member; `undefined` if the claim adds nothing. */
-  take(claim: Claim): Member | undefined {
-    const { id } = claim.contact;
+  /** Applies an update. Returns the changed member; `undefined` if the update adds nothing. */
+  take(update: MemberUpdate): Member | undefined {
+    const { id } = update.contact;
     const known = this.#members.get(id);
     const now = this.#runtime.now();
     if (known === undefined) {
-      if (this.#members.size >= limits.members || this.#isForgotten(claim)) return undefined;
+      if (this.#members.size >= limits.members || this.#isForgotten(update)) return undefined;
       this.#forgotten.delete(id);
-      return this.#set(id, { ...claim, since: now });
+      return this.#set(id, { ...update, since: now });
     }
-    const both = joined(known, claim);
+    const both = joined(known, update);
     if (both === known) return undefined;
     return this.#set(id, { ...both, since: both.state === known.state ? known.since : now });
   }
@@ -147,17 +147,17 @@ export class MemberList implements Iterable<Member> {
     return member;
   }
 
-  #isForgotten(claim: Claim): boolean {
-    if (isLiving(claim)) return false;
-    const { endedAt } = claim;
+  #isForgotten(update: MemberUpdate): boolean {
+    if (isLiving(update)) return false;
+    const { endedAt } = update;
     return endedAt === LONG_AGO || wallClock(this.#runtime) / 1_000 - endedAt >= REMEMBERED_SECONDS;
   }
 }
 
-const idHashes = new WeakMap<Claim['contact'], number>();
+const idHashes = new WeakMap<MemberUpdate['contact'], number>();
 
 /** Comparisons read the hashes of all members several times. */
-function hashOfMember({ contact }: Claim): number {
+function hashOfMember({ contact }: MemberUpdate): number {
   let hash = idHashes.get(contact);
   if (hash === undefined) {
     hash = hashOf(contact.id);
@@ -167,7 +167,11 @@ function hashOfMember({ contact }: Claim): number {
 }
 
 /** Updates the hashes of groups for a member that comes, changes or goes. */
-function replace(hashes: Uint32Array, before: Claim | undefined, after: Claim | undefined): void {
+function replace(
+  hashes: Uint32Array,
+  before: MemberUpdate | undefined,
+  after: MemberUpdate | undefined,
+): void {
   const member = before ?? after;
   if (member === undefined) return;
   const hash = hashOfMember(member);

@@ -1,5 +1,5 @@
 // Tracks the members of a cluster: SWIM (Das, Gupta, Motivala 2002) with Lifeguard, over sessions. `heard`
-// receives claims, `claimsFor` hands them out, and the prober detects failures. Time, random numbers and the
+// receives updates, `updatesFor` hands them out, and the prober detects failures. Time, random numbers and the
 // network are passed in.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -9,9 +9,9 @@ import { picked, randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { BroadcastQueue } from './broadcast-queue.js';
-import { type Claim, claimBytes, joined, LONG_AGO } from './claim.js';
 import { LocalHealth } from './local-health.js';
 import { type Member, MemberList, type MemberListView } from './member-list.js';
+import { joined, LONG_AGO, type MemberUpdate, updateBytes } from './member-update.js';
 import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';
 import type { MemberNetwork } from './network.js';
 import { ProbeOrder } from './probe-order.js';
@@ -25,9 +25,9 @@ const RETRY_MS = 10_000;
 const CONFIRMING = 3;
 /** The timeout of an indirect probe. The asking member needs the result before its own period ends. */
 const INDIRECT_PROBE_MS = 400;
-/** Claims with higher incarnations are ignored, so that a refutation always fits into 48 bits. */
+/** Updates with higher incarnations are ignored, so that a refutation always fits into 48 bits. */
 const REFUTABLE = 2 ** 47;
-/** How long this member counts as new. During that time it does not forward claims about older members. */
+/** How long this member counts as new. During that time it does not forward updates about older members. */
 const NEW_MS = 10_000;
 /** The minimum time between refutations of a twin. Without it, the two would answer each other endlessly. */
 const CONTESTED_MS = 1_000;
@@ -106,17 +106,17 @@ export class Members {
     this.#alarms.clear();
   }
 
-  /** Keeps this member out of comparisons, and collects claims about its id instead of refuting them. */
+  /** Keeps this member out of comparisons, and collects updates about its id instead of refuting them. */
   withhold(): void {
     this.#list.standIn = { id: this.#id, member: undefined };
   }
 
-  /** The collected claim: that of another process with this id. */
-  get predecessor(): Claim | undefined {
+  /** The collected update: that of another process with this id. */
+  get predecessor(): MemberUpdate | undefined {
     return this.#list.standIn?.member;
   }
 
-  /** Ends `withhold`, and overrules the collected claim. */
+  /** Ends `withhold`, and overrules the collected update. */
   announce(): void {
     const { predecessor, me } = this;
     this.#list.standIn = undefined;
@@ -133,14 +133,14 @@ export class Members {
     this.#take({ ...me, contact, incarnation, state: 'left', endedAt: this.#seconds() });
   }
 
-  /** Ends another node's membership, even if it answers. If it is admitted again, it refutes this claim. */
+  /** Ends another node's membership, even if it answers. If it is admitted again, it refutes this update. */
   end(id: ContactId, state: 'left' | 'dead'): void {
     const member = this.#list.get(id);
     if (member === undefined || [state, 'left'].includes(member.state) || id === this.#id) return;
     this.#take({ ...member, state, suspectedBy: [], endedAt: this.#seconds() });
   }
 
-  /** Lists an unknown member of an earlier run as dead. Any claim about it is newer, if it is still known. */
+  /** Lists an unknown member of an earlier run as dead. Any update about it is newer, if it is still known. */
   remember(contact: EncodedContact): void {
     if ((this.#list.get(contact.id) ?? this.#list.forgotten(contact.id)) !== undefined) return;
     this.#take({ contact, state: 'dead', incarnation: 1, suspectedBy: [], endedAt: this.#seconds() });
@@ -152,7 +152,7 @@ export class Members {
     const dead = [...this.#list].filter(
       ({ state, contact }) => state === 'dead' && this.#isNeighbour(contact.id),
     );
-    // The ping carries the claim that the member is dead, and its answer refutes it.
+    // The ping carries the update that the member is dead, and its answer refutes it.
     for (const { contact } of picked(runtime, dead, count))
       network.ping(contact, { timeoutMs: probeMs, isAnew: false }, () => {});
   }
@@ -193,43 +193,43 @@ export class Members {
     this.#take(alive(contact, this.me.incarnation + 1));
   }
 
-  /** Receives a claim from the member `from`. */
-  heard(claim: Claim, from: ContactId): void {
-    const { id } = claim.contact;
-    if (claim.state !== 'alive' && claim.incarnation > REFUTABLE) return;
-    if (id === this.#id) return this.#hearOfSelf(claim, from);
+  /** Receives an update from the member `from`. */
+  heard(update: MemberUpdate, from: ContactId): void {
+    const { id } = update.contact;
+    if (update.state !== 'alive' && update.incarnation > REFUTABLE) return;
+    if (id === this.#id) return this.#hearOfSelf(update, from);
     const known = this.#list.get(id);
-    if (known !== undefined && claim.incarnation < known.incarnation) return this.#news.correct(from, known);
+    if (known !== undefined && update.incarnation < known.incarnation) return this.#news.correct(from, known);
     const forgotten = this.#list.forgotten(id);
-    if (forgotten !== undefined && claim.incarnation <= forgotten.incarnation) {
-      if (claim.endedAt !== LONG_AGO) this.#news.correct(from, forgotten);
+    if (forgotten !== undefined && update.incarnation <= forgotten.incarnation) {
+      if (update.endedAt !== LONG_AGO) this.#news.correct(from, forgotten);
       return;
     }
-    if (this.#isPrematureDeath(claim, known)) {
-      if (known?.state === 'suspect' && known.incarnation === claim.incarnation) return;
-      this.#take({ ...claim, state: 'suspect', suspectedBy: [from], endedAt: 0 }, from);
-      if (this.#isNeighbour(id)) this.#prober.probe(claim.contact);
+    if (this.#isPrematureDeath(update, known)) {
+      if (known?.state === 'suspect' && known.incarnation === update.incarnation) return;
+      this.#take({ ...update, state: 'suspect', suspectedBy: [from], endedAt: 0 }, from);
+      if (this.#isNeighbour(id)) this.#prober.probe(update.contact);
       return;
     }
-    if (this.#take(claim, from)) return;
-    const isOutdated = known !== undefined && hasEnded(known) && isLiving(claim);
+    if (this.#take(update, from)) return;
+    const isOutdated = known !== undefined && hasEnded(known) && isLiving(update);
     if (isOutdated && !this.#news.has(id)) this.#news.correct(from, known);
-    else this.#news.knows(from, claim);
+    else this.#news.knows(from, update);
   }
 
-  /** The claims for the next message to a peer: first a claim that the peer has to refute, then news. */
-  claimsFor(peer: ContactId, budget: number): Claim[] {
+  /** The updates for the next message to a peer: first an update that the peer has to refute, then news. */
+  updatesFor(peer: ContactId, budget: number): MemberUpdate[] {
     const member = this.#list.get(peer);
     const isRefutable = member?.state === 'suspect' || member?.state === 'dead';
-    const bytes = isRefutable ? claimBytes(member) : 0;
+    const bytes = isRefutable ? updateBytes(member) : 0;
     const news = this.#news.take(peer, budget - bytes);
     return isRefutable && bytes <= budget
       ? [member, ...news.filter(({ contact }) => contact.id !== peer)]
       : news;
   }
 
-  /** Newer claims for any node that has sent outdated ones. */
-  correctionsFor(peer: ContactId, budget: number): Claim[] {
+  /** Newer updates for any node that has sent outdated ones. */
+  correctionsFor(peer: ContactId, budget: number): MemberUpdate[] {
     return this.#news.takeCorrections(peer, budget);
   }
 
@@ -248,23 +248,23 @@ export class Members {
   }
 
   /**
-   * Whether the claim says `dead` of a member that has had no time to refute it. The sender may have been cut
-   * off from all others, so the claim counts as a suspicion.
+   * Whether the update says `dead` of a member that has had no time to refute it. The sender may have been cut
+   * off from all others, so the update counts as a suspicion.
    */
-  #isPrematureDeath(claim: Claim, known: Member | undefined): boolean {
+  #isPrematureDeath(update: MemberUpdate, known: Member | undefined): boolean {
     const isProbing = this.#newUntil !== Number.POSITIVE_INFINITY;
-    if (claim.state !== 'dead' || !isLiving(known) || !isProbing) return false;
-    return !this.#suspicions.isOverdue(claim, this.#deps.probeMs);
+    if (update.state !== 'dead' || !isLiving(known) || !isProbing) return false;
+    return !this.#suspicions.isOverdue(update, this.#deps.probeMs);
   }
 
-  /** Applies a claim and spreads it. `from`: the member that has sent it. Returns whether it was new. */
-  #take(claim: Claim, from?: ContactId): boolean {
-    const { id } = claim.contact;
+  /** Applies an update and spreads it. `from`: the member that has sent it. Returns whether it was new. */
+  #take(update: MemberUpdate, from?: ContactId): boolean {
+    const { id } = update.contact;
     const before = this.#list.get(id);
-    const member = this.#list.take(claim);
+    const member = this.#list.take(update);
     if (member === undefined) return false;
     if (hasEnded(member)) this.#news.ended(id);
-    if (before !== undefined || !this.#isOld(claim)) {
+    if (before !== undefined || !this.#isOld(update)) {
       this.#news.add(member, from);
       if (from === undefined || !this.#isSuspicionGossip(member, before)) this.#deps.network.wake();
     }
@@ -285,8 +285,8 @@ export class Members {
     return member.contact === before.contact && isLiving(member) && isLiving(before);
   }
 
-  /** Whether to skip gossip of a claim. A new member must not spread the whole list it receives. */
-  #isOld({ incarnation }: Claim): boolean {
+  /** Whether to skip gossip of an update. A new member must not spread the whole list it receives. */
+  #isOld({ incarnation }: MemberUpdate): boolean {
     const { runtime } = this.#deps;
     return runtime.now() < this.#newUntil && incarnation < wallClock(runtime) - NEW_MS;
   }
@@ -307,24 +307,24 @@ export class Members {
     }
   }
 
-  #hearOfSelf(claim: Claim, from: ContactId): void {
+  #hearOfSelf(update: MemberUpdate, from: ContactId): void {
     const { me, predecessor } = this;
     const { runtime } = this.#deps;
     if (this.#list.standIn !== undefined) {
-      const member = { ...(predecessor ? joined(predecessor, claim) : claim), since: runtime.now() };
+      const member = { ...(predecessor ? joined(predecessor, update) : update), since: runtime.now() };
       this.#list.standIn = { id: this.#id, member };
       return;
     }
     if (me.state === 'left') return;
-    if (claim.incarnation < me.incarnation) return this.#news.correct(from, me);
-    if (claim.state === 'alive') {
-      const isMine = claim.incarnation === me.incarnation && claim.contact.equals(me.contact);
+    if (update.incarnation < me.incarnation) return this.#news.correct(from, me);
+    if (update.state === 'alive') {
+      const isMine = update.incarnation === me.incarnation && update.contact.equals(me.contact);
       if (isMine || runtime.now() - this.#contestedAt < CONTESTED_MS) return;
       this.#contestedAt = runtime.now();
     } else {
       this.#health.worse(1);
     }
-    this.#take(alive(me.contact, Math.min(claim.incarnation + 1, 2 * REFUTABLE - 1)));
+    this.#take(alive(me.contact, Math.min(update.incarnation + 1, 2 * REFUTABLE - 1)));
   }
 
   #suspect(id: ContactId, isRefused: boolean): void {
@@ -361,6 +361,6 @@ export class Members {
   }
 }
 
-function alive(contact: EncodedContact, incarnation: number): Claim {
+function alive(contact: EncodedContact, incarnation: number): MemberUpdate {
   return { contact, state: 'alive', incarnation, suspectedBy: [], endedAt: 0 };
 }

@@ -21,7 +21,7 @@ export interface MemberNetwork {
     timeoutMs: number,
     onEnd: (end: 'answered' | 'silent' | 'not') => void,
   ): void;
-  /** Call it when there is news to send, which `claimsFor` hands out. */
+  /** Call it when there is news to send, which `updatesFor` hands out. */
   wake(): void;
   /** Members with an open session. */
   peers(): readonly ContactId[];

@@ -1,16 +1,16 @@
-// Protects a living member from a later process with its id that joined beyond a partition. The claim of that
+// Protects a living member from a later process with its id that joined beyond a partition. The update of that
 // process is held until the member has had a chance to refute it.
 
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
-import type { Claim } from '../members/claim.js';
+import type { MemberUpdate } from '../members/member-update.js';
 import type { Members } from '../members/members.js';
 import { itemBytes } from '../wire/codec.js';
 import { isDialable, mayBeTwins, startOf } from './process.js';
 import { ANSWER_MS } from './twins.js';
 
-/** A younger process has just looked for its predecessor itself, so its claim is taken at once. */
+/** A younger process has just looked for its predecessor itself, so its update is taken at once. */
 const FRESH_MS = 3_000;
 
 export interface ChallengesDeps {
@@ -23,40 +23,40 @@ export interface ChallengesDeps {
 export class Challenges {
   readonly #deps: ChallengesDeps;
   // At most one for each member.
-  readonly #held = new Map<ContactId, { readonly claim: Claim; readonly from: ContactId }>();
+  readonly #held = new Map<ContactId, { readonly update: MemberUpdate; readonly from: ContactId }>();
 
   constructor(deps: ChallengesDeps) {
     this.#deps = deps;
   }
 
-  /** Whether a claim about the member is held. Rows of its id may then be those of the other process. */
+  /** Whether an update about the member is held. Rows of its id may then be those of the other process. */
   has(id: ContactId): boolean {
     return this.#held.has(id);
   }
 
-  /** Whether the claim has to wait. Then it is kept here. */
-  holds(claim: Claim, from: ContactId): boolean {
+  /** Whether the update has to wait. Then it is kept here. */
+  holds(update: MemberUpdate, from: ContactId): boolean {
     const { host, members, hear } = this.#deps;
-    const { id } = claim.contact;
+    const { id } = update.contact;
     const known = members.list.get(id);
-    if (known?.state !== 'alive' || known === members.me || claim.incarnation <= known.incarnation)
+    if (known?.state !== 'alive' || known === members.me || update.incarnation <= known.incarnation)
       return false;
-    const start = startOf(claim.contact);
+    const start = startOf(update.contact);
     const isLater = start > startOf(known.contact) && start < wallClock(host.runtime) - FRESH_MS;
-    if (!isLater || !isDialable(known.contact) || !mayBeTwins(claim.contact, known.contact)) return false;
+    if (!isLater || !isDialable(known.contact) || !mayBeTwins(update.contact, known.contact)) return false;
     const held = this.#held.get(id);
-    if (held === undefined || held.claim.incarnation <= claim.incarnation)
-      this.#held.set(id, { claim, from });
+    if (held === undefined || held.update.incarnation <= update.incarnation)
+      this.#held.set(id, { update, from });
     if (held !== undefined) return true;
     void host
-      .ask(known.contact.contact, itemBytes({ type: 'claim', claim }), { timeoutMs: ANSWER_MS })
+      .ask(known.contact.contact, itemBytes({ type: 'update', update }), { timeoutMs: ANSWER_MS })
       .catch(() => undefined)
       .then((answer) => {
         const latest = this.#held.get(id);
         if (latest === undefined) return;
         if (answer !== undefined) hear(id, answer);
         this.#held.delete(id);
-        members.heard(latest.claim, latest.from);
+        members.heard(latest.update, latest.from);
       });
     return true;
   }

@@ -1,4 +1,4 @@
-// Tells the processes of one id apart, by the contacts in their claims.
+// Tells the processes of one id apart, by the contacts in their updates.
 
 import { addressesOf, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';

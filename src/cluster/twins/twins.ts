@@ -1,9 +1,9 @@
 // Twins are two living processes with one id. The first keeps its place in the cluster. The second refuses
 // its peers and waits until the first has ended.
 //
-// A new process withholds its claim until it has the cluster's claim about its id. If that names another
+// A new process withholds its update until it has the cluster's update about its id. If that names another
 // address, it asks there. Twins that can dial each other compare their ranks in the handshake. Others learn
-// of each other by their claims.
+// of each other by their updates.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Admission, NodeExtensionHost } from '../../base/contracts/extension.js';
@@ -16,7 +16,7 @@ import { placeOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { runOf } from '../list/runs.js';
 import { addressOf } from '../member.js';
-import type { Claim } from '../members/claim.js';
+import type { MemberUpdate } from '../members/member-update.js';
 import type { Members } from '../members/members.js';
 import { isLiving } from '../members/state.js';
 import { isDialable, mayBeTwins, startOf } from './process.js';
@@ -103,7 +103,7 @@ export class Twins {
     return peer === this.#asked ? 'guest' : 'ID_MISMATCH';
   }
 
-  /** Call it when the cluster's claim about this id is known, if there is one. Resolves to `isPlaced`. */
+  /** Call it when the cluster's update about this id is known, if there is one. Resolves to `isPlaced`. */
   async place(): Promise<boolean> {
     if (this.#standing === 'new') {
       this.#placing ??= this.#place();
@@ -136,25 +136,25 @@ export class Twins {
     this.#report(other);
   }
 
-  /** Call it with each claim about this id, before the members hear it. */
-  heard(claim: Claim): void {
+  /** Call it with each update about this id, before the members hear it. */
+  heard(update: MemberUpdate): void {
     const { members, host } = this.#deps;
-    const { contact, incarnation } = claim;
+    const { contact, incarnation } = update;
     if (!this.isPlaced || !mayBeTwins(contact, this.#own)) return;
-    if (isLiving(claim) && this.#now - this.#checkedAt >= POLL_MS) void this.#check(contact);
+    if (isLiving(update) && this.#now - this.#checkedAt >= POLL_MS) void this.#check(contact);
     if (incarnation < members.me.incarnation) return;
     const start = startOf(contact);
     if (start < startOf(this.#own)) {
-      // Only a living process answers the claim that has overruled it.
+      // Only a living process answers the update that has overruled it.
       const hasAnswered = this.#overruled?.start === start && incarnation > this.#overruled.incarnation;
-      if (hasAnswered && isLiving(claim)) this.#yieldTo(contact);
+      if (hasAnswered && isLiving(update)) this.#yieldTo(contact);
       else this.#overruled = { start, incarnation };
       return;
     }
-    const isRunning = isLiving(claim) && start <= wallClock(host.runtime);
+    const isRunning = isLiving(update) && start <= wallClock(host.runtime);
     if (isRunning && !isDialable(contact)) this.#report(contact);
     // The rows of the later process have higher numbers, and would replace those of this one.
-    const run = runOf(claim) ?? 0;
+    const run = runOf(update) ?? 0;
     if (run >= (runOf(members.me) ?? 0)) this.#outnumber(run);
   }
 

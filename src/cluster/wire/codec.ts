@@ -14,7 +14,7 @@ import { copyOf } from '../../base/wire/slab.js';
 import type { Batch } from '../directory/batch.js';
 import { type Cursor, GROUPS, type Tombstone } from '../directory/tombstones.js';
 import type { Grace } from '../list/graces.js';
-import { type Claim, claimBytes, stateNumbers } from '../members/claim.js';
+import { type MemberUpdate, stateNumbers, updateBytes } from '../members/member-update.js';
 import { hasEnded, type MemberState } from '../members/state.js';
 import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
 import { readBatch, readStates, writeBatch, writeStates } from './row-codec.js';
@@ -30,13 +30,13 @@ export interface Position {
 
 export type Item =
   /** The sender's knowledge about a member. */
-  | { readonly type: 'claim'; readonly claim: Claim }
+  | { readonly type: 'update'; readonly update: MemberUpdate }
   /** The rest of a member's grace time. It is sent in comparisons. */
   | { readonly type: 'grace'; readonly grace: Grace }
   | { readonly type: 'batch'; readonly batch: Batch }
   /** Digest of the sender's lists. Equal digests mean equal lists. */
   | { readonly type: 'digest'; readonly digest: Uint8Array }
-  /** Hashes of groups of members. The receiver answers with its claims in the groups that differ. */
+  /** Hashes of groups of members. The receiver answers with its updates in the groups that differ. */
   | { readonly type: 'groups'; readonly hashes: Uint32Array }
   /** The sender's positions in the origins after `after`. `isLast`: no more origins follow. */
   | {
@@ -57,10 +57,10 @@ export type Item =
   | { readonly type: 'recall' }
   /** The answer to `recall`: some other living members of the sender. Empty if it knows the asking node. */
   | { readonly type: 'company'; readonly ids: readonly ContactId[] }
-  /** The sender has a claim with this fingerprint. */
+  /** The sender has an update with this fingerprint. */
   | { readonly type: 'offer'; readonly fingerprint: number }
-  /** Asks for offered claims. */
-  | { readonly type: 'wantClaims'; readonly fingerprints: readonly number[] }
+  /** Asks for offered updates. */
+  | { readonly type: 'wantUpdates'; readonly fingerprints: readonly number[] }
   /** The node of the contact asks for admission. */
   | { readonly type: 'ask'; readonly contact: EncodedContact }
   /** The answer to `ask`. */
@@ -73,7 +73,7 @@ export type Item =
 
 /** `states` follows a batch with states, and `evicted` replaces a batch. Both are decoded as batches. */
 const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
-  claim: 1,
+  update: 1,
   batch: 2,
   digest: 3,
   groups: 4,
@@ -92,7 +92,7 @@ const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
   recall: 17,
   company: 18,
   offer: 19,
-  wantClaims: 20,
+  wantUpdates: 20,
   grace: 21,
 };
 
@@ -101,7 +101,7 @@ const questions: ReadonlySet<Item['type']> = new Set([
   'groups',
   'positions',
   'want',
-  'wantClaims',
+  'wantUpdates',
   'probe',
   'ask',
   'tombstoneGroups',
@@ -154,7 +154,7 @@ export class MessageBuilder {
   /** Returns false, and adds nothing, if the item does not fit. */
   add(item: Item): boolean {
     // A comparison tries all members of a long list, and few of them fit.
-    if (item.type === 'claim' && claimBytes(item.claim) > this.#room) return false;
+    if (item.type === 'update' && updateBytes(item.update) > this.#room) return false;
     const bytes = itemBytes(item);
     if (bytes.length > this.#room) return false;
     this.#items.push(bytes);
@@ -203,8 +203,8 @@ function refusalOf<Result>(run: () => Result): Result | Refusal {
 
 function writeFields(item: Item): void {
   switch (item.type) {
-    case 'claim': {
-      const { state, incarnation, contact, suspectedBy, endedAt } = item.claim;
+    case 'update': {
+      const { state, incarnation, contact, suspectedBy, endedAt } = item.update;
       writer.u8(stateNumbers[state]);
       writeNumber(incarnation, 6);
       writer.long(contact.bytes);
@@ -212,7 +212,7 @@ function writeFields(item: Item): void {
         writer.u8(suspectedBy.length);
         for (const id of suspectedBy) writeId(id);
       }
-      if (hasEnded(item.claim)) writer.u32(endedAt);
+      if (hasEnded(item.update)) writer.u32(endedAt);
       return;
     }
     case 'grace':
@@ -254,7 +254,7 @@ function writeFields(item: Item): void {
     case 'offer':
       writer.u32(item.fingerprint);
       return;
-    case 'wantClaims':
+    case 'wantUpdates':
       for (const fingerprint of item.fingerprints) writer.u32(fingerprint);
       return;
     case 'recall':
@@ -275,8 +275,8 @@ function writeFields(item: Item): void {
 function readFields(kind: number, reader: ByteReader): Item | undefined {
   const { length } = reader.bytes;
   switch (kind) {
-    case kinds.claim:
-      return { type: 'claim', claim: readClaim(reader) };
+    case kinds.update:
+      return { type: 'update', update: readUpdate(reader) };
     case kinds.grace:
       return {
         type: 'grace',
@@ -317,8 +317,8 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
       return { type: 'probe', id: readId(reader) };
     case kinds.offer:
       return { type: 'offer', fingerprint: reader.u32('fingerprint') };
-    case kinds.wantClaims:
-      return { type: 'wantClaims', fingerprints: readRest(reader, () => reader.u32('fingerprint')) };
+    case kinds.wantUpdates:
+      return { type: 'wantUpdates', fingerprints: readRest(reader, () => reader.u32('fingerprint')) };
     case kinds.recall:
       return { type: 'recall' };
     case kinds.company:
@@ -341,7 +341,7 @@ function readRest<Value>(reader: ByteReader, read: (reader: ByteReader) => Value
   return values;
 }
 
-function readClaim(reader: ByteReader): Claim {
+function readUpdate(reader: ByteReader): MemberUpdate {
   const state = stateOfNumber.get(reader.u8('state'));
   if (state === undefined) throw new Refusal('BAD_FRAME', 'state');
   const incarnation = readNumber(reader, 6);

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import { BroadcastQueue } from '../../../src/cluster/members/broadcast-queue.js';
-import { claimBytes } from '../../../src/cluster/members/claim.js';
+import { updateBytes } from '../../../src/cluster/members/member-update.js';
 import { idOf } from '../../support/ids.js';
-import { claimOn } from '../../support/members.js';
+import { updateOn } from '../../support/members.js';
 
 const peer = (number: number) => idOf(`peer-${number}`);
 const PLENTY = 4_096;
@@ -16,76 +16,76 @@ function tell(spread: BroadcastQueue, peers: number): number {
 }
 
 describe('BroadcastQueue', () => {
-  it('retransmits a received claim 4 times for each power of ten of the members', () => {
+  it('retransmits a received update 4 times for each power of ten of the members', () => {
     for (const [living, sends] of [
       [50, 8],
       [1_000, 16],
     ] as const) {
       const spread = new BroadcastQueue(() => living);
-      spread.add(claimOn('one', 'dead', 1), idOf('teller'));
+      spread.add(updateOn('one', 'dead', 1), idOf('teller'));
       expect(tell(spread, 49)).to.equal(sends);
       expect(spread.isEmpty).to.equal(true);
     }
   });
 
-  it('sends its own claim to each member of a small cluster', () => {
+  it('sends its own update to each member of a small cluster', () => {
     const spread = new BroadcastQueue(() => 50);
-    spread.add(claimOn('one', 'dead', 1));
+    spread.add(updateOn('one', 'dead', 1));
     expect(tell(spread, 49)).to.equal(49);
     expect(spread.isEmpty).to.equal(true);
   });
 
-  it('sends a claim neither to its subject nor to members that are known to have it', () => {
+  it('sends an update neither to its subject nor to members that are known to have it', () => {
     const spread = new BroadcastQueue(() => 50);
-    const claim = claimOn('one', 'alive', 1);
-    spread.add(claim, idOf('teller'));
-    spread.knows(idOf('other'), claim);
+    const update = updateOn('one', 'alive', 1);
+    spread.add(update, idOf('teller'));
+    spread.knows(idOf('other'), update);
     spread.take(peer(1), PLENTY);
     for (const id of [idOf('teller'), idOf('other'), idOf('one'), peer(1)])
       expect(spread.take(id, PLENTY)).to.deep.equal([]);
   });
 
-  it('drops a claim that all other members have', () => {
+  it('drops an update that all other members have', () => {
     const spread = new BroadcastQueue(() => 3);
-    spread.add(claimOn('one', 'dead', 1), idOf('teller'));
+    spread.add(updateOn('one', 'dead', 1), idOf('teller'));
     spread.take(idOf('other'), PLENTY);
     expect(spread.isEmpty).to.equal(true);
   });
 
-  it('replaces an older claim about a member with a newer one', () => {
+  it('replaces an older update about a member with a newer one', () => {
     const spread = new BroadcastQueue(() => 50);
-    const newer = claimOn('one', 'alive', 2);
-    spread.add(claimOn('one', 'suspect', 1));
+    const newer = updateOn('one', 'alive', 2);
+    spread.add(updateOn('one', 'suspect', 1));
     spread.add(newer);
     expect(spread.take(peer(0), PLENTY)).to.deep.equal([newer]);
   });
 
-  it('fills the budget with the least sent claims', () => {
+  it('fills the budget with the least sent updates', () => {
     const spread = new BroadcastQueue(() => 1_000);
-    const [old, fresh] = [claimOn('one', 'dead', 1), claimOn('two', 'dead', 1)];
+    const [old, fresh] = [updateOn('one', 'dead', 1), updateOn('two', 'dead', 1)];
     spread.add(old);
     spread.take(peer(0), PLENTY);
     spread.add(fresh);
-    expect(spread.take(peer(1), claimBytes(fresh))).to.deep.equal([fresh]);
-    expect(spread.take(peer(2), claimBytes(fresh) - 1)).to.deep.equal([]);
+    expect(spread.take(peer(1), updateBytes(fresh))).to.deep.equal([fresh]);
+    expect(spread.take(peer(2), updateBytes(fresh) - 1)).to.deep.equal([]);
   });
 
-  it('sends one correction to a member with an outdated claim', () => {
+  it('sends one correction to a member with an outdated update', () => {
     const spread = new BroadcastQueue(() => 50);
-    const claim = claimOn('one', 'alive', 2);
-    spread.correct(peer(0), claim);
+    const update = updateOn('one', 'alive', 2);
+    spread.correct(peer(0), update);
     expect(spread.isEmpty).to.equal(false);
     expect(spread.take(peer(1), PLENTY)).to.deep.equal([]);
-    expect(spread.take(peer(0), PLENTY)).to.deep.equal([claim]);
+    expect(spread.take(peer(0), PLENTY)).to.deep.equal([update]);
     expect(spread.take(peer(0), PLENTY)).to.deep.equal([]);
   });
 
-  it('keeps a bounded number of claims, and evicts the most sent ones', () => {
+  it('keeps a bounded number of updates, and evicts the most sent ones', () => {
     const spread = new BroadcastQueue(() => 5_000);
-    const first = claimOn('first', 'dead', 1);
+    const first = updateOn('first', 'dead', 1);
     spread.add(first);
     spread.take(peer(0), PLENTY);
-    for (let i = 0; i < limits.memberNews; i++) spread.add(claimOn(`member-${i}`, 'dead', 1));
+    for (let i = 0; i < limits.memberNews; i++) spread.add(updateOn(`member-${i}`, 'dead', 1));
     const kept = spread.take(peer(1), 1_000_000);
     expect(kept).to.have.length(limits.memberNews);
     expect(kept).not.to.include(first);

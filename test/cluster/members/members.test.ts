@@ -1,4 +1,4 @@
-// The claims and probes of one member. The other members are only names, and the test answers for them.
+// The updates and probes of one member. The other members are only names, and the test answers for them.
 
 import { expect } from 'chai';
 import type { ContactId } from '../../../src/base/id/contact-id.js';
@@ -7,7 +7,7 @@ import type { MemberNetwork } from '../../../src/cluster/members/network.js';
 import type { MemberState } from '../../../src/cluster/members/state.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { idOf } from '../../support/ids.js';
-import { claimOn, memberContact } from '../../support/members.js';
+import { memberContact, updateOn } from '../../support/members.js';
 
 type End = 'answered' | 'silent' | 'refused';
 
@@ -45,7 +45,7 @@ function setUp(others: readonly string[], ends: Record<string, End> = {}, reache
     onChange: (member) => member && changes.push(`${nameOf(member.contact.id)} ${member.state}`),
   });
   const publisher = idOf(others[0] ?? 'teller');
-  for (const name of others) members.heard(claimOn(name, 'alive', 1), publisher);
+  for (const name of others) members.heard(updateOn(name, 'alive', 1), publisher);
   changes.length = 0;
   const stateOf = (name: string) => members.list.get(idOf(name))?.state;
   return { runtime, members, pinged, asked, compared, changes, publisher, stateOf };
@@ -57,20 +57,20 @@ describe('Members', () => {
     expect(members.me).to.include({ state: 'alive', incarnation: runtime.now() });
   });
 
-  it('refute each claim that this member is not alive', () => {
+  it('refute each update that this member is not alive', () => {
     for (const state of ['suspect', 'dead', 'left'] satisfies MemberState[]) {
       const { members, publisher } = setUp(['a']);
       const { incarnation, contact } = members.me;
-      members.heard(claimOn('me', state, incarnation + 5), publisher);
+      members.heard(updateOn('me', state, incarnation + 5), publisher);
       expect(members.me).to.include({ state: 'alive', incarnation: incarnation + 6, contact });
-      expect(members.claimsFor(publisher, 4_096).map(({ contact }) => contact.id)).to.include(idOf('me'));
+      expect(members.updatesFor(publisher, 4_096).map(({ contact }) => contact.id)).to.include(idOf('me'));
     }
   });
 
-  it('ignore claims about an earlier process', () => {
+  it('ignore updates about an earlier process', () => {
     const { members, publisher } = setUp(['a']);
     const { incarnation } = members.me;
-    members.heard(claimOn('me', 'dead', incarnation - 1), publisher);
+    members.heard(updateOn('me', 'dead', incarnation - 1), publisher);
     expect(members.me.incarnation).to.equal(incarnation);
   });
 
@@ -79,43 +79,43 @@ describe('Members', () => {
     const { incarnation } = members.me;
     const contact = memberContact('me', { tags: { rack: 'other' } });
     for (let i = 0; i < 10; i++)
-      members.heard(claimOn('me', 'alive', members.me.incarnation + 1, { contact }), publisher);
+      members.heard(updateOn('me', 'alive', members.me.incarnation + 1, { contact }), publisher);
     expect(members.me.incarnation).to.equal(incarnation + 2);
   });
 
-  it('ignore claims whose incarnation is too high to refute', () => {
+  it('ignore updates whose incarnation is too high to refute', () => {
     const { members, publisher, stateOf } = setUp(['a', 'b']);
     const { me } = members;
-    for (const name of ['me', 'b']) members.heard(claimOn(name, 'dead', 2 ** 48 - 1), publisher);
+    for (const name of ['me', 'b']) members.heard(updateOn(name, 'dead', 2 ** 48 - 1), publisher);
     expect([members.me, stateOf('b')]).to.deep.equal([me, 'alive']);
-    members.heard(claimOn('me', 'alive', 2 ** 48 - 1), publisher);
+    members.heard(updateOn('me', 'alive', 2 ** 48 - 1), publisher);
     expect(members.me.incarnation).to.equal(2 ** 48 - 1);
   });
 
-  it('do not refute a claim after they have left', () => {
+  it('do not refute an update after they have left', () => {
     const { members, publisher } = setUp(['a']);
     members.leave();
     members.heard({ ...members.me, state: 'suspect', incarnation: members.me.incarnation + 1 }, publisher);
     expect(members.me.state).to.equal('left');
-    expect(members.claimsFor(publisher, 4_096).map(({ state }) => state)).to.include('left');
+    expect(members.updatesFor(publisher, 4_096).map(({ state }) => state)).to.include('left');
   });
 
-  it('send a member the claim about itself first', () => {
+  it('send a member the update about itself first', () => {
     const { members, publisher } = setUp(['a', 'b']);
-    const dead = claimOn('b', 'dead', 1, { endedAt: 2e9 });
+    const dead = updateOn('b', 'dead', 1, { endedAt: 2e9 });
     members.heard(dead, publisher);
     for (let times = 0; times < 3; times++) {
-      const [first] = members.claimsFor(idOf('b'), 4_096);
+      const [first] = members.updatesFor(idOf('b'), 4_096);
       expect(first).to.include({ state: 'dead', contact: members.list.get(idOf('b'))?.contact });
     }
   });
 
-  it('answer an outdated claim with the current one', () => {
+  it('answer an outdated update with the current one', () => {
     const { members, publisher } = setUp(['a', 'b']);
-    members.heard(claimOn('b', 'alive', 3), publisher);
-    members.heard(claimOn('b', 'suspect', 2), idOf('c'));
-    const claims = members.claimsFor(idOf('c'), 4_096).filter(({ contact }) => contact.id === idOf('b'));
-    expect(claims[0]).to.include({ state: 'alive', incarnation: 3 });
+    members.heard(updateOn('b', 'alive', 3), publisher);
+    members.heard(updateOn('b', 'suspect', 2), idOf('c'));
+    const updates = members.updatesFor(idOf('c'), 4_096).filter(({ contact }) => contact.id === idOf('b'));
+    expect(updates[0]).to.include({ state: 'alive', incarnation: 3 });
   });
 
   it('suspect a member that fails direct and indirect probes, and declare it dead unless it refutes', async () => {
@@ -141,7 +141,7 @@ describe('Members', () => {
     members.lost(idOf('b'));
     await runtime.advance(100);
     expect(stateOf('b')).to.equal('suspect');
-    members.heard(claimOn('b', 'suspect', 1, { suspectedBy: ['a', 'c'] }), publisher);
+    members.heard(updateOn('b', 'suspect', 1, { suspectedBy: ['a', 'c'] }), publisher);
     await runtime.advance(1_800);
     expect(stateOf('b')).to.equal('suspect');
     await runtime.advance(200);
@@ -155,10 +155,10 @@ describe('Members', () => {
     it(`believe a \`dead\` of others after ${seconds} s, if ${suspects} members have to refute it`, async () => {
       const names = Array.from({ length: 500 }, (_, i) => `member ${i}`);
       const { runtime, members, publisher, stateOf } = setUp(names);
-      const sayDead = (name: string) => members.heard(claimOn(name, 'dead', 1, { endedAt: 2e9 }), publisher);
+      const sayDead = (name: string) => members.heard(updateOn(name, 'dead', 1, { endedAt: 2e9 }), publisher);
       members.start();
       for (const name of names.slice(1, suspects + 1)) sayDead(name);
-      for (const name of names.slice(2, suspects + 1)) members.heard(claimOn(name, 'alive', 2), publisher);
+      for (const name of names.slice(2, suspects + 1)) members.heard(updateOn(name, 'alive', 2), publisher);
       await runtime.advance(seconds * 1_000 - 1);
       sayDead('member 1');
       expect(stateOf('member 1')).to.equal('suspect');
@@ -177,11 +177,11 @@ describe('Members', () => {
 
   it('retry dead members, and compare lists with those that return', async () => {
     const { runtime, members, publisher, pinged, compared, stateOf } = setUp(['a', 'b']);
-    members.heard(claimOn('b', 'dead', 1, { endedAt: runtime.now() / 1_000 }), publisher);
+    members.heard(updateOn('b', 'dead', 1, { endedAt: runtime.now() / 1_000 }), publisher);
     members.start();
     await runtime.advance(10_100);
     expect(pinged).to.include('b');
-    members.heard(claimOn('b', 'alive', 2), idOf('b'));
+    members.heard(updateOn('b', 'alive', 2), idOf('b'));
     expect([stateOf('b'), compared]).to.deep.equal(['alive', ['b']]);
   });
 
@@ -193,12 +193,12 @@ describe('Members', () => {
     expect(said).to.deep.equal([false, true, false]);
   });
 
-  it('do not gossip claims that are much older than their own start', () => {
+  it('do not gossip updates that are much older than their own start', () => {
     const { runtime, members, publisher } = setUp([]);
-    members.claimsFor(publisher, 4_096);
-    members.heard(claimOn('old', 'alive', runtime.now() - 60_000), publisher);
-    members.heard(claimOn('new', 'alive', runtime.now()), publisher);
-    const told = members.claimsFor(idOf('other'), 4_096).map(({ contact }) => contact.id);
+    members.updatesFor(publisher, 4_096);
+    members.heard(updateOn('old', 'alive', runtime.now() - 60_000), publisher);
+    members.heard(updateOn('new', 'alive', runtime.now()), publisher);
+    const told = members.updatesFor(idOf('other'), 4_096).map(({ contact }) => contact.id);
     expect(told).to.have.members([idOf('me'), idOf('new')]);
   });
 

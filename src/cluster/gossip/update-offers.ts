@@ -1,66 +1,66 @@
-// Saves gossip bytes in a large cluster. A member retransmits a claim a dozen times, mostly to members that
-// have it. After the first sends it offers only a fingerprint, and a member that lacks the claim asks.
+// Saves gossip bytes in a large cluster. A member retransmits an update a dozen times, mostly to members that
+// have it. After the first sends it offers only a fingerprint, and a member that lacks the update asks.
 
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
-import { type Claim, fingerprintOf } from '../members/claim.js';
 import type { MemberList } from '../members/member-list.js';
+import { fingerprintOf, type MemberUpdate } from '../members/member-update.js';
 import { NEIGHBOURS } from '../members/neighbours.js';
 import { type Item, itemBytes } from '../wire/codec.js';
 
-/** How often a member sends a claim in full. */
+/** How often a member sends an update in full. */
 const FULL_SENDS = 2;
 /** The field of a member's contact that says it takes offers. Members of earlier releases lack it. */
 export const TAKES_OFFERS = { v: 2 } as const;
 
-export interface ClaimOffersDeps {
+export interface UpdateOffersDeps {
   readonly host: ExtensionHost;
   readonly list: Pick<MemberList, 'get' | 'living'>;
   /** Receives the bytes that a member has sent with an answer. */
   hear(peer: ContactId, bytes: Uint8Array): void;
 }
 
-export class ClaimOffers {
-  readonly #deps: ClaimOffersDeps;
-  /** The latest claims that were heard or sent, by their fingerprints. */
+export class UpdateOffers {
+  readonly #deps: UpdateOffersDeps;
+  /** The latest updates that were heard or sent, by their fingerprints. */
   readonly #recent = new LatestMap<number, { readonly id: ContactId; sends: number }>(2 * limits.memberNews);
   // Bounded by limits.memberNews.
   readonly #asked = new Set<number>();
 
-  constructor(deps: ClaimOffersDeps) {
+  constructor(deps: UpdateOffersDeps) {
     this.#deps = deps;
   }
 
-  /** The claim, or an offer of it. Suspicions and deaths are urgent, and always travel in full. */
-  itemFor(claim: Claim, peer: ContactId): Item {
+  /** The update, or an offer of it. Suspicions and deaths are urgent, and always travel in full. */
+  itemFor(update: MemberUpdate, peer: ContactId): Item {
     const { list } = this.#deps;
-    const recent = this.note(claim);
+    const recent = this.note(update);
     const takesOffers = Number(list.get(peer)?.contact.contact.v) >= TAKES_OFFERS.v;
     const isOffered = recent !== undefined && takesOffers && ++recent.sends > FULL_SENDS;
-    return isOffered ? { type: 'offer', fingerprint: fingerprintOf(claim) } : { type: 'claim', claim };
+    return isOffered ? { type: 'offer', fingerprint: fingerprintOf(update) } : { type: 'update', update };
   }
 
-  /** Records that this member has the claim. */
-  note(claim: Claim): { sends: number } | undefined {
-    if (claim.state !== 'alive' || this.#deps.list.living <= NEIGHBOURS) return undefined;
-    const fingerprint = fingerprintOf(claim);
-    if (!this.#recent.has(fingerprint)) this.#recent.set(fingerprint, { id: claim.contact.id, sends: 0 });
+  /** Records that this member has the update. */
+  note(update: MemberUpdate): { sends: number } | undefined {
+    if (update.state !== 'alive' || this.#deps.list.living <= NEIGHBOURS) return undefined;
+    const fingerprint = fingerprintOf(update);
+    if (!this.#recent.has(fingerprint)) this.#recent.set(fingerprint, { id: update.contact.id, sends: 0 });
     return this.#recent.get(fingerprint);
   }
 
-  /** Asks the peer for the offered claims that are new here. */
+  /** Asks the peer for the offered updates that are new here. */
   take(peer: ContactId, offered: readonly number[]): void {
     const { host, list, hear } = this.#deps;
     const lacking = offered.filter((one) => !this.#recent.has(one) && !this.#asked.has(one));
     if (lacking.length === 0 || this.#asked.size >= limits.memberNews) return;
-    // A new member may be offered claims before it knows the sender.
+    // A new member may be offered updates before it knows the sender.
     const contact = list.get(peer)?.contact.contact ?? host.peers().find(({ id }) => id === peer);
     if (contact === undefined) return;
     for (const one of lacking) this.#asked.add(one);
     void host
-      .ask(contact, itemBytes({ type: 'wantClaims', fingerprints: lacking }))
+      .ask(contact, itemBytes({ type: 'wantUpdates', fingerprints: lacking }))
       // Another offer or the next comparison brings them.
       .catch(() => undefined)
       .then((answer) => {
@@ -69,12 +69,12 @@ export class ClaimOffers {
       });
   }
 
-  /** Returns the current claims about the members that these offers concern. */
+  /** Returns the current updates about the members that these offers concern. */
   answer(fingerprints: readonly number[]): readonly Item[] {
     return fingerprints.flatMap((fingerprint): Item[] => {
       const id = this.#recent.get(fingerprint)?.id;
-      const claim = id && this.#deps.list.get(id);
-      return claim === undefined ? [] : [{ type: 'claim', claim }];
+      const update = id && this.#deps.list.get(id);
+      return update === undefined ? [] : [{ type: 'update', update }];
     });
   }
 }

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { type Claim, claimBytes, joined } from '../../../src/cluster/members/claim.js';
+import { joined, type MemberUpdate, updateBytes } from '../../../src/cluster/members/member-update.js';
 import type { MemberState } from '../../../src/cluster/members/state.js';
-import { claimOn, memberContact } from '../../support/members.js';
+import { memberContact, updateOn } from '../../support/members.js';
 
 const contacts = ['a', 'b', 'c'].map((rack) => memberContact('one', { tags: { rack } }));
-const anyClaim = fc
+const anyUpdate = fc
   .record({
     state: fc.constantFrom<MemberState>('alive', 'suspect', 'dead', 'left'),
     incarnation: fc.integer({ min: 1, max: 3 }),
@@ -16,11 +16,11 @@ const anyClaim = fc
   .map(({ state, incarnation, contact, endedAt, witnesses }) => {
     const isOver = state === 'dead' || state === 'left';
     const suspectedBy = state === 'suspect' ? witnesses.slice(0, 3) : [];
-    return claimOn('one', state, incarnation, { contact, suspectedBy, endedAt: isOver ? endedAt : 0 });
+    return updateOn('one', state, incarnation, { contact, suspectedBy, endedAt: isOver ? endedAt : 0 });
   });
 
 /** What members act on: how many suspect it, and not which. */
-const shown = ({ contact, suspectedBy, ...rest }: Claim) => ({
+const shown = ({ contact, suspectedBy, ...rest }: MemberUpdate) => ({
   ...rest,
   tags: contact.contact.tags,
   suspecting: suspectedBy.length,
@@ -28,7 +28,7 @@ const shown = ({ contact, suspectedBy, ...rest }: Claim) => ({
 
 describe('joined', () => {
   it('takes the higher incarnation, whatever its state', () => {
-    const [dead, alive] = [claimOn('one', 'dead', 1), claimOn('one', 'alive', 2)];
+    const [dead, alive] = [updateOn('one', 'dead', 1), updateOn('one', 'alive', 2)];
     expect(joined(dead, alive)).to.deep.include({ state: 'alive', incarnation: 2, contact: dead.contact });
     expect(joined(alive, dead)).to.equal(alive);
   });
@@ -37,43 +37,43 @@ describe('joined', () => {
     const states: MemberState[] = ['alive', 'suspect', 'dead', 'left'];
     for (const [rank, lower] of states.entries()) {
       for (const higher of states.slice(rank + 1)) {
-        expect(joined(claimOn('one', lower, 1), claimOn('one', higher, 1)).state).to.equal(higher);
-        expect(joined(claimOn('one', higher, 1), claimOn('one', lower, 1)).state).to.equal(higher);
+        expect(joined(updateOn('one', lower, 1), updateOn('one', higher, 1)).state).to.equal(higher);
+        expect(joined(updateOn('one', higher, 1), updateOn('one', lower, 1)).state).to.equal(higher);
       }
     }
   });
 
   it('counts up to three suspecting members', () => {
-    const by = (...suspectedBy: string[]) => claimOn('one', 'suspect', 1, { suspectedBy });
+    const by = (...suspectedBy: string[]) => updateOn('one', 'suspect', 1, { suspectedBy });
     expect(joined(by('a'), by('b', 'a')).suspectedBy).to.have.length(2);
     expect(joined(by('a', 'b'), by('c', 'd')).suspectedBy).to.have.length(3);
   });
 
-  it('returns the known claim if the other one adds nothing', () => {
-    fc.assert(fc.property(anyClaim, (claim) => joined(claim, { ...claim }) === claim));
+  it('returns the known update if the other one adds nothing', () => {
+    fc.assert(fc.property(anyUpdate, (update) => joined(update, { ...update }) === update));
   });
 
   it('is commutative and idempotent', () => {
     const heard = fc
-      .array(anyClaim, { minLength: 1, maxLength: 6 })
-      .chain((claims) =>
+      .array(anyUpdate, { minLength: 1, maxLength: 6 })
+      .chain((updates) =>
         fc.tuple(
-          fc.constant(claims),
-          fc.shuffledSubarray([...claims, ...claims], { minLength: 2 * claims.length }),
+          fc.constant(updates),
+          fc.shuffledSubarray([...updates, ...updates], { minLength: 2 * updates.length }),
         ),
       );
     fc.assert(
-      fc.property(heard, ([claims, mixed]) => {
-        expect(shown(mixed.reduce(joined))).to.deep.equal(shown(claims.reduce(joined)));
+      fc.property(heard, ([updates, mixed]) => {
+        expect(shown(mixed.reduce(joined))).to.deep.equal(shown(updates.reduce(joined)));
       }),
       { numRuns: 500 },
     );
   });
 });
 
-describe('claimBytes', () => {
+describe('updateBytes', () => {
   it('counts the ids of suspecting members', () => {
-    const one = claimBytes(claimOn('one', 'suspect', 1, { suspectedBy: ['abc'] }));
-    expect(claimBytes(claimOn('one', 'suspect', 1, { suspectedBy: ['abc', 'def'] }))).to.equal(one + 4);
+    const one = updateBytes(updateOn('one', 'suspect', 1, { suspectedBy: ['abc'] }));
+    expect(updateBytes(updateOn('one', 'suspect', 1, { suspectedBy: ['abc', 'def'] }))).to.equal(one + 4);
   });
 });

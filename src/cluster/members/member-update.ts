@@ -1,4 +1,4 @@
-// A claim: one member's knowledge about another one. Joining two claims gives the same result in any order.
+// A member update: one member's knowledge about another one. Joining two updates gives the same result in any order.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -6,10 +6,10 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { hashOf, mixed } from './neighbours.js';
 import { hasEnded, type MemberState } from './state.js';
 
-export interface Claim {
+export interface MemberUpdate {
   readonly contact: EncodedContact;
   readonly state: MemberState;
-  /** Only the member itself raises it, to refute a claim or to change its contact. Integer below 2^48. */
+  /** Only the member itself raises it, to refute an update or to change its contact. Integer below 2^48. */
   readonly incarnation: number;
   /** Up to 3 members that suspect this one. Empty in other states. */
   readonly suspectedBy: readonly ContactId[];
@@ -26,8 +26,8 @@ export const stateNumbers: Readonly<Record<MemberState, number>> = { alive: 1, s
  */
 export const LONG_AGO = 1;
 
-/** Joins two claims about the same member. Returns `known` itself if `heard` adds nothing. */
-export function joined(known: Claim, heard: Claim): Claim {
+/** Joins two updates about the same member. Returns `known` itself if `heard` adds nothing. */
+export function joined(known: MemberUpdate, heard: MemberUpdate): MemberUpdate {
   if (heard.incarnation < known.incarnation) return known;
   if (heard.incarnation > known.incarnation) {
     // Reuses the object of an equal contact, which saves memory and makes comparisons fast.
@@ -43,13 +43,16 @@ export function joined(known: Claim, heard: Claim): Claim {
 }
 
 /** A 32-bit hash of the id, the incarnation and the state. `hash`: that of the id. */
-export function fingerprintOf({ contact, incarnation, state }: Claim, hash = hashOf(contact.id)): number {
+export function fingerprintOf(
+  { contact, incarnation, state }: MemberUpdate,
+  hash = hashOf(contact.id),
+): number {
   const high = Math.floor(incarnation / 2 ** 32);
   return mixed(hash ^ mixed(incarnation ^ mixed(8 * high + stateNumbers[state])));
 }
 
-/** Size of the claim in a message. */
-export function claimBytes({ contact, state, suspectedBy }: Claim): number {
+/** Size of the update in a message. */
+export function updateBytes({ contact, state, suspectedBy }: MemberUpdate): number {
   let bytes = 12 + contact.bytes.length;
   if (state === 'suspect') bytes++;
   for (const id of suspectedBy) bytes += 1 + Math.ceil((id.length * 3) / 4);
