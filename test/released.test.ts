@@ -77,34 +77,35 @@ describe('compatibility with release 0.1.0', () => {
   });
 });
 
-describe('compatibility with commit 0232e7f', () => {
-  const { keys, routes, clientMethods } = readJson('0232e7f/interface.json');
-  itKeepsInterfaceOf('0232e7f');
+for (const commit of ['0232e7f', 'd9944e82'])
+  describe(`compatibility with commit ${commit}`, () => {
+    const { keys, routes, clientMethods, limits: limitNames } = readJson(`${commit}/interface.json`);
+    itKeepsInterfaceOf(commit);
 
-  it("keeps the keys of the agent's configuration, and the methods of its client", () => {
-    expect(keyNames).to.include.members(keys);
-    expect(Object.getOwnPropertyNames(AgentClient.prototype)).to.include.members(clientMethods);
-  });
+    it("keeps the keys of the agent's configuration, and the methods of its client", () => {
+      expect(keyNames).to.include.members(keys);
+      expect(Object.getOwnPropertyNames(AgentClient.prototype)).to.include.members(clientMethods);
+    });
 
-  it('keeps the keys of the limits', () => {
-    expect(limits).to.include.keys(readJson('0232e7f/interface.json').limits);
-  });
+    it('keeps the keys of the limits', () => {
+      expect(limits).to.include.keys(limitNames);
+    });
 
-  it('keeps the routes of the agent', async () => {
-    const transport = memory({ network: new Hub() });
-    const agent = await startAgent({ node: { transport }, http: { host: '127.0.0.1', port: 0 } });
-    try {
-      const app = makeApp(Object.create(agent) as HttpDeps);
-      // Each parameter gets a value: `:id` becomes `id`, and `:state{pass|warn}` becomes `pass`.
-      const lost = routes.filter((route: string) => {
-        const [method = '', path = ''] = route.replace(/:\w+\{(\w+).*?\}|:(\w+)/g, '$1$2').split(' ');
-        return app.patternOf(method, path) === undefined;
-      });
-      expect(lost).to.deep.equal([]);
-    } finally {
-      await agent.close();
-    }
+    it('keeps the routes of the agent', async () => {
+      const transport = memory({ network: new Hub() });
+      const agent = await startAgent({ node: { transport }, http: { host: '127.0.0.1', port: 0 } });
+      try {
+        const app = makeApp(Object.create(agent) as HttpDeps);
+        // Each parameter gets a value: `:id` becomes `id`, and `:state{pass|warn}` becomes `pass`.
+        const lost = routes.filter((route: string) => {
+          const [method = '', path = ''] = route.replace(/:\w+\{(\w+).*?\}|:(\w+)/g, '$1$2').split(' ');
+          return app.patternOf(method, path) === undefined;
+        });
+        expect(lost).to.deep.equal([]);
+      } finally {
+        await agent.close();
+      }
+    });
   });
-});
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };

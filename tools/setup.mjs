@@ -1,8 +1,9 @@
 // Prepares a clone: installs from the lock file and builds `dist`. Each step runs only if its inputs changed.
 // It runs before anything is installed, so it imports only Node's own modules. npm runs it as `prepare`:
 // after `npm install` and `npm ci` in a clone, before packing, and when a project installs from a git URL.
-//   --build   builds even when nothing changed
-//   --bench   also installs the dependencies of bench/
+//   --build        builds even when nothing changed
+//   --keep-build   builds only if there is no build yet
+//   --bench        also installs the dependencies of bench/
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -81,6 +82,7 @@ if (process.argv.includes('--bench') && existsSync(inRoot('bench', 'package-lock
 }
 
 const dist = inRoot('dist');
+if (process.argv.includes('--keep-build') && existsSync(dist)) process.exit(0);
 if (process.argv.includes('--build')) rmSync(dist, { recursive: true, force: true });
 const settings = [
   'package.json',

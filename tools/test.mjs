@@ -1,31 +1,41 @@
-// `npm test`: all tests but those of the package, in several processes. It ends with a summary.
+// `npm test` runs the quick tests in several processes, and ends with a summary.
+// With `--all`, it also runs the slow files, and all tests at their full sizes.
 // `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files.
 // Other options are passed to mocha.
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, getPriority, setPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { allFiles, needsBuild, quickFiles } from './test-files.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const mocha = join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
-const options = process.argv.slice(2);
+const runsAll = process.argv.includes('--all');
+const options = process.argv.slice(2).filter((option) => option !== '--all');
+const named = options.filter((option) => option.endsWith('.ts'));
+const hasFiles = named.length > 0;
 const cores = Math.min(availableParallelism(), 4);
+
+const keepsBuild = hasFiles && !needsBuild(named);
+const setup = [join(root, 'tools', 'setup.mjs'), ...(keepsBuild ? ['--keep-build'] : [])];
+if (spawnSync(process.execPath, setup, { stdio: 'inherit' }).status !== 0) process.exit(1);
+if (runsAll) process.env.DISGOVER_TEST_FULL = '1';
 
 /** Tests of sockets and processes, the longest first. They mostly wait, so several share a core. */
 const realTime = [
   ...['integration', 'agent', 'control/backends', 'control/log', 'compliance', 'cli', 'client'],
   ...['hostile', 'transports', 'sources', 'resolve', 'actors/http', 'io'],
 ];
-const files = readdirSync(join(root, 'test'), { recursive: true })
-  .map((name) => `test/${name.replaceAll('\\', '/')}`)
-  .filter((file) => file.endsWith('.test.ts') && !file.startsWith('test/package/'))
-  .sort();
+const files = runsAll ? allFiles : quickFiles;
 const waiting = realTime.flatMap((folder) => files.filter((file) => file.startsWith(`test/${folder}/`)));
 /** It takes minutes at full size. If it began late, it would leave a core idle. */
 const longest = 'test/scenarios/reunion.test.ts';
-const computing = [longest, ...files.filter((file) => file !== longest && !waiting.includes(file))];
+const computing = [
+  ...(runsAll ? [longest] : []),
+  ...files.filter((file) => file !== longest && !waiting.includes(file)),
+];
 
 const folder = mkdtempSync(join(tmpdir(), 'disgover-test-'));
 const children = [];
@@ -58,7 +68,6 @@ async function run(lane, args, niceness) {
   return results;
 }
 
-const hasFiles = options.some((option) => option.endsWith('.ts'));
 // Node needs 90 ms to read these certificates, in each of a thousand processes. Only the package test needs
 // them.
 if (!hasFiles) delete process.env.NODE_EXTRA_CA_CERTS;

@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import { seed as first } from '../support/seed.js';
+import { sized } from '../support/size.js';
 import { historyOf, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
 /** A history takes about a second. `npm run bench -- histories --plain` runs thousands. */
-const HISTORIES = 30;
+const HISTORIES = sized(1, 30);
 /** Histories with rare cases: sweeps of sets, relays that host the id, bridges that know only one side, races. */
 const RARE = [38, 58, 253, 350, 400, 1070, 1950, 880275, 20260398];
 /** Priorities, and a set with leases, as rules of `byPrefix`. */
@@ -13,9 +14,10 @@ const PREFIXED = [500_004, 500_012];
 describe('plain nodes under faults', function () {
   this.timeout(600_000);
 
-  for (const history of [...RARE, ...PREFIXED, ...Array.from({ length: HISTORIES }, (_, i) => first + i)].map(
-    (seed) => historyOf(seed),
-  )) {
+  for (const history of [
+    ...sized([], [...RARE, ...PREFIXED]),
+    ...Array.from({ length: HISTORIES }, (_, i) => first + i),
+  ].map((seed) => historyOf(seed))) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       const [kind] = (await run(history)).failures.keys();
       if (kind !== undefined) expect.fail(await explain(history, kind));

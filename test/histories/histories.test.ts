@@ -5,9 +5,8 @@ import { arbiters, historyOf, shrink, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
 /** Each history takes a second or two. CI runs more seeds, and `npm run bench -- histories` runs thousands. */
-const ROUNDS = sized(1, 6);
-const HISTORIES = ROUNDS * arbiters.length;
-const CONTROL_HISTORIES = ROUNDS * 2;
+const HISTORIES = sized(1, 6 * arbiters.length);
+const CONTROL_HISTORIES = sized(1, 12);
 
 describe('agents and programs under faults', function () {
   this.timeout(600_000);
@@ -16,7 +15,7 @@ describe('agents and programs under faults', function () {
     ...Array.from({ length: HISTORIES }, (_, i) => historyOf(first + i)),
     ...Array.from({ length: CONTROL_HISTORIES }, (_, i) => historyOf(first + i, 40, true)),
     // Rare cases: lost and restored stores; a node that is denied and approved again.
-    ...[147, 195, 951, 1438, 1589].map((seed) => historyOf(seed, 40, true)),
+    ...sized([], [147, 195, 951, 1438, 1589]).map((seed) => historyOf(seed, 40, true)),
   ]) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       if ((await run(history)) !== undefined) expect.fail(await explain(history));

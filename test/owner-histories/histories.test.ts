@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import { seed as first } from '../support/seed.js';
+import { sized } from '../support/size.js';
 import { historyOf, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
 /** A history takes about a second. `npm run bench -- histories --plain --family owners` runs thousands. */
-const HISTORIES = 20;
+const HISTORIES = sized(1, 20);
 /** In this one, a claim is won while its announce goes on for longer than a reservation lasts. */
 const SLOW_ANNOUNCE = 33;
 /** In this one, a new host claims names while no holder can verify its address. */
@@ -15,8 +16,7 @@ describe('owners through deploys, scaling and stalls', function () {
 
   const seeds = new Set([
     ...Array.from({ length: HISTORIES }, (_, i) => first + i),
-    SLOW_ANNOUNCE,
-    UNVERIFIED_HOST,
+    ...sized([], [SLOW_ANNOUNCE, UNVERIFIED_HOST]),
   ]);
   for (const history of Array.from(seeds, (seed) => historyOf(seed))) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {

@@ -1,4 +1,4 @@
-// Tests that repeat their work have two sizes. `npm test` takes the quick one, and CI the full one.
+// Tests that repeat their work have two sizes. `npm test` takes the quick one, and `npm run test:all` the full one.
 
 const isFull = Boolean(process.env.DISGOVER_TEST_FULL);
 
