@@ -55,7 +55,7 @@ export interface PlayedHolder extends Pick<ContactsDeps, 'arbitration' | 'admiss
   readonly onConflict?: (conflict: Conflict) => void;
   readonly onEquivocation?: (equivocation: Equivocation) => void;
   readonly tell?: ContactsDeps['notices']['tell'];
-  readonly onClaimRefused?: ContactsDeps['registrar']['triggers']['onRivalClaim'];
+  readonly onClaimRefused?: ContactsDeps['registrar']['triggers']['onChallenged'];
 }
 
 export function partsOfHolder(holder: PlayedHolder): ContactsDeps {
@@ -69,8 +69,8 @@ export function partsOfHolder(holder: PlayedHolder): ContactsDeps {
     notices: { tell: holder.tell ?? (() => {}), checkTwin() {} },
     reports: { happened: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
     registrar: {
-      triggers: { onRivalClaim: holder.onClaimRefused ?? (() => {}) },
-      standing: { onRanked() {} },
+      triggers: { onChallenged: holder.onClaimRefused ?? (() => {}) },
+      winners: { onRanked() {} },
     },
   };
 }

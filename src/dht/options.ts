@@ -321,9 +321,9 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
 
 function checkKnown(name: string): void {
   if (KNOWN.some((known) => known === name)) return;
-  let hint = OF_TRANSPORTS.has(name) ? `; ${name} is an option of the transport: tcp({ ${name} })` : '';
-  if (name === 'signal') hint = '; signal is passed after the options: start(options, { signal })';
-  throw badOption(`${unknownName('option', name, KNOWN)}${hint}`);
+  let advice = OF_TRANSPORTS.has(name) ? `; ${name} is an option of the transport: tcp({ ${name} })` : '';
+  if (name === 'signal') advice = '; signal is passed after the options: start(options, { signal })';
+  throw badOption(`${unknownName('option', name, KNOWN)}${advice}`);
 }
 
 function checkMetrics(metrics: Metrics): Metrics {

@@ -114,8 +114,8 @@ export class Reports {
     const { code, detail, candidate } = fault;
     this.count('arbiterFault', code);
     const outcome = 'the known contact is kept, the arriving one ignored';
-    const hint = candidate.data === undefined ? ' (it has no data: nodes are contacts, too)' : '';
-    const warning = new DisgoverError(code, `${detail}; ${outcome}${hint}`, { cause: fault.cause });
+    const advice = candidate.data === undefined ? ' (it has no data: nodes are contacts, too)' : '';
+    const warning = new DisgoverError(code, `${detail}; ${outcome}${advice}`, { cause: fault.cause });
     this.#warn(warning, { code, detail, id: candidate.id }, 'arbiter fault');
     this.events.emit('arbiterFault', fault);
   }

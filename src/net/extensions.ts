@@ -258,9 +258,9 @@ export class Extensions {
 function roomBeside(message: Carrier): number {
   switch (message.type) {
     case 'ping':
-      return message.question === undefined && !message.claims?.length ? limits.partsBytes : 0;
+      return message.question === undefined && !message.digests?.length ? limits.partsBytes : 0;
     case 'pong':
-      return message.word === undefined ? limits.partsBytes - (message.confirmed?.length ?? 0) : 0;
+      return message.confirmation === undefined ? limits.partsBytes - (message.confirmed?.length ?? 0) : 0;
     case 'findNode':
       if (isAnnouncing(message) || message.share?.ids.length) return 0;
       return limits.partsBytes - ((message.wanted ?? message.share) ? limits.envelopeBytes : 0);

@@ -70,16 +70,29 @@ describe('decode', () => {
 
   it('returns the values in the parts about copies', () => {
     const partsOf = (each: object) => {
-      const { question, word, wanted, host, copy, waited, deferred, declined, announced, handedOver } =
-        each as Partial<
-          Omit<Ping, 'type'> & Omit<Pong, 'type'> & Omit<FindNode, 'type'> & Omit<Nodes, 'type'>
-        >;
+      const {
+        question,
+        confirmation,
+        wanted,
+        host,
+        copy,
+        waited,
+        deferred,
+        declined,
+        announced,
+        handedOver,
+      } = each as Partial<
+        Omit<Ping, 'type'> & Omit<Pong, 'type'> & Omit<FindNode, 'type'> & Omit<Nodes, 'type'>
+      >;
       const stamps = announced?.map(({ stamp }) => stamp);
       const origins = handedOver?.map(({ origin }) => origin);
-      const better = word?.better && { ...word.better, contact: word.better.contact.contact };
+      const better = confirmation?.better && {
+        ...confirmation.better,
+        contact: confirmation.better.contact.contact,
+      };
       return [
         question,
-        word && { ...word, better },
+        confirmation && { ...confirmation, better },
         wanted,
         host,
         copy,
@@ -190,7 +203,7 @@ describe(`decode, fuzzed with seed ${seed}`, () => {
     '\u0000',
     '\ufeff',
     'DSGV',
-  ].map((word) => Buffer.from(word));
+  ].map((confirmation) => Buffer.from(confirmation));
   const lengths = [
     0, 1, 2, 0x14, 0x15, 0x7f, 0x80, 0xff, 0x100, 0x1ff, 0x200, 0x201, 0xbff, 0xc00, 0xc01, 0xffff,
   ];

@@ -97,7 +97,7 @@ const share = fc.record({
 });
 const indexes = fc.array(fc.nat(limits.contactsInAnnounce - 1), { minLength: 1, maxLength: 4 });
 const question = fc.record({ host: maybe(contactId), isOutranked: fc.boolean() });
-const word = fc.record(
+const confirmation = fc.record(
   { ...origin, isStarting: fc.boolean(), better: fc.record({ ...origin, contact: encodedContact }) },
   { requiredKeys: ['stamp', 'host', 'isStarting'] },
 );
@@ -140,7 +140,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
     { requiredKeys: ['type', 'requestId', 'id'] },
   ),
   fc.record(
-    { type: fc.constant('pong' as const), requestId, contact: encodedContact, word },
+    { type: fc.constant('pong' as const), requestId, contact: encodedContact, confirmation },
     { requiredKeys: ['type', 'requestId'] },
   ),
   fc.record(

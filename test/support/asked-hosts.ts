@@ -19,8 +19,8 @@ import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from './contacts.js';
 import { idOf } from './ids.js';
 
-type Asked = Pick<Ping, 'id' | 'claims' | 'question'>;
-type Answer = Pick<Pong, 'contact' | 'word' | 'confirmed'> | Error;
+type Asked = Pick<Ping, 'id' | 'digests' | 'question'>;
+type Answer = Pick<Pong, 'contact' | 'confirmation' | 'confirmed'> | Error;
 
 /** A PING to a host without an answer fails after this time. */
 const TIMEOUT_MS = 3_000;
@@ -54,8 +54,11 @@ export function hostedAt(host: string, fields: Record<string, unknown> = {}, nam
 }
 
 /** The answer of a host that has the contact, or of one that has none. */
-export function wordOn(contact?: EncodedContact, word: Partial<HostAnswer['word']> = {}): HostAnswer {
-  return { ...(contact && { contact }), word: { stamp: 0, isStarting: false, ...word } };
+export function answerAbout(
+  contact?: EncodedContact,
+  confirmation: Partial<HostAnswer['confirmation']> = {},
+): HostAnswer {
+  return { ...(contact && { contact }), confirmation: { stamp: 0, isStarting: false, ...confirmation } };
 }
 
 export class AskedHosts {
@@ -86,7 +89,7 @@ export class AskedHosts {
       alarms: this.alarms,
       contacts: this.contacts,
       reports: { fault: (error: unknown) => this.faults.push(error) },
-      registrar: { wordOn: (id: ContactId) => wordOn(this.contacts.registrations.own(id)) },
+      registrar: { answerAbout: (id: ContactId) => answerAbout(this.contacts.registrations.own(id)) },
       routing: { get: () => undefined, hasAnsweredAt: () => true },
       arbitration: this.arbitration,
       self: {

@@ -4,7 +4,7 @@ import type { Refusal } from '../../src/base/errors.js';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Contacts } from '../../src/dht/contacts/contacts.js';
-import { asConfirmed, type Copy, hearsay } from '../../src/dht/contacts/copy.js';
+import { asConfirmed, type Copy, unconfirmedCopy } from '../../src/dht/contacts/copy.js';
 import type { Sender } from '../../src/dht/contacts/rights.js';
 
 export type Observation =
@@ -33,13 +33,13 @@ export function observe(
       return void contacts.release(contact.id, how.withdrawal ?? contact);
     case 'found':
     case 'handedOver': {
-      const copy = asConfirmed(hearsay(contact, now + how.ttlMs, { stamp: 0, host: how.host }), now);
+      const copy = asConfirmed(unconfirmedCopy(contact, now + how.ttlMs, { stamp: 0, host: how.host }), now);
       return void (how.type === 'found' ? contacts.found(copy) : contacts.replicas.handedOver(copy));
     }
     case 'pinged':
       return contacts.pinged(contact);
     case 'reported':
-      return contacts.reported(hearsay(contact, now + how.ttlMs), how.from);
+      return contacts.reported(unconfirmedCopy(contact, now + how.ttlMs), how.from);
     case 'buried':
       return contacts.buried(contact, how.from);
     case 'announced':

@@ -9,9 +9,9 @@ export type Answering = Partial<
     Deps['reports'] &
     Deps['rateLimiter'] &
     Deps['contacts']['held'] &
-    Pick<Deps['registrar'], 'wordOn'> & {
+    Pick<Deps['registrar'], 'answerAbout'> & {
       readonly k: number;
-      readonly hosted: Deps['registrar']['standing']['current'];
+      readonly hosted: Deps['registrar']['winners']['current'];
       readonly passOn: Deps['relayService']['hosts']['ping'];
       readonly findFor: Deps['relayService']['finds']['run'];
       readonly turn: Deps['tickBudget']['next'];
@@ -25,7 +25,7 @@ const no = () => false;
 export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
   const { k = 20, announced = () => [], withdrawn = nothing, exact = nothing, ready = nothing } = given;
   const { closest = () => [], isTooFarToHold = no, isBeyond = no, isDeclined = no, turn = nothing } = given;
-  const { hosted = nothing, wordOn = () => ({}), passOn = nothing, findFor = unexpected } = given;
+  const { hosted = nothing, answerAbout = () => ({}), passOn = nothing, findFor = unexpected } = given;
   const { throttle = nothing, refused = nothing, count = nothing, fault = unexpected } = given;
   return {
     options: { k, replicas: k, runtime: { now: () => 0 } },
@@ -45,7 +45,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, isBeyond },
     contacts: { held: { isDeclined } },
-    registrar: { leaveRelay: () => undefined, standing: { current: hosted }, wordOn },
+    registrar: { leaveRelay: () => undefined, winners: { current: hosted }, answerAbout },
     relayService: { hosts: { ping: passOn }, finds: { run: findFor } },
     reservations: { vote: unexpected },
     watchers: { add: unexpected, poll: unexpected },

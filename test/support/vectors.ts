@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { contactIdOfBytes, parseContactId } from '../../src/base/id/contact-id.js';
 import { keyOfBytes } from '../../src/base/id/key.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { ANY_AGE, type Claim, type Message, type Target } from '../../src/base/wire/messages.js';
+import { ANY_AGE, type Digest, type Message, type Target } from '../../src/base/wire/messages.js';
 import { idBytesOf } from './ids.js';
 
 type Json = Record<string, unknown>;
@@ -23,6 +23,9 @@ export function bytesOfHex(hex: string): Uint8Array {
 export function hexOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('hex');
 }
+
+/** The fields of a message that have another name in the vectors. */
+const VECTOR_NAMES: Readonly<Record<string, string>> = { digests: 'claims', confirmation: 'word' };
 
 export function messageOf(vector: MessageVector): Message {
   const {
@@ -56,9 +59,9 @@ export function messageOf(vector: MessageVector): Message {
     ...(nonce !== undefined && { nonce: bytesOfHex(nonce as string) }),
     ...(id !== undefined && { id: idBytesOf(parseContactId(id)) }),
     ...(expectedId !== undefined && { expectedId: idBytesOf(parseContactId(expectedId)) }),
-    ...(claims !== undefined && { claims: (claims as Json[]).map(claimOf) }),
+    ...(claims !== undefined && { digests: (claims as Json[]).map(digestOf) }),
     ...(handedOver !== undefined && { handedOver: (handedOver as Json[]).map(withContact) }),
-    ...(word !== undefined && { word: wordOf(word as Json) }),
+    ...(word !== undefined && { confirmation: confirmationOf(word as Json) }),
     ...(target !== undefined && { target: targetOf(target as Json) }),
     ...(exact !== undefined && { exact: withContact(exact as Json) }),
   } as unknown as Message;
@@ -72,7 +75,9 @@ export function vectorOf(message: Message): Json {
   const stamps = announced.map(({ stamp = 0 }) => stamp);
   const leases = announced.map(({ leaseMs = 0 }) => leaseMs);
   return {
-    ...Object.fromEntries(fields.map(([field, value]) => [field, plain(field, value)])),
+    ...Object.fromEntries(
+      fields.map(([field, value]) => [VECTOR_NAMES[field] ?? field, plain(field, value)]),
+    ),
     ...(lifetimes.some((seconds) => seconds > 0) && { lifetimes }),
     ...(stamps.some((stamp) => stamp > 0) && { stamps }),
     ...(leases.some((ms) => ms > 0) && { leases }),
@@ -113,11 +118,11 @@ function withContact(fields: Json): Json {
   return { ...fields, contact: EncodedContact.from(fields.contact) };
 }
 
-function wordOf(word: Json): Json {
+function confirmationOf(word: Json): Json {
   return word.better === undefined ? word : { ...word, better: withContact(word.better as Json) };
 }
 
-function claimOf({ id, hash }: Json): Claim {
+function digestOf({ id, hash }: Json): Digest {
   return { id: idBytesOf(parseContactId(id)), hash: bytesOfHex(hash as string) };
 }
 

@@ -9,7 +9,7 @@ import type { EncodedContact } from './contact-codec.js';
 import {
   ANY_AGE,
   type CopyFacts,
-  type HostWord,
+  type HostConfirmation,
   LEASE_BYTES,
   LEASE_UNIT_MS,
   type Origin,
@@ -113,20 +113,25 @@ export function readQuestion(reader: ByteReader): Question {
   return { host: readHost(reader), isOutranked: reader.u8('outranked') === 1 };
 }
 
-export function writeWord(to: ByteWriter, word: HostWord): ByteWriter {
-  const { isStarting, isClaiming, isOwner, better } = word;
-  writeOrigin(to, word).u8(Number(isStarting) + (isClaiming ? 2 : 0) + (isOwner ? 4 : 0));
+export function writeConfirmation(to: ByteWriter, confirmation: HostConfirmation): ByteWriter {
+  const { isStarting, isClaiming, isOwner, better } = confirmation;
+  writeOrigin(to, confirmation).u8(Number(isStarting) + (isClaiming ? 2 : 0) + (isOwner ? 4 : 0));
   return better === undefined ? to.u8(0) : writeOrigin(to.u8(1).long(better.contact.bytes), better);
 }
 
-export function readWord(reader: ByteReader, readBetter: () => EncodedContact | undefined): HostWord {
+export function readConfirmation(
+  reader: ByteReader,
+  readBetter: () => EncodedContact | undefined,
+): HostConfirmation {
   const [origin, flags] = [readOrigin(reader), reader.u8('flags')];
-  const word = {
+  const confirmation = {
     ...origin,
     isStarting: (flags & 1) > 0,
     ...((flags & 2) > 0 && { isClaiming: true }),
     ...((flags & 4) > 0 && { isOwner: true }),
   };
   const contact = readBetter();
-  return contact === undefined ? word : { ...word, better: { contact, ...readOrigin(reader) } };
+  return contact === undefined
+    ? confirmation
+    : { ...confirmation, better: { contact, ...readOrigin(reader) } };
 }

@@ -175,7 +175,7 @@ export class Peers {
     if (isElsewhere || session.reachedAt.length === 0) {
       if (session.isDialled || isBridging(self.transportNames, peer))
         routing.verify(peer, session.isAddressProved);
-      else if (session.isAddressProved || this.#deps.rateLimiter.mayClaim(session))
+      else if (session.isAddressProved || this.#deps.rateLimiter.mayDialBack(session))
         routing.called(peer, session.isAddressProved, this.#isBeingAsked(peer));
       return;
     }

@@ -15,13 +15,13 @@ import { placeOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HostChecks } from '../confirm/host-checks.js';
 import {
+  type Confirmation,
   type Copy,
   type HostCopy,
   hasOwnAddress,
   isHostCopy,
   isHostedAt,
   keptOf,
-  type Word,
 } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import type { HandOverReceiver } from '../holder/hand-over-receiver.js';
@@ -101,8 +101,12 @@ export class FormerOwners {
 
   /** The successor's last find has usually just made this node ask the host, so the answer is known. */
   async #retireIfSilent(copy: HostCopy): Promise<void> {
-    const word = await this.#deps.hostChecks.askWithin(copy, 2 * limits.requestFloorMs, times.silentHostMs);
-    if (word.type === 'silent') this.retire(copy);
+    const confirmation = await this.#deps.hostChecks.askWithin(
+      copy,
+      2 * limits.requestFloorMs,
+      times.silentHostMs,
+    );
+    if (confirmation.type === 'silent') this.retire(copy);
   }
 
   #ask(key: string, owner: FormerOwner): void {
@@ -135,15 +139,16 @@ export class FormerOwners {
   /** Resolves to whether the host has answered or has gone. */
   async #askAbout(owner: FormerOwner, copy: HostCopy): Promise<boolean> {
     const { hostChecks, contacts } = this.#deps;
-    const word = await hostChecks.ask(copy, true);
-    if (word.type === 'silent' && !(word.isRefused && hasOwnAddress(copy.contact))) return false;
+    const confirmation = await hostChecks.ask(copy, true);
+    if (confirmation.type === 'silent' && !(confirmation.isRefused && hasOwnAddress(copy.contact)))
+      return false;
     const notices = (owner.taken.get(copy) ?? 0) + 1;
-    if (isStillOwner(word, copy) && notices < NOTICES) {
+    if (isStillOwner(confirmation, copy) && notices < NOTICES) {
       owner.taken.set(copy, notices);
       return true;
     }
     this.#forget(owner, copy);
-    if (word.type === 'confirmed') contacts.replicas.handedOver(keptOf(word));
+    if (confirmation.type === 'confirmed') contacts.replicas.handedOver(keptOf(confirmation));
     else contacts.replicas.denied(copy, this.#now);
     return true;
   }
@@ -155,8 +160,12 @@ export class FormerOwners {
 }
 
 /** Whether the host still has the claim that was taken over. */
-function isStillOwner(word: Word, taken: HostCopy): boolean {
-  return word.type === 'confirmed' && word.isOwner === true && word.copy.stamp <= taken.stamp;
+function isStillOwner(confirmation: Confirmation, taken: HostCopy): boolean {
+  return (
+    confirmation.type === 'confirmed' &&
+    confirmation.isOwner === true &&
+    confirmation.copy.stamp <= taken.stamp
+  );
 }
 
 /** A host that only dials may change its relays, so it is known by its key. */

@@ -251,13 +251,13 @@ export class SilentHosts {
 
   async #probe(key: string, host: SilentHost, copy: HostCopy, anew = false): Promise<void> {
     try {
-      const word = await askAbout(copy, false, this.#deps, this.#now, {
+      const confirmation = await askAbout(copy, false, this.#deps, this.#now, {
         extraMs: limits.requestCeilingMs,
         anew,
       });
       if (this.#hosts.get(key) !== host) return;
-      if (word.type !== 'silent') this.#end(key);
-      else if (word.isStarting) {
+      if (confirmation.type !== 'silent') this.#end(key);
+      else if (confirmation.isStarting) {
         host.since = this.#now;
         host.restartedAt ??= this.#now;
       }

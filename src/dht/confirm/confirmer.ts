@@ -5,7 +5,7 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
 import { RateLimit } from '../../base/runtime/rate-limit.js';
 import type { Wanted } from '../../base/wire/messages.js';
-import { type Copy, type HostCopy, hasOwnAddress, isYoung, type Word } from '../contacts/copy.js';
+import { type Confirmation, type Copy, type HostCopy, hasOwnAddress, isYoung } from '../contacts/copy.js';
 import type { Values } from '../contacts/values.js';
 import type { HostChecks } from './host-checks.js';
 
@@ -53,23 +53,23 @@ export class Confirmer {
     const open = new Map<Copy, Promise<void>>();
     const maxAgeMs = needs.isWatched ? Infinity : needs.maxAgeMs;
     const ask = (copy: HostCopy) => {
-      const word = hostChecks.askWithin(copy, deadline - options.runtime.now(), maxAgeMs);
-      const handled = word.then((answer) => onWord(copy, answer));
+      const confirmation = hostChecks.askWithin(copy, deadline - options.runtime.now(), maxAgeMs);
+      const handled = confirmation.then((answer) => onConfirmation(copy, answer));
       open.set(copy, handled);
     };
-    const onWord = (copy: Copy, word: Word) => {
+    const onConfirmation = (copy: Copy, confirmation: Confirmation) => {
       open.delete(copy);
       living.delete(copy);
-      if (word.type === 'confirmed') living.add(word.copy);
-      else if (copy.status !== 'unconfirmed' && word.type === 'trusted') living.add(copy);
+      if (confirmation.type === 'confirmed') living.add(confirmation.copy);
+      else if (copy.status !== 'unconfirmed' && confirmation.type === 'trusted') living.add(copy);
       else if (
         copy.status !== 'unconfirmed' &&
-        word.type === 'silent' &&
-        !(word.isRefused && needs.dropsRefused && hasOwnAddress(copy.contact))
+        confirmation.type === 'silent' &&
+        !(confirmation.isRefused && needs.dropsRefused && hasOwnAddress(copy.contact))
       )
         silent.push(copy);
-      if (word.type !== 'confirmed' && word.type !== 'denied') unreached.push(copy);
-      const better = 'better' in word ? word.better : undefined;
+      if (confirmation.type !== 'confirmed' && confirmation.type !== 'denied') unreached.push(copy);
+      const better = 'better' in confirmation ? confirmation.better : undefined;
       if (better === undefined || met.some(({ contact }) => contact.equals(better.contact))) return;
       if (met.push(better) > copies.length + MAX_NAMED || !this.#named.take(options.runtime.now())) return;
       living.add(better);

@@ -44,8 +44,8 @@ export class Notices {
     this.#running.add(key);
     if (afterMs > 0) await this.#deps.alarms.sleep(afterMs);
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-      const word = await this.#deps.hostChecks.ask(loser, true);
-      if (word.type !== 'silent' || word.isRefused) break;
+      const confirmation = await this.#deps.hostChecks.ask(loser, true);
+      if (confirmation.type !== 'silent' || confirmation.isRefused) break;
       await this.#deps.alarms.sleep(PAUSE_MS);
     }
     this.#running.delete(key);

@@ -9,7 +9,7 @@ import type { CopyFacts, Nodes } from '../../base/wire/messages.js';
 import type { NodesQuery, RequestOptions, RpcClient } from '../../net/rpc/client.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
-import { asMerge, type Copy, type HostCopy, hearsay, type Word } from '../contacts/copy.js';
+import { asMerge, type Confirmation, type Copy, type HostCopy, unconfirmedCopy } from '../contacts/copy.js';
 
 type Arbiter = Pick<Arbitration, 'mayMerge' | 'merges' | 'keeps'>;
 
@@ -39,12 +39,17 @@ export function orMerge(copy: Copy, value: Copy | undefined, arbiter: Arbiter): 
 }
 
 /** The host of `asked` has answered with another contact: a merge, its next version, or one that outranks it. */
-export function wordOfReleased(asked: Copy, seen: HostCopy, contact: EncodedContact, arbiter: Arbiter): Word {
+export function confirmationOfReleased(
+  asked: Copy,
+  seen: HostCopy,
+  contact: EncodedContact,
+  arbiter: Arbiter,
+): Confirmation {
   if (arbiter.merges(contact) && asked.status !== 'unconfirmed') return { type: 'confirmed', copy: seen };
   // A relay may have asked another of its hosts.
   if (haveSameAddresses(contact, asked.contact) && !isRelayedOnly(contact))
     return { type: 'confirmed', copy: { ...seen, contact } };
-  const better = hearsay(contact, asked.until);
+  const better = unconfirmedCopy(contact, asked.until);
   return asked.status === 'unconfirmed'
     ? { type: 'denied', better }
     : { type: 'confirmed', copy: seen, better };

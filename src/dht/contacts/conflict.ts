@@ -28,13 +28,13 @@ export function reportConflict(
   { reports }: { readonly reports: { happened(name: 'conflict', conflict: Conflict): void } },
   incumbent: EncodedContact,
   candidate: EncodedContact,
-  standing = incumbent,
+  winner = incumbent,
 ): boolean {
-  if (standing.equals(candidate)) return false;
+  if (winner.equals(candidate)) return false;
   reports.happened('conflict', {
     incumbent: incumbent.contact,
     candidate: candidate.contact,
-    standing: standing.contact,
+    standing: winner.contact,
   });
   return true;
 }

@@ -36,8 +36,8 @@ export interface ContactsDeps {
     happened(name: 'equivocation', equivocation: Equivocation): void;
   };
   readonly registrar: {
-    readonly triggers: { onRivalClaim(id: ContactId): void };
-    readonly standing: { onRanked(id: ContactId, isConfirmed: boolean): void };
+    readonly triggers: { onChallenged(id: ContactId): void };
+    readonly winners: { onRanked(id: ContactId, isConfirmed: boolean): void };
   };
   /** `Notices` documents these. */
   readonly notices: { tell(loser: HostCopy, afterMs?: number): void; checkTwin(earlier: HostCopy): void };

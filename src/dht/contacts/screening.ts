@@ -9,7 +9,7 @@ import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Circumstances } from './admission.js';
 import { reportConflict } from './conflict.js';
-import { asConfirmed, asUnconfirmed, type Copy, hearsay, lifetimeMsOf } from './copy.js';
+import { asConfirmed, asUnconfirmed, type Copy, lifetimeMsOf, unconfirmedCopy } from './copy.js';
 import type { ContactStores, ContactsDeps } from './deps.js';
 
 /** `known` counts only if this node has no version of the id. */
@@ -82,7 +82,7 @@ export class Screening {
     });
     const contact = vetted.length < copies.length ? extensions?.find(id) : undefined;
     if (contact === undefined || vetted.some((copy) => copy.contact.equals(contact))) return vetted;
-    const listed = asConfirmed(hearsay(contact, now + limits.cacheMs), now);
+    const listed = asConfirmed(unconfirmedCopy(contact, now + limits.cacheMs), now);
     return takenOver.find(listed) === undefined ? [...vetted, listed] : vetted;
   }
 

@@ -11,18 +11,18 @@ import { reads } from '../lookup/reads.js';
 export type SetCompletionDeps = Pick<NodeDeps, 'arbitration' | 'contacts' | 'finder'>;
 
 export class SetCompletion {
-  readonly #parts: SetCompletionDeps;
+  readonly #deps: SetCompletionDeps;
   // The handed-over sets. The value becomes true when a first part is confirmed, and the find is due.
   readonly #offered = new LatestMap<ContactId, boolean>(limits.setsToComplete);
   #isRunning = false;
 
-  constructor(parts: SetCompletionDeps) {
-    this.#parts = parts;
+  constructor(deps: SetCompletionDeps) {
+    this.#deps = deps;
   }
 
   /** Another holder has handed over a contact that may be a merge. */
   onOffered(contact: EncodedContact): void {
-    const { arbitration, contacts } = this.#parts;
+    const { arbitration, contacts } = this.#deps;
     if (!arbitration.mayMerge(contact.id)) return;
     this.#offered.set(contact.id, false);
     if (contacts.held.of(contact.id).length > 0) this.onHeld(contact.id);
@@ -42,7 +42,7 @@ export class SetCompletion {
       if (!isDue) continue;
       this.#offered.delete(id);
       // If the find fails, the set keeps only the members of live hosts.
-      await this.#parts.finder.valueOf(id, reads.wholeSet).catch(() => {});
+      await this.#deps.finder.valueOf(id, reads.wholeSet).catch(() => {});
     }
     this.#isRunning = false;
   }

@@ -135,9 +135,9 @@ function doubtOf(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict
     unheard > 0 && unheard + (isMiss ? withSilentCopy : 0) > count / 2;
   const unheard = collected.holders().filter(areUnheard);
   if (unheard.length === 0) return undefined;
-  const hasWord = (holders: Holders) =>
+  const hasUsableResponse = (holders: Holders) =>
     holders.unheard < holders.count && !(isMiss && holders.withSilentCopy > 0);
-  const hasQuorum = mayAskQuorum && !isCut && unheard.every(hasWord) && collected.hasQuorum;
+  const hasQuorum = mayAskQuorum && !isCut && unheard.every(hasUsableResponse) && collected.hasQuorum;
   if (hasQuorum === undefined) return { type: 'askQuorum' };
   return hasQuorum ? undefined : { type: 'unknown', why: 'most of the closest nodes do not answer' };
 }

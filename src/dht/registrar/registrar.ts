@@ -27,12 +27,12 @@ import type { RegistrarDeps } from './deps.js';
 import { Publisher } from './publish/publisher.js';
 import { RelayedEntities } from './relayed-entities.js';
 import { RepublishTriggers } from './republish-triggers.js';
-import { Standing } from './standing.js';
 import { ExactVersions } from './versions.js';
+import { Winners } from './winners.js';
 
 export class Registrar {
   readonly versions: ExactVersions;
-  readonly standing: Standing;
+  readonly winners: Winners;
   readonly triggers: RepublishTriggers;
   readonly #node: RegistrarDeps;
   readonly #deps: CallDeps;
@@ -48,17 +48,17 @@ export class Registrar {
     const builder = new ContactBuilder(node, relays);
     const relayed = new RelayedEntities(node, builder, relays);
     const overlaps = new Overlaps();
-    const standing: Standing = new Standing({
+    const winners: Winners = new Winners({
       ...node,
       isRegistering: (id) => overlaps.has(id),
       onSilentRival: (rival) =>
         isRelayedOnly(rival.contact) ? node.notices.tell(rival) : publisher.notifyLater(rival.contact),
     });
-    const publisher = new Publisher(node, relays, relayed, standing);
+    const publisher = new Publisher(node, relays, relayed, winners);
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
     const calls = new CallQueue(runtime);
-    this.#deps = { self, contacts, reports, relays, builder, relayed, announcer, overlaps, standing, calls };
-    this.standing = standing;
+    this.#deps = { self, contacts, reports, relays, builder, relayed, announcer, overlaps, winners, calls };
+    this.winners = winners;
     this.#publisher = publisher;
     this.#startedAt = runtime.now();
     this.versions = new ExactVersions(this.#deps, node);
@@ -117,16 +117,16 @@ export class Registrar {
   }
 
   /** Answers a holder that asks for our registration of the id. */
-  wordOn(id: ContactId, { isOutranked }: Question): HostAnswer {
+  answerAbout(id: ContactId, { isOutranked }: Question): HostAnswer {
     const { contacts, options, self, claims } = this.#node;
     const { registrations } = contacts;
     const contact = registrations.own(id);
-    const better = this.standing.winnerOver(id);
-    if (contact !== undefined && isOutranked && better === undefined) this.triggers.onRivalClaim(id);
-    this.standing.onAsked(id, isOutranked);
+    const better = this.winners.winnerOver(id);
+    if (contact !== undefined && isOutranked && better === undefined) this.triggers.onChallenged(id);
+    this.winners.onAsked(id, isOutranked);
     const isYoung = options.runtime.now() - this.#startedAt < times.startingMs;
     const isStarting = isYoung && contact === undefined && !registrations.hasEnded(id);
-    const word = {
+    const confirmation = {
       stamp: contact?.stamp ?? 0,
       host: self.contact.id,
       isStarting,
@@ -134,7 +134,7 @@ export class Registrar {
       isOwner: claims?.ownerships.has(id),
       better,
     };
-    return contact === undefined ? { word } : { contact, word };
+    return contact === undefined ? { confirmation } : { contact, confirmation };
   }
 
   onSessionClosed(session: Session): void {

@@ -66,7 +66,7 @@ export class RepublishTriggers {
   }
 
   /** Another node has claimed the id and lost. Holders may have its contact instead of ours. */
-  onRivalClaim(id: ContactId): void {
+  onChallenged(id: ContactId): void {
     this.#deps.announcer.republishThrottled(id);
   }
 

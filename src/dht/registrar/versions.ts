@@ -56,9 +56,9 @@ export class ExactVersions implements Versions, IdRules {
   }
 
   rival(id: ContactId, withWithdrawals = true): Contact | undefined {
-    const { contacts, standing } = this.#deps;
+    const { contacts, winners } = this.#deps;
     const own = this.own(id);
-    standing.onAsked(id, false);
+    winners.onAsked(id, false);
     return own && (withWithdrawals ? contacts.displacerOf(own) : contacts.rivalOf(id)?.contact)?.contact;
   }
 

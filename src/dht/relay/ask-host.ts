@@ -62,7 +62,7 @@ export async function askRelays(
   const askOne = async (ask: () => Promise<HostAnswer>) => {
     try {
       const answer = await ask();
-      if (contactIn(answer, asked) !== undefined || answer.word !== undefined) passed.resolve(answer);
+      if (contactIn(answer, asked) !== undefined || answer.confirmation !== undefined) passed.resolve(answer);
       isAnswered = true;
     } catch (error) {
       if (signal?.aborted || (error instanceof DisgoverError && error.code === 'ERR_CLOSED'))

@@ -97,11 +97,11 @@ export class RelayedHosts {
     try {
       const make = (requestId: number) =>
         ({ type: 'ping', requestId, id: bytesOfContactId(id), question }) as const;
-      const { contact, word } = await host.pending.request(make, 'pong', {});
+      const { contact, confirmation } = await host.pending.request(make, 'pong', {});
       // The session proves which host speaks.
       return {
         ...(contact?.id === id && { contact }),
-        ...(word && { word: { ...word, host: host.peer?.id } }),
+        ...(confirmation && { confirmation: { ...confirmation, host: host.peer?.id } }),
       };
     } catch {
       return {}; // a timeout, an ERROR and a closed session look the same to the asker

@@ -16,7 +16,7 @@ export interface CheckedTable {
   add(contact: EncodedContact): void;
   remove(id: ContactId): void;
   verify(contact: EncodedContact): void;
-  claimFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void;
+  addressCheckFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void;
 }
 
 /** Local errors: the request was never sent. */
@@ -28,7 +28,7 @@ export class NodeChecks {
   /** Checks of table entries and their replacements. */
   readonly #entries: Verifier;
   /** Checks of addresses that peers claim. A separate queue keeps them from delaying the other checks. */
-  readonly #claims: Verifier;
+  readonly #unverified: Verifier;
   // Bounded by limits.verifications.
   readonly #contested = new Set<ContactId>();
   #isClosed = false;
@@ -38,20 +38,20 @@ export class NodeChecks {
     this.#table = table;
     const time = { now: () => deps.runtime.now(), alarms: deps.alarms };
     this.#entries = new Verifier({ ...time, atOnce: limits.checksAtOnce, check: (it) => this.#check(it) });
-    this.#claims = new Verifier({
+    this.#unverified = new Verifier({
       ...time,
       atOnce: limits.claimsAtOnce,
-      check: (it) => this.#checkClaim(it),
+      check: (it) => this.#checkAddress(it),
     });
   }
 
   get size(): number {
-    return this.#entries.size + this.#claims.size;
+    return this.#entries.size + this.#unverified.size;
   }
 
   /** Whether the address of a node that has dialled us is being checked. */
-  get hasClaims(): boolean {
-    return !this.#claims.isIdle;
+  get hasUnverified(): boolean {
+    return !this.#unverified.isIdle;
   }
 
   /** Queues a check of a table entry or a replacement. */
@@ -60,20 +60,20 @@ export class NodeChecks {
   }
 
   /** Queues a check of the contact's address; see `Verifier.add`. Resolves to the error if it fails. */
-  addClaim(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
+  addUnverified(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
     // The node may dial back to verify us while our own check is pending.
-    return this.#claims.pending(contact) ?? this.#claims.add(contact, isAtAsker);
+    return this.#unverified.pending(contact) ?? this.#unverified.add(contact, isAtAsker);
   }
 
   /** Cancels the queued checks of the contact. */
   drop(contact: EncodedContact): void {
     this.#entries.drop(contact);
-    this.#claims.drop(contact);
+    this.#unverified.drop(contact);
   }
 
   /** Resolves when the address checks that are pending now have ended. */
   settled(): Promise<void> {
-    return this.#claims.settled();
+    return this.#unverified.settled();
   }
 
   /** Pings a node's old address, which the arbiter prefers. If that fails, `newcomer` replaces the entry. */
@@ -95,7 +95,7 @@ export class NodeChecks {
   close(): void {
     this.#isClosed = true;
     this.#entries.close();
-    this.#claims.close();
+    this.#unverified.close();
   }
 
   /** Asks a node for the nodes near us, and verifies the new ones. Never rejects. */
@@ -105,7 +105,7 @@ export class NodeChecks {
   }
 
   async #check(contact: EncodedContact): Promise<unknown> {
-    if (!this.#table.known(contact)?.equals(contact)) return this.#checkClaim(contact);
+    if (!this.#table.known(contact)?.equals(contact)) return this.#checkAddress(contact);
     // Asking the neighbours one by one spreads the work of a self-lookup over time.
     if (this.#table.isNeighbour(contact)) return this.askForNeighbours(contact);
     try {
@@ -117,12 +117,16 @@ export class NodeChecks {
   }
 
   /** Resolves to the error if the node does not answer at the address in the contact. */
-  async #checkClaim(contact: EncodedContact): Promise<unknown> {
+  async #checkAddress(contact: EncodedContact): Promise<unknown> {
     try {
       this.#table.add(await this.#deps.peers.pingAddress(contact));
       return undefined;
     } catch (error) {
-      this.#table.claimFailed(contact, !wasNotAsked(error), asDisgoverError(error).fault === 'ID_MISMATCH');
+      this.#table.addressCheckFailed(
+        contact,
+        !wasNotAsked(error),
+        asDisgoverError(error).fault === 'ID_MISMATCH',
+      );
       return error;
     }
   }

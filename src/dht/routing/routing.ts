@@ -89,7 +89,7 @@ export class Routing implements CheckedTable {
 
   /** Whether the table is empty, and no node is about to enter it. */
   get knowsNobody(): boolean {
-    return this.#table.size === 0 && !this.#checks.hasClaims;
+    return this.#table.size === 0 && !this.#checks.hasUnverified;
   }
 
   /** Whether no node has failed within CALM_MS. */
@@ -111,7 +111,7 @@ export class Routing implements CheckedTable {
   /** Adds a node that has answered at these addresses, and forgets other nodes that were known there. */
   addAt(contact: EncodedContact, addresses: readonly TransportInfo[]): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
-    for (const address of addresses) this.#claimAddress(contact, address);
+    for (const address of addresses) this.#assignAddress(contact, address);
     this.add(contact);
   }
 
@@ -144,7 +144,7 @@ export class Routing implements CheckedTable {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
     const isKnown = this.known(contact)?.equals(contact) && this.#isFresh(contact);
     const hasToWait = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
-    if (!isKnown && !hasToWait) this.#checks.addClaim(contact, isAtAsker);
+    if (!isKnown && !hasToWait) this.#checks.addUnverified(contact, isAtAsker);
   }
 
   /**
@@ -169,7 +169,7 @@ export class Routing implements CheckedTable {
 
   /** Checks the contact's address even if the node is known; see `NodeChecks.addClaim`. */
   askAtAddress(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
-    return this.#isClosed ? undefined : this.#checks.addClaim(contact, isAtAsker);
+    return this.#isClosed ? undefined : this.#checks.addUnverified(contact, isAtAsker);
   }
 
   /** Resolves when the address checks that are pending now have ended. */
@@ -401,7 +401,7 @@ export class Routing implements CheckedTable {
   }
 
   /** Records a failed address check. `wasAsked` is false if the request was never sent. */
-  claimFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void {
+  addressCheckFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void {
     if (isReplaced) this.#lost.forget(contact);
     if (wasAsked) this.#quarantine.strike(contact.id, this.#deps.runtime.now(), contact);
     this.#promote(contact.key);
@@ -437,7 +437,7 @@ export class Routing implements CheckedTable {
     this.#checks.close();
   }
 
-  #claimAddress(contact: EncodedContact, address: TransportInfo): void {
+  #assignAddress(contact: EncodedContact, address: TransportInfo): void {
     const key = addressKey(address);
     const former = this.#owners.get(key)?.contact;
     this.#owners.set(key, { contact, answeredAt: this.#deps.runtime.now() });

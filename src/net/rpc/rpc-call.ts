@@ -105,8 +105,8 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
 
   onAnswer(answer: Answer): void {
     const session = this.#session as Session;
-    // A guest may answer only an extension's request, which is a PING with an empty list of claims.
-    if (session.isGuest && !(this.#request.type === 'ping' && this.#request.claims?.length === 0))
+    // A guest may answer only an extension's request, which is a PING with an empty list of digests.
+    if (session.isGuest && !(this.#request.type === 'ping' && this.#request.digests?.length === 0))
       return this.#fail(new DisgoverError('GUEST', 'the peer is only a guest at this node'));
     try {
       this.#options.events?.onAnswered(this.#target, session, this.#askedAt);

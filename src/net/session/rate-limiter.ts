@@ -70,7 +70,7 @@ export class RateLimiter {
   }
 
   /** Whether to dial one more unverified address that the peer claims as its own. */
-  mayClaim({ remote }: Session): boolean {
+  mayDialBack({ remote }: Session): boolean {
     return this.#takeIfStranger('claims', remote, limits.strangerShare.claims);
   }
 
@@ -111,7 +111,7 @@ function costOf(request: Request): number {
 
 /** The number of contacts that the request announces, withdraws, hands over, reserves or asks for. */
 function contactsIn(request: Request): number {
-  if (request.type === 'ping') return request.claims?.length ?? 0;
+  if (request.type === 'ping') return request.digests?.length ?? 0;
   const { announced, withdrawn, handedOver = [], reserved = [], share } = request;
   return announced.length + withdrawn.length + handedOver.length + reserved.length + (share?.ids.length ?? 0);
 }

@@ -208,7 +208,7 @@ export class SessionPool {
       forget(this.#byAddress, addressKey(address), session);
       forget(this.#visits, dialKey({ address, id }), session);
     }
-    if (session.claimedNonce !== undefined) this.#detectSelfDial(session.claimedNonce);
+    if (session.selfDialNonce !== undefined) this.#detectSelfDial(session.selfDialNonce);
     host.onClosed(session);
   }
 

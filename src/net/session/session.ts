@@ -108,7 +108,7 @@ const reasons: Partial<Record<FaultCode, string>> = {
 const HANDSHAKE_PAUSES = 6;
 
 export class Session implements RequestChannel {
-  /** The contact from the peer's HELLO. It is only a claim until `isProved`. */
+  /** The contact from the peer's HELLO. It is unverified until `isProved`. */
   peer: EncodedContact | undefined;
   /** Whether the peer has completed the handshake and is admitted. Stays true after the session ends. */
   isProved = false;
@@ -128,7 +128,7 @@ export class Session implements RequestChannel {
   isGoodbye = false;
   hasAnswered = false;
   /** The nonce of an incoming HELLO that claims our own id. If we sent it, we have dialled ourselves. */
-  claimedNonce: Uint8Array | undefined;
+  selfDialNonce: Uint8Array | undefined;
   /** Whether we have dialled ourselves. The pool sets it before the accepting end's CLOSE arrives. */
   isOurselves = false;
   readonly isDialled: boolean;
@@ -362,7 +362,7 @@ export class Session implements RequestChannel {
     if (refusal !== undefined) {
       // Our HELLO lets the dialling node name the actual id in its error.
       if (refusal.code === 'ID_MISMATCH' && !this.isDialled) this.#sendHello();
-      if (refusal.code === 'SELF_CONNECT') this.claimedNonce = hello.nonce;
+      if (refusal.code === 'SELF_CONNECT') this.selfDialNonce = hello.nonce;
       return this.refuse(refusal.code, refusal.detail);
     }
     if (!this.isDialled) this.#sendHello();
@@ -507,7 +507,7 @@ export class Session implements RequestChannel {
   }
 
   #end(given: Refusal): void {
-    // Trust SELF_CONNECT only if our own nonce came back. A false claim would stop us from dialling a seed.
+    // Trust SELF_CONNECT only if our own nonce came back. A false report would stop us from dialling a seed.
     const isUnproved = given.code === 'SELF_CONNECT' && this.isDialled && !this.isOurselves;
     const reason = isUnproved ? new Refusal('ID_MISMATCH', 'another node says that it is this one') : given;
     this.#endedBy = reason;

@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import { afterFind, type Count, countVoices, type Voice } from '../../../src/dht/claim/rounds.js';
-import { type HostCopy, hearsay } from '../../../src/dht/contacts/copy.js';
+import { type HostCopy, unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
 import { hostedAt } from '../../support/asked-hosts.js';
 
 const contact = hostedAt('host');
-const copyOf = (stamp: number, leaseMs?: number): HostCopy => hearsay(contact, Infinity, { stamp, leaseMs });
+const copyOf = (stamp: number, leaseMs?: number): HostCopy =>
+  unconfirmedCopy(contact, Infinity, { stamp, leaseMs });
 /** The host has been silent since the time 0, and voters have named `stamp` then. */
 const at = (askedAt: number, stamp = 7) => ({ askedAt, deadAfterMs: 5_000, met: { stamp, at: 0 } });
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import type { Needs } from '../../../src/dht/confirm/confirmer.js';
 import { asUnconfirmed, type Copy } from '../../../src/dht/contacts/copy.js';
-import { AskedHosts, hostedAt, isLeased, union, wordOn } from '../../support/asked-hosts.js';
+import { AskedHosts, answerAbout, hostedAt, isLeased, union } from '../../support/asked-hosts.js';
 
 const usual = { maxAgeMs: 30_000, waitMs: 500, alive: false };
 const [backup, primary] = [hostedAt('backup', { clock: 1 }), hostedAt('primary', { clock: 2 })];
@@ -19,16 +19,16 @@ describe('Confirmer', () => {
 
   it('does not wait for a loser once the winner is confirmed', async () => {
     const world = new AskedHosts();
-    world.answers.set('primary', wordOn(primary));
+    world.answers.set('primary', answerAbout(primary));
     const start = world.now;
     expect(await confirm(world, both(world))).to.include({ contact: primary, seenAt: start });
     expect(world.now - start).to.be.below(50);
   });
 
   it('falls back to a confirmed loser within one wait if the winner is denied or silent', async () => {
-    for (const answer of [wordOn(), undefined]) {
+    for (const answer of [answerAbout(), undefined]) {
       const world = new AskedHosts();
-      world.answers.set('backup', wordOn(backup));
+      world.answers.set('backup', answerAbout(backup));
       if (answer) world.answers.set('primary', answer);
       const start = world.now;
       expect((await confirm(world, both(world)))?.contact).to.equal(backup);
@@ -66,8 +66,8 @@ describe('Confirmer', () => {
     it('returns it only if its own host confirms it', async () => {
       for (const expected of [primary, backup]) {
         const world = new AskedHosts();
-        world.answers.set('backup', wordOn(backup, { better: { contact: primary, stamp: 0 } }));
-        if (expected === primary) world.answers.set('primary', wordOn(primary));
+        world.answers.set('backup', answerAbout(backup, { better: { contact: primary, stamp: 0 } }));
+        if (expected === primary) world.answers.set('primary', answerAbout(primary));
         expect((await confirm(world, [world.copy(backup)]))?.contact).to.equal(expected);
       }
     });
@@ -75,7 +75,7 @@ describe('Confirmer', () => {
     const chain = (world: AskedHosts) => {
       const at = (clock: number) => hostedAt(`host-${clock}`, { clock });
       for (let i = 0; i < 10; i++)
-        world.answers.set(`host-${i}`, wordOn(at(i), { better: { contact: at(i + 1), stamp: 0 } }));
+        world.answers.set(`host-${i}`, answerAbout(at(i), { better: { contact: at(i + 1), stamp: 0 } }));
       return [world.copy(at(0))];
     };
 
@@ -98,7 +98,7 @@ describe('Confirmer', () => {
     const parts = ['a', 'b', 'c', 'd'].map((name) =>
       world.copy(hostedAt(name, { data: [name] }), name === 'a' ? 0 : 60_000),
     );
-    world.answers.set('b', wordOn(parts[1]?.contact)).set('c', wordOn());
+    world.answers.set('b', answerAbout(parts[1]?.contact)).set('c', answerAbout());
     expect((await confirm(world, parts))?.contact.contact.data).to.deep.equal(['a', 'b', 'd']);
     expect(world.asked).to.deep.equal(['b', 'c', 'd']);
     expect((await confirm(world, parts, { alive: true }))?.contact.contact.data).to.deep.equal(['a', 'b']);
@@ -107,7 +107,7 @@ describe('Confirmer', () => {
   it('drops a merge when its last host denies its copy', async () => {
     const world = new AskedHosts(union);
     const merge = world.copy(hostedAt('a', { data: ['a', 'gone'] }), 0, { isMerge: true });
-    world.answers.set('a', wordOn());
+    world.answers.set('a', answerAbout());
     expect(await confirm(world, [merge, world.copy(hostedAt('a', { data: ['a'] }))])).to.equal(undefined);
   });
 });

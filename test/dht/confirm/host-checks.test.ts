@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { SILENT } from '../../../src/dht/confirm/questions.js';
 import type { HostCopy } from '../../../src/dht/contacts/copy.js';
-import { AskedHosts, hostedAt, wordOn } from '../../support/asked-hosts.js';
+import { AskedHosts, answerAbout, hostedAt } from '../../support/asked-hosts.js';
 import { encodedNodeOf } from '../../support/contacts.js';
 
 const thing = hostedAt('host');
@@ -16,7 +16,7 @@ const askWithin = (world: AskedHosts, contact = thing, maxAgeMs = 30_000) =>
 describe('HostChecks', () => {
   it('sends one PING at a time to a host, for all ids that wait', async () => {
     const world = new AskedHosts();
-    world.answers.set('host', ({ claims = [] }) => ({ confirmed: claims.map(() => true) }));
+    world.answers.set('host', ({ digests = [] }) => ({ confirmed: digests.map(() => true) }));
     const copies = things(world, 30);
     const first = askAll(world, copies.slice(0, 10));
     await world.runtime.advance(1);
@@ -25,12 +25,12 @@ describe('HostChecks', () => {
     expect(world.pings).to.have.length(1);
     const words = (await world.runtime.run(Promise.all([first, later]))).flat();
     expect(words.map(({ type }) => type)).to.deep.equal(copies.map(() => 'confirmed'));
-    expect(world.pings.map(({ claims }) => claims?.length)).to.deep.equal([10, 20]);
+    expect(world.pings.map(({ digests }) => digests?.length)).to.deep.equal([10, 20]);
   });
 
   it('asks once for callers with the same copy, but shares no PING that was sent before the call', async () => {
     const world = new AskedHosts();
-    world.answers.set('host', wordOn(thing));
+    world.answers.set('host', answerAbout(thing));
     void askAll(world, [world.copy(thing), world.copy(thing)]);
     await world.runtime.advance(1);
     await askWithin(world);
@@ -39,7 +39,7 @@ describe('HostChecks', () => {
 
   it('asks singly about the copies that the host does not confirm at once', async () => {
     const world = new AskedHosts();
-    world.answers.set('host', ({ claims }) => (claims ? { confirmed: [true, false] } : wordOn()));
+    world.answers.set('host', ({ digests }) => (digests ? { confirmed: [true, false] } : answerAbout()));
     const words = await world.runtime.run(askAll(world, things(world, 2)));
     expect([words.map(({ type }) => type), world.pings.length]).to.deep.equal([['confirmed', 'denied'], 2]);
   });
@@ -48,7 +48,7 @@ describe('HostChecks', () => {
     const silent = async () => {
       const world = new AskedHosts();
       expect(await askWithin(world)).to.deep.equal(SILENT);
-      world.answers.set('host', wordOn(thing));
+      world.answers.set('host', answerAbout(thing));
       return world;
     };
 
@@ -76,7 +76,10 @@ describe('HostChecks', () => {
   });
 
   context('when the answer comes too late for the caller', () => {
-    const askLate = async (answer: ReturnType<typeof wordOn>, meanwhile = (_world: AskedHosts) => {}) => {
+    const askLate = async (
+      answer: ReturnType<typeof answerAbout>,
+      meanwhile = (_world: AskedHosts) => {},
+    ) => {
       const world = new AskedHosts();
       const copy = world.copy(thing);
       world.contacts.held.set(thing.id, [copy]);
@@ -92,30 +95,33 @@ describe('HostChecks', () => {
     };
 
     it('counts the age of the copy from the question', async () => {
-      expect(await askLate(wordOn(thing))).to.deep.equal([[undefined, 0]]);
+      expect(await askLate(answerAbout(thing))).to.deep.equal([[undefined, 0]]);
     });
 
     it('stores a new version in place of the copy', async () => {
-      expect(await askLate(wordOn(hostedAt('host', { clock: 1 })))).to.deep.equal([[1, 0]]);
+      expect(await askLate(answerAbout(hostedAt('host', { clock: 1 })))).to.deep.equal([[1, 0]]);
     });
 
     it('drops a denied copy, unless its host has announced it since', async () => {
-      expect(await askLate(wordOn())).to.deep.equal([]);
+      expect(await askLate(answerAbout())).to.deep.equal([]);
       const announce = ({ contacts }: AskedHosts) =>
         contacts.replicas.announced(thing, { from: encodedNodeOf('host'), isAddressProved: true });
-      expect(await askLate(wordOn(), announce)).to.have.length(1);
+      expect(await askLate(answerAbout(), announce)).to.have.length(1);
     });
   });
 
-  for (const [code, word, remembered] of [
+  for (const [code, confirmation, remembered] of [
     ['DIAL_FAILED', { type: 'silent', isRefused: true }, 1],
     ['BUSY', SILENT, 0],
     ['DIAL_DENIED', { type: 'trusted' }, 0],
   ] as const)
-    it(`takes ${code} as ${word.type}, and ${remembered ? 'remembers' : 'forgets'} it`, async () => {
+    it(`takes ${code} as ${confirmation.type}, and ${remembered ? 'remembers' : 'forgets'} it`, async () => {
       const world = new AskedHosts();
       world.answers.set('host', new DisgoverError(code, 'x'));
-      expect([await askWithin(world), world.hostChecks.silentHosts]).to.deep.equal([word, remembered]);
+      expect([await askWithin(world), world.hostChecks.silentHosts]).to.deep.equal([
+        confirmation,
+        remembered,
+      ]);
     });
 
   it('reports an internal error, and does not reject', async () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
 import { Notices } from '../../../src/dht/confirm/notices.js';
-import { AskedHosts, hostedAt, wordOn } from '../../support/asked-hosts.js';
+import { AskedHosts, answerAbout, hostedAt } from '../../support/asked-hosts.js';
 
 const MINUTE = 60_000;
 const loser = hostedAt('host');
@@ -16,7 +16,7 @@ function told() {
 
 describe('Notices', () => {
   it('tells a host once that it is outranked, and does not repeat it to one that is gone', async () => {
-    for (const answer of [wordOn(loser), new DisgoverError('DIAL_FAILED', 'refused')]) {
+    for (const answer of [answerAbout(loser), new DisgoverError('DIAL_FAILED', 'refused')]) {
       const { world, notices } = told();
       world.answers.set('host', answer);
       await world.runtime.advance(MINUTE);
@@ -31,7 +31,7 @@ describe('Notices', () => {
     const { world, notices } = told();
     await world.runtime.advance(2 * MINUTE);
     expect(notices.size).to.equal(1);
-    world.answers.set('host', wordOn(loser));
+    world.answers.set('host', answerAbout(loser));
     await world.runtime.advance(20_000);
     expect(notices.size).to.equal(0);
   });

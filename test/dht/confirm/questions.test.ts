@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Copy } from '../../../src/dht/contacts/copy.js';
 import type { HostAnswer } from '../../../src/net/rpc/handlers/ping.js';
-import { AskedHosts, hostedAt, relayedBy, wordOn } from '../../support/asked-hosts.js';
+import { AskedHosts, answerAbout, hostedAt, relayedBy } from '../../support/asked-hosts.js';
 import { idOf } from '../../support/ids.js';
 
 const thing = hostedAt('host');
@@ -11,41 +11,46 @@ const better = hostedAt('other', { clock: 2 });
 /** The type of the word, the confirmed contact and the better one. */
 async function read(answer: HostAnswer, asked: Partial<Copy> = {}, world = new AskedHosts()) {
   world.answers.set('host', answer).set('relay', answer);
-  const word = await world.runtime.run(world.hostChecks.ask(world.copy(thing, 60_000, asked)));
-  const named = 'better' in word ? word.better : undefined;
+  const confirmation = await world.runtime.run(world.hostChecks.ask(world.copy(thing, 60_000, asked)));
+  const named = 'better' in confirmation ? confirmation.better : undefined;
   if (named !== undefined) expect(named.status).to.equal('unconfirmed');
-  return [word.type, 'copy' in word && word.copy.contact, named?.contact].filter(Boolean);
+  return [confirmation.type, 'copy' in confirmation && confirmation.copy.contact, named?.contact].filter(
+    Boolean,
+  );
 }
 
 describe('askAbout', () => {
   it('takes the present version of the host, and the better contact that it names', async () => {
-    const answer = wordOn(changed, { better: { contact: better, stamp: 1 } });
+    const answer = answerAbout(changed, { better: { contact: better, stamp: 1 } });
     expect(await read(answer)).to.deep.equal(['confirmed', changed, better]);
   });
 
   it('takes a denial, but not from a process that has just started', async () => {
-    expect(await read(wordOn())).to.deep.equal(['denied']);
-    expect(await read(wordOn(undefined, { isStarting: true }))).to.deep.equal(['silent']);
+    expect(await read(answerAbout())).to.deep.equal(['denied']);
+    expect(await read(answerAbout(undefined, { isStarting: true }))).to.deep.equal(['silent']);
   });
 
   it('does not let a host confirm a contact at another address', async () => {
-    expect(await read(wordOn(better))).to.deep.equal(['denied', better]);
+    expect(await read(answerAbout(better))).to.deep.equal(['denied', better]);
   });
 
   it('ignores contacts of another id', async () => {
     const contact = hostedAt('host', {}, 'other');
-    expect(await read(wordOn(contact))).to.deep.equal(['denied']);
-    expect(await read(wordOn(thing, { better: { contact, stamp: 1 } }))).to.deep.equal(['confirmed', thing]);
+    expect(await read(answerAbout(contact))).to.deep.equal(['denied']);
+    expect(await read(answerAbout(thing, { better: { contact, stamp: 1 } }))).to.deep.equal([
+      'confirmed',
+      thing,
+    ]);
   });
 
   it('asks at the address if the host has restarted with another key', async () => {
-    expect(await read(wordOn(thing), { host: idOf('earlier') })).to.deep.equal(['confirmed', thing]);
+    expect(await read(answerAbout(thing), { host: idOf('earlier') })).to.deep.equal(['confirmed', thing]);
   });
 
   it('trusts a host that this node cannot dial', async () => {
     const world = new AskedHosts();
     world.canDial = false;
-    expect([await read(wordOn(), {}, world), world.asked]).to.deep.equal([['trusted'], []]);
+    expect([await read(answerAbout(), {}, world), world.asked]).to.deep.equal([['trusted'], []]);
   });
 
   it('answers for this node without a PING', async () => {
@@ -78,14 +83,14 @@ describe('askAbout', () => {
 
     it('names the host to the relay, and takes the word of that host', async () => {
       const world = new AskedHosts();
-      expect(await read(wordOn(moved, { host }), asked, world)).to.deep.equal(['confirmed', moved]);
+      expect(await read(answerAbout(moved, { host }), asked, world)).to.deep.equal(['confirmed', moved]);
       expect(world.pings[0]?.question?.host).to.equal(host);
-      expect(await read(wordOn(undefined, { host }), asked)).to.deep.equal(['denied']);
+      expect(await read(answerAbout(undefined, { host }), asked)).to.deep.equal(['denied']);
     });
 
     it('takes an empty answer, and that of another host, as silence', async () => {
       expect(await read({}, asked)).to.deep.equal(['silent']);
-      expect(await read(wordOn(moved, { host: idOf('other') }), asked)).to.deep.equal(['silent']);
+      expect(await read(answerAbout(moved, { host: idOf('other') }), asked)).to.deep.equal(['silent']);
     });
 
     it('does not take a different contact from a relay of an earlier release for a new version', async () => {

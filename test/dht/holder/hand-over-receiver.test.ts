@@ -4,7 +4,7 @@ import { Alarms } from '../../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { HandedOver } from '../../../src/base/wire/messages.js';
 import { SILENT } from '../../../src/dht/confirm/questions.js';
-import type { HostCopy, Word } from '../../../src/dht/contacts/copy.js';
+import type { Confirmation, HostCopy } from '../../../src/dht/contacts/copy.js';
 import { HandOverReceiver } from '../../../src/dht/holder/hand-over-receiver.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
@@ -21,7 +21,7 @@ const hostedAt = ({ id, contact: { transport } }: EncodedContact, count: number)
 
 describe('HandOverReceiver', () => {
   /** `answer`: what the host says to each question, in their order. */
-  const world = (answer: (question: number, copy: HostCopy) => Word, heldBytes?: number) => {
+  const world = (answer: (question: number, copy: HostCopy) => Confirmation, heldBytes?: number) => {
     const runtime = new VirtualRuntime({ seed: 1 });
     const asked: { readonly at: number }[] = [];
     const held: { readonly contact: EncodedContact; readonly ttlMs: number }[] = [];
@@ -36,7 +36,7 @@ describe('HandOverReceiver', () => {
     });
     return { runtime, asked, held, receiver };
   };
-  const all = (_question: number, copy: HostCopy): Word => ({ type: 'confirmed', copy });
+  const all = (_question: number, copy: HostCopy): Confirmation => ({ type: 'confirmed', copy });
 
   it('asks a host of many contacts about all of them at once', async () => {
     const { runtime, asked, held, receiver } = world(all);

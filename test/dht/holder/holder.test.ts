@@ -3,7 +3,7 @@ import { limits } from '../../../src/base/limits.js';
 import { ANY_COPY, type Wanted } from '../../../src/base/wire/messages.js';
 import { type HostCopy, UNCONFIRMED } from '../../../src/dht/contacts/copy.js';
 import { Holder, type HolderDeps } from '../../../src/dht/holder/holder.js';
-import { AskedHosts, hostedAt, wordOn } from '../../support/asked-hosts.js';
+import { AskedHosts, answerAbout, hostedAt } from '../../support/asked-hosts.js';
 
 const thing = hostedAt('host');
 const usual = { maxAgeMs: 30_000, waitMs: 250, alive: false };
@@ -20,7 +20,7 @@ function holding(fields: Partial<HostCopy> = {}) {
 describe('Holder.exact', () => {
   it('confirms an old copy once for all later askers', async () => {
     const { world, exact } = holding();
-    world.answers.set('host', wordOn(thing));
+    world.answers.set('host', answerAbout(thing));
     expect((await exact())?.facts).to.include({ ageMs: 0, silence: 'none' });
     await world.runtime.advance(20_000);
     expect((await exact())?.facts.ageMs).to.be.closeTo(20_000, 20);

@@ -44,7 +44,7 @@ describe('FindTally', () => {
   it('takes the copy of a node that is no holder as a hint', () => {
     const tally = tallyOf();
     expect(tally.add(at(9), 'other', copy)).to.equal(false);
-    expect([tally.living(), tally.hints]).to.deep.equal([[], [copy]]);
+    expect([tally.living(), tally.strayCopies]).to.deep.equal([[], [copy]]);
   });
 
   it('keeps only the latest version of a host, even if the arbiter prefers an earlier one', () => {

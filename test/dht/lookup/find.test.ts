@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { ArbiterFunction, ArbiterParts } from '../../../src/base/contracts/arbiter.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import { hostedAt, wordOn } from '../../support/asked-hosts.js';
+import { answerAbout, hostedAt } from '../../support/asked-hosts.js';
 import { contactOf, encodedNodeOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
 import { Finding } from '../../support/finding.js';
@@ -95,9 +95,9 @@ describe('Finder', () => {
         const thing = hostedAt('host');
         finding.holds.set(1, thing.contact);
         finding.ttlSeconds = 0;
-        finding.hosts.answers.set('host', wordOn());
+        finding.hosts.answers.set('host', answerAbout());
         expect(await finding.find()).to.equal(undefined);
-        finding.hosts.answers.set('host', wordOn(thing));
+        finding.hosts.answers.set('host', answerAbout(thing));
         expect(await finding.find({ fresh: true })).to.deep.equal(thing.contact);
       });
     });
@@ -118,7 +118,7 @@ describe('Finder', () => {
 
       it('returns the answer of the host if no holder has the contact', async () => {
         const finding = former();
-        finding.hosts.answers.set('host', wordOn(hostedAt('host', { data: 'now' })));
+        finding.hosts.answers.set('host', answerAbout(hostedAt('host', { data: 'now' })));
         expect(await finding.find()).to.include({ data: 'now' });
         expect([finding.requests, finding.hosts.asked]).to.deep.equal([4, ['host']]);
       });
@@ -126,7 +126,7 @@ describe('Finder', () => {
       for (const host of ['none', undefined] as const)
         it(`finds nothing where the host ${host ? 'has it no more' : 'is gone'}`, async () => {
           const finding = former();
-          if (host) finding.hosts.answers.set('host', wordOn());
+          if (host) finding.hosts.answers.set('host', answerAbout());
           expect(await finding.find()).to.equal(undefined);
         });
 
@@ -134,7 +134,7 @@ describe('Finder', () => {
         const finding = former();
         const { transport } = finding.network.at(9).contact;
         finding.holds.set(9, finding.thing({ transport }));
-        finding.hosts.answers.set('at-9', wordOn(hostedAt('at-9')));
+        finding.hosts.answers.set('at-9', answerAbout(hostedAt('at-9')));
         expect(await finding.find()).to.deep.include({ transport });
       });
     });

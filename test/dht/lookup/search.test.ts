@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
-import { hostedAt, union, wordOn } from '../../support/asked-hosts.js';
+import { answerAbout, hostedAt, union } from '../../support/asked-hosts.js';
 import { encodedNodeOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
 import { Finding } from '../../support/finding.js';
@@ -28,7 +28,7 @@ describe('Search', () => {
       [19_999, ['host']],
     ] as const) {
       const finding = held({ ageMs: 20_000 });
-      finding.hosts.answers.set('host', wordOn(thing));
+      finding.hosts.answers.set('host', answerAbout(thing));
       expect(await finding.find({ maxAgeMs })).to.deep.equal(thing.contact);
       expect([...new Set(finding.hosts.asked)]).to.deep.equal(asked);
     }

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { asConfirmed, type Copy, hearsay } from '../../../src/dht/contacts/copy.js';
+import { asConfirmed, type Copy, unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
 import { type Asking, type Collected, type Holders, verdictOf } from '../../../src/dht/lookup/verdict.js';
 import { hostedAt } from '../../support/asked-hosts.js';
 
-const living = asConfirmed(hearsay(hostedAt('host'), Infinity), 0);
+const living = asConfirmed(unconfirmedCopy(hostedAt('host'), Infinity), 0);
 const silent: Copy = { ...living, silent: 'host' };
 
 type Given = Partial<Omit<Collected, 'holders'> & Holders & Asking>;

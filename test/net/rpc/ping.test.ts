@@ -11,7 +11,7 @@ const ask = (name: string) => ({ type: 'ping', requestId: 7, id: idBytesOf(idOf(
 const own = encodedOf('node');
 const hosted = encodedOf('actor');
 const registered = encodedOf('actor', { data: 'outranked' });
-const word = { stamp: 1, isStarting: false };
+const confirmation = { stamp: 1, isStarting: false };
 const asker = {} as Session;
 const answer = (
   name: string,
@@ -25,7 +25,7 @@ const answer = (
       hosted: (id) => (id === hosted.id ? hosted : undefined),
       passOn,
 
-      wordOn: (id) => (id === hosted.id ? { contact: registered, word } : { word }),
+      answerAbout: (id) => (id === hosted.id ? { contact: registered, confirmation } : { confirmation }),
     }),
   );
 
@@ -46,8 +46,8 @@ describe('answerPing', () => {
 
   it('answers a question with its own registration, or with a denial', () => {
     const question = { isOutranked: false };
-    expect(answer('actor', undefined, question)).to.include({ contact: registered, word });
-    expect(answer('other', undefined, question)).to.deep.equal({ type: 'pong', requestId: 7, word });
+    expect(answer('actor', undefined, question)).to.include({ contact: registered, confirmation });
+    expect(answer('other', undefined, question)).to.deep.equal({ type: 'pong', requestId: 7, confirmation });
   });
 
   it('neither confirms nor denies for another host that it does not reach', () => {

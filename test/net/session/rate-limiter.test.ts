@@ -105,7 +105,7 @@ describe('RateLimiter', () => {
     expect(count(() => rateLimiter.mayConnect('stranger:5'))).to.equal(links.atOnce);
     expect(count(() => rateLimiter.mayConnect('127.0.0.1:5'))).to.equal(500);
     const session = scene.session('stranger', 'a');
-    expect(count(() => rateLimiter.mayClaim(session))).to.equal(claims.atOnce);
+    expect(count(() => rateLimiter.mayDialBack(session))).to.equal(claims.atOnce);
   });
 
   it('allows enough for the busiest honest peer', () => {

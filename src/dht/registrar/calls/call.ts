@@ -12,13 +12,13 @@ import type { Announcer } from '../announcer.js';
 import type { ContactBuilder } from '../contact-builder.js';
 import type { RegistrarDeps } from '../deps.js';
 import type { RelayedEntities } from '../relayed-entities.js';
-import type { Standing } from '../standing.js';
+import type { Winners } from '../winners.js';
 import type { Overlaps } from './overlaps.js';
 
 export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'reports'> {
   readonly calls: CallQueue;
   readonly overlaps: Overlaps;
-  readonly standing: Standing;
+  readonly winners: Winners;
   readonly builder: ContactBuilder;
   readonly announcer: Announcer;
   readonly relays: Relays;

@@ -92,7 +92,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   protected nextStep(): Contact | undefined {
-    const { standing } = this.deps;
+    const { winners } = this.deps;
     const announced = this.#announced;
     if (announced === undefined) return this.#announceFirst();
     const mayRetry = this.#isLatest && this.#attempts < ATTEMPTS && !this.terms?.keepsStamp;
@@ -101,7 +101,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
       this.terms?.check?.();
       return this.#announce(next);
     }
-    const review = this.#isReviewed ? undefined : standing.reviewChange(announced.id, this.#replaced);
+    const review = this.#isReviewed ? undefined : winners.reviewChange(announced.id, this.#replaced);
     if (review === undefined) return this.#currentContact(announced);
     this.#isReviewed = true;
     void review.then((isConfirmed) => {
@@ -128,7 +128,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     if (haveAllFailed || (hasFailed && this.#replaced === undefined && this.#isLatest))
       this.#rollBack(overlap.id);
     this.deps.overlaps.end(overlap);
-    this.deps.standing.onRanked(overlap.id, this.#isReviewed && this.#isRivalConfirmed && !hasFailed);
+    this.deps.winners.onRanked(overlap.id, this.#isReviewed && this.#isRivalConfirmed && !hasFailed);
   }
 
   /** True until a later call changes the registration. */

@@ -16,9 +16,9 @@ import type { Relays } from '../../relay/relays.js';
 import { times } from '../../times.js';
 import type { RegistrarDeps } from '../deps.js';
 import type { RelayedEntities } from '../relayed-entities.js';
-import type { Standing } from '../standing.js';
 import { LastSweep } from '../sweep/last-sweep.js';
 import { Sweep, type SweepDeps, type SweepTask } from '../sweep/sweep.js';
+import type { Winners } from '../winners.js';
 import { type AckLevel, type OnSwept, receiptOf } from './acks.js';
 import { type AnnounceDeps, announce, announceQuery, withdraw } from './announce.js';
 import { Answers } from './answers.js';
@@ -35,21 +35,21 @@ export class Publisher {
   readonly #relays: Relays;
   readonly #relayed: RelayedEntities;
   readonly #refusals = new WeakMap<EncodedContact, Set<FaultCode>>();
-  readonly #standing: Standing;
+  readonly #winners: Winners;
   readonly #redelivery: Redelivery;
-  readonly #sendParts: SweepDeps & AnnounceDeps;
+  readonly #sendDeps: SweepDeps & AnnounceDeps;
   /** Finishes one region per turn of the event loop, since each may resume a thousand callers. */
   readonly #regionBudget: TickBudget;
   readonly #lastSweep: LastSweep;
 
-  constructor(deps: RegistrarDeps, relays: Relays, relayed: RelayedEntities, standing: Standing) {
+  constructor(deps: RegistrarDeps, relays: Relays, relayed: RelayedEntities, winners: Winners) {
     const { contacts, lookupRunner, alarms, arbitration, reports } = deps;
     const { runtime } = deps.options;
     this.#deps = deps;
     this.#relays = relays;
     this.#relayed = relayed;
     this.#regionBudget = new TickBudget(runtime, 1);
-    this.#standing = standing;
+    this.#winners = winners;
     const now = () => runtime.now();
     this.#redelivery = new Redelivery({
       now,
@@ -57,7 +57,7 @@ export class Publisher {
       send: (to, announced) => this.#redeliver(to, announced),
       own: (id) => contacts.registrations.own(id),
     });
-    this.#sendParts = {
+    this.#sendDeps = {
       runtime,
       alarms,
       contacts,
@@ -74,7 +74,7 @@ export class Publisher {
       onReceipt: (sent, from, receipt) => deps.claims?.ownerships.onReceipt(sent, from.id, receipt),
       onRejected: (own, code) => this.#onRejected(own, code),
     };
-    this.#lastSweep = new LastSweep(this.#sendParts);
+    this.#lastSweep = new LastSweep(this.#sendDeps);
   }
 
   hasNodes(): boolean {
@@ -100,10 +100,9 @@ export class Publisher {
     const toRelays = this.#sendToRelays(announceQuery([own]), signal);
     // Voters are of one transport, and a node with several announces to the holders of each.
     const start = self.transportNames.size === 1 ? this.#deps.claims?.ownerships.holdersOf(id) : undefined;
-    const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal, start }), toRelays]);
+    const [ackLevel] = await Promise.all([announce(own, this.#sendDeps, { signal, start }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
-    const isHeard =
-      !(await this.#askBeyond([id])) && ackLevel === 'enough' && !this.#standing.needsReview(id);
+    const isHeard = !(await this.#askBeyond([id])) && ackLevel === 'enough' && !this.#winners.needsReview(id);
     if (isHeard && contacts.registrations.own(id) === own && !arbitration.isPart(own))
       contacts.announced(id, sentAt);
     return ackLevel;
@@ -119,7 +118,7 @@ export class Publisher {
   /** @throws the signal's reason. */
   async announceMany(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<void> {
     const { contacts } = this.#deps;
-    const answers = new Answers(this.#sendParts);
+    const answers = new Answers(this.#sendDeps);
     // A refusal does not name the rival, so these are announced one by one. Bounded by the ids of a region.
     const refused: EncodedContact[] = [];
     const task: SweepTask = {
@@ -138,7 +137,7 @@ export class Publisher {
         onSwept(swept, ackLevel);
       },
     };
-    await new Sweep(task, this.#sendParts, signal).run();
+    await new Sweep(task, this.#sendDeps, signal).run();
   }
 
   /** @throws the signal's reason. */
@@ -166,7 +165,7 @@ export class Publisher {
     // Signed withdrawals must be sent one by one, and so must those that a relay passes on.
     if (this.withdrawsAll && admission === undefined && !self.isDialOnly)
       return this.#lastSweep.run(task, this.#deps.routing.networkSize, signal);
-    return new Sweep(task, this.#sendParts, signal).run();
+    return new Sweep(task, this.#sendDeps, signal).run();
   }
 
   /** Sends all registrations to one relay. Never rejects. */
@@ -197,8 +196,8 @@ export class Publisher {
     const asked = ids.map((id) => {
       const own = contacts.registrations.own(id);
       // A find would forget a rival that has ended, although `register` must still follow its version.
-      if (own === undefined || this.#standing.winnerOver(id)) return undefined;
-      return arbitration.isPart(own) ? this.#standing.review(id) : this.#standing.survey(id);
+      if (own === undefined || this.#winners.winnerOver(id)) return undefined;
+      return arbitration.isPart(own) ? this.#winners.review(id) : this.#winners.survey(id);
     });
     await Promise.all(asked);
     return true;
@@ -218,7 +217,7 @@ export class Publisher {
     const reported = this.#refusals.get(own) ?? new Set();
     if (code === 'ID_KEY_MISMATCH') contacts.disowned(own);
     if (code === 'RATE_LIMITED' || reported.has(code)) return;
-    if (contacts.registrations.own(own.id) !== own || this.#standing.winnerOver(own.id)) return;
+    if (contacts.registrations.own(own.id) !== own || this.#winners.winnerOver(own.id)) return;
     this.#refusals.set(own, reported.add(code));
     reports.registrationRefused({ id: own.id, holder: holder.id, code });
   }
@@ -231,7 +230,7 @@ export class Publisher {
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
     // After a cut, the holders that know of a move hear from us only by redelivery. An owner cannot wait for that: it
     // looks dead without its relays. Holders refuse each version of a claim that was taken over.
-    const ackLevel = await announce(own, this.#sendParts, { signal, mayBeEcho: true });
+    const ackLevel = await announce(own, this.#sendDeps, { signal, mayBeEcho: true });
     if (ackLevel !== 'enough' && !this.#deps.claims?.ownerships.has(id))
       await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(own) / 8));
     await this.#askBeyond([id]);
@@ -256,14 +255,14 @@ export class Publisher {
   async #announceEach(contacts: readonly EncodedContact[], signal: Abortable): Promise<void> {
     const rest = contacts.values();
     const worker = async () => {
-      for (const own of rest) await announce(own, this.#sendParts, { signal }).catch(() => {});
+      for (const own of rest) await announce(own, this.#sendDeps, { signal }).catch(() => {});
     };
     await Promise.all(Array.from({ length: Math.min(contacts.length, limits.announcesAtOnce) }, worker));
   }
 
   /** Resolves to false if another attempt may help: the node is silent, or has not verified our address. */
   async #redeliver(to: Receiver, announced: readonly EncodedContact[]): Promise<boolean> {
-    const answers = new Answers(this.#sendParts);
+    const answers = new Answers(this.#sendDeps);
     const query = { ...announceQuery(announced), exactWillDo: true };
     try {
       if (to instanceof EncodedContact) {

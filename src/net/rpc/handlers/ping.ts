@@ -3,19 +3,19 @@
 import { Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Claim, News, Ping, Poll, Pong, Question } from '../../../base/wire/messages.js';
+import type { Digest, News, Ping, Poll, Pong, Question } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
 /** What a host says about an id. */
-export type HostAnswer = Pick<Pong, 'contact' | 'word'>;
+export type HostAnswer = Pick<Pong, 'contact' | 'confirmation'>;
 
 export interface PingDeps {
   readonly self: { readonly contact: EncodedContact };
   readonly registrar: {
     /** The current contact of a local registration. */
-    readonly standing: { current(id: ContactId): EncodedContact | undefined };
+    readonly winners: { current(id: ContactId): EncodedContact | undefined };
     /** This node's own registration of the id, and what it knows of others. */
-    wordOn(id: ContactId, question: Question): HostAnswer;
+    answerAbout(id: ContactId, question: Question): HostAnswer;
   };
   readonly relayService: {
     readonly hosts: {
@@ -24,17 +24,17 @@ export interface PingDeps {
     };
   };
   readonly pool: { msSinceFrameOf(node: EncodedContact): number | undefined };
-  readonly handOver: { isAnnounced(claim: Claim): boolean };
+  readonly handOver: { isAnnounced(digest: Digest): boolean };
   readonly watchers: { poll(poll: Poll, watcher: Session): Promise<News> };
 }
 
 export function answerPing(
-  { requestId, id, claims, question, poll, suspect }: Ping,
+  { requestId, id, digests, question, poll, suspect }: Ping,
   asker: Session,
   { self, registrar, relayService, handOver, watchers, pool }: PingDeps,
 ): Pong | Refusal | Promise<Pong> {
-  if (claims !== undefined)
-    return { type: 'pong', requestId, confirmed: claims.map((claim) => handOver.isAnnounced(claim)) };
+  if (digests !== undefined)
+    return { type: 'pong', requestId, confirmed: digests.map((digest) => handOver.isAnnounced(digest)) };
   if (poll !== undefined)
     return watchers.poll(poll, asker).then((news) => ({ type: 'pong', requestId, news }));
   if (suspect !== undefined) return { type: 'pong', requestId, heardMs: pool.msSinceFrameOf(suspect) };
@@ -42,11 +42,11 @@ export function answerPing(
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
   const pong = (answer?: HostAnswer): Pong => ({ type: 'pong', requestId, ...answer });
   const asked = contactIdOfBytes(id);
-  const contact = question === undefined ? registrar.standing.current(asked) : undefined;
+  const contact = question === undefined ? registrar.winners.current(asked) : undefined;
   if (contact !== undefined) return { type: 'pong', requestId, contact };
   // A question that names another host is for a relay, even if the relay has registered the id, too.
   const isForUs = question !== undefined && (question.host === undefined || question.host === node.id);
-  const own = isForUs ? registrar.wordOn(asked, question) : undefined;
+  const own = isForUs ? registrar.answerAbout(asked, question) : undefined;
   const passed = own?.contact === undefined ? relayService.hosts.ping(asked, asker, question) : undefined;
   return passed instanceof Promise ? passed.then(pong) : passed instanceof Refusal ? passed : pong(own);
 }

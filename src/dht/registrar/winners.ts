@@ -11,7 +11,7 @@ import { type Copy, type HostCopy, isConfirmedSince } from '../contacts/copy.js'
 import { reads } from '../lookup/reads.js';
 import type { RegistrarDeps } from './deps.js';
 
-export interface StandingDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitration' | 'finder' | 'reports'> {
+export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitration' | 'finder' | 'reports'> {
   readonly options: { readonly runtime: { now(): number } };
   /** Whether a call of `register` runs for the id. It may still win, and reviews the id when it ends. */
   readonly isRegistering: (id: ContactId) => boolean;
@@ -22,15 +22,15 @@ export interface StandingDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitrat
 /** Several holders send a notice of one winner within this time. */
 const NOTICED_MS = 5_000;
 
-export class Standing {
-  readonly #deps: StandingDeps;
+export class Winners {
+  readonly #deps: WinnersDeps;
   // The winner that was last reported for each registration.
   readonly #reported = new WeakMap<EncodedContact, EncodedContact>();
   // Bounded by the registrations.
   readonly #reviews = new LazyMap<ContactId, Promise<boolean>>();
   readonly #slots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'reviews');
 
-  constructor(deps: StandingDeps) {
+  constructor(deps: WinnersDeps) {
     this.#deps = deps;
   }
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Displacement } from '../../../src/dht/contacts/conflict.js';
 import type { Copy } from '../../../src/dht/contacts/copy.js';
-import { Standing, type StandingDeps } from '../../../src/dht/registrar/standing.js';
+import { Winners, type WinnersDeps } from '../../../src/dht/registrar/winners.js';
 import { hostedAt } from '../../support/asked-hosts.js';
 import { Finding } from '../../support/finding.js';
 
@@ -12,14 +12,14 @@ class Host extends Finding {
   readonly displacedBy: unknown[] = [];
   readonly silentRivals: EncodedContact[] = [];
   isRegistering = false;
-  readonly standing = new Standing({
+  readonly winners = new Winners({
     contacts: this.contacts,
     arbitration: this.hosts.arbitration,
     finder: this.finder,
     options: { runtime: this.hosts.runtime },
     reports: {
       happened: (_name: string, { standing }: Displacement) => this.displacedBy.push(standing),
-    } as unknown as StandingDeps['reports'],
+    } as unknown as WinnersDeps['reports'],
     isRegistering: () => this.isRegistering,
     onSilentRival: ({ contact }: Copy) => this.silentRivals.push(contact),
   });
@@ -32,12 +32,12 @@ class Host extends Finding {
   /** `isConfirmed`: the rival's host has said so itself. */
   async hear(copy: Partial<Copy> | undefined, isConfirmed: boolean): Promise<void> {
     this.contacts.registrations.setRival(this.id, copy && this.hosts.copy(rival, 0, copy));
-    this.standing.onRanked(this.id, isConfirmed);
+    this.winners.onRanked(this.id, isConfirmed);
     await this.runtime.advance(10_000);
   }
 }
 
-describe('Standing', () => {
+describe('Winners', () => {
   it('reports a confirmed winner once, and again if it wins anew', async () => {
     const host = new Host();
     for (const copy of [{}, {}, undefined, {}]) await host.hear(copy, true);
@@ -55,7 +55,7 @@ describe('Standing', () => {
     const host = new Host();
     await host.hear({}, false);
     expect([host.displacedBy, host.silentRivals]).to.deep.equal([[], [rival]]);
-    expect(host.standing.winnerOver(host.id)).to.equal(undefined);
+    expect(host.winners.winnerOver(host.id)).to.equal(undefined);
   });
 
   it('reports no merge, and nothing while a call of register runs', async () => {
@@ -69,7 +69,7 @@ describe('Standing', () => {
   it('does not report the winner over a version that was replaced during the find', async () => {
     const host = new Host();
     host.holds.set(1, rival.contact);
-    const review = host.standing.review(host.id);
+    const review = host.winners.review(host.id);
     await host.runtime.advance(5);
     host.contacts.register(hostedAt('own', { clock: 3 }));
     await host.runtime.run(review);
