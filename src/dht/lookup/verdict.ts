@@ -1,9 +1,20 @@
-// Decides what the answers of a search mean.
+// Decides the result of a search, as a pure function of the collected responses. `find.ts` has the design.
 //
-// Invariant: the result of a find is this function of the collected answers. Nothing else fails or repeats a find.
-// A confirmed contact is always a result. Anything less needs the word of most holders: a miss, the contact of a
-// silent host, and a result for which the time was too short. If most holders are silent, one of them is enough on
-// the larger side of a partition. A miss also needs holders that would have the copy.
+// A contact that its host has confirmed is enough by itself. Three weaker results need responses from at
+// least half of the holders: "not found", the contact of an unresponsive host, and a value that may be
+// incomplete because the lookup was cut short. If most holders are unresponsive, one holder is enough,
+// provided that a majority of the k closest nodes responds.
+//
+// A search without a value is `absent` (not found) only if all of the following are true as well. Otherwise
+// it is retried, or is `unknown`, which makes the find reject.
+// - The lookup completed, or was only waiting for unresponsive nodes, or this node is a group of one.
+// - If there are nodes that we cannot dial, a bridge has searched them.
+// - No holder has a handed-off copy that is still waiting for its host's confirmation. `alive` ignores those.
+// - At most half of the responding holders are joining or closing.
+//
+// Three further doubts each cause one retry: holders left during the search, a holder returned a copy that
+// had ended, or most holders are newly started nodes of release 0.4.0. If no time is left to retry, the first
+// gives `unknown`, and the other two give `absent`.
 
 import type { Copy } from '../contacts/copy.js';
 

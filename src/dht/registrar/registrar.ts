@@ -1,8 +1,27 @@
-// The entry point for this node's own registrations. It creates the classes of this folder and connects them:
+// `register` and `unregister` manage this node's own registrations.
 //
-//   register, unregister → RegisterCall, UnregisterCall → Announcer → AnnounceQueue → Publisher → holders
+// Problem: other nodes look for a contact at its holders, so the holders must learn of each change. But
+// requests get lost, holders come and go, calls for one id overlap, and other hosts may register the same id.
 //
-// `RepublishSchedule` (timers) and `RepublishTriggers` (events) make the announcer publish a contact again.
+// Steps:
+// 1. The call builds the contact's next version, and stores it locally (`calls/register-call.ts`).
+// 2. The id is queued (`announcer.ts`, `announce-queue.ts`). Its contact or withdrawal is then sent to the
+//    holders, either alone or in a sweep of many ids (`publish/publisher.ts`).
+// 3. The holders respond with any conflicting contacts (`publish/answers.ts`). The call may retry with a
+//    newer version. If another running host still wins, `winners.ts` emits `displaced`.
+// 4. Holders that missed the announce get it again (`publish/redelivery.ts`). Timers and events republish the
+//    contact before its copies expire (`republish-schedule.ts`, `republish-triggers.ts`).
+//
+// Invariant: the local registration is the source of truth, and the holders converge on its latest state.
+//
+// Why it holds: the queue contains ids rather than contacts, and the state is read when an id's turn comes.
+// An id has one send in progress at a time, and switching between registered and withdrawn aborts that send.
+// Of overlapping calls, the last one wins (`calls/overlaps.ts`). A holder that misses a change anyway learns
+// of it when it next asks the host to confirm its copy.
+//
+// When it does not hold: a host that has crashed or is cut off cannot update its copies, so they can remain
+// until they expire. `register` also resolves if no holder was reached, and retries in the background. It
+// does not keep other hosts from registering the id; `claim/claims.ts` describes single ownership.
 
 import type { RegisterOptions } from '../../base/call-options.js';
 import type { Contact } from '../../base/contracts/contact.js';

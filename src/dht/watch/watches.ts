@@ -1,5 +1,25 @@
-// `watch` finds an id, and finds it again when one of two holders says that it has changed. Where no holder
-// can say so, it finds the id every few seconds.
+// `watch` follows the value of an id.
+//
+// Problem: repeating a find on a timer is either slow or expensive. But pushed updates can get lost, the
+// holder that sends them can crash, and a crashed host announces nothing.
+//
+// Steps:
+// 1. Run a fresh find that leaves out unresponsive hosts. Its requests also subscribe to the next change.
+// 2. Long-poll up to two holders whose responses matched the result (`listener.ts`).
+// 3. A holder sends a notice when its copies change or a host stops responding (`watchers.ts`). The notice
+//    contains only the id, and ends the subscription.
+// 4. After a notice, go back to step 1. Readers get the result if it differs from the last one that they saw.
+//
+// Invariant: once an id stops changing, each reader eventually gets its current value.
+//
+// Why it holds: a holder reads the value and subscribes the watcher in one request, so no change falls
+// between the two. A notice that arrives during a find causes another find. So does a failed poll or a lost
+// subscription, and a failed find is retried. If no holder can send notices, the watch runs a find every
+// UNHEARD_MS.
+//
+// When it does not hold: while finds fail, as on a node that is cut off, readers keep the last value and get
+// no error. If both holders miss an announce, the watch lags until one of them learns of it. A watch is not a
+// log: it skips values that are replaced before the next find, or before the reader asks for them.
 
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
