@@ -1,12 +1,14 @@
-// A take-over ends the former owner's claim, whatever the arbiter prefers, and also after the successor has ended.
+// Tells a former owner that its claim was taken over. The claim ends regardless of what the arbiter prefers,
+// even if the successor has since released the id.
 //
-// A holder does not take the successor's word for it. It drops the former owner's copy only if it finds that host
-// silent, too. It then remembers the registration (`contacts/taken-over.ts`), and keeps asking the host. When the host
-// answers, the question makes it announce the id again, and the answer to that announce ends its claim. So only the
-// nodes that an owner itself chooses as its holders can end a claim.
+// A holder does not trust the successor: it drops the former owner's copy only if that host does not respond
+// to the holder either. It then records the registration (`contacts/taken-over.ts`) and keeps pinging the
+// host. When a PING gets through, the host announces the id again, and the response to that announce ends its
+// claim. This detour ensures that a claim can be ended only by nodes that the owner itself chose as holders.
 //
-// A host that keeps its registration has not claimed the id, or is of release 0.4.0. Its copy then counts again, and
-// the arbiter decides. The successor remembers the registration as a holder does, so it yields only after that.
+// A host keeps its registration if it used `register` instead of `claim`, or runs release 0.4.0. Its copy
+// then counts again, and the arbiter decides. The successor keeps the same record as a holder, so it cannot
+// lose to the former owner until that host has been told.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -33,18 +35,18 @@ export interface FormerOwnersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 
 }
 
 interface FormerOwner {
-  /** Each registration, and how often its host has confirmed it as a claim since. Bounded by limits.takenOver. */
+  /** How often the host has still reported each taken-over claim as its own. Bounded by limits.takenOver. */
   readonly taken: Map<HostCopy, number>;
-  /** When the host last announced one of them, or lost one. */
+  /** When one of these registrations was last taken over, or announced again by the host. */
   activeAt: number;
   isBeingAsked: boolean;
 }
 
 /** The pause between two rounds of questions. */
 const PAUSE_MS = 4_000;
-/** An owner that confirms its claim this often has reached no holder that knows of the take-over. */
+/** Give up after this many notices. The owner evidently reaches no holder that knows of the takeover. */
 const NOTICES = 5;
-/** A host is asked about this many ids at a time. The questions of finds wait behind them. */
+/** The most ids to ask a host about at once. Confirmations for finds queue behind them. */
 const ASKED_AT_ONCE = 96;
 
 export class FormerOwners {
@@ -56,7 +58,10 @@ export class FormerOwners {
     this.#deps = deps;
   }
 
-  /** The successor's claim has won, with the hosts of copies up to that stamp counted as dead. `held`: before its announce. */
+  /**
+   * Called when a claim has won by declaring the copies up to `deadStamp` dead. `held` lists the copies from
+   * before the successor's announce.
+   */
   onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, held: readonly Copy[]): void {
     const { contacts, handOver } = this.#deps;
     const isDead = (copy: Copy) => !copy.isMerge && copy.stamp <= deadStamp && !isHostedAt(copy, successor);
@@ -99,7 +104,7 @@ export class FormerOwners {
     return this.#deps.options.runtime.now();
   }
 
-  /** The successor's last find has usually just made this node ask the host, so the answer is known. */
+  /** Usually needs no request: the successor's last find has just made us ask the host, and the result is cached. */
   async #retireIfSilent(copy: HostCopy): Promise<void> {
     const confirmation = await this.#deps.hostChecks.askWithin(
       copy,
@@ -114,7 +119,7 @@ export class FormerOwners {
     if (!owner.isBeingAsked) void this.#keepAsking(key, owner);
   }
 
-  /** It gives up on a host that stays away. That host notices its absence, and announces all its ids again. */
+  /** Gives up after times.awayMs. A host that is away for longer notices that itself, and republishes its ids. */
   async #keepAsking(key: string, owner: FormerOwner): Promise<void> {
     owner.isBeingAsked = true;
     while (owner.taken.size > 0 && this.#now - owner.activeAt < times.awayMs) {
@@ -125,7 +130,7 @@ export class FormerOwners {
     if (owner.taken.size === 0) this.#owners.delete(key);
   }
 
-  /** One question shows whether the host is back. */
+  /** Starts with a single id, to see whether the host is back before sending whole batches. */
   async #askAll(owner: FormerOwner): Promise<void> {
     const all = [...owner.taken.keys()];
     for (let start = 0, count = 1; start < all.length; start += count, count = ASKED_AT_ONCE) {

@@ -1,17 +1,18 @@
-// An owner that is cut off gives its claims up.
+// Makes an owner give up its claims when it is cut off from the group.
 //
-// The node keeps in touch with its k closest nodes, its *witnesses*. One round of answers renews all claims, however
-// many there are, and the answers to other requests count, too. A claim ends when half of the witnesses have not been
-// reached for its `leaseMs`, or else for its `ttlMs`.
+// The owner regularly pings its k closest nodes, called witnesses. One round of responses renews all its
+// claims, and responses to other requests count too. A claim ends when the owner has not reached half of the
+// witnesses for the claim's `leaseMs`, or for its `ttlMs` if it has no lease.
 //
-// Invariant: the owner counts from when it *sent* the last requests that half have answered, and gives up a little
-// early. A claimant counts from its first unanswered probe, which is later, and needs more than half of the k closest.
-// So in a group of up to k nodes the owner has stopped before its successor starts.
+// Invariant: in a group of up to k nodes, an owner with a lease stops before its successor starts. The owner
+// measures the lease from when it *sent* the last successful round, and gives up slightly early. A claimant
+// measures from its first unanswered probe, which is later, and needs more than half of the k closest nodes.
 //
-// A silent witness stays one, although the routing table drops it. Otherwise an owner that is cut off would soon be
-// content with the few nodes on its side. Witnesses that refuse connections stay while no node answers, unless the
-// application allows a group of one. An owner that only dials must also reach one of its relays, since it is silent
-// for claimants without them.
+// An unresponsive witness still counts after the routing table drops it. Otherwise an owner that is cut off
+// would soon renew with just the few nodes on its side. Witnesses that refuse connections also count until
+// some node responds, unless the application allows a group of one.
+//
+// A client-only owner must also reach one of its relays, because claimants can probe it only through them.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
@@ -27,33 +28,33 @@ export interface LeasesDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'self'
   readonly registrar: { readonly relays: readonly EncodedContact[] };
 }
 
-/** Ends the claims of that length that were won up to that time. Returns when the oldest of the others was won. */
+/** Ends the claims with this `leaseMs` that were won by `wonUntil`. Returns the earliest remaining `wonAt`. */
 export type EndClaims = (leaseMs: number, wonUntil: number) => number;
 
-/** The claims with one length of lease. */
+/** All claims with the same `leaseMs`. */
 interface Group {
   count: number;
-  /** None of them was won before this time. */
+  /** A lower bound on when these claims were won. */
   wonAt: number;
 }
 
-/** The owner gives up after this share of a lease. The rest allows for late timers and for clocks that drift. */
+/** The owner gives up after this fraction of a lease. The margin allows for late timers and clock drift. */
 const USED = 0.9;
-/** After this share of the shortest lease, it asks just enough witnesses. If that is not enough, it asks all. */
+/** Fractions of a lease. A renewal pings just enough witnesses, and each retry pings all of them. */
 const RENEWED_AFTER = 0.25;
 const REPEATED_AFTER = 0.125;
-/** The longest pause between two rounds that have not reached half. */
+/** The longest pause before a failed renewal is retried. */
 const REPEAT_MS = 30_000;
-/** With a smaller k, an owner would be half of its closest nodes by itself. */
+/** A lower bound on k. With fewer nodes, the owner alone would be half of them, and could always renew. */
 const LEAST_NODES = 3;
 
 export class Leases {
   readonly #deps: LeasesDeps;
   readonly #endClaims: EndClaims;
-  // By length. Bounded by the claims.
+  // By `leaseMs`. Bounded by the claims.
   readonly #groups = new LazyMap<number, Group>();
   #witnesses: readonly EncodedContact[] = [];
-  /** When the last requests were sent that half of the witnesses have answered. */
+  /** When we sent the latest requests that half of the witnesses responded to. */
   #reachedAt = Number.NEGATIVE_INFINITY;
   /** When the last round has started. */
   #askedAt = Number.NEGATIVE_INFINITY;
@@ -72,7 +73,7 @@ export class Leases {
       group.wonAt = Math.min(group.wonAt, wonAt);
       return;
     }
-    // Without claims, nobody has followed the witnesses.
+    // Witnesses are not tracked while there are no claims. Start with the unresponsive nodes, which must count.
     if (this.#groups.size === 0) this.#witnesses = this.#deps.liveness.silent();
     this.#groups.set(leaseMs, { count: 1, wonAt });
     this.review();
@@ -107,12 +108,12 @@ export class Leases {
     if (this.#groups.size > 0) this.#alarm = this.#deps.alarms.at(nextAt, () => this.review());
   }
 
-  /** Does the work of an alarm that is late. */
+  /** Runs `review` now if its timer is overdue, as it is after the process was paused. */
   reviewIfDue(): void {
     if (this.#deps.options.runtime.now() > this.#reviewAt) this.review();
   }
 
-  /** This node counts as one of its k closest, if others can dial it. */
+  /** 1 if this node counts as one of its own k closest nodes, or 0 if it is client-only. */
   get #own(): number {
     return Number(!this.#deps.self.isDialOnly);
   }
@@ -144,7 +145,7 @@ export class Leases {
     if (ofHalf !== undefined) this.#reachedAt = Math.max(this.#reachedAt, Math.min(ofHalf, this.#relayedAt));
   }
 
-  /** The witnesses that have answered last are asked first, since their sessions are open. */
+  /** Pings the witnesses. Prefers those that responded most recently, because their sessions are still open. */
   #ask(now: number, asksAll: boolean): void {
     this.#askedAt = now;
     const witnesses = asksAll ? this.#witnesses : this.#witnesses.slice(0, this.#needed + 1);

@@ -1,4 +1,4 @@
-// The decisions of a claim, as pure functions of what it has heard. `contest.ts` does what they say.
+// The decisions of a claim, as pure functions of the responses. `contest.ts` and `ballots.ts` act on them.
 
 import { DisgoverError } from '../../base/errors.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -8,16 +8,16 @@ import type { HostCopy } from '../contacts/copy.js';
 export type Sighting =
   | { readonly type: 'none' }
   | { readonly type: 'living'; readonly contact: EncodedContact }
-  /** `since`: the start of the unanswered probes of its host. */
+  /** `since`: when the host stopped responding to probes. */
   | { readonly type: 'silent'; readonly copy: HostCopy; readonly since: number }
-  /** Only the cluster's list has it, or the cluster knows why its host is silent. */
+  /** Only the cluster's list has the contact, or the cluster knows why its host is unresponsive. */
   | { readonly type: 'listed'; readonly contact: EncodedContact };
 
 export interface Timing {
   /** When the find has started. */
   readonly askedAt: number;
   readonly deadAfterMs: number;
-  /** The latest stamp that a voter or a find has named, or 0, and when the claim first met it. */
+  /** The latest stamp reported by a voter or a find (0 if none), and when the claim first saw that stamp. */
   readonly met: { readonly stamp: number; readonly at: number };
 }
 
@@ -33,9 +33,10 @@ export type AfterFind =
   | { readonly type: 'awaitHost'; readonly copy: HostCopy; readonly until: number }
   | { readonly type: 'findAgain' };
 
-/** An id is taken over only after a find that has started when its host had been silent for long enough. */
+/** Decides what follows a find. A takeover needs a find that *started* after the wait for the host was over. */
 export function afterFind(sighting: Sighting, { askedAt, deadAfterMs, met }: Timing): AfterFind {
-  // A copy that no find shows has no host to probe. It counts as dead when finds have missed it for as long.
+  // If voters report a copy that finds do not return, there is no host to probe. Such a copy counts as dead
+  // after `deadAfterMs`.
   const isOverdue = askedAt >= met.at + deadAfterMs;
   switch (sighting.type) {
     case 'living':
@@ -48,7 +49,7 @@ export function afterFind(sighting: Sighting, { askedAt, deadAfterMs, met }: Tim
       const { copy, since } = sighting;
       const until = since + waitMsOf(copy, deadAfterMs);
       if (askedAt < until) return { type: 'awaitHost', copy, until };
-      // Copies of earlier releases have no stamp, and voters name 1 for them.
+      // Copies from earlier releases have no stamp. Voters report them as stamp 1.
       const stamp = Math.max(copy.stamp, 1);
       if (met.stamp > stamp && !isOverdue) return { type: 'findAgain' };
       return { type: 'ballot', dead: { stamp: Math.max(stamp, met.stamp), owner: copy } };
@@ -56,15 +57,15 @@ export function afterFind(sighting: Sighting, { askedAt, deadAfterMs, met }: Tim
   }
 }
 
-/** How long the host of the copy must be silent. With a lease, it may go on for that long. */
+/** How long the copy's host must be unresponsive before a takeover. It may keep running until its lease expires. */
 export function waitMsOf({ leaseMs = 0 }: HostCopy, deadAfterMs: number): number {
   return Math.max(deadAfterMs, leaseMs);
 }
 
 /**
- * What one of the closest nodes has said, if none has refused.
- * - `unsure`: it grants the id, but is joining or closing, so it may lack the copy.
- * - `abstains`: it is full, or of a release without claims.
+ * One voter's response in a ballot that nobody refused.
+ * - `unsure`: the voter grants the id, but may lack its copy because it is joining or closing.
+ * - `abstains`: the voter is full, or its release does not support claims.
  */
 export type Voice = 'grants' | 'unsure' | 'abstains' | 'silent';
 
@@ -74,7 +75,10 @@ export type Voice = 'grants' | 'unsure' | 'abstains' | 'silent';
  */
 export type Count = 'granted' | 'needsQuorum' | 'changing' | 'undecided';
 
-/** `isTakeOver`: a silent owner loses the id. `areAll`: the voters are the k closest nodes themselves. */
+/**
+ * Counts a ballot that nobody refused. `isTakeOver`: the claim replaces an unresponsive owner. `areAll`: all
+ * k closest nodes are voters, so the ballot doubles as the quorum check.
+ */
 export function countVoices(voices: readonly Voice[], isTakeOver: boolean, areAll: boolean): Count {
   const countOf = (kind: Voice) => voices.filter((voice) => voice === kind).length;
   const [sure, unsure, silent] = [countOf('grants'), countOf('unsure'), countOf('silent')];

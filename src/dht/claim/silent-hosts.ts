@@ -1,20 +1,21 @@
-// Probes the silent hosts that claims wait for.
+// Probes the unresponsive hosts whose ids are being claimed. A process dies as a whole, so all claims for a
+// host's ids share one record and one series of PINGs. The host's "silence" is the time since that record
+// began.
 //
-// Death is a fact about a process, so a host is judged once for all its ids: all claims share one record of its
-// silence, and the PINGs that test it.
+// Invariant: a host counts as dead only if it has responded to nothing for the entire wait. A record exists
+// only while the host is being probed, and any response deletes it, however late. So a host whose event loop
+// keeps blocking, but that responds in between, keeps its ids.
 //
-// Invariant: a record exists only while its host is being probed, and ends with the host's first answer, however late.
-// So a host is dead for a claim only if it has answered nothing for the whole time. A host whose event loop blocks
-// again and again answers in between, and keeps its ids.
+// The silence restarts from zero in three cases:
+// - This node cannot reach a majority. It may be on the smaller side of a partition, while the host renews
+//   its leases on the other side.
+// - One of the host's witnesses (`leases.ts`) has heard from the host. If only some links are broken, both
+//   the host and this node reach a majority, so we ask the witnesses for as long as a lease may be running.
+// - A holder has received a new registration from the host. A host can come back and win a name while all our
+//   probes are still dialling.
 //
-// Silence proves nothing while this node is on the smaller side of a partition: the host may be renewing its leases on
-// the other side. So silence counts only from the time since which this node has reached most nodes. And since a dial
-// that began during a partition may fail after it, one probe with a dial of its own must fail before the first take-over.
-//
-// If only some links are broken, both the host and this node reach most nodes. So while a lease runs, this node also asks
-// the nodes at which the host would renew it. The silence starts anew if one of them has heard from the host during it.
-// It also starts anew if a holder has got a new registration from the host. A host can return and win a name while all
-// probes still wait for their dials.
+// A dial that starts during a partition can fail after the partition heals. So before the first takeover, one
+// more probe must fail on a new dial.
 
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -41,38 +42,41 @@ export type SilentHostsDeps = HostChecksDeps &
   };
 
 interface SilentHost {
-  /** The start of its silence. */
+  /** When the host's silence began, or was last restarted. */
   since: number;
-  /** The longest lease of its copies that claims have met. */
+  /** The longest lease among the host's copies that claims have seen. */
   leaseMs: number;
-  /** The latest stamp of those copies. Registrations up to it were made before the silence. */
+  /** The latest stamp among those copies. Registrations up to this stamp predate the silence. */
   stamp: number;
-  /** When a new process in its place has first said that it is starting. */
+  /** When a new process at the host's address first reported that it is starting. */
   restartedAt?: number;
-  /** A node that has just said that it hears from the host. */
+  /** A witness that has just reported hearing from the host. */
   heardBy?: EncodedContact | undefined;
   /** When a claim last needed the record. */
   usedAt: number;
-  /** False if this node may not or cannot dial the host. The finds of the claims are then its only probes. */
+  /** False if this node may not or cannot dial the host. Claims then probe it indirectly, through their finds. */
   canProbe: boolean;
-  /** The test of whether it is silent while most nodes answer, unless that has failed. */
+  /** The final check that the host is unresponsive while a majority responds. Cleared if the check fails. */
   test?: Promise<boolean> | undefined;
-  /** Ends the wait of each claim. Bounded by the running claims. */
+  /** Wakes each waiting claim. Bounded by the running claims. */
   readonly waiting: Set<() => void>;
 }
 
-/** The actors of a dead host are claimed one by one, as calls for them arrive. Later claims need not wait again. */
+/**
+ * How long an unused record is kept. A dead host's actors are claimed one by one as calls arrive, and the
+ * later claims should not have to wait again.
+ */
 const LINGER_MS = 30_000;
-/** The test runs during the claims' wait, so that it does not add to it. */
+/** Start the final check while the claims are still waiting, so that it adds no delay. */
 const TESTED_AFTER_MS = limits.claimDeadMs / 2;
 /** The usual pause between two checks that this node reaches most nodes. */
 const MAJORITY_MS = 3 * times.probeMs;
-/** Without probes, silence is known only while claims keep finding it. */
+/** Replaces LINGER_MS for a host that we cannot probe. Only repeated finds show that it is still unresponsive. */
 const UNPROBED_MS = 6 * times.probeMs;
 
 /**
- * The claims go on in random order, within this time. Each holder needs a second to find the host silent, and the
- * first finds should start that at all holders together.
+ * Waiting claims resume in random order within this time. Each holder needs a second to detect that the host
+ * is unresponsive, so the first finds should be spread over all holders.
  */
 const SPREAD_MS = 200;
 
@@ -89,7 +93,7 @@ export class SilentHosts {
     return this.#hosts.size;
   }
 
-  /** A find has met this copy of a silent host. Returns the start of the host's silence. */
+  /** Starts or continues probing the host of a copy that a find returned. Returns when its silence began. */
   met(copy: HostCopy): number {
     const key = keyOf(copy);
     const known = this.#hosts.get(key);
@@ -104,7 +108,7 @@ export class SilentHosts {
     host.usedAt = this.#now;
     host.leaseMs = Math.max(host.leaseMs, copy.leaseMs ?? 0);
     this.#hosts.set(key, host);
-    // Only once for a registration, since a bridge gives every copy the age 0.
+    // Restart at most once per registration, because a bridge reports every copy as just confirmed.
     if (copy.stamp > host.stamp && (copy.seenAt ?? host.since) > host.since) this.#restart(host);
     host.stamp = Math.max(host.stamp, copy.stamp);
     if (known !== undefined) return host.since;
@@ -123,13 +127,16 @@ export class SilentHosts {
     return this.#hosts.get(keyOf(copy))?.restartedAt !== undefined;
   }
 
-  /** Whether the time is over in which a new process may register the host's ids. A crash loop does not renew it. */
+  /** Whether a restarted host's grace period for registering its ids is over. A crash loop does not extend it. */
   hasHadItsStart(copy: HostCopy): boolean {
     const restartedAt = this.#hosts.get(keyOf(copy))?.restartedAt;
     return restartedAt !== undefined && this.#now >= restartedAt + times.startingMs;
   }
 
-  /** Waits until that time, or less long if the claim must look itself. Resolves to whether the host has answered. */
+  /**
+   * Waits until the host responds or `until` is reached, and resolves to whether it responded. If we cannot
+   * probe the host, the wait ends early so that the claim can run another find.
+   */
   async wait(copy: HostCopy, until: number, signal: Abortable): Promise<boolean> {
     const key = keyOf(copy);
     const host = this.#hosts.get(key);
@@ -165,7 +172,7 @@ export class SilentHosts {
   async #test(key: string, host: SilentHost, copy: HostCopy): Promise<boolean> {
     const { quorum, alarms, liveness } = this.#deps;
     if (!(await this.#reachesMost(copy))) return false;
-    // The host may be a holder, too. The ballots then find their own test of it done.
+    // The host may also be a holder. Start the quorum's check of it now, so that the ballots can reuse the result.
     void this.#reachesMost(
       copy,
       liveness.silent().filter(({ id }) => id === copy.host),
@@ -174,14 +181,14 @@ export class SilentHosts {
     return this.#reachesMost(copy);
   }
 
-  /** Starts the host's silence anew whenever this node misses most nodes, and when it reaches them again. */
+  /** Restarts the host's silence whenever this node fails to reach a majority, and once more when it recovers. */
   async #followMajority(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
     for (let hadMost = true; this.#hosts.get(key) === host; ) {
       const { heardBy } = host;
       host.heardBy = undefined;
       if ((hadMost || heardBy) && this.#now < host.since + host.leaseMs)
         this.#askWitnesses(host, copy, heardBy);
-      // While a witness hears from the host, no silence counts, and that one request is enough.
+      // While a witness hears from the host, the silence restarts anyway, so skip the majority check.
       const hasMost = heardBy === undefined && (await this.#reachesMost(copy));
       if (!hasMost || !hadMost) this.#restart(host);
       hadMost = hasMost;
@@ -190,7 +197,10 @@ export class SilentHosts {
     }
   }
 
-  /** The pause before the next check. Each asks k nodes, so a slow group gets fewer, but still four in a lease. */
+  /**
+   * The pause before the next check. A check pings k nodes, so the pause grows when the group is slow, up to
+   * a quarter of the lease.
+   */
   #stretched(usualMs: number, { leaseMs }: SilentHost): number {
     const slowness = this.#deps.roundTrip.pauseMs / limits.requestFloorMs;
     return Math.max(usualMs, Math.min(slowness * usualMs, leaseMs / 4));
@@ -203,7 +213,7 @@ export class SilentHosts {
 
   #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy, only?: EncodedContact): void {
     const { routing, options, client } = this.#deps;
-    // A host that only dials needs a relay for its lease, and the probes ask those.
+    // A client-only host cannot renew its lease without a relay, and the probes already ask its relays.
     if (id === undefined || !hasOwnAddress(contact)) return;
     const suspect = EncodedContact.from({ id, transport: addressesOf(contact) });
     const askedAt = this.#now;
@@ -236,11 +246,11 @@ export class SilentHosts {
     while (this.#hosts.get(key) === host) {
       void this.#probe(key, host, copy);
       if (host.waiting.size > 0 && this.#now - host.since >= TESTED_AFTER_MS) void this.isDead(copy, 0);
-      // The host is a holder of some of its ids. Their finds would each wait for it.
+      // Keep the host quarantined. It is a holder of some of its own ids, and each of those finds would wait for it.
       if (copy.host !== undefined) this.#deps.routing.onProbed(copy.host, copy.contact, 2 * times.probeMs);
       const dueAt = this.#now + times.probeMs;
       await this.#deps.alarms.sleep(times.probeMs);
-      // While this process was stalled, it has probed nothing.
+      // Time during which this process was stalled does not count, because no probes were sent.
       const lateMs = this.#now - dueAt;
       if (lateMs > times.probeMs) host.since = Math.min(host.since + lateMs, this.#now);
       const isUnused =

@@ -1,11 +1,12 @@
-// The last step of a claim: it announces its contact, and finds out whether the holders have stored it.
+// The last step of a claim: announce the contact, and check that the holders have stored it.
 //
-// Invariant: the application gets a claim only when at least half of the holders that answer have stored its contact.
-// Reservations last for seconds, so nothing else would keep a rival from the id for a whole lease. A holder that has yet
-// to verify this node's address has not stored the contact, and drops it if the verification fails.
+// Invariant: a claim succeeds only when at least half of the responding holders have accepted its contact.
+// Reservations last only seconds, so it is the stored copies that keep other claimants out. A holder that is
+// still verifying our address does not count, because it drops the contact if the verification fails.
 //
-// A slow announce needs more proof. If holders are late, this node may be cut off, so it must reach most of the closest
-// nodes. If the reservations may have expired, a rival may have won them, so the holders must vote again.
+// A slow announce needs more evidence. If holders are late, this node may be cut off, so it must reach a
+// majority of the closest nodes. If the reservations may have expired, another claimant may have them by now,
+// so the holders must vote again.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError, type FaultCode } from '../../base/errors.js';
@@ -36,7 +37,7 @@ export interface Win {
   voteAgain(): Promise<boolean>;
 }
 
-/** While most holders verify this node's address, the announce is repeated. Each repeat gets one of these times. */
+/** The wait after each retry of the announce, while most holders are still verifying this node's address. */
 const REPEATS_MS = [250, 250, 500, 1_000, 2_000];
 
 export class Taking {
@@ -44,7 +45,7 @@ export class Taking {
   readonly win: Win | undefined;
   /** The contact of a living host that has outranked this one meanwhile. */
   winner: Contact | undefined;
-  /** `CLAIM_LOST`: it was taken over, or its lease has ended. Any other refusal fails the claim. */
+  /** `CLAIM_LOST` means a takeover or an expired lease, and causes a retry. Any other refusal fails the claim. */
   refusal: FaultCode | undefined;
   readonly #deps: TakingDeps;
   // The last receipt of each node. Bounded by the requests of the announces.
@@ -68,7 +69,7 @@ export class Taking {
     if (this.#count('stored') >= holders / 2) this.#storedByHalf.resolve();
   }
 
-  /** Resolves to whether the announce has made this node the owner. @throws its error, unless that is transient. */
+  /** Resolves to whether the announce made this node the owner. @throws the announce's error, unless transient. */
   async isHeldAfter(
     announce: Promise<unknown>,
     { id, key }: EncodedContact,
@@ -88,12 +89,12 @@ export class Taking {
   }
 
   /**
-   * An announce waits for silent holders. The claim does so only for a while, once half of them have its contact.
-   * Resolves to whether the announce has ended within that time.
+   * Waits for the announce, which unresponsive holders can delay. After `patienceMs`, it is enough that half
+   * of the holders have stored the contact. Resolves to whether the announce finished within `patienceMs`.
    */
   async #await(announce: Promise<unknown>): Promise<boolean> {
     const { alarms, roundTrip } = this.#deps;
-    // The dead owner is often a holder itself.
+    // Wait less after a takeover, because the dead owner is often one of the holders.
     const patienceMs = roundTrip.deadlineMs * (this.win?.dead.owner === undefined ? 2 : 0.25);
     const enough = withResolvers<void>();
     let isPrompt = true;

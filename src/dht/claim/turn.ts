@@ -1,8 +1,10 @@
-// The place of one claim in the node's queues, and its deadline.
+// One claim's place in the node's two queues, and its deadline.
 //
-// A claim of a new name needs one ballot. A claim that meets another host needs finds, and may wait for seconds. So it
-// leaves the first queue for a second one, and holds a place there only while it finds. Thousands of take-overs then
-// delay no claim of a new name. The time in either queue does not count towards the deadline.
+// Claiming a new name takes one ballot. Claiming a name that has a host takes finds, and can wait for
+// seconds. Such a claim gives up its slot in the `ballots` queue, and takes a slot in the `finds` queue only
+// during each find. That way, thousands of takeovers do not delay the claims of new names.
+//
+// Time spent waiting in either queue does not count towards the deadline.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
@@ -33,7 +35,7 @@ export class Turn {
   readonly #forgetSignal: () => void;
   #release: (() => void) | undefined;
   #ms: number;
-  /** The time that has counted up to the last stop of the clock. */
+  /** How much of the timeout was used up when the clock last stopped. */
   #usedMs = 0;
   #clock: { readonly startedAt: number; readonly alarm: Alarm } | undefined;
 
@@ -70,7 +72,7 @@ export class Turn {
     this.#release?.();
   }
 
-  /** The owner's lease or its restart makes the claim wait this long. The default deadline allows for that. */
+  /** Extends the default deadline to cover a wait of `ms` for the owner's lease or restart. */
   allowWait(ms: number): void {
     if (this.#deadline.timeoutMs !== undefined || limits.lookupMs + ms <= this.#ms) return;
     this.#stopClock();

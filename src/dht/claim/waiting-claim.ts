@@ -1,7 +1,7 @@
-// `claim` with `wait`: it claims the id, watches the owner if it has lost, and claims again when the owner has gone.
+// `claim` with `wait`: if the claim loses, watch the owner, and claim again once the owner is gone.
 //
-// Only the claims decide. The watch merely says when the next one is worth making, so waiting changes nothing about
-// which node may win. Waiters form no queue: they race, and the losers watch the new owner.
+// The watch only says when to retry, so waiting does not affect which node may win. There is no queue of
+// waiters: they race, and the losers watch the new owner.
 
 import type { ClaimOptions } from '../../base/call-options.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -23,7 +23,7 @@ export type WaitingDeps = AskingDeps &
     readonly watches: Pick<Watches, 'watch'>;
   };
 
-/** A claim may lose to an owner that no watch shows, such as an agent's entry in maintenance. It then backs off. */
+/** The backoff after losing to an owner that watches do not show, such as an agent's entry in maintenance mode. */
 const FIRST_PAUSE_MS = 50;
 const LAST_PAUSE_MS = 2_000;
 
@@ -59,7 +59,7 @@ async function claimUntilWon(
   }
 }
 
-/** Waits until no other living host has the id. Resolves to whether one has had it. */
+/** Waits until no other running host has the id. Resolves to whether the watch saw such a host. */
 async function outlastOwners(deps: WaitingDeps, id: ContactId, signal: AbortSignal): Promise<boolean> {
   let link: AbortScope | undefined;
   try {

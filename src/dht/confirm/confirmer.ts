@@ -1,5 +1,6 @@
-// Computes the value of an id from copies, and asks the hosts of those that are too old. Holders run it before
-// they answer. Finders run it for their own replicas, and for answers that no holder has confirmed.
+// Computes the value of an id from its copies, after confirming stale copies with their hosts. A holder does
+// this before it responds. A find does it for local copies, and for responses that the holder did not
+// confirm.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
@@ -16,13 +17,13 @@ export interface ConfirmerDeps {
 }
 
 export interface Needs extends Wanted {
-  /** Whether a refused connection to the host itself counts as a denial. Default: as silence. */
+  /** Whether to drop a copy if its host refuses the connection. By default, that host counts as unresponsive. */
   readonly dropsRefused?: boolean;
 }
 
-/** The most better contacts that one call follows. Each host may name one. */
+/** Each host may refer us to a better contact. One call follows at most this many referrals. */
 const MAX_NAMED = 3;
-/** A burst of dials to hosts that other hosts have named. */
+/** The burst size of the rate limit on following referrals. */
 const NAMED_AT_ONCE = 100;
 
 export class Confirmer {
@@ -41,7 +42,7 @@ export class Confirmer {
     return deciding.every((copy) => isYoung(copy, since)) ? value : this.#confirm(copies, since, needs);
   }
 
-  /** Asks all hosts at once, so that a silent winner leaves time for the next best. */
+  /** Asks all hosts in parallel, so that an unresponsive winner does not use up the runner-up's time. */
   async #confirm(copies: readonly Copy[], since: number, needs: Needs): Promise<Copy | undefined> {
     const { contacts, hostChecks, options } = this.#deps;
     const { values } = contacts;
@@ -82,11 +83,11 @@ export class Confirmer {
       await (open.get(value) ?? Promise.all(open.values()));
     }
     const known = [...living].filter((copy) => !open.has(copy));
-    // A merge counts only together with a host.
+    // A stored merge counts only while at least one host's copy remains.
     if (known.every(({ isMerge }) => isMerge))
       return silent.length === 0 ? undefined : values.among([], [...known, ...silent], needs.alive);
     const value = values.among(known, silent, needs.alive) as Copy;
-    // Other nodes may reach a better host, so the answer says that there is one.
+    // Flag the value if a better contact's host did not respond, because other nodes may be able to reach it.
     const best = values.isSet(value) || value.silent === 'host' ? value : values.of([value, ...unreached]);
     return best?.contact.equals(value.contact) || best?.isMerge ? value : { ...value, silent: 'winner' };
   }

@@ -1,5 +1,5 @@
-// Tells hosts that they are outranked, if the winner's host cannot. Such a host then announces again, and
-// learns the value from the holders. So a false notice costs it no more than that announce.
+// Tells a host that its contact has lost, in case the winner's host cannot. The losing host then announces
+// again, and learns the winner from the holders. So a false notice costs only one announce.
 
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
@@ -31,7 +31,7 @@ export class Notices {
     return this.#running.size;
   }
 
-  /** A later process has the key of the copy's host. So the copy ends unless that host still answers. */
+  /** Called when a newer process uses the key of the copy's host. Drops the copy unless the old process responds. */
   async checkTwin(earlier: HostCopy): Promise<void> {
     const { options, hostChecks, contacts } = this.#deps;
     const askedAt = options.runtime.now();

@@ -1,5 +1,5 @@
-// What only nodes of earlier releases need. Their holders tell neither the age of a copy nor whether it is
-// a merge, and their hosts and relays answer a question as they do any PING.
+// Compatibility with earlier releases. Their holders report neither a copy's age nor whether it is a merge,
+// and their hosts and relays treat a request for confirmation as a plain PING.
 
 import { Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -14,14 +14,14 @@ import { asMerge, type Confirmation, type Copy, type HostCopy, unconfirmedCopy }
 type Arbiter = Pick<Arbitration, 'mayMerge' | 'merges' | 'keeps'>;
 
 /**
- * Whether the answer is that of a node of 0.4.0 that has just started. Such a node fetches no share. If most holders
- * are like it, the k closest nodes are asked, since former holders may still have the copy.
+ * Whether the response comes from a newly started node of release 0.4.0, which does not fetch its share. If
+ * most holders are such nodes, we ask the k closest, because former holders may still have the copy.
  */
 export function isYoungRelease({ isNew, unsure }: Pick<Nodes, 'isNew' | 'unsure'>): boolean {
   return isNew === true && unsure === undefined;
 }
 
-/** What to assume of the contact that the node `from` has answered with. */
+/** Guesses the facts that an earlier release omits from its response. */
 export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbiter: Arbiter): CopyFacts {
   const ageMs = haveSameAddresses(contact, from) ? 0 : limits.registrationMs;
   const isMerge = contact.addresses.length === 0 || arbiter.merges(contact);
@@ -29,8 +29,9 @@ export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbi
 }
 
 /**
- * The value after the host of a holder's `copy` was asked. If the host has less, the holder may have missed a
- * change, or its copy may be a merge. It then counts like the copy of a silent host.
+ * Reconciles a holder's `copy` with the `value` from its host. If the host has an older version or none, the
+ * copy is either stale or a merge. We cannot tell which, so we treat it like a copy from an unresponsive
+ * host.
  */
 export function orMerge(copy: Copy, value: Copy | undefined, arbiter: Arbiter): Copy | undefined {
   const isUnclear =
@@ -38,7 +39,7 @@ export function orMerge(copy: Copy, value: Copy | undefined, arbiter: Arbiter): 
   return isUnclear ? { ...asMerge(copy), silent: 'host' } : value;
 }
 
-/** The host of `asked` has answered with another contact: a merge, its next version, or one that outranks it. */
+/** Interprets a response with a contact other than `asked`: a merge, a newer version, or another host's winner. */
 export function confirmationOfReleased(
   asked: Copy,
   seen: HostCopy,
@@ -62,8 +63,9 @@ export interface LiftWithdrawalsDeps {
 }
 
 /**
- * The holder has ignored the announce of a withdrawn contact, and named its last tombstone. Repeats the announce
- * with that number, and resolves to the answer as if there had been no tombstones. @throws as a request.
+ * A holder of an earlier release ignores the announce of a withdrawn contact, and returns the number of its
+ * last tombstone. This retries the announce with that number, and resolves to the response that the holder
+ * would have given without tombstones. @throws as a request.
  */
 export async function liftWithdrawals(
   holder: EncodedContact,

@@ -1,5 +1,6 @@
-// The border between copies and their form in an answer. The wire has no status: it gives an outranked copy a
-// great age, and an unconfirmed one the lifetime 0. Nodes of every release then ask the host.
+// Converts copies to and from their form in a response. The wire format has no status, so an outranked copy
+// is sent with a very high age, and an unconfirmed copy with a lifetime of 0. Either makes nodes of every
+// release ask the host.
 
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -17,7 +18,7 @@ export function exactOf(copy: Copy, now: number): Exact {
   return { contact, ttlMs: status === 'unconfirmed' && !isMerge ? 0 : leftMs, facts };
 }
 
-/** When an answered contact expires. One with the lifetime 0 lasts long enough for its host to confirm it. */
+/** When a contact from a response expires. A lifetime of 0 is extended, to leave time for a confirmation. */
 export function expiryOf(ttlSeconds: number, askedAt: number): number {
   return askedAt + Math.min(1_000 * ttlSeconds || limits.cacheMs, limits.registrationMs);
 }

@@ -28,7 +28,10 @@ export class Admission {
     return admissionFor(this.#admit, id) !== undefined;
   }
 
-  /** Whether an owner signs the id, as a verdict of its rule has shown. It then has one copy, whatever its host. */
+  /**
+   * Whether the id's contacts are signed by an owner, which we infer once its admission function has vouched
+   * for any contact. Holders keep one copy of a signed id, instead of one per host.
+   */
   hasOwner(id: string): boolean {
     return this.#vouching.has(admissionFor(this.#admit, id));
   }

@@ -98,7 +98,7 @@ export class Arbitration {
     return this.decide(stored, contact) === stored;
   }
 
-  /** Whether the contact may be a merge, as far as the arbiter has said or shown. It must parse. */
+  /** Whether the contact may be a merge: the arbiter declares it a set, or has merged before. It must parse. */
   merges(contact: EncodedContact): boolean {
     return this.#ruleOf(contact.id).hasMerged || this.isSet(contact);
   }

@@ -23,7 +23,7 @@ export interface Displacement {
   readonly standing: Contact;
 }
 
-/** Emits `conflict` unless the candidate is the contact that stands. Returns whether it did. */
+/** Emits `conflict` unless the candidate won. Returns whether the event was emitted. */
 export function reportConflict(
   { reports }: { readonly reports: { happened(name: 'conflict', conflict: Conflict): void } },
   incumbent: EncodedContact,

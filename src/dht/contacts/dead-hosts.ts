@@ -6,7 +6,7 @@ import { placeOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 export class DeadHosts {
-  // Each with whether its host may be running behind a partition.
+  // By address. The value is true if the host may still be running behind a partition.
   readonly #places = new LatestMap<string, boolean>(limits.deadHosts);
 
   get size(): number {
@@ -23,7 +23,7 @@ export class DeadHosts {
     if (this.#places.size > 0) this.#places.delete(placeOf(node));
   }
 
-  /** Whether the contact's host counts as dead only because it is silent. Claims must judge it themselves. */
+  /** Whether the host was declared dead merely for being unresponsive. Claims must then probe it themselves. */
   mayRun(contact: EncodedContact): boolean {
     return this.#places.size > 0 && this.#places.get(placeOf(contact)) === true;
   }

@@ -13,7 +13,7 @@ import type { Copy } from './copy.js';
 import { type HostCopy, isHostCopy, lifetimeMsOf } from './copy.js';
 import { Tombstones } from './tombstones.js';
 
-/** A copy in little memory. An `EncodedContact` takes twice as much, and twelve times when parsed. */
+/** The compact form of a copy. An `EncodedContact` takes twice the memory, or twelve times once parsed. */
 interface Held extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
   until: number;
   seenAt: number | undefined;
@@ -22,7 +22,7 @@ interface Held extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
   readonly isMerge: boolean | undefined;
   /** See `HeldContacts.#distanceOf`. */
   readonly distance: number;
-  /** The next copy of the id. An array would cost the usual id, which has one copy, 50 bytes more. */
+  /** The id's next copy. Most ids have one copy, and an array would cost each of them 50 more bytes. */
   readonly next: Held | undefined;
 }
 
@@ -42,13 +42,13 @@ export class HeldContacts {
   readonly #now: () => number;
   // Bounded by `maxSize` and `#maxBytes`.
   readonly #held = new Map<ContactId, Held>();
-  // The contacts of the merged id that was read last. One write reads them many times, and would parse them each time.
+  // Caches the parsed contacts of the last merged id, because a single write reads them many times.
   #parsed: { readonly id: ContactId; readonly contacts: WeakMap<Uint8Array, EncodedContact> } | undefined;
   #size = 0;
   #bytes = 0;
   /** The distance of the nearest key that the last eviction dropped. */
   #edge = Number.POSITIVE_INFINITY;
-  /** The nearest of all evicted keys, and when their hosts will have announced them again. */
+  /** The distance of the nearest evicted key, and the time by which all evicted copies will be republished. */
   #evicted = { edge: Number.POSITIVE_INFINITY, until: 0 };
 
   constructor(own: Key, now: () => number, maxBytes: number = limits.heldBytes) {
@@ -59,7 +59,7 @@ export class HeldContacts {
     this.tombstones = new Tombstones(now);
   }
 
-  /** The number of hosts' copies. */
+  /** The number of copies, not counting merges. */
   get size(): number {
     return this.#size;
   }
@@ -92,7 +92,7 @@ export class HeldContacts {
     return this.of(contact.id).some((copy) => equalBytes(copy.contact.bytes, contact.bytes));
   }
 
-  /** Whether the contact is not held for lack of room, in the store or in its set. */
+  /** Whether the contact was turned away because the store is full, or because its id has too many hosts. */
   isDeclined(contact: EncodedContact): boolean {
     if (this.#held.get(contact.id)?.next === undefined) return this.#wouldBeEvicted(contact);
     return this.of(contact.id).length >= limits.partsOfContact && !this.has(contact);
@@ -103,7 +103,7 @@ export class HeldContacts {
     return this.#distanceOf({ key }) >= this.#evicted.edge && this.#now() < this.#evicted.until;
   }
 
-  /** Replaces the copies of the id. A merge ends with the last of the others. */
+  /** Replaces the copies of the id. A merge is dropped when no host's copy remains. */
   set(id: ContactId, copies: readonly Copy[]): void {
     const hosted = copies.find(isHostCopy);
     if (hosted === undefined) return this.delete(id);
@@ -125,7 +125,7 @@ export class HeldContacts {
     this.#makeRoom();
   }
 
-  /** Renews the only copy of the id, if that is this very registration and is confirmed. Returns whether it has. */
+  /** Extends the lifetime of the id's only copy, if it is confirmed and unchanged. Returns false otherwise. */
   renew(contact: EncodedContact, host: EncodedContact): boolean {
     const { id, bytes, stamp, leaseMs, lifetimeSeconds } = contact;
     const held = this.#held.get(id);
@@ -145,7 +145,7 @@ export class HeldContacts {
     if (this.#held.delete(id)) this.onChange(id);
   }
 
-  /** Removes and returns the copies that `hasEnded` accepts. It sees only ids for which the cheaper `mayHaveEnded` does. */
+  /** Removes and returns the copies that match `hasEnded`. `mayHaveEnded` is a cheap filter that runs first. */
   dropWhere(
     mayHaveEnded: (copy: Pick<Copy, 'until' | 'host'>) => boolean,
     hasEnded: (copy: Copy) => boolean = mayHaveEnded,
@@ -214,7 +214,7 @@ export class HeldContacts {
   }
 }
 
-/** No host can confirm a stored merge. This holder vouches for it itself, so it has no age. */
+/** Expands a stored copy. A merge has no host that could confirm it, so it always counts as just confirmed. */
 function copyOf(
   { lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge }: Held,
   contact: EncodedContact,

@@ -1,4 +1,4 @@
-// Which contacts of other nodes may count at all: the arbiter's admission and the extensions have a veto.
+// Filters contacts from other nodes. Both the arbiter's admission function and the extensions can veto one.
 
 import type { Verdict } from '../../base/contracts/arbiter.js';
 import type { Staleness } from '../../base/contracts/extension.js';
@@ -15,7 +15,7 @@ import type { ContactStores, ContactsDeps } from './deps.js';
 /** `known` counts only if this node has no version of the id. */
 type How = Partial<Omit<Circumstances, 'from'>> & { readonly from?: EncodedContact | undefined };
 
-/** Within this time after its announce, a part is in the cluster list of every member. */
+/** The time that an announced part needs to reach the cluster list of every member. */
 const LISTED_MS = 5_000;
 const NOT_VOUCHED: Verdict = Object.freeze({ isVouched: false });
 
@@ -38,7 +38,7 @@ export class Screening {
     const known = this.#owned(contact.id) ?? how.known;
     const verdict = admission.ask(contact, { known, isWithdrawal, isAnnounced, isFromHost, from: from?.id });
     if (known === undefined) return verdict;
-    // Two keys claim the id, and this node cannot tell which one owns it.
+    // Two keys have signed the id, and this node cannot tell which one owns it.
     if (verdict instanceof Refusal && verdict.code === 'ID_KEY_MISMATCH')
       reportConflict(this.#deps, known, contact);
     else if (!(verdict instanceof Refusal) && verdict.isEquivocal)
@@ -86,7 +86,7 @@ export class Screening {
     return takenOver.find(listed) === undefined ? [...vetted, listed] : vetted;
   }
 
-  /** The version that shows the owner of an id. It does so even if it has ended. */
+  /** A known version that shows which key owns the id. A withdrawn version will do. */
   #owned(id: ContactId): EncodedContact | undefined {
     const { registrations, held, cache, values } = this.#stores;
     const known = registrations.current(id) ?? (values.of(held.of(id)) ?? cache.get(id))?.contact;

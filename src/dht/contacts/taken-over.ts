@@ -1,5 +1,5 @@
-// The registrations that claims have taken over from silent hosts. They do not count, whatever the arbiter
-// prefers, until their hosts have learned of it. `claim/former-owners.ts` tells the hosts.
+// The registrations that claims have taken over from unresponsive hosts. They are ignored, whatever the
+// arbiter prefers, until `claim/former-owners.ts` has told their hosts about the takeover.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -21,7 +21,7 @@ export class TakenOver {
     return true;
   }
 
-  /** `taken` is an argument of `add`. */
+  /** `taken` must be the same object that was passed to `add`. */
   delete(taken: HostCopy): void {
     const { id } = taken.contact;
     const before = this.#copies.get(id) ?? [];
@@ -32,8 +32,8 @@ export class TakenOver {
   }
 
   /**
-   * The taken-over registration of which this is a copy. All versions of a claim have its stamp, and a later
-   * registration of its host has a later one. Without a stamp, only the content can tell.
+   * The taken-over registration that the copy belongs to. All versions of a claim share one stamp, so a later
+   * stamp means a new registration. Copies without a stamp are compared by content.
    */
   find(copy: Copy): HostCopy | undefined {
     if (this.size === 0 || copy.isMerge) return undefined;

@@ -1,5 +1,5 @@
-// Withdrawn contacts. A tombstone casts doubt on a late announce of its host, lets the next version follow
-// the withdrawn one, and keeps a signed id for its owner.
+// Withdrawn contacts. A tombstone exposes a delayed announce, gives the next registration a version to
+// supersede, and keeps a signed id bound to its owner.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';

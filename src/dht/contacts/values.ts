@@ -10,7 +10,7 @@ export interface ValuesDeps {
   readonly admission?: { hasOwner(id: string): boolean } | undefined;
 }
 
-/** The result for the contacts with these bytes. */
+/** A memoized result of the arbiter, with the bytes of its inputs. */
 interface Decided {
   readonly inputs: readonly Uint8Array[];
   readonly result: EncodedContact;
@@ -18,7 +18,7 @@ interface Decided {
 
 export class Values {
   readonly #deps: ValuesDeps;
-  // A large set takes milliseconds to merge. An entry lives as long as the bytes of its first copy.
+  // Memoized, because a large set takes milliseconds to merge. An entry lives as long as its first input.
   readonly #decided = new WeakMap<Uint8Array, Decided>();
   // The copies that each stored merge contains. An entry lives as long as the bytes of the merge.
   readonly #contained = new WeakMap<Uint8Array, readonly Uint8Array[]>();
@@ -34,7 +34,7 @@ export class Values {
     const contact = this.#decide(ordered.map((copy) => copy.contact));
     const isPart = this.#deps.arbitration.isPart(contact);
     const winner = ordered.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
-    // A set that contains all others outranks none of them.
+    // If one host's set happens to contain all the others, the result is still a merge and not a winner.
     const isOfOne = (one: Copy) => !this.isSet(one) || copies.every((copy) => isSameHost(copy, one));
     if (winner !== undefined && isOfOne(winner)) return winner;
     const untils = copies.map(({ until }) => until);
@@ -49,21 +49,21 @@ export class Values {
     };
   }
 
-  /** The value if the hosts of some copies do not answer. A confirmed copy beats theirs. */
+  /** The value when some hosts are unresponsive. Copies in `living` take precedence over those in `silent`. */
   among(living: readonly Copy[], silent: readonly Copy[], alive: boolean): Copy | undefined {
     const all = this.of([...living, ...silent]);
     if (all === undefined || silent.length === 0) return all;
-    // Of a signed id, only the owner's latest version counts.
+    // For a signed id, only the owner's latest version counts, even if its host is unresponsive.
     const isOwned = this.#deps.admission?.hasOwner(all.contact.id) === true;
     const isLatestSilent =
       isOwned && !living.some(({ contact }) => contact.equals(all.contact)) && silent.includes(all);
     if (living.length === 0 || isLatestSilent) return { ...all, silent: 'host' };
     if (alive || !this.#deps.arbitration.isPart(all.contact)) return this.of(living);
-    // A silent host's part counts until its lease ends. Its age says nothing about the others.
+    // An unresponsive host's part counts until its lease expires, but must not make the whole set look stale.
     return { ...all, ...weakestOf(living), silent: 'parts' };
   }
 
-  /** Leaves out the versions that their hosts have replaced. A signed `seq` outranks a holder's stamp. */
+  /** Keeps only each host's latest version. Signed ids are left alone, because `seq` orders them, not the stamp. */
   latestOf(copies: readonly Copy[]): readonly Copy[] {
     if (copies.length <= 1 || this.#deps.admission?.hasOwner((copies[0] as Copy).contact.id)) return copies;
     return copies.filter(
@@ -71,7 +71,7 @@ export class Values {
     );
   }
 
-  /** Whether several hosts may have a share in the value. */
+  /** Whether several hosts may contribute to the value. */
   isSet({ contact, isMerge }: Copy): boolean {
     return isMerge === true || this.#deps.arbitration.isSet(contact);
   }
@@ -82,7 +82,7 @@ export class Values {
     return copies.reduce((worst, copy) => (this.of([worst, copy]) === worst ? copy : worst));
   }
 
-  /** The first of these held copies is the merge of the others, so they need not be merged into it again. */
+  /** Records that `copies[0]` is the merge of the other copies, so that they are not merged into it again. */
   onMergeStored(copies: readonly Copy[]): void {
     const all = copies.map(({ contact }) => contact.bytes);
     if (copies[0]?.isMerge) this.#contained.set(copies[0].contact.bytes, all);
@@ -122,7 +122,7 @@ export class Values {
   }
 }
 
-/** The order of registration, then that of the bytes. */
+/** Sorts by stamp, and breaks ties by the contacts' bytes. */
 function inOrder(a: Copy, b: Copy): number {
   return a.stamp - b.stamp || compareBytes(a.contact.bytes, b.contact.bytes);
 }

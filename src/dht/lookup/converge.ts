@@ -1,11 +1,12 @@
-// Reaches the k closest nodes in two steps: a normal lookup until the alpha closest have answered, then one
-// burst to all k. The burst takes 1 round trip, where a lookup with alpha 3 takes 9 to 10.
+// Reaches the k closest nodes in two steps. The approach is a normal lookup that ends when the alpha closest
+// have responded. The burst then asks all k at once, which takes 1 round trip instead of 9 to 10 with alpha
+// 3.
 //
 // Only the burst carries announces and withdrawals. Otherwise nodes along the way would store replicas that
-// the next announce misses.
+// the next announce does not update.
 //
-// A node that knows nearly its whole group leaves out the first step. The burst says which nodes it takes for the
-// closest, and their answers name any that it has missed.
+// A node that knows nearly its whole group skips the approach. Its burst lists the nodes that it believes are
+// closest, and the responses add any that it has missed.
 
 import type { ClosestList } from '../../base/id/closest-list.js';
 import { type Key, keyOf } from '../../base/id/key.js';
@@ -21,11 +22,14 @@ export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | '
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
   /** If given, the burst begins after this time at the latest. */
   readonly approachMs?: number;
-  /** The closest nodes, if they have just answered. They need no approach. */
+  /** The closest nodes, if the caller has just heard from them. The approach is then skipped. */
   readonly start?: readonly EncodedContact[] | undefined;
 }
 
-/** Passes the answers and failures of the burst to `visit`. `count`: default the holders. @throws as `LookupRunner.run`. */
+/**
+ * Passes the burst's responses and failures to `visit`. `count` defaults to `replicas`.
+ * @throws as `LookupRunner.run`.
+ */
 export async function converge(
   lookupRunner: LookupRunner,
   query: NodesQuery,
@@ -56,7 +60,7 @@ function keyOfTarget(target: Target): Key {
   return 'key' in target ? target.key : keyOf(target.id);
 }
 
-/** The `count` closest nodes, as the alpha closest know them. Late nodes are among them. @throws as `converge`. */
+/** The `count` closest nodes according to the alpha closest, including slow ones. @throws as `converge`. */
 export async function approach(
   lookupRunner: LookupRunner,
   target: Target,

@@ -9,7 +9,7 @@ export interface Holders {
   readonly isLikely: (contact: EncodedContact) => boolean;
   /** Whether the node has an open session. Connected likely holders are asked first. */
   readonly isConnected: (contact: EncodedContact) => boolean;
-  /** How many of the k closest (the alpha closest included) must lack the target for a miss. Default k. */
+  /** How many of the k closest, including the alpha closest, must lack the target to end the lookup. Default k. */
   readonly denials?: number | undefined;
 }
 

@@ -51,8 +51,8 @@ export class LookupPeer {
   }
 
   /**
-   * Whether the peer may omit its closest nodes from the reply if it has the target. Only a start node may:
-   * around a node from a reply, our table knows too few nodes.
+   * Whether the peer may omit its closest nodes from a response that has the target. Only start nodes may. If
+   * we learned of the peer from a response, our table knows too few nodes in that region.
    */
   get exactWillDo(): boolean {
     return this.isAskedAlone && this.toldBy === undefined;

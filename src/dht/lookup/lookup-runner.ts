@@ -51,15 +51,15 @@ export interface RunOptions {
   /** The nodes to ask first. Default: the closest nodes in the routing table. */
   readonly start?: readonly EncodedContact[];
   /**
-   * Set if `start` should be the closest nodes, so that answers need to name only others. After a failure, the spare
-   * nodes become candidates, and answers name all nodes again.
+   * Reserve nodes, given when `start` is believed to be the closest nodes. Responses then omit the nodes in
+   * `start`. After a failure, the reserve nodes become candidates, and responses are complete again.
    */
   readonly spare?: readonly EncodedContact[];
   /** Whether to ask nodes with other transports to search for the target after the lookup. Default false. */
   readonly onBehalf?: boolean;
-  /** With `onBehalf`: whether to ask them even if `visit` has ended the lookup. Called at its end. */
+  /** With `onBehalf`: called after the lookup. True asks the bridges even if `visit` ended the lookup. */
   readonly asksBridges?: () => boolean;
-  /** Gets each answer first. The lookup waits for the promise, as for a slow node. */
+  /** Inspects each response before the lookup does. While its promise is pending, the node just seems slow. */
   readonly check?: (nodes: Nodes, from: EncodedContact) => Promise<void> | undefined;
 }
 
@@ -105,7 +105,7 @@ export interface LookupRunnerDeps {
 
 /** A new session needs one round trip to connect, and one more if the handshake must end first. */
 const DIAL_ROUND_TRIPS = 2;
-/** The size of the group is an estimate, which is usually within a quarter of the truth. */
+/** The fraction of the estimated group size that the table must hold. The estimate is usually within 25 %. */
 const KNOWN_SHARE = 0.8;
 
 export class LookupRunner {
@@ -141,8 +141,9 @@ export class LookupRunner {
   }
 
   /**
-   * Whether the routing table has nearly all nodes of the group, and so the closest of any key. The estimate alone may be
-   * far too low. Announces would then leave copies at nodes that are no holders, and that no withdrawal reaches.
+   * Whether the routing table has nearly all nodes of the group, and therefore the closest nodes of any key.
+   * The size estimate can be far too low, so no bucket may be full either. A wrong "yes" would leave copies
+   * on nodes that are not holders, where withdrawals never reach them.
    */
   get knowsGroup(): boolean {
     const { routing, self, handOver } = this.#deps;
@@ -245,7 +246,7 @@ export class LookupRunner {
     const deps = { ...this.#driver, findNode, lateMs };
     if (spare !== undefined)
       return runLookup(lookup, deps, stop, (step) => {
-        // A holder that refuses a contact is still its holder. The next node would accept what it must not.
+        // Do not replace a holder that refuses the contact: the next node would store what should be refused.
         if (step.type === 'failed' && !isContactRefused(step.error)) {
           asked = query;
           lookup.hear([...spare, ...this.#deps.peers.start(target, this.k)]);
@@ -298,13 +299,13 @@ export class LookupRunner {
     };
   }
 
-  /** `mayConfirm`: the node may dial a host and ask it before it answers. */
+  /** The time after which a request counts as late. `mayConfirm`: the peer may first dial and ask a host. */
   #lateMs({ contact, isAskedAlone }: LookupPeer, mayConfirm: boolean): number {
     const { pool, roundTrip } = this.#deps;
     const { lateMs, ms = 0 } = pool.roundTripOf(contact.id);
     const dials = Number(!pool.get(contact)?.isOpen) + Number(mayConfirm);
     const moreTrips = dials * DIAL_ROUND_TRIPS + Number(mayConfirm);
-    // To ask alone only saves requests. That is not worth a wait for a node that is slower than others.
+    // Asking one node at a time only saves requests, so do not wait for a node that is slower than average.
     return Math.min(lateMs + moreTrips * ms, isAskedAlone ? roundTrip.fewMs(2 + moreTrips) : Infinity);
   }
 

@@ -26,7 +26,7 @@ export interface LookupOptions {
   readonly burst?: boolean | undefined;
   /** Whether the lookup may end while late nodes have not answered. */
   readonly skipsLate?: boolean | undefined;
-  /** How long the end waits for a late node if half of the k closest have answered. Default: until it fails. */
+  /** How long to wait for a late node once half of the k closest have responded. Default: until it fails. */
   readonly patienceMs?: number | undefined;
   /** Set if one holder is enough. */
   readonly holders?: Holders | undefined;
@@ -41,7 +41,7 @@ export interface LookupOptions {
 
 export type LookupMove =
   | { readonly type: 'ask'; readonly peer: LookupPeer }
-  /** Report the peer as failed, although its request goes on. */
+  /** Report the peer as failed, although its request is still in flight. */
   | { readonly type: 'giveUp'; readonly peer: LookupPeer }
   /** Wait for a reply, a failure or the time `until`. */
   | { readonly type: 'wait'; readonly until: number | undefined }
@@ -154,7 +154,7 @@ export class Lookup {
     return true;
   }
 
-  /** Makes a peer a candidate again after it has answered without its neighbours, to ask for them. */
+  /** Makes a peer a candidate again, to ask for the neighbours that its first response omitted. */
   again(peer: LookupPeer): void {
     peer.state = 'heard';
     this.answers--;
@@ -309,7 +309,10 @@ export class Lookup {
     return burst === true && this.#isSettled(alpha);
   }
 
-  /** The move while only late requests are in flight. If most nodes are late, this node may be the slow one. */
+  /**
+   * The move when only late requests are in flight. If most nodes are late, the delay may be on our side, so
+   * the lookup does not give up on any of them.
+   */
   #awaitLate(now: number): LookupMove {
     const { k, patienceMs } = this.#options;
     const closest = this.#peers.items.slice(0, k);

@@ -20,7 +20,7 @@ export interface OnBehalfDeps extends Pick<DriverDeps, 'now' | 'alarms' | 'isEli
   readonly bridges: () => readonly EncodedContact[];
 }
 
-/** The pause before each round. Busy bridges are asked again, since only they can know the better contact. */
+/** The pause before each round. Busy bridges are retried, because no other node can see the other transport. */
 const PAUSES_MS = [0, 100, 200, 400, 800, 1_600];
 
 export class OnBehalf {
@@ -44,8 +44,8 @@ export class OnBehalf {
   }
 
   /**
-   * Asks the nodes in turn. `isDue`: even if the bridges of this lookup know no nodes beyond our reach.
-   * Resolves to true once `visit` returns true. @throws the signal's reason.
+   * Asks the bridges one at a time, and resolves to true once `visit` returns true. With `isDue`, it asks
+   * even if no bridge in the lookup reported nodes beyond our reach. @throws the signal's reason.
    */
   async ask(signal: Abortable, visit: Visit, isDue = false): Promise<boolean> {
     this.#isBridged &&= !isDue;
@@ -63,7 +63,10 @@ export class OnBehalf {
     return false;
   }
 
-  /** The nodes that know peers we cannot dial. If no bridge has answered, those met before or just named. */
+  /**
+   * The bridges that reported nodes that we cannot dial. If the lookup reached no bridge, falls back on
+   * bridges that we met earlier, and then on those listed in responses.
+   */
   #toAsk(): readonly LookupPeer[] {
     if (this.#beyond.items.length > 0) return this.#beyond.items;
     if (this.#isBridged) return [];

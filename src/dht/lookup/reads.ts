@@ -1,4 +1,4 @@
-// The kinds of read. An application gives the options of `find`; the engine's own reads are named here.
+// Presets of `find` options for the engine's own reads.
 
 import type { FindOptions } from '../../base/call-options.js';
 import { limits } from '../../base/limits.js';
@@ -15,22 +15,22 @@ export interface ReadOptions extends Omit<FindOptions, 'signal'> {
   readonly onBehalf?: boolean;
   /** Whether a silent host's copy counts even if few holders have it, or if its host has never confirmed it. */
   readonly keepsSilent?: boolean;
-  /** If given, each node is asked for a notice of the next change. The search goes on until it returns true. */
+  /** If set, each request also subscribes to the id's next change. The search continues until this returns true. */
   readonly onAnswer?: ((step: AnsweredStep) => boolean) | undefined;
 }
 
 export const reads = {
-  /** The value as its hosts state it now. */
+  /** The value, freshly confirmed by its hosts. */
   current: { fresh: true },
-  /** The same, without the contacts of silent hosts. Only a living rival displaces a registration. */
+  /** Like `current`, but without unresponsive hosts. Only a running host can displace a registration. */
   living: { fresh: true, alive: true },
-  /** A set as its holders have it. To confirm each part anew would cost a PING for each. */
+  /** A set as its holders have it. Confirming every part again would cost one PING per part. */
   set: { fresh: true, maxAgeMs: limits.cacheMs },
   /** The best contact that holders have. No host is asked. */
   held: { fresh: true, maxAgeMs: Number.POSITIVE_INFINITY },
-  /** A set from this node and three other holders, since some of those may be new, too. */
+  /** A set from this node and three other holders, in case some of them are also new and lack parts. */
   wholeSet: { agree: 4 },
-  /** The owner, for a claim. Two holders wait for a silent host at once, and not one after the other. */
+  /** The owner, for a claim. Asks two holders, so that they wait for an unresponsive host in parallel. */
   owner: { fresh: true, agree: 2, keepsSilent: true },
 } as const satisfies Record<string, ReadOptions>;
 
@@ -49,7 +49,7 @@ export interface Read extends Pick<ReadOptions, 'onAnswer'> {
   readonly hasSeenReplaced?: boolean;
 }
 
-/** The read for another search; see `Verdict`. */
+/** The read to use when a search is retried; see `Repetition`. */
 export function readAgain(read: Read, how: Repetition): Read {
   if (how === 'later') return read;
   if (how === 'replaced') return { ...read, hasSeenReplaced: true };

@@ -26,7 +26,7 @@ export interface DriverDeps {
   readonly findNode: (peer: LookupPeer, signal: Abortable) => Promise<Nodes>;
   /** The time after which a request to the peer counts as late. */
   readonly lateMs: (peer: LookupPeer) => number;
-  /** The lookup waits no longer for the peer. */
+  /** Called when the lookup stops waiting for the peer. */
   readonly onGivenUp?: (peer: LookupPeer, error: DisgoverError, askedAt: number) => void;
   /** Whether a lookup may ask the contact. False for our own node and for quarantined contacts. */
   readonly isEligible: (contact: EncodedContact) => boolean;
@@ -49,9 +49,11 @@ export type Visit = (step: QueryStep) => boolean;
 const ended = new DisgoverError('CLOSED', 'the lookup has ended');
 
 /**
- * Resolves to the reason for the end of the lookup, or to `undefined` if `visit` has ended it. Rejects with
- * the signal's reason or with an error from `visit`. It aborts the requests in flight at once, unless it resolves
- * while one is late: the failure of that request keeps a silent node out of the next lookups.
+ * Resolves to the reason why the lookup ended, or to `undefined` if `visit` ended it. Rejects with the
+ * signal's reason or with an error from `visit`.
+ *
+ * Requests in flight are aborted at the end, unless the lookup resolves while one is late. That request is
+ * left to fail, so that later lookups skip the unresponsive node.
  */
 export function runLookup(
   lookup: LookupMachine,

@@ -28,18 +28,18 @@ import type { Copy } from '../contacts/copy.js';
  */
 export type Ending = 'complete' | 'outOfRequests' | 'stalled' | 'hurried' | 'unanswered';
 
-/** The holders of the id on one transport, by what they have said. */
+/** The number of holders on one transport, broken down by response. */
 export interface Holders {
   readonly count: number;
-  /** They are silent, or have not answered in time. */
+  /** Holders that are unresponsive, or did not respond in time. */
   readonly unheard: number;
-  /** They have left during the search. Their successors may have answered before they got the copy. */
+  /** Holders that left during the search. Their replacements may have responded before receiving the copy. */
   readonly replaced: number;
-  /** They have the copy of a silent host. */
+  /** Holders that have a copy from an unresponsive host. */
   readonly withSilentCopy: number;
-  /** They have denied the id while they were joining or closing. */
+  /** Holders that responded "not found" while joining or closing. */
   readonly changing: number;
-  /** They have denied the id, and are young nodes of 0.4.0. Former holders may still have it. */
+  /** Newly started holders of release 0.4.0 that responded "not found". Former holders may still have the id. */
   readonly young: number;
 }
 
@@ -48,17 +48,17 @@ export interface Collected {
   readonly value: Copy | undefined;
   readonly isSet: boolean;
   readonly ending: Ending;
-  /** For each transport. It is a function since most finds do not need it. */
+  /** One entry per transport. Computed lazily, because most finds do not need it. */
   readonly holders: () => readonly Holders[];
   /** There are nodes beyond our reach, and no bridge has searched them. */
   readonly awaitsBridge: boolean;
   /** A holder's best copy has turned out to be ended. That holder may have the copies of other hosts. */
   readonly hasDropped: boolean;
-  /** A holder has been handed a copy whose host is silent. */
+  /** A holder received a copy by handoff, and cannot confirm it because the host is unresponsive. */
   readonly hasUnconfirmed: boolean;
-  /** Some node has a copy whose host is silent, although too few holders have it. */
+  /** Some node has a copy from an unresponsive host, but too few holders have it for it to be the result. */
   readonly hasSilentCopy: boolean;
-  /** Whether most of the k closest nodes answer, once they have been asked. */
+  /** Whether a majority of the k closest nodes responds. `undefined` until they have been asked. */
   readonly hasQuorum?: boolean;
   /** This node is the only one of its group, and the application expects that. */
   readonly isAlone: boolean;
@@ -67,7 +67,7 @@ export interface Collected {
 /** What the read asks for, and what is left to try. */
 export interface Asking {
   readonly alive: boolean;
-  /** Whether holders have already confirmed every copy anew. */
+  /** Whether this search already required a fresh confirmation of every copy. */
   readonly isConfirming: boolean;
   /** Whether the k closest nodes have already been asked. */
   readonly isWide: boolean;
@@ -75,14 +75,14 @@ export interface Asking {
   readonly hasSeenReplaced: boolean;
   /** Whether there are more nodes to ask than the holders. */
   readonly mayAskQuorum: boolean;
-  /** Whether the time is enough for another search. */
+  /** Whether there is enough time for another search. */
   readonly hasTime: boolean;
 }
 
 export type Verdict =
   | { readonly type: 'found'; readonly value: Copy }
   | { readonly type: 'absent' }
-  /** Without `why`, the lookup's own error says it. */
+  /** Without `why`, the find rejects with the lookup's own error. */
   | { readonly type: 'unknown'; readonly why?: string }
   | { readonly type: 'askQuorum' }
   | { readonly type: 'again'; readonly how: Repetition };
@@ -102,7 +102,7 @@ export function verdictOf(collected: Collected, asking: Asking): Verdict {
   if (value !== undefined && !(value.silent === 'host' && asking.alive)) return { type: 'found', value };
   if (collected.hasUnconfirmed && !asking.alive)
     return { type: 'unknown', why: 'a new holder has its contact, and its host does not answer' };
-  // A silent host's copy counts if half of the holders have it. One that is joining may be about to get it.
+  // An unresponsive host's copy counts if half of the holders have it. A joining holder could tip the balance.
   const mayGetCopy = collected.hasSilentCopy && !asking.alive;
   const areChanging = ({ changing, count, unheard }: Holders) =>
     changing > (count - unheard) / 2 || (changing > 0 && mayGetCopy);
@@ -110,7 +110,7 @@ export function verdictOf(collected: Collected, asking: Asking): Verdict {
     return asking.hasTime
       ? { type: 'again', how: 'later' }
       : { type: 'unknown', why: 'its holders are joining or closing' };
-  // Only once, since a liar can name any number of nodes that turn out to be gone.
+  // Retry only once, because a malicious node can keep listing nodes that turn out to be gone.
   const areReplaced = ({ replaced, changing, withSilentCopy, count, unheard }: Holders) =>
     replaced > 0 && (replaced + changing > (count - unheard) / 2 || withSilentCopy > 0);
   if (!asking.hasSeenReplaced && collected.holders().some(areReplaced))
@@ -124,7 +124,7 @@ export function verdictOf(collected: Collected, asking: Asking): Verdict {
   return { type: 'absent' };
 }
 
-/** A verdict if the search has heard too little for its value. */
+/** Returns `unknown` or `askQuorum` if too few nodes responded to trust the result, otherwise `undefined`. */
 function doubtOf(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict | undefined {
   const { value, ending, isSet, hasDropped, isAlone } = collected;
   const isCut = ending !== 'complete' && ending !== 'outOfRequests';
@@ -140,7 +140,8 @@ function doubtOf(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict
   // Only the holders know whether a silent host's contact has ended, or whether others reach that host.
   const mayLackParts = isCut && (isSet || value?.silent !== undefined);
   if (!mayBeElsewhere && !isHostSilent && !mayLackParts) return undefined;
-  // A silent host's contact counts if half of the holders have it. The unheard ones might complete that half.
+  // An unresponsive host's contact counts if half of the holders have it. So "not found" is unsafe if the
+  // holders that have it, plus those that did not respond, are a majority.
   const isMiss = value === undefined && !alive;
   const areUnheard = ({ count, unheard, withSilentCopy }: Holders) =>
     unheard > 0 && unheard + (isMiss ? withSilentCopy : 0) > count / 2;
