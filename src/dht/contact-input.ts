@@ -29,8 +29,8 @@ export function givenId(contact: GivenContact): unknown {
 }
 
 /**
- * Refuses a name that is no id. `register` takes such a name for plain data and makes up an id, with which every
- * claim would win. @throws DisgoverError `ERR_BAD_ID`, and as `givenId`.
+ * Rejects a name that cannot be used as an id. `register` treats such a name as plain data and picks a random
+ * id, which would let every claim win. @throws DisgoverError `ERR_BAD_ID`, and as `givenId`.
  */
 export function checkName(contact: unknown): void {
   const given = checkObject(contact);

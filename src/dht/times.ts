@@ -1,9 +1,9 @@
-// The times on which nodes rely in each other, and how they depend on one another. Times that only tune one
-// algorithm stay in its file. `limits.ts` has the defaults of options.
+// The durations that all nodes must agree on, and how they depend on each other. A duration that only tunes
+// one algorithm stays in that algorithm's file. `limits.ts` has the defaults of options.
 
 import { limits } from '../base/limits.js';
 
-/** A holder answers a watcher's poll after this time, and pings the hosts of watched ids as often. */
+/** The longest time that a holder keeps a watcher's poll open, and how often it pings the hosts of watched ids. */
 const pollMs = 3_000;
 
 export const times = Object.freeze({
@@ -15,25 +15,25 @@ export const times = Object.freeze({
   silentNodeMs: 30_000,
   /** After an outage of this length, other nodes have given up on this one. It republishes all its contacts. */
   outageMs: 10_000,
-  /** For this long after it has got its share, a joining node may still lack that of other nodes. */
+  /** How long a node still counts as joining after we send it its share, since other nodes may still be sending. */
   settlingMs: 10_000,
-  /** All silent nodes together delay `close` by this much. It is well within the default `timeoutMs`. */
+  /** The total time that `close` waits for unresponsive nodes. It is well within the default `timeoutMs`. */
   closeSilenceMs: 1_500,
 
   // Hosts
-  /** How long a holder remembers that a host is silent. No longer than a claim waits for that host. */
+  /** How long a holder remembers that a host is unresponsive. Must not exceed a claim's wait for that host. */
   silentHostMs: limits.claimDeadMs,
-  /** How long it does so for a reader that wants the latest news. No longer than the least `deadAfterMs`. */
+  /** Replaces `silentHostMs` for fresh reads. Must not exceed the minimum `deadAfterMs`. */
   silentHostLeastMs: 1_000,
-  /** For this long, a new process may yet register its predecessor's ids. A claim's deadline allows for that. */
+  /** The grace period in which a restarted host can register its ids again. A claim's deadline allows for it. */
   startingMs: 10_000,
   /** How long a host and a holder try to reach each other. A node that is away for longer notices that itself. */
   awayMs: 180_000,
-  /** The pause before a host repeats an announce that a holder has missed. Several fit into a copy's `maxAgeMs`. */
+  /** The pause before a host retries an announce that a holder missed. Several retries fit into `maxAgeMs`. */
   redeliveryMs: 5_000,
 
   // Claims
-  /** The pause between two probes of a silent host. One is always under way, since none fails sooner. */
+  /** The pause between probes of an unresponsive host. No probe times out sooner, so one is always in flight. */
   probeMs: limits.requestFloorMs,
   /** A claimant that is silent for this long loses its reservation. So a ballot that takes longer does not count. */
   reservedMs: 5_000,

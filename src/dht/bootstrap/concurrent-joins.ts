@@ -19,7 +19,10 @@ export interface ConcurrentJoinsDeps {
 
 /** The longest wait. A dead address must not delay a join, nor make the joiner try its next seed. */
 const MAX_WAIT_MS = 200;
-/** A seed whose own seed is far away waits this many times as long: well within limits.requestFirstMs. */
+/**
+ * A seed that is still waiting for its own seed repeats the wait up to this often, well within
+ * limits.requestFirstMs.
+ */
 const MAX_WAITS = 6;
 
 export class ConcurrentJoins {

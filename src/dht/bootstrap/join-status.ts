@@ -4,7 +4,7 @@ import { limits } from '../../base/limits.js';
 import type { JoinState } from '../join-report.js';
 import type { KnownSeed, SeedList } from './seed-list.js';
 
-/** One attempt at each seed. It waits for silent sources `until` then. */
+/** One attempt at each seed. `until` limits the wait for sources that have not reported yet. */
 export interface Round {
   readonly until: number;
   readonly tried: Set<KnownSeed>;
@@ -22,13 +22,13 @@ export interface JoinFacts {
   readonly selfLookup: { readonly isRequested: boolean; readonly findableAt: number };
 }
 
-/** Without `state`, the round goes on and the last state stays. At `wakeAt`, time alone changes the result. */
+/** Without `state`, the round continues and the state is unchanged. `wakeAt` is when to compute the status again. */
 export interface JoinStatus {
   readonly state?: JoinState;
   readonly wakeAt?: number;
 }
 
-/** Alarms are too coarse for a shorter wait, and the lookup of another node takes as long. */
+/** Shorter waits are skipped: alarms are too coarse for them, and another node's lookup takes that long anyway. */
 const MIN_WAIT_MS = 16;
 
 export function joinStatus(facts: JoinFacts): JoinStatus {

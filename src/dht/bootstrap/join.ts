@@ -66,7 +66,7 @@ const WATCHED_SEEDS = 4;
 const RETRY_MS = 15_000;
 /** A seed that is not watched is asked after this time, unless the routing table has it. */
 const REVISIT_MS = 1_200_000;
-/** Nodes that only dial may be countless. They watch a seed only this often, and while they know few nodes. */
+/** There can be very many client-only nodes, so each polls a seed only this many times, while it knows few nodes. */
 const DIAL_ONLY_WATCHES = 6;
 
 const NEVER = Number.POSITIVE_INFINITY;

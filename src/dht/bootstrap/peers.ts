@@ -34,7 +34,7 @@ const MAINTENANCE = Object.freeze({ once: true });
 /** A peer knows us once it has dialled back. That takes at most this many times as long as our request. */
 const DIAL_BACK = 1.5;
 
-/** A node that knows fewer nodes may be on an island, so it keeps asking its seeds for neighbours. */
+/** A node that knows fewer nodes than this may be in an isolated subgroup, so it keeps asking its seeds for more. */
 const ISLAND_NODES = 20;
 
 export interface PeersDeps extends ConcurrentJoinsDeps {
@@ -65,7 +65,10 @@ export class Peers {
     this.#concurrentJoins = new ConcurrentJoins(deps);
   }
 
-  /** Offers a peer that dialled us to the table. One that we dialled may refuse us, so must answer first. */
+  /**
+   * Offers a peer that dialled us to the routing table. A peer that we dialled must respond first, as it may
+   * refuse us.
+   */
   onSession(session: Session): void {
     if (!session.isDialled) this.#met(session);
     this.#concurrentJoins.end(session);
@@ -121,7 +124,7 @@ export class Peers {
     }
     if (!(target instanceof EncodedContact)) return;
     routing.answered(target);
-    // A bridge that has failed once may keep its session, and is then not met again.
+    // Add a bridge again after a failure. Its session may have survived, in which case `#met` does not run again.
     const known = target.addresses.length > 1 ? routing.known(target) : undefined;
     if (known !== undefined) bridges.met(known);
   }
@@ -148,7 +151,10 @@ export class Peers {
     );
   }
 
-  /** Announces reach only one of two processes with one key, and it cannot hand them to the other when it ends. */
+  /**
+   * Resends the share to other processes with the same key as the one that has exited. Announces reach only
+   * one of them, and they cannot dial each other to hand off copies.
+   */
   async #refillTwinsOf(ended: EncodedContact): Promise<void> {
     const { routing, handOver } = this.#deps;
     const entry = routing.isElsewhere(ended) ? routing.get(ended.id) : undefined;
@@ -277,13 +283,13 @@ export class Peers {
     const { self, options, routing, lookupRunner } = this.#deps;
     const { key } = self.contact;
     const eligible = named.filter((contact) => lookupRunner.isEligible(contact));
-    // Our neighbours would crowd out the nodes of another network.
+    // When merging with another network, start only from its nodes. Our own neighbours would crowd them out.
     const isMerge = eligible.length > 0 && routing.size >= options.k;
     const start = isMerge ? eligible : [...eligible, ...this.start(key, options.k)];
     let nearest: { readonly key: Key; readonly knowsUsAt: number } | undefined;
     const { share } = this.#deps.handOver;
     const fetch = share.begin(isJoining);
-    // The lookup asks one process of each key. Bounded by its requests.
+    // The lookup asks only one process per key, so any others are verified separately. Bounded by the requests.
     const firstNamed = new Map(start.map((node) => [node.id, node]));
     const visit = (step: QueryStep) => {
       fetch?.onStep(step);

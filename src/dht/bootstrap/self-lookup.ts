@@ -17,9 +17,9 @@ export interface SelfLookupDeps {
   };
 }
 
-/** A node that only dials waits this long: a script that finds one entity needs no 20 sessions. */
+/** A client-only node defers its self-lookup, because a script that finds one entity does not need 20 sessions. */
 const DEFER_MS = 3_000;
-/** A newcomer says that it is joining only in its second request to its seed. */
+/** How long to wait before deciding that a node is not joining. It says so only in its second request to a seed. */
 const JOINER_MS = 500;
 
 export class SelfLookup {
@@ -36,7 +36,7 @@ export class SelfLookup {
   #isHurried = false;
   /** Whether this node may lack replicas, which the next lookup then asks for. */
   #isJoining = false;
-  /** The neighbours since the last lookup that were in the network before we met them. */
+  /** How many new neighbours since the last lookup were not joining, which means that the lookup missed them. */
   #missed = 0;
 
   constructor(deps: SelfLookupDeps) {
@@ -70,8 +70,9 @@ export class SelfLookup {
   }
 
   /**
-   * Takes a seed's reply. Only a seed that is new or back starts a lookup: others may name dead nodes. One
-   * that was cut off ever since we joined may have its own network, even if it names no node near us.
+   * Handles a seed's response. Only a new or recovered seed triggers a lookup, since others may list dead
+   * nodes. A seed that was unreachable ever since we joined may have its own network, even if it lists no
+   * node near us.
    */
   async onSeed(named: readonly EncodedContact[], isNew: boolean, wasCutOff: boolean): Promise<void> {
     const { routing } = this.#deps;
@@ -84,7 +85,8 @@ export class SelfLookup {
 
   /**
    * Called when a node enters the routing table. A new neighbour that is not joining comes from a part of the
-   * network that we have missed, so we ask it for more. Those do the same, until the two parts are one.
+   * network that we have missed, so we ask it for its neighbours. They do the same, until the two parts have
+   * merged.
    */
   onNode(node: EncodedContact): void {
     const { options, alarms, routing, peers } = this.#deps;
@@ -93,7 +95,7 @@ export class SelfLookup {
       if (peers.isJoiner(node) || !routing.isNeighbour(node)) return;
       routing.doubt(node);
       if (2 * ++this.#missed <= Math.min(routing.size, options.k)) return;
-      // Most neighbours are new. A node from a small island has never got its replicas.
+      // Most neighbours are new. If we were in a small isolated subgroup, we never received our share, so fetch it.
       this.#isJoining ||= routing.size - this.#missed < options.k;
       void this.request();
     });

@@ -1,15 +1,16 @@
-// A closing node brings its copies to the closest nodes that stay, before it stops answering.
+// A closing node hands its copies off to the closest remaining nodes before it stops responding.
 //
-// The problem: the other holders replace a holder that has left, but only seconds later. If all holders of an id
-// close together, as in a scale-in, none is left to do so.
+// Problem: the other holders do replace a departed holder, but only seconds later. If all holders of an id
+// close together, as in a scale-in, none is left to do that.
 //
-// The steps: the node greets its neighbours, which tells it which of them are closing, too. Then it works in passes.
-// A pass gives each copy to those of its closest staying nodes that were no holders before. A receiver that turns out
-// to be closing, gone or late is replaced by the next closest in the next pass. Copies that still arrive join the next
-// pass. Meanwhile all answers of this node say that it is closing, so its denials and grants do not count.
+// Steps: the node first greets its neighbours, to learn which of them are also closing. It then works in
+// passes. Each pass sends every copy to the nodes that are about to become its holders. If a receiver turns
+// out to be closing, gone or late, the next pass uses the next closest node. That pass also includes newly
+// arrived copies. Throughout, this node marks its responses as `closing`, so that finds and claims do not
+// rely on them.
 //
-// Invariant: when the last pass has nothing to send, each copy is at as many staying nodes as there are replicas.
-// That holds unless the time is up, or silent nodes have used up the patience.
+// Invariant: once a pass has nothing to send, each copy is on `replicas` remaining nodes. The handoff stops
+// short of that if `close` times out, or if unresponsive nodes use up the time that `Patience` allows them.
 
 import { DisgoverError } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
@@ -33,22 +34,28 @@ export type DepartureDeps = Pick<
 interface Neighbour {
   readonly node: EncodedContact;
   readonly key: EncodedContact['key'];
-  /** Whether it has had its share before this node began to close, so that it has the copies that it should hold. */
+  /**
+   * Whether the neighbour had its share before we began to close. If so, it needs only the copies that it
+   * inherits.
+   */
   wasSettled: boolean;
-  /** `leaves`: it is closing, or has failed. `late`: it gets its copies, but does not count. */
+  /** `leaves`: closing or failed. `late`: still receives copies, but does not count towards `replicas`. */
   state: 'stays' | 'late' | 'leaves';
-  /** The ids that it has been given. Bounded by the holdings. */
+  /** The ids already sent to the neighbour. Bounded by the holdings. */
   readonly given: Set<ContactId>;
 }
 
-/** How many neighbours are greeted. Even with a small k it is 20: dead entries isolate newcomers. */
+/**
+ * How many neighbours are told that we are closing. A small k does not lower this, because dead entries in
+ * routing tables isolate joining nodes.
+ */
 export const NEIGHBOURS = 20;
-/** The nodes of the routing table that may get copies. Most of the closest may be closing, too. */
+/** How many table entries are considered as receivers. It is generous, since most of the closest may be closing. */
 const CANDIDATES = 4 * NEIGHBOURS;
 const MAX_PASSES = 12;
-/** The pause between two passes while the rest of the closing goes on. */
+/** The pause between two passes while the rest of `close` is still running. */
 const PAUSE_MS = 50;
-/** A node is late if no answer at all has come for this long. So the patience lasts for three such waits. */
+/** Pending nodes count as late after this long without any response. `Patience` allows three such waits. */
 const LATE_MS = times.closeSilenceMs / 3;
 
 export class Departure {
@@ -58,7 +65,7 @@ export class Departure {
   readonly #patience: Patience;
   // Bounded by CANDIDATES, the newcomers, and the nodes in the answers to the greetings.
   readonly #neighbours = new Map<ContactId, Neighbour>();
-  /** The nodes of the routing table when this node began to close, and this node. */
+  /** This node and its closest table entries, as of the start of `close`. */
   readonly #before: readonly EncodedContact[];
   /** The ids that have arrived since the last pass. `all` if the neighbours have changed. */
   #due: Set<ContactId> | 'all' = 'all';
@@ -79,7 +86,10 @@ export class Departure {
     for (const node of known) this.#meet(node, true);
   }
 
-  /** Copies that arrive until `others`, the rest of the closing, has ended are passed on, too. Never rejects. */
+  /**
+   * Hands off all copies, including those that arrive until `others` (the rest of `close`) resolves. Never
+   * rejects.
+   */
   async run(others: Promise<unknown>): Promise<void> {
     const closest = closestOf(this.#deps.self.contact.key, this.#neighbours.values(), NEIGHBOURS);
     if (this.#holdings.size > 0)
@@ -88,7 +98,7 @@ export class Departure {
     const othersEnded = others.then(() => {
       isLast = true;
     });
-    // The patience bounds `others`, so it bounds the passes before its end, too.
+    // Passes count only after `others` has resolved. Until then, the time limit on `others` bounds the loop.
     for (let passes = 0; passes < MAX_PASSES; passes += Number(isLast)) {
       await this.#pass();
       if (!isLast && !this.#isDue) await Promise.race([othersEnded, this.#deps.alarms.sleep(PAUSE_MS)]);
@@ -97,7 +107,7 @@ export class Departure {
     }
   }
 
-  /** A copy of the id has arrived, which its receivers so far lack. */
+  /** Called when a new copy of the id arrives. The id must be sent again, even to earlier receivers. */
   onArrived(id: ContactId): void {
     for (const { given } of this.#neighbours.values()) given.delete(id);
     if (this.#due !== 'all') this.#due.add(id);
@@ -150,7 +160,7 @@ export class Departure {
     const [copy, another] = this.#holdings.of(id);
     if (copy === undefined) return [];
     const key = keyOfId(id);
-    // A host announces to other nodes.
+    // Leave out the host, which is not a holder of its own contact.
     const host = another === undefined ? copy.host : undefined;
     const others = staying.filter(({ node }) => node.id !== host);
     const counting = closestOf(
@@ -172,7 +182,7 @@ export class Departure {
     return [...counting, ...late].filter((neighbour) => !hasIt(neighbour));
   }
 
-  /** Waits for the work of the neighbours while any makes progress. One that has not finished by then is late. */
+  /** Waits as long as any neighbour makes progress, then marks the unfinished neighbours as late. */
   async #await(works: readonly (readonly [Neighbour, Promise<void>])[]): Promise<void> {
     const open = new Set<Neighbour>();
     const awaited: Promise<void>[] = [];

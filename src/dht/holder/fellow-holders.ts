@@ -1,8 +1,8 @@
-// With few replicas, holders of the same ids check that the others still answer.
+// When there are few replicas, holders of the same ids ping each other to detect crashes early.
 //
-// A machine that loses power closes no connection, and the routing table checks an entry only every 15 minutes. Failures
-// that are minutes apart would add up until an id has no copy left. A node that fails these checks leaves the table,
-// and `hand-over-sender.ts` replaces it.
+// A machine that loses power does not close its connections, and the routing table checks an entry only every
+// 15 minutes. Crashes that are minutes apart could therefore destroy every copy of an id. A node that fails
+// these pings is removed from the table, and `hand-over-sender.ts` sends the copies to its replacement.
 
 import { keyOfId } from '../../base/id/key.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
@@ -15,12 +15,12 @@ export interface FellowHoldersDeps
   readonly pool: Pick<SessionPool, 'msSinceFrameOf'>;
 }
 
-/** More replicas outlast the failures of 15 minutes. */
+/** With more replicas than this, enough survive until the routing table's own checks, so no pings are needed. */
 const FEW_REPLICAS = 5;
 const ROUND_MS = 20_000;
-/** A node is pinged when it has sent nothing for this long, so one PING serves both ends. Their session stays open. */
+/** A node is pinged only after this long without traffic, so one PING serves both ends. The session stays open. */
 const QUIET_MS = 30_000;
-/** The ids of a holder have only a few different sets of holders. */
+/** A small sample is enough, because the ids on one node have only a few distinct sets of holders. */
 const SAMPLED_IDS = 16;
 
 export class FellowHolders {
@@ -50,7 +50,7 @@ export class FellowHolders {
         client.ping(node, node.idBytes).catch(() => {});
   }
 
-  /** The other holders of some ids. Each round takes other ids. */
+  /** The other holders of a sample of our ids. The sample changes each round. */
   #sample(): ReadonlySet<EncodedContact> {
     const { contacts, routing, options } = this.#deps;
     const fellows = new Set<EncodedContact>();

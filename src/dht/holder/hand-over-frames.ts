@@ -14,12 +14,12 @@ export interface Route {
   readonly request: (query: NodesQuery) => Promise<Nodes>;
 }
 
-/** The bytes beside each contact and its host's id: its lifetime, its length, its stamp and its lease. */
+/** The overhead per copy, apart from the contact and its host's id: lifetime, length, stamp and lease. */
 const HEAD_BYTES = 15;
 /** Leaves room for the other parts of the request. */
 const BATCH_BYTES = limits.partsBytes - limits.envelopeBytes;
 const REQUESTS_AT_ONCE = 4;
-/** A full receiver makes room by asking the hosts. The sender waits for up to five seconds. */
+/** A full receiver frees space as hosts confirm its copies. The sender retries for up to five seconds. */
 const FULL_PAUSE_MS = 100;
 const FULL_ATTEMPTS = 50;
 

@@ -1,5 +1,4 @@
-// All that a node can hand over: the copies that it holds, those that wait for a confirmation, and its own
-// registrations.
+// Everything that a node can hand off: its held copies, its unconfirmed copies, and its own registrations.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -39,7 +38,7 @@ export class Holdings {
     return [...contacts.held.of(id), ...this.#receiver.of(id), ...(own ? [own] : [])];
   }
 
-  /** The copies of the ids as they are when their turn comes. */
+  /** Yields the copies of the ids lazily, so that each is up to date when it is sent. */
   *handedOver(ids: Iterable<ContactId>): Iterable<HandedOver> {
     for (const id of ids)
       for (const copy of this.of(id)) yield handedOverOf(copy, this.#deps.options.runtime.now());

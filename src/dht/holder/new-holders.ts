@@ -46,7 +46,8 @@ export function newHoldersOf(
     const hasJoined = joined.has(holder.id);
     const isNew = hasJoined || before + goneCloser >= k;
     if (isNew && place < k) added.push(holder);
-    // The holder that a newcomer has pushed out may be the only one close to it. Others do not rely on it.
+    // A holder that a newcomer pushed out still sends, since it may be the only one near the newcomer. The
+    // other holders do not count on that.
     else if (!isNew && !settling.has(holder.id) && (place < k || holder === own)) former.push(holder);
     if (!hasJoined) before++;
   }

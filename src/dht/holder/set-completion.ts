@@ -1,5 +1,6 @@
-// Completes a handed-over set. A set without leases keeps the members of dead hosts, which no host confirms.
-// So once a host has confirmed one part, the new holder finds the set at other holders and merges the result.
+// Completes a set after a handoff. A set without leases keeps the members that dead hosts added, but no host
+// can confirm those. So once one part is confirmed, the new holder fetches the set from other holders and
+// merges it.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';

@@ -1,4 +1,4 @@
-// One attempt of a joining node to get its share of the copies. `share.ts` has the design.
+// One attempt by a joining node to fetch its share of the copies. `share.ts` has the design.
 
 import { DisgoverError } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
@@ -21,7 +21,7 @@ export type ShareFetchDeps = Pick<
   'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner' | 'findNode'
 > & { readonly roundTrip: { readonly pauseMs: number } };
 
-/** Bounds the wait for a sender that always has more: usually five minutes. */
+/** Limits the wait for a sender that keeps reporting more copies, usually to five minutes. */
 const MAX_POLLS = 300;
 /** A sender that fails this often in a row is silent. */
 const MAX_FAILURES = 3;
@@ -32,12 +32,12 @@ const MAX_SOURCES = 4 * limits.lookupCandidates;
 const MAX_ASKED = 2 * limits.lookupRequests;
 const MAX_AHEAD = 4_096;
 
-/** A node that may have copies for this one. `unasked` and `silent` ones have not said whether they do. */
+/** A node that may have copies for us. We do not know yet while it is `unasked` or `silent`. */
 interface Source {
   node: EncodedContact;
   readonly key: Key;
   state: 'unasked' | 'silent' | 'gone' | 'joining' | 'settled';
-  /** When the fetch has begun, or when the node has last sent copies. Its silence counts from then. */
+  /** The start of the fetch, or when the node last sent copies. Unresponsiveness is measured from this time. */
   since: number;
 }
 
@@ -45,16 +45,16 @@ const isUnheard = ({ state }: Source) => state === 'unasked' || state === 'silen
 const hasAnswered = ({ state }: Source) => state === 'joining' || state === 'settled';
 
 export class ShareFetch {
-  /** For the requests of the self-lookup. */
+  /** The message part that asks for the share. The self-lookup adds it to its requests. */
   readonly part: Share;
   readonly #deps: ShareFetchDeps;
   // Bounded by MAX_SOURCES and the answers in flight.
   readonly #sources = new Map<ContactId, Source>();
-  // The nodes that have more, each with the promise of its end. Bounded by `#sources`.
+  // The nodes that are still sending, each with a promise that resolves when it is done. Bounded by `#sources`.
   readonly #senders = new Map<Source, Promise<void>>();
-  // The ids that are fetched ahead, with the outcome. An asker that could not wait gets it when it asks again.
+  // The results of `fetchAhead` by id. They are kept so that a requester that timed out gets them on its retry.
   readonly #ahead = new LatestMap<ContactId, Promise<boolean>>(MAX_AHEAD);
-  // Those that wait for the next round. Bounded by MAX_AHEAD.
+  // The ids that are waiting for the next round of `fetchAhead`. Bounded by MAX_AHEAD.
   readonly #queued = new Set<ContactId>();
   #lastRound = Promise.resolve(true);
   readonly #startedAt: number;
@@ -76,12 +76,15 @@ export class ShareFetch {
     return [...this.#sources.values()].flatMap(({ node, state }) => (state === 'settled' ? node : []));
   }
 
-  /** Another attempt has begun. A sender starts anew whenever the number changes, so this one must ask no more. */
+  /**
+   * Stops this attempt when a newer one begins. Its requests carry the old number, which would restart the
+   * senders.
+   */
   cancel(): void {
     this.#isCancelled = true;
   }
 
-  /** Takes a step of the self-lookup. */
+  /** Records a response or failure from the self-lookup. */
   onStep(step: QueryStep): void {
     const source = this.#sourceOf(step.peer.contact);
     if (step.type === 'answered') this.#onAnswer(step.peer.contact, step.nodes);
@@ -102,7 +105,10 @@ export class ShareFetch {
     return true;
   }
 
-  /** Waits for the senders. While unheard nodes could be most holders of an id, it asks them again: they may be busy. */
+  /**
+   * Waits for the senders to finish. Nodes that have not responded may just be busy, so they are retried as
+   * long as they could be a majority of some id's holders.
+   */
   async #awaitSources(): Promise<void> {
     const { options, alarms } = this.#deps;
     for (let round = 0; round < MAX_POLLS; round++) {
@@ -119,7 +125,7 @@ export class ShareFetch {
     }
   }
 
-  /** The k closest nodes that were there before the newcomers came, or may have been. Long silent ones do not count. */
+  /** The k closest nodes that are settled, or might be. Excludes nodes that have long been unresponsive. */
   #elders(): readonly Source[] {
     const { self, options } = this.#deps;
     const since = options.runtime.now() - times.silentNodeMs;
@@ -148,7 +154,7 @@ export class ShareFetch {
     return Promise.all(fetches).then((results) => !results.includes(false));
   }
 
-  /** Each round asks every sender. So only one runs at a time, for all ids that have waited for it. */
+  /** A round asks every sender, so rounds run one at a time, and each takes all queued ids. */
   #enqueue(id: ContactId): Promise<boolean> | false {
     if (this.#queued.size >= MAX_AHEAD) return false;
     if (this.#queued.size === 0) this.#lastRound = this.#lastRound.then(() => this.#fetchQueued());
@@ -239,7 +245,7 @@ export class ShareFetch {
     this.#senders.delete(sender);
   }
 
-  /** How long a sender may hold back its answer while it has more. */
+  /** How long a sender may delay its response to a poll while it is still sending copies. */
   get #pollMs(): number {
     return Math.floor(Math.min(2 * this.#deps.roundTrip.pauseMs, limits.requestCeilingMs));
   }

@@ -1,4 +1,4 @@
-// The side of the neighbours when a node joins: they hand over its share of the copies. `share.ts` has the design.
+// Sends a joining neighbour its share of the copies. `share.ts` has the design.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -24,32 +24,35 @@ interface Newcomer {
   readonly node: EncodedContact;
   readonly session: Session;
   readonly number: number;
-  /** `due`: it waits for the next scan. */
+  /** The progress of the scan that selects this newcomer's ids. `due` means waiting for the next scan. */
   scan: 'due' | 'running' | 'done';
   /** The ids to send. Bounded by the holdings. */
   readonly ids: Set<ContactId>;
   isSending: boolean;
-  /** When it last asked for or got a copy. */
+  /** When the newcomer last sent a request or received a copy. */
   activeAt: number;
-  /** Answers its open request. */
+  /** Responds to the newcomer's pending poll. */
   wake?: (() => void) | undefined;
 }
 
-/** A settled holder leaves a copy to this many others that are closer to the newcomer. One of them may be dead. */
+/** We skip a copy if this many settled holders are closer to the newcomer. It is two in case one of them is dead. */
 const SENDERS = 2;
 /**
- * A node with this many ids waits before a scan. Nodes that start together then share it, and none gets the copies
- * that the next one will hold.
+ * A node with more ids than this waits GATHER_MS before it scans. Newcomers that start together then share
+ * one scan, and none receives copies that belong to the next newcomer.
  */
 const GATHERED_FROM = 256;
 const GATHER_MS = 250;
-/** After a scan, the next one waits this many times as long. So peers cannot keep this node scanning. */
+/** The pause after a scan, as a multiple of its duration. It stops peers from keeping this node busy with scans. */
 const SCAN_PAUSE = 3;
-/** At most this time for each id counts towards that pause, since a busy node does other work during a scan. */
+/** Caps the duration that is used for that pause, because a busy node also does other work during a scan. */
 const SCAN_MS_PER_ID = 0.05;
-/** A node enters the routing table within a minute or so of its request. It needs no second share then. */
+/**
+ * How long a request for a share is remembered. The newcomer enters our routing table within about a minute,
+ * and that must not trigger a second handoff.
+ */
 const SERVED_MS = 90_000;
-/** The extra time for a newcomer to take copies. It is busy, and a timeout would repeat the scan and the whole share. */
+/** Extra request time for a newcomer, which is busy. A timeout would repeat the scan and the whole transfer. */
 const RECEIVER_MS = times.silentNodeMs / 2;
 /** A newcomer's first request arrives with its HELLO, a moment before its PROOF. */
 const PROOF_POLL_MS = 16;
@@ -67,19 +70,19 @@ export class ShareSender {
     this.#holdings = holdings;
   }
 
-  /** The nodes that are getting their share, or have just got it. The routing table may lack them yet. */
+  /** The nodes that are receiving their share, or have just received it. They may not be in the routing table yet. */
   get newcomers(): readonly EncodedContact[] {
     return this.#recent().map(({ node }) => node);
   }
 
-  /** Whether the node has asked for its share, so that it needs none unasked. */
+  /** Whether the node has recently asked for its share, so that `HandOverSender` need not push it. */
   hasAsked({ id }: EncodedContact): boolean {
     return this.#now - (this.#askedAt.get(id) ?? Number.NEGATIVE_INFINITY) < SERVED_MS;
   }
 
   /**
-   * Begins to hand over the share, unless the peer has asked for it before. Gives whether more is coming. A repeated
-   * request waits for the end, for at most `waitMs`.
+   * Starts sending the share, unless this is a repeated request. Returns whether more copies are coming. A
+   * repeated request is a long poll: it waits up to `waitMs` for the transfer to finish.
    */
   onAsked({ number, ids }: Share, session: Session, waitMs: number): boolean | Promise<boolean> {
     const known = this.#newcomers.get(session);
@@ -98,7 +101,7 @@ export class ShareSender {
     });
   }
 
-  /** Hands the peer its share unasked, since it may have missed announces. */
+  /** Sends the peer its share without being asked, because it may have missed announces. */
   sendAgain(session: Session): void {
     if ((session.peer as EncodedContact).addresses.length === 0) return;
     this.#begin(this.#newcomers.get(session)?.number ?? 0, session);
@@ -111,12 +114,15 @@ export class ShareSender {
     return routing.closest(key, options.k + joining.size, reach).filter(({ id }) => !joining.has(id));
   }
 
-  /** A copy has been announced, or a closing node has brought it. If newcomers have taken this node's place, its sender did not know them yet. */
+  /**
+   * Forwards a newly arrived copy if newcomers have replaced this node as a holder. The host or closing node
+   * that sent the copy did not know of them yet.
+   */
   passOn(id: ContactId): void {
     if (this.#newcomers.size === 0) return;
     const { routing, options } = this.#deps;
     const newcomers = this.#recent();
-    // A quick test, since this runs for each announce in a young group.
+    // A fast path, because this runs for every announce while a group is starting.
     const room = options.replicas - newcomers.filter(({ node }) => routing.known(node) === undefined).length;
     if (room > 0 && routing.isAmongClosest(keyOfId(id), room)) return;
     const holders = this.#holdersOf(id, newcomers);
@@ -127,7 +133,7 @@ export class ShareSender {
 
   forget(session: Session): void {
     const newcomer = this.#newcomers.get(session);
-    // It may have given up on this node, so it gets the rest unasked.
+    // The newcomer may not ask again, so let `HandOverSender` push the rest.
     if (newcomer !== undefined && isOwed(newcomer)) this.#askedAt.delete(newcomer.node.id);
     this.#newcomers.delete(session);
   }
@@ -201,7 +207,7 @@ export class ShareSender {
     }
   }
 
-  /** The nodes that should hold the id now. Its host is not among them, since it announces to others. */
+  /** The nodes that should hold the id now. A host is not a holder of its own contact. */
   #holdersOf(id: ContactId, newcomers: readonly Newcomer[]): readonly EncodedContact[] {
     const { self, routing, options } = this.#deps;
     const [copy, another] = this.#holdings.of(id);
@@ -235,10 +241,10 @@ export class ShareSender {
     newcomer.isSending = true;
     await undefined; // ids that are queued in one loop share a request
     while (!session.isProved && session.endedBy === undefined) await this.#deps.alarms.sleep(PROOF_POLL_MS);
-    // It is about to hold copies, so lookups must find it.
+    // The newcomer is about to hold copies, so get it into the routing table, where lookups can find it.
     this.#deps.routing.verify(node, session.isAddressProved);
     while (ids.size > 0) {
-      // If the newcomer asks again, all begins anew.
+      // After a failure, the newcomer's next request restarts the transfer.
       if (!(await this.#send(newcomer, drained(ids)))) return this.forget(session);
     }
     newcomer.isSending = false;

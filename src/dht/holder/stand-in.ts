@@ -1,8 +1,9 @@
-// Passes on the copies that a closing node has brought here because their proper holders were silent (hinted handoff).
+// Forwards copies that a closing node left here because their proper holders were unresponsive. This
+// technique is known as hinted handoff.
 //
-// Those holders may be back soon, and know nothing of the copies. So each is offered its copies until it has
-// taken them, or has gone. One that stays silent leaves the routing table, and `hand-over-sender.ts` serves it when it
-// enters again.
+// Those holders may be back soon, without knowing about the copies. So we retry each holder until it accepts
+// them or is gone. A holder that stays unresponsive leaves the routing table, and gets its copies from
+// `hand-over-sender.ts` when it returns.
 
 import type { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -19,7 +20,7 @@ import type { Holdings } from './holdings.js';
 
 export type StandInDeps = Pick<NodeDeps, 'alarms' | 'options' | 'routing' | 'client'>;
 
-/** A closing node has usually gone this long after its last copy. */
+/** A closing node has usually exited within this time after sending its last copy. */
 const GONE_MS = limits.closeMs / 2;
 
 export class StandIn {
@@ -34,7 +35,7 @@ export class StandIn {
     this.#holdings = holdings;
   }
 
-  /** A closing node has brought a copy. The routing table shows its holders only when that node has gone. */
+  /** Queues a copy from a closing node. The routing table shows the proper holders only after that node has left. */
   onInherited(id: ContactId): void {
     if (this.#ids.length >= limits.heldEntries) return;
     this.#ids.push(id);
@@ -49,7 +50,7 @@ export class StandIn {
       const key = keyOfId(id);
       const host = this.#holdings.of(id)[0]?.host;
       const closest = routing.closest(key, options.replicas);
-      // A host announces to other nodes, so one more of them is a holder.
+      // A host is not a holder of its own contact, so the next closest node takes its place.
       const count = options.replicas + Number(closest.some((node) => node.id === host));
       if (routing.isAmongClosest(key, count)) return;
       for (const holder of closest) {

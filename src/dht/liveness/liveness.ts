@@ -1,8 +1,8 @@
-// What this node's requests have shown about other nodes: one record for each.
+// Tracks which nodes respond to our requests, with one record per node.
 //
-// A node is *silent* from a request that it leaves unanswered until its next answer. It may be running behind a
-// partition. A node that refuses the connection or says goodbye is *gone*. Lookups skip both, so finds and claims
-// need these records to tell "absent" from "not reached".
+// A node is `silent` (unresponsive) from its first unanswered request until its next response. It may still
+// be running behind a partition. A node that refuses the connection or says goodbye is `gone`. Lookups skip
+// both kinds, so finds and claims need these records to tell a departed holder from an unreachable one.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { type DisgoverError, isRefused } from '../../base/errors.js';
@@ -17,23 +17,26 @@ interface Silence {
   readonly since: number;
   /** When the last request has failed. */
   readonly at: number;
-  /** Whether the routing table had the node. A liar may have made up any other. */
+  /** Whether the node was in the routing table. Any other node could be a malicious peer's invention. */
   readonly isKnown: boolean;
 }
 
 interface NodeRecord {
   node: EncodedContact;
-  /** When the last request that the node has answered was sent. */
+  /** When we sent the latest request that the node responded to. */
   reachedAt: number;
   state: 'answers' | 'gone' | Silence;
-  /** For a node that is gone without a goodbye: when its first request has failed. */
+  /** When a request first failed, if the node left without a goodbye. */
   refusedAt?: number | undefined;
 }
 
-/** A node that no request has tested for this long may have been back meanwhile. */
+/**
+ * After this long without a request, a failure starts a new silence, since the node may have recovered in
+ * between.
+ */
 const UNTESTED_MS = 2 * times.silentNodeMs;
 
-/** A time in which nodes have failed, and none has answered. */
+/** A period in which requests failed and no node responded. */
 export interface Outage {
   readonly ms: number;
   /** How many nodes have failed, up to OUTAGE_NODES. */
@@ -60,7 +63,7 @@ export function isSilence(error: DisgoverError): boolean {
 
 export class Liveness {
   readonly #runtime: Pick<Runtime, 'now'>;
-  // Only nodes that have been silent or that `follow` has named, so that other answers cost no memory.
+  // To save memory, only nodes that have been unresponsive or were passed to `follow` have a record.
   readonly #records = new LatestMap<ContactId, NodeRecord>(limits.silentHosts);
   // The nodes that have failed since the last answer of any node. Bounded by OUTAGE_NODES.
   #outage: { readonly since: number; readonly ids: Set<ContactId> } | undefined;
@@ -80,7 +83,10 @@ export class Liveness {
     if (!this.#records.has(node.id)) this.#add(node, 'answers');
   }
 
-  /** A request has been answered; by `node`, if it was sent to one. Returns the outage that this ends. */
+  /**
+   * Records a response. `node` is absent if the request went to a bare address. Returns the outage that this
+   * ends.
+   */
   answered(node: EncodedContact | undefined, askedAt: number): Outage | undefined {
     const record = node && this.#records.get(node.id);
     if (record !== undefined) {
@@ -123,18 +129,21 @@ export class Liveness {
     return this.#records.get(id)?.state === 'gone';
   }
 
-  /** Whether the node has said goodbye, or another has answered since it was gone. A firewall can refuse them all. */
+  /**
+   * Whether the node said goodbye, or some node has responded since this one refused a connection. A refusal
+   * alone proves nothing, because a firewall may be refusing all our connections.
+   */
   isSurelyGone(node: EncodedContact): boolean {
     const refusedAt = this.#records.get(node.id)?.refusedAt;
     return this.isGone(node) && (refusedAt === undefined || refusedAt < this.#answeredAt);
   }
 
-  /** The time from which on a followed node is known to have been reachable. */
+  /** When we sent the latest request that the node responded to. Call `follow` first. */
   reachedAt({ id }: EncodedContact): number {
     return this.#records.get(id)?.reachedAt ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** Whether, at that time, the node had been silent for so long that it no longer counted. */
+  /** Whether, at the time `at`, the node had been unresponsive for too long to count as a holder or voter. */
   isWrittenOff(node: EncodedContact, at = this.#runtime.now()): boolean {
     const silence = this.#silenceOf(node);
     return silence !== undefined && at - silence.since >= times.silentNodeMs;

@@ -1,11 +1,13 @@
-// Whether this node is on the larger side of a partition.
+// Checks whether this node is on the majority side of a partition.
 //
-// A few holders cannot show that: with three replicas, two silent ones may be a broken rack, or the rest of the
-// group. So a miss or a claim that lacks the word of holders asks the id's k closest nodes whether they answer.
-// Silent nodes count among them, or each side of a partition would take itself for the whole.
+// The holders alone are too few to tell. With three replicas, two unresponsive holders could mean one broken
+// rack, or that we are cut off from everyone else. So before a find or claim ignores unresponsive holders, it
+// pings the id's k closest nodes and requires a majority. Unresponsive nodes count towards the total, or each
+// side of a partition would see itself as the whole group.
 //
-// Invariant: holders are passed over only if they were silent *while* most nodes answered. Just after a partition has
-// ended, its smaller side reaches most nodes again, and what it remembers of the holders' silence is outdated.
+// Invariant: a holder is ignored only if it was unresponsive *while* a majority responded. This matters just
+// after a partition heals, when the minority side reaches a majority again but its records of the holders are
+// stale.
 
 import { DisgoverError } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
@@ -35,10 +37,10 @@ export interface QuorumDeps {
   readonly roundTrip: { readonly deadlineMs: number };
 }
 
-/** A test of a holder's silence. Calls share it. */
+/** A check that a holder is still unresponsive. Concurrent calls share it. */
 interface Test {
   readonly at: number;
-  /** Whether most nodes have still answered at its end. */
+  /** Whether a majority still responded at the end of the check. */
   readonly counts: Promise<boolean>;
 }
 
@@ -62,7 +64,7 @@ export class Quorum {
     return PING_REQUESTS * this.#deps.roundTrip.deadlineMs;
   }
 
-  /** Whether the application allows a group of one, and this node is its first or its last. */
+  /** Whether the application allows a group of one, and this node is the first to start or the last one left. */
   get isAlone(): boolean {
     const { options, bootstrap, routing, liveness } = this.#deps;
     const isOnItsOwn = routing.knowsNobody && (bootstrap.state === 'alone' || bootstrap.wasJoined);
@@ -98,7 +100,7 @@ export class Quorum {
     return counts && liveness.reachedAt(holder) < test.at;
   }
 
-  /** It needs a dial of its own, since one that has begun during a partition may fail after its end. */
+  /** Pings over a new dial, because a dial that started during a partition can fail after the partition heals. */
   async #pingAnew(node: EncodedContact): Promise<void> {
     const { client, alarms, liveness } = this.#deps;
     const limit = { timers: alarms, ms: this.pingMs, reason: () => 'late' };
@@ -138,8 +140,8 @@ export class Quorum {
   }
 
   /**
-   * A cluster has declared the node dead. It counts as silent, unless its address shows that its process has ended.
-   * Resolves to whether it answers.
+   * Called when the cluster declares the node dead. Records it as unresponsive, or as gone if a ping shows
+   * that its process has exited. Resolves to whether the node responded.
    */
   async presumeSilent(node: EncodedContact): Promise<boolean> {
     const { client, liveness } = this.#deps;

@@ -1,5 +1,6 @@
 // Keeps the holders of each id up to date. An id has one pending send, which carries its latest state: the
-// registered contact or its withdrawal. Contacts are republished; withdrawals repeat if too few holders ack.
+// registered contact or its withdrawal. Contacts are republished periodically, and withdrawals are retried if
+// too few holders acknowledge them.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -48,7 +49,7 @@ export class Announcer {
   readonly #schedule: RepublishSchedule;
   // Each of these ids is queued or scheduled. Bounded by the former registrations.
   readonly #withdrawals = new LazyMap<ContactId, EncodedContact>();
-  // Ids that no holder has, since the routing table was empty. Bounded by the registrations.
+  // Ids that were never announced because the routing table was empty. Bounded by the registrations.
   readonly #unannounced = new Set<ContactId>();
   // The last republish by `republishThrottled`, and the deferred next one. Bounded by the registrations.
   readonly #throttled = new LazyMap<ContactId, { readonly at: number; next?: Alarm }>();
@@ -103,7 +104,7 @@ export class Announcer {
     this.#queue.join(id, caller);
   }
 
-  /** The withdrawal of the id, until enough holders have acknowledged it or its repeats have ended. */
+  /** The id's withdrawal, until enough holders have acknowledged it or the retries run out. */
   pendingWithdrawal(id: ContactId): EncodedContact | undefined {
     const known = this.#withdrawals.get(id);
     const registered = this.#shutdown?.registered.get(id);
@@ -211,7 +212,7 @@ export class Announcer {
     else this.#schedule.delete(id);
   }
 
-  /** Schedules a repeat if too few holders have acknowledged. After the last repeat, replicas just expire. */
+  /** Schedules a retry if too few holders acknowledged. After the last retry, the replicas are left to expire. */
   #onWithdrawn(id: ContactId, ackLevel: AckLevel): void {
     if (this.#queue.has(id)) return;
     if (!this.#isClosing && (ackLevel !== 'enough' || this.#schedule.isBackingOff(id))) {

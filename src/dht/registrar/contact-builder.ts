@@ -90,7 +90,7 @@ export class ContactBuilder {
       ...Object.fromEntries(kept),
     });
     const refilled = this.fill(next.draft(), known);
-    // Defaults that do not count up would make it an earlier version.
+    // If the arbiter's defaults do not increment the version, refilling gives an older one. Keep the original then.
     return this.#deps.arbitration.keeps(known, refilled) ? filled : refilled;
   }
 
@@ -113,8 +113,9 @@ export class ContactBuilder {
   }
 
   /**
-   * All signed versions of a claim have the time at which it was won. With the present time, the late update of a former
-   * owner would be the latest version, and nodes would refuse the successor's contact from then on.
+   * The timestamp for a signed update of a claim, which is the time when the claim was won. With the current
+   * time, a former owner's late update would become the latest version, and nodes would refuse the
+   * successor's contact.
    */
   #timeOfClaim(known: EncodedContact): number | undefined {
     const { admission, claims, contacts } = this.#deps;

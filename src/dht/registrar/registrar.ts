@@ -118,7 +118,7 @@ export class Registrar {
     return sent && patience.waitFor(sent);
   }
 
-  /** The nodes through which others reach this one, if it only dials. */
+  /** The relays through which others reach this node, if it is client-only. */
   get relays(): readonly EncodedContact[] {
     return this.#deps.relays.connected;
   }
@@ -135,7 +135,7 @@ export class Registrar {
     this.#deps.relays.onNode(contact);
   }
 
-  /** Answers a holder that asks for our registration of the id. */
+  /** Responds to a request to confirm our registration of the id. */
   answerAbout(id: ContactId, { isOutranked }: Question): HostAnswer {
     const { contacts, options, self, claims } = this.#node;
     const { registrations } = contacts;

@@ -65,12 +65,12 @@ export class RepublishTriggers {
     this.#deps.announcer.republishAll();
   }
 
-  /** Another node has claimed the id and lost. Holders may have its contact instead of ours. */
+  /** Another host has announced the id. Holders may have its contact instead of ours. */
   onChallenged(id: ContactId): void {
     this.#deps.announcer.republishThrottled(id);
   }
 
-  /** A claim waits for holders that were verifying this node's address. Only a new answer shows the result. */
+  /** A claim is waiting for holders to verify our address. Announcing again is the only way to learn the result. */
   onDeferred(id: ContactId): void {
     this.#deps.announcer.republish(id);
   }

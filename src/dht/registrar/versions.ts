@@ -94,7 +94,7 @@ export class ExactVersions implements Versions, IdRules {
 
   retract({ contact }: PackedContact): void {
     const withdrawal = this.#deps.builder.withdrawalOf(EncodedContact.from(contact));
-    // An id has one state, and a registration of this process is the later one.
+    // Do not withdraw an id that this process has registered, because that registration is the newer state.
     if (withdrawal !== undefined && this.own(withdrawal.id) === undefined)
       this.#deps.announcer.withdraw(withdrawal.id, withdrawal, NO_CALLER);
   }

@@ -1,5 +1,5 @@
-// Tells the application when another host has outranked a registration. A rival that only holders have named
-// may have ended, so it counts once a find has confirmed it.
+// Tracks which contact wins each id that we have registered, and emits `displaced` when another host's does.
+// A rival reported by a holder may be stale, so a find confirms it first. That find is called a review.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -13,13 +13,13 @@ import type { RegistrarDeps } from './deps.js';
 
 export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitration' | 'finder' | 'reports'> {
   readonly options: { readonly runtime: { now(): number } };
-  /** Whether a call of `register` runs for the id. It may still win, and reviews the id when it ends. */
+  /** Whether a `register` is running for the id. That call may still win, and runs its own review at the end. */
   readonly isRegistering: (id: ContactId) => boolean;
-  /** A better contact does not count, because its host is silent. That host may come back. */
+  /** Called when a better contact is ignored because its host is unresponsive. That host may come back. */
   readonly onSilentRival: (rival: HostCopy) => void;
 }
 
-/** Several holders send a notice of one winner within this time. */
+/** Several holders send notices about the same winner. Those within this time of a confirmation are ignored. */
 const NOTICED_MS = 5_000;
 
 export class Winners {
@@ -34,7 +34,7 @@ export class Winners {
     this.#deps = deps;
   }
 
-  /** The rival of a registration may have changed. `isConfirmed`: its host has just said that it has it. */
+  /** Called when a registration's rival may have changed. `isConfirmed`: the rival's host has just confirmed it. */
   onRanked(id: ContactId, isConfirmed: boolean): void {
     const { contacts, reports, isRegistering } = this.#deps;
     const own = contacts.registrations.own(id);
@@ -47,7 +47,7 @@ export class Winners {
     reports.happened('displaced', { own: own.contact, standing: winner.contact.contact });
   }
 
-  /** Someone asks for the rival. Nobody tells a loser that its winner has ended, so it looks again. */
+  /** Reviews a stale winner when someone asks about the id, because a loser is not told when the winner withdraws. */
   onAsked(id: ContactId, isNotice: boolean): void {
     const { options, isRegistering } = this.#deps;
     const since = options.runtime.now() - (isNotice ? NOTICED_MS : limits.cacheMs);
@@ -55,13 +55,13 @@ export class Winners {
     if (winner !== undefined && !isConfirmedSince(winner, since) && !isRegistering(id)) void this.review(id);
   }
 
-  /** The contact of another host that beats our registration, as far as this node has heard. */
+  /** The last known contact from another host that supersedes our registration. */
   winnerOver(id: ContactId): HostCopy | undefined {
     const rival = this.#deps.contacts.rivalOf(id);
     return rival?.isMerge ? undefined : rival;
   }
 
-  /** What a PING gets for a registered id. A rival that no find has confirmed may have ended. */
+  /** The contact to return for a plain PING. Ignores an unconfirmed rival, which may have ended. */
   current(id: ContactId): EncodedContact | undefined {
     const own = this.#deps.contacts.registrations.own(id);
     return own && this.winnerOver(id) ? (this.#reported.get(own) ?? own) : this.#deps.contacts.hosted(id);
@@ -70,7 +70,7 @@ export class Winners {
   /** Whether holders have named other hosts, whose contacts or parts may have ended. */
   needsReview(id: ContactId): boolean {
     const { contacts, arbitration } = this.#deps;
-    // A part that this node has just begun to hold clears the cache.
+    // Also check the held copies, because storing a new part clears the cache entry.
     const cached = contacts.cache.get(id);
     const other = cached?.status === 'unconfirmed' ? cached : contacts.held.of(id)[0];
     return this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isPart(other.contact));
@@ -91,13 +91,13 @@ export class Winners {
     const isStale = () => replaced !== undefined && this.#hasOldPart(replaced);
     if (!this.needsReview(id) && !isStale()) return undefined;
     return this.review(id).then(async (isOutranked) => {
-      // A former holder gets no announces, so its merge may still have our old part. This read makes it ask us.
+      // A former holder gets no announces, so it may still have our old part. A fresh read makes it confirm with us.
       if (isStale()) await this.#deps.finder.valueOf(id, reads.current).catch(() => {});
       return isOutranked;
     });
   }
 
-  /** Whether the set, as last found, has members of the old part that our registration lacks. */
+  /** Whether the cached set still has members from our old part that our current registration has dropped. */
   #hasOldPart(old: EncodedContact): boolean {
     const { contacts, arbitration } = this.#deps;
     const includesOld = (set: EncodedContact | undefined) =>
@@ -109,7 +109,7 @@ export class Winners {
     );
   }
 
-  /** Learns the best contact that holders have, as an announce does. Its host is not asked. Never rejects. */
+  /** Fetches the holders' best contact without confirming it, as an announce would. Never rejects. */
   async survey(id: ContactId): Promise<void> {
     const release = await this.#slots.acquire(new AbortScope());
     await this.#deps.finder.valueOf(id, reads.held).catch(() => {});

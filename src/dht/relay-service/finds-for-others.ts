@@ -58,7 +58,8 @@ export class FindsForOthers<Found> {
       return await this.#find(id, wanted, finds.stop);
     } catch (error) {
       if (!(error instanceof DisgoverError)) throw error;
-      // A bridge that knows no other node has searched all that it can. Any other failure is no miss.
+      // A bridge that knows no other node has searched all that it can. Other failures must not look like
+      // "not found".
       return error.code === 'ERR_NO_NODES' ? undefined : tooMany;
     } finally {
       this.#count--;

@@ -37,7 +37,7 @@ export class RelayService {
     this.hosts = new RelayedHosts(self.contact.id);
     this.finds = new FindsForOthers(async (id, { maxAgeMs, alive }, signal) => {
       const now = runtime.now();
-      // Our cache would answer such a find with a value of any age.
+      // Bypass the cache for such a high `maxAgeMs`, or it would return a value of any age.
       const fresh = maxAgeMs > limits.cacheMs;
       const asked = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
       const value = await deps.finder.valueOf(id, asked);
@@ -79,8 +79,8 @@ export class RelayService {
   }
 
   /**
-   * Tells the hosts that this relay is closing. Each answers when it can be reached without it. Returns `undefined` if
-   * there is no host. The promise never rejects.
+   * Tells the hosts that this relay is closing. Each host responds once it is reachable through other relays.
+   * Returns `undefined` if there are no hosts. The promise never rejects.
    */
   dismissHosts(): Promise<unknown> | undefined {
     const answers = this.hosts.sessions.map(({ peer, pending }) => {

@@ -22,7 +22,7 @@ export interface AskingDeps {
   readonly relayService: { readonly hosts: Pick<RelayedHosts, 'ping'> };
 }
 
-/** The next relay is asked after this time, while the answer of the last one stays welcome. */
+/** The next relay is asked after this time. A late response from an earlier relay is still accepted. */
 const RELAY_LATE_MS = 250;
 
 /**
@@ -48,7 +48,7 @@ export function askHost<Result>(
   return askRelays(asked, deps, { signal }).then(({ contact }) => read(contact));
 }
 
-/** The first answer of the host that a relay passes on. It is empty if none does. @throws as `askHost`. */
+/** The first response from the host through any relay, or an empty one if there is none. @throws as `askHost`. */
 export async function askRelays(
   asked: EncodedContact,
   deps: AskingDeps,

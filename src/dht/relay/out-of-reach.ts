@@ -1,5 +1,5 @@
-// Whether the network has nodes that some others cannot dial. Hosts announce only to nodes that they can dial,
-// so each transport may then have other copies of an id, and a find has to ask all of them.
+// Detects whether some nodes cannot dial each other. Hosts announce only to nodes that they can dial, so each
+// transport may then have different copies of an id, and a find has to search every transport.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
@@ -18,7 +18,7 @@ export interface OutOfReachDeps {
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }
 
-/** How long a bridge's word holds. Another bridge may know more, so "yes" outlasts "no". */
+/** How long a bridge's report is cached. "Yes" lasts longer than "no", since another bridge may know more nodes. */
 const YES_MS = 60_000;
 const NO_MS = 20_000;
 
@@ -57,7 +57,8 @@ export class OutOfReach {
     const now = options.runtime.now();
     if (now < this.#yesUntil || now < this.#noUntil || bridges.size === 0) return now < this.#yesUntil;
     this.#asking ??= this.#ask(bridges.contacts[0] as EncodedContact);
-    // If this bridge is silent, the last word holds. Without one, the find asks the other bridges.
+    // If the bridge does not respond, use the last report. Without one, assume yes, so that the find asks
+    // other bridges.
     const answer = await Promise.race([this.#asking, alarms.sleep(waitMs)]);
     return answer ?? this.#yesUntil >= this.#noUntil;
   }
@@ -66,7 +67,7 @@ export class OutOfReach {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
     const { options } = this.#deps;
     const nodes = await this.#deps.findNode(bridge, query, {}).catch((error) => {
-      // Silent bridges are soon forgotten, and misses would then look certain.
+      // Extend the "yes". Unresponsive bridges are soon forgotten, and "not found" would then wrongly look certain.
       if (isSilence(error) && this.#yesUntil >= this.#noUntil)
         this.#yesUntil = options.runtime.now() + YES_MS;
       return undefined;

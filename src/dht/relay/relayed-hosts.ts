@@ -22,7 +22,7 @@ export class RelayedHosts {
   readonly #hosts = new LazyMap<ContactId, RelayedHost>();
   // The ids of each session, oldest first. Bounded by limits.sessions and limits.relayedIdsPerSession.
   readonly #ids = new LazyMap<Session, Set<ContactId>>();
-  // The latest session of each host, also of those whose ids lead to another. Bounded by limits.sessions.
+  // The latest session of each host, even if its ids are routed to another host. Bounded by limits.sessions.
   readonly #nodes = new LazyMap<ContactId, Session>();
   // PINGs in flight per asker. Bounded by limits.sessions and limits.requestsInFlightPerPeer.
   readonly #inFlight = new LazyMap<Session, number>();
@@ -98,7 +98,7 @@ export class RelayedHosts {
       const make = (requestId: number) =>
         ({ type: 'ping', requestId, id: bytesOfContactId(id), question }) as const;
       const { contact, confirmation } = await host.pending.request(make, 'pong', {});
-      // The session proves which host speaks.
+      // Take the host's id from the session, which has proved it, and not from the response.
       return {
         ...(contact?.id === id && { contact }),
         ...(confirmation && { confirmation: { ...confirmation, host: host.peer?.id } }),

@@ -44,9 +44,9 @@ const CHECK_MS = 1_000;
 /** The usual minimum time between `onChanged` calls, so that a flapping relay does not cause constant announces. */
 const CHANGE_MS = limits.relayKeepAliveMs / 2;
 
-/** For this long, a node that lacks relays looks for the restart of a former one. */
+/** How long a node with too few relays keeps checking whether a former relay has restarted. */
 const RESTART_MS = 30_000;
-/** A closing relay waits this long for the answers of restarted ones. */
+/** How long we keep a closing relay waiting while we check whether former relays have restarted. */
 const RECALL_MS = 250;
 
 export class Relays {
@@ -114,8 +114,8 @@ export class Relays {
   }
 
   /**
-   * Replaces a relay that is closing. Resolves when the holders know a way to this node without it. Returns
-   * `undefined` if the node is no relay. Does not reject.
+   * Replaces a relay that is closing. Resolves when the holders have our new relay addresses. Returns
+   * `undefined` if the node is not one of our relays. Does not reject.
    */
   leave({ id }: EncodedContact): Promise<unknown> | undefined {
     const relay = this.#relays.get(id);
@@ -159,7 +159,7 @@ export class Relays {
   async #checkAll(): Promise<void> {
     this.#checkedAt = this.#deps.now();
     await Promise.all(Array.from(this.#relays.values(), (relay) => this.#keep(relay)));
-    // Only a bridge carries announces and withdrawals to the other transports, so one relay makes room for it.
+    // Only a bridge can forward announces and withdrawals to other transports, so drop a relay to make room for one.
     const [last, { isBridge }] = [this.contacts[limits.relays - 1], this.#deps];
     if (last && !this.contacts.some(isBridge) && this.#candidates().some(isBridge))
       this.#relays.delete(last.id);
@@ -217,8 +217,8 @@ export class Relays {
   }
 
   /**
-   * Pings the former relays while others are lacking. One that restarts cannot dial this node, and lookups avoid its
-   * contact for a while. Its answer puts it back into the routing table. Does not reject.
+   * Pings former relays while we have too few. A restarted relay cannot dial us, and lookups avoid it for a
+   * while, so it takes this ping to put it back into the routing table. Does not reject.
    */
   #recall(): Promise<unknown> {
     for (const [contact, until] of this.#former)
@@ -242,7 +242,8 @@ export class Relays {
     if (!this.#deps.isNeeded()) this.#named = this.#addresses; // no contact names other relays yet
     if (this.#named === this.#addresses) return;
     const now = this.#deps.now();
-    // With its last named relay this node would look dead, and a deploy may close that one next.
+    // Announce at once if our contacts are down to one working relay. A deploy may close that relay next, and
+    // this node would then look dead.
     const left = this.#named.filter(({ via }) => this.#relays.has(via as ContactId));
     const isUrgent = left.length < Math.min(2, this.#named.length);
     if (!isUrgent && now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);

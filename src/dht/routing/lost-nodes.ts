@@ -10,7 +10,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { RoutingDeps } from './deps.js';
 
 export interface LostNodesDeps extends Pick<RoutingDeps, 'runtime' | 'alarms'> {
-  /** Whether this node is one of the few that probe the lost one. */
+  /** Whether this node is one of the few that should probe the lost node. */
   readonly isWanted: (contact: EncodedContact, isRecent: boolean) => boolean;
   readonly probe: (contact: EncodedContact) => void;
   readonly onBack: (contact: EncodedContact) => void;

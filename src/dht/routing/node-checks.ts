@@ -1,4 +1,4 @@
-// Liveness checks. A table entry may answer over any session, a newcomer only at the address it claims.
+// Liveness checks. A table entry may respond over any session, but a newcomer must respond at its advertised address.
 
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -27,7 +27,7 @@ export class NodeChecks {
   readonly #table: CheckedTable;
   /** Checks of table entries and their replacements. */
   readonly #entries: Verifier;
-  /** Checks of addresses that peers claim. A separate queue keeps them from delaying the other checks. */
+  /** Checks of unverified addresses. A separate queue keeps them from delaying the other checks. */
   readonly #unverified: Verifier;
   // Bounded by limits.verifications.
   readonly #contested = new Set<ContactId>();

@@ -47,13 +47,13 @@ export class Routing implements CheckedTable {
   readonly #replacements: ReplacementCache;
   readonly #hints: Hints;
   readonly #quarantine = new Quarantine(undefined, limits.nodeQuarantineMs);
-  // The node that answered last at each `addressKey`. It shows a process that restarts with a new id.
+  // The node that last responded at each `addressKey`. This detects a process that restarts with a new id.
   readonly #owners = new LatestMap<string, { contact: EncodedContact; answeredAt: number }>(limits.residents);
   readonly #checks: NodeChecks;
   readonly #lost: LostNodes;
   readonly #refreshState: RefreshState;
   readonly #filler: Filler;
-  /** Until the healthy entries change. */
+  /** Cached until the set of healthy entries changes. */
   #networkSize: number | undefined;
   #tick: Alarm | undefined;
   #nextCheck: Alarm | undefined;
@@ -299,7 +299,10 @@ export class Routing implements CheckedTable {
     this.remove(id);
   }
 
-  /** Probes test the failed node at the addresses of `at`, so lookups need not do that for the next `ms`. */
+  /**
+   * Extends a failed node's quarantine to `ms` from now. It is being probed at `at`, so lookups need not
+   * retry it.
+   */
   onProbed(id: ContactId, at: EncodedContact, ms: number): void {
     const now = this.#deps.runtime.now();
     this.#quarantine.prolong(id, at, now, now + ms);
@@ -318,7 +321,10 @@ export class Routing implements CheckedTable {
       : this.#quarantine.holdsContact(contact, now);
   }
 
-  /** Whether `times` as many nodes as hold the key are closer to it. With `reach`, only those within it count. */
+  /**
+   * Whether at least `times` × `replicas` nodes are closer to the key than we are, counting only those in
+   * `reach`.
+   */
   isTooFarToHold(key: Key, reach?: Reach, times = 1): boolean {
     const { own, k, replicas = k } = this.#deps;
     return this.#table.areCloser(times * replicas, key, own, reach);
@@ -460,7 +466,7 @@ export class Routing implements CheckedTable {
     return this.#refreshState.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
   }
 
-  /** Whether to probe a lost node. In the long run only its closest neighbours do: lookups need just them. */
+  /** Whether to probe a lost node. After a while only its closest neighbours do, which is enough for lookups. */
   #isMissing({ key }: EncodedContact, isRecent: boolean): boolean {
     if (isRecent) return this.#hasRoomFor(key);
     if (this.#deps.isDialOnly()) return this.size === 0;

@@ -1,4 +1,5 @@
-// Polls one holder for its notices about all watched ids, and so also notices when that holder fails.
+// Long-polls one holder for change notices about all ids that we watch there. A failed poll also tells us
+// that the holder is gone. `watches.ts` has the design.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Abortable } from '../../base/runtime/abort.js';
@@ -20,15 +21,15 @@ export interface ListenerDeps {
   readonly onEnd: (listener: Listener) => void;
 }
 
-/** The least time between two polls. Notices that come meanwhile share a frame. */
+/** The minimum time between two polls. Notices from that time are batched into one frame. */
 const GAP_MS = 20;
 
 export class Listener {
   readonly node: EncodedContact;
   readonly lease: number;
-  // Both are bounded by the watches.
+  // The ids that we watch at this holder. This set and `#ended` are bounded by the watches.
   readonly ids = new Set<ContactId>();
-  /** Ids for which the holder has promised a notice that we do not need. */
+  /** The ids to unsubscribe from in the next poll. */
   readonly #ended = new Set<ContactId>();
   heardAt: number;
 
@@ -50,7 +51,8 @@ export class Listener {
   }
 
   async #run({ now, alarms, client, signal, isEnough, onNotice, onEnd }: ListenerDeps): Promise<void> {
-    // An earlier listener may have used the lease, so the numbers must differ from its numbers.
+    // Number the polls from the clock. An earlier listener may have used this lease, and the holder would
+    // treat a reused number as a retry.
     for (
       let number = Math.floor(now()) >>> 0;
       (await isEnough()) && this.ids.size > 0;

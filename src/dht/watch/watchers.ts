@@ -1,5 +1,6 @@
-// A holder's side of `watch`. A find may ask for one notice: the holder then names the id as soon as its answer
-// would be another one. Each watcher keeps one PING open, whose PONG carries the notices.
+// The holder's side of `watch`; `watches.ts` has the design. A find can subscribe to an id. The holder then
+// sends one notice as soon as its response would be different, which ends the subscription. Notices travel by
+// long poll: each watcher keeps a PING open, and the PONG lists the changed ids.
 
 import { binaryText } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -24,11 +25,11 @@ export interface WatchersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'con
 }
 
 interface Watcher {
-  /** Tells the watcher that this node still has its ids. Never 0. */
+  /** A random token for the watcher's subscriptions, which lets it detect that we have lost them. Never 0. */
   readonly lease: number;
   readonly ids: Set<ContactId>;
   readonly changed: Set<ContactId>;
-  /** The last answer, and the number of its poll. A repeated poll gets these ids again. */
+  /** The last response and its poll number. A retried poll gets the same ids, so that no notice is lost. */
   last?: { readonly number: number; readonly ids: readonly ContactId[] };
   heardAt: number;
   /** Answers the open poll. */
@@ -40,7 +41,7 @@ interface Watched {
   readonly watchers: Set<Watcher>;
   /** The contents of the copies when the first watcher asked. */
   readonly copies: string;
-  /** The value that the watchers were told, once the first answer is sent. */
+  /** The value that was sent to the watchers. Absent until the first response is ready. */
   told?: string;
 }
 
@@ -53,7 +54,7 @@ export class Watchers {
   readonly #watchers = new LazyMap<string, Watcher>();
   // Bounded by `#size`.
   readonly #watched = new LazyMap<ContactId, Watched>();
-  // The ids of all watchers. Bounded by limits.watchedForOthers.
+  // The total number of subscriptions. Bounded by limits.watchedForOthers.
   #size = 0;
   #isRunning = false;
 
@@ -65,7 +66,10 @@ export class Watchers {
     return this.#size;
   }
 
-  /** Promises the node a notice when `answer` is no longer true. Returns its lease, or 0 if there is no room. */
+  /**
+   * Subscribes the node to one notice, sent when `answer` becomes outdated. Returns its lease, or 0 if we are
+   * full.
+   */
   add(id: ContactId, node: EncodedContact, answer: Exact | undefined | Promise<Exact | undefined>): number {
     const { runtime } = this.#deps.options;
     const known = this.#watchers.get(processOf(node));
@@ -100,7 +104,7 @@ export class Watchers {
     const watcher = peer && this.#watchers.get(processOf(peer));
     if (watcher?.lease !== lease || !isProved) return { isLeased: false, changed: [] };
     watcher.heardAt = options.runtime.now();
-    // The node may have asked for one of these ids again meanwhile, so they end with a notice.
+    // Unsubscribing sends a notice too, in case the watcher has subscribed to the id again since it sent this poll.
     for (const id of ended) if (watcher.ids.has(id)) this.#notify(watcher, id);
     if (watcher.last?.number === number) return { isLeased: true, changed: watcher.last.ids };
     watcher.wake?.();
@@ -141,7 +145,10 @@ export class Watchers {
     this.#isRunning = false;
   }
 
-  /** Pings each host once. Only the ids of a host that has not confirmed its copy need more than that. */
+  /**
+   * Detects changes that nobody announces, such as a crashed host. Pings each host about one copy, and
+   * confirms its other copies right away only if that fails.
+   */
   async #checkAll(): Promise<void> {
     const { options, contacts, hostChecks, confirmer, routing } = this.#deps;
     const hosts = new Map<string, Promise<boolean>>();
@@ -154,7 +161,7 @@ export class Watchers {
       return answer;
     };
     const check = async ([id, watched]: [ContactId, Watched]) => {
-      // Nobody holds the id of a node. The node answers for it, and its neighbours know when it is back.
+      // A node's own id has no copies. Its neighbours see it come back through their routing tables instead.
       const isNode = watched.told === '' && routing.get(id) !== undefined;
       if (isNode || routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
       const held = contacts.held.of(id).filter(isHostCopy);
@@ -199,7 +206,7 @@ export class Watchers {
   }
 }
 
-/** Equal for equal values of a watch. A contact without a living host counts as none. */
+/** A string for comparing watched values. A contact from an unresponsive host equals no contact. */
 export function textOf(contact: EncodedContact | undefined, isHostSilent = false): string {
   return contact === undefined || isHostSilent ? '' : binaryText(contact.bytes);
 }

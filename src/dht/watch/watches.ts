@@ -43,21 +43,21 @@ export type WatchesDeps = Pick<
 
 interface Watch {
   readonly id: ContactId;
-  /** Wakes each loop of the application. */
+  /** One wake-up callback for each iterator that the application has open. */
   readonly readers: Set<() => void>;
   readonly stop: AbortScope;
   value?: WatchedValue;
   /** Whether the value is this node's registration. */
   isOwn?: boolean;
   listeners: readonly Listener[];
-  /** `finding`: a notice may be about an answer that the running find has used. */
+  /** A notice during `finding` resets the state to `due`, because the running find may have read the old value. */
   state: 'due' | 'finding' | 'current';
   wake?: () => void;
 }
 
-/** One holder may miss a change, or fail. */
+/** A watch listens to two holders, because one may miss a change or fail. */
 const HOLDERS = 2;
-/** The pause between two finds if no holder sends notices, and the least pause. */
+/** The pause between finds when no holder sends notices, and the minimum pause between any two finds. */
 const UNHEARD_MS = 2_000;
 const GAP_MS = 50;
 
@@ -79,7 +79,7 @@ export class Watches {
     return this.#watches.size;
   }
 
-  /** The value of a watched id, while a holder would tell us of a change. */
+  /** The value of a watched id, if it is up to date and a holder would notify us of a change. */
   current(id: ContactId): WatchedValue | undefined {
     const watch = this.#watches.get(id);
     if (watch?.state !== 'current') return undefined;
@@ -183,7 +183,8 @@ export class Watches {
     const release = await this.#turns.acquire(signal);
     watch.state = 'finding';
     const answers: AnsweredStep[] = [];
-    // A holder without room answers 0, and the find goes on. An earlier release says nothing.
+    // A full holder returns lease 0, so the find continues to other holders. Earlier releases return no lease
+    // at all, and count as enough.
     const onAnswer = (step: AnsweredStep) =>
       answers.push(step) > 0 && answers.filter(({ nodes }) => nodes.lease !== 0).length >= HOLDERS;
     try {
@@ -211,7 +212,7 @@ export class Watches {
     for (const wake of watch.readers) wake();
   }
 
-  /** Listens to holders that have answered with the value. One that knows less might never see it change. */
+  /** Listens to holders whose response matched the value. A holder that lacks the value might never see it change. */
   #listen(watch: Watch, answers: readonly AnsweredStep[]): void {
     const { id } = watch;
     const value = textOf(watch.value?.contact);
@@ -253,12 +254,12 @@ export class Watches {
     return listener;
   }
 
-  /** The holders of one transport do not see the hosts of another. */
+  /** Whether our holders see every change. They do not if some hosts use a different transport. */
   async #areHoldersEnough(): Promise<boolean> {
     const { outOfReach } = this.#deps;
     return !outOfReach.isDivided && !(await outOfReach.hasNodes());
   }
 }
 
-/** No caller sees it. */
+/** The abort reason when the last reader leaves. It never reaches the application. */
 const ENDED = new DisgoverError('CLOSED', 'the watch has ended');

@@ -20,12 +20,12 @@ export interface Registering extends Caller {
   readonly terms?: Terms | undefined;
 }
 
-/** What a claim adds to a registration. With `keepsStamp`, the call tries no newer version against a rival. */
+/** Extra settings for a registration made by a claim. With `keepsStamp`, the call does not retry against a rival. */
 export interface Terms extends Order {
-  /** A version that this one must follow, although it no longer counts. */
+  /** A version that the new one must supersede even though it has ended, such as a dead owner's contact. */
   readonly follows?: EncodedContact | undefined;
   readonly leaseMs?: number | undefined;
-  /** Runs just before the registration changes, and throws if it must not. */
+  /** Runs just before the registration changes. It throws to prevent the change. */
   readonly check?: () => unknown;
 }
 
@@ -56,7 +56,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   #attempts = 0;
   /** The registration before this call, if there was one. */
   #replaced: EncodedContact | undefined;
-  /** Set once the call has asked whether its rival still counts. */
+  /** Set once the call has started a find to check whether its rival is still registered. */
   #isReviewed = false;
   #isRivalConfirmed = false;
 
@@ -83,7 +83,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     this.#overlap = this.deps.overlaps.begin(this.given.id);
     this.#number = this.#overlap.last;
     if (!this.deps.self.isDialOnly) return this.#announceFirst();
-    // The contact has to name its relays.
+    // A client-only node needs relays first, because the contact contains their addresses.
     this.deps.relays.ready().then(
       () => this.onDone(),
       (error) => this.onAbort(error),

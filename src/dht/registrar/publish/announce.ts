@@ -29,7 +29,7 @@ export interface AnnounceDeps extends AnswersDeps {
 type Deps = Pick<AnnounceDeps, 'contacts' | 'lookupRunner'>;
 
 interface Options extends Pick<ConvergeOptions, 'signal' | 'start'> {
-  /** Holders may take the announce for a replay of a signed version. Their refusal then means nothing. */
+  /** Set if holders may mistake the announce for a replay of a signed version. That refusal is then ignored. */
   readonly mayBeEcho?: boolean;
 }
 
@@ -47,7 +47,7 @@ export async function announce(
   deps: AnnounceDeps,
   { mayBeEcho, ...options }: Options = {},
 ): Promise<AckLevel> {
-  // A new holder that has only our contact would serve it as the value.
+  // Send the winning rival along. Otherwise a new holder would serve our losing contact as the id's value.
   const rival = deps.contacts.rivalOf(own.id);
   const ttlSeconds = rival && Math.floor(Math.min(rival.until - deps.now(), limits.registrationMs) / 1_000);
   const handedOver = rival && [{ contact: rival.contact, ttlSeconds: ttlSeconds as number, origin: rival }];
@@ -61,12 +61,12 @@ export async function announce(
   };
   const onNodes = (nodes: Nodes, from: EncodedContact) => answers.handle(nodes, from, [own], true);
   const onMissed = (holder: EncodedContact) => deps.redelivery.toHolder(holder, own.id);
-  // The next announce waits for this one, and must come before the copies expire.
+  // Limit the time: the next announce waits for this one, and must arrive before the copies expire.
   const timeoutMs = Math.min(limits.lookupMs, lifetimeMsOf(own) / 4);
   const timed = { ...options, timeoutMs, approachMs: timeoutMs };
   try {
     const ackLevel = await sendToHolders(query, deps, timed, { onNodes, onRefused, onMissed });
-    // A refusal does not carry the rival contact, so a lookup fetches it. The announce stands if that fails.
+    // A refusal does not include the rival contact, so look it up. A failed lookup does not fail the announce.
     const hasRival = (step: QueryStep) =>
       step.type !== 'failed' && answers.handleExact(own, step.nodes, step.peer.contact);
     if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
@@ -93,7 +93,7 @@ export function withdrawalFanout(replicas: number): number {
   return Math.ceil(1.5 * replicas);
 }
 
-/** How long an urgent send looks for holders. A closing node cannot wait until a silent one has failed. */
+/** How long an urgent send looks for holders. A closing node cannot wait for unresponsive nodes to time out. */
 export const PATIENCE_MS = 500;
 
 /** Sends a withdrawal to the holders. `host`: the node for which a relay does so. @throws as `announce`. */
@@ -130,7 +130,7 @@ async function sendToHolders(
     if (step.type === 'answered') {
       onNodes?.(step.nodes, contact);
       acks.add([contact, ...step.nodes.contacts]);
-      // A closing holder passes the contact on, unless it arrives in its very last moment.
+      // Do not count a closing holder. It forwards the contact, but not one that arrives just before it exits.
       if (step.nodes.unsure === 'closing' && query.announced !== undefined) return false;
     } else {
       const { error } = step;

@@ -83,7 +83,7 @@ export class Publisher {
 
   isWorthSweeping(count: number): boolean {
     const { options, self, routing, contacts } = this.#deps;
-    // Each announce of a host that only dials may need new relays. Its last withdrawals do not.
+    // A client-only host may need new relays for each announce, so it can sweep only its final withdrawals.
     if (count <= limits.announcesAtOnce || (self.isDialOnly && contacts.registrations.size > 0)) return false;
     // A sweep cannot send to a separate k holders for each transport.
     if ([...self.transportNames].some((name) => routing.isBeyond(new Set([name])))) return false;
@@ -98,7 +98,7 @@ export class Publisher {
     if (own === undefined || signal.aborted) return 'none';
     const sentAt = options.runtime.now();
     const toRelays = this.#sendToRelays(announceQuery([own]), signal);
-    // Voters are of one transport, and a node with several announces to the holders of each.
+    // Reuse a claim's voters only with a single transport. With several, each transport has its own holders.
     const start = self.transportNames.size === 1 ? this.#deps.claims?.ownerships.holdersOf(id) : undefined;
     const [ackLevel] = await Promise.all([announce(own, this.#sendDeps, { signal, start }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
@@ -189,13 +189,14 @@ export class Publisher {
     this.#redelivery.close();
   }
 
-  /** Holders that we cannot dial may have rivals, so a bridge searches there. Resolves to whether there are any. */
+  /** Has a bridge look for rivals on holders that we cannot dial. Resolves to whether such nodes exist. */
   async #askBeyond(ids: readonly ContactId[]): Promise<boolean> {
     const { outOfReach, contacts, arbitration } = this.#deps;
     if (!(await outOfReach.hasNodes())) return false;
     const asked = ids.map((id) => {
       const own = contacts.registrations.own(id);
-      // A find would forget a rival that has ended, although `register` must still follow its version.
+      // Skip the find if a rival is known. It would forget an ended rival whose version `register` must still
+      // supersede.
       if (own === undefined || this.#winners.winnerOver(id)) return undefined;
       return arbitration.isPart(own) ? this.#winners.review(id) : this.#winners.survey(id);
     });
@@ -203,7 +204,10 @@ export class Publisher {
     return true;
   }
 
-  /** A later `register` has its own announce. But all versions of a claim share their stamp, and their fate. */
+  /**
+   * Ignores the rejection if the id was registered again since. All versions of a claim share one stamp, so a
+   * takeover applies to all of them.
+   */
   #onRejected(announced: EncodedContact, code: FaultCode): void {
     const { contacts, claims } = this.#deps;
     const own = contacts.registrations.own(announced.id);
@@ -211,7 +215,7 @@ export class Publisher {
     if (isMeant) claims?.ownerships.onRejected(announced.id, code);
   }
 
-  /** Reports each code once, unless the registration was replaced or outranked. A rate limit is soon over. */
+  /** Reports each code once, unless the registration was replaced or has lost. Ignores rate limits, which pass. */
   #reportRefusal(own: EncodedContact, holder: EncodedContact, code: FaultCode): void {
     const { contacts, reports } = this.#deps;
     const reported = this.#refusals.get(own) ?? new Set();
@@ -228,8 +232,9 @@ export class Publisher {
     await this.#relays.ready();
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
-    // After a cut, the holders that know of a move hear from us only by redelivery. An owner cannot wait for that: it
-    // looks dead without its relays. Holders refuse each version of a claim that was taken over.
+    // After a partition, the holders that know of a move may be reached only by redelivery, so wait for that.
+    // The owner of a claim cannot wait, because it looks dead until it announces its new relays. It does not
+    // need to: holders refuse every version of a claim that was taken over.
     const ackLevel = await announce(own, this.#sendDeps, { signal, mayBeEcho: true });
     if (ackLevel !== 'enough' && !this.#deps.claims?.ownerships.has(id))
       await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(own) / 8));
@@ -271,7 +276,7 @@ export class Publisher {
         void this.#redelivery.flush();
         return receiptOf(nodes) !== 'deferred';
       }
-      // A host names its own contact among the conflicts. Only its verdict counts, or we would tell it again.
+      // Read only the host's chosen value. Its conflicts include its own contact, which would trigger another notice.
       return await this.#deps.client.findNode(to, query, {}, (nodes, { peer }) => {
         answers.handleExact(announced[0] as EncodedContact, nodes, peer as EncodedContact);
         return receiptOf(nodes) !== 'deferred';

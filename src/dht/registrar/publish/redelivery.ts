@@ -1,6 +1,6 @@
-// Sends announces to single nodes until they arrive: to holders that have missed one, and to the hosts of
-// contacts that ours outranks. No confirmation reveals a copy that a holder never got, and an outranked host
-// must be able to name the better contact.
+// Retries announces to individual nodes until they arrive. There are two kinds of receiver:
+// - Holders that missed an announce. Confirmations cannot repair a copy that a holder never received.
+// - Hosts whose contacts ours supersedes. A losing host must be able to refer others to the winner.
 
 import type { TransportInfo } from '../../../base/contracts/transport.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -46,19 +46,19 @@ export class Redelivery {
     return this.#deliveries.size;
   }
 
-  /** The holder lacks our registration of the id. It is sent again after a pause. */
+  /** Schedules a retry for a holder that missed our announce of the id. */
   toHolder(holder: EncodedContact, id: ContactId): void {
     const delivery = this.#add(holder.id, holder, id, times.awayMs);
     if (delivery !== undefined) delivery.next ??= this.#retryLater(holder.id, delivery);
   }
 
-  /** The host of another contact must learn of our registration before its next republish. See `flush`. */
+  /** Queues our registration for a losing host, which must learn of it before republishing. `flush` sends it. */
   toHost(contact: EncodedContact): void {
     const addresses = addressesOf(contact);
     if (addresses.length > 0) this.#add(hostKeyOf(contact), addresses, contact.id, limits.republishMs);
   }
 
-  /** Makes the first attempt for each new host. Hosts that have been silent are not awaited again. */
+  /** Makes the first attempt for each newly queued host. Does not wait for hosts that are already being retried. */
   flush(): Promise<unknown> {
     const attempts: Promise<void>[] = [];
     for (const [key, delivery] of this.#deliveries) {

@@ -1,5 +1,6 @@
-// The sweep of a closing node. One request ends all its copies at a holder, so the sweep only has to find the holders.
-// A sample of the ids does that. The other ids are sent only if a holder is of a release without that request.
+// The final sweep of a closing node. A single request withdraws all our contacts from a holder, so the sweep
+// only has to find the holders, and a sample of the ids is enough for that. The remaining ids are sent only
+// if a holder does not support that request.
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
@@ -9,12 +10,15 @@ import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import { Sweep, type SweepDeps, type SweepTask } from './sweep.js';
 
-/** The size of the sample. A node that it misses keeps its copies, and the next claim of each waits for this host. */
+/**
+ * The sample size per node. A holder that the sample misses keeps our copies, which delays the next claim of
+ * each.
+ */
 const IDS_PER_NODE = 64;
 
 export class LastSweep {
   readonly #deps: SweepDeps;
-  // Whether each node has ended all our copies. Bounded by the nodes that the sweep reaches.
+  // Whether each node has removed all our copies. Bounded by the nodes that the sweep reaches.
   readonly #withdrewAll = new LazyMap<ContactId, Promise<boolean>>();
   readonly #answers = new Set<boolean>();
 
@@ -35,7 +39,7 @@ export class LastSweep {
     await (areWithdrawn ? task.onSwept(rest, 'enough') : sweep(rest));
   }
 
-  /** After the first request to a node, further ones only serve the sweep to find more nodes. */
+  /** Sends `withdrawsAll` once per node. If that succeeds, further requests only discover more nodes. */
   async #request(node: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes> {
     const { findNode } = this.#deps;
     const { target } = query;

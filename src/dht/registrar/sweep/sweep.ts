@@ -40,7 +40,7 @@ export interface SweepDeps {
 
 export interface SweepTask {
   readonly how: 'announced' | 'withdrawn';
-  /** Whether not to wait for late nodes: the host may be closing, or the copies would expire meanwhile. */
+  /** Skips late nodes, because the host may be closing or the copies would expire during the wait. */
   readonly isUrgent?: boolean;
   /** At most `KeyOrder.maxItems`. */
   readonly ids: readonly ContactId[];
@@ -49,7 +49,7 @@ export interface SweepTask {
   readonly onAnswer?: (nodes: Nodes, from: EncodedContact, sent: readonly EncodedContact[]) => void;
   /** A live node has refused the contact. */
   readonly onRefused?: (contact: EncodedContact) => void;
-  /** A node has not got these contacts, and may be running. */
+  /** Called when a node that may still be running did not receive these contacts. */
   readonly onMissed?: (node: EncodedContact, contacts: readonly EncodedContact[]) => void;
   /** These ids are finished. The sweep waits for the promise, which must not reject. */
   readonly onSwept: (ids: readonly ContactId[], ackLevel: AckLevel) => Promise<void>;
@@ -199,7 +199,7 @@ export class Sweep {
     if (unacked.length > 0) await onSwept(unacked, 'none');
   }
 
-  /** Waits for all sends, but not much longer than half of them have taken. */
+  /** Waits for all sends, but gives up on those that take much longer than the median. */
   async #mostOf(sends: readonly Promise<void>[]): Promise<void> {
     const { runtime } = this.#deps;
     const startMs = runtime.now();
