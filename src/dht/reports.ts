@@ -104,7 +104,7 @@ export class Reports {
     const why = adviceByCode[code] ?? 'see docs/ERRORS.md';
     const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${why}`;
     const fields = { ...event, detail };
-    // An id that another owner has taken is no fault of this node, so it is only logged.
+    // An id that another owner has taken is not a fault of this node, so it is only logged.
     if (TAKEN.has(code)) this.#logger.warn(fields, 'registration refused');
     else this.#warn(new DisgoverError(code, detail), fields, 'registration refused');
     this.events.emit('registrationRefused', event);

@@ -35,7 +35,10 @@ export const times = Object.freeze({
   // Claims
   /** The pause between probes of an unresponsive host. No probe times out sooner, so one is always in flight. */
   probeMs: limits.requestFloorMs,
-  /** A claimant that is silent for this long loses its reservation. So a ballot that takes longer does not count. */
+  /**
+   * A claimant that is unresponsive for this long loses its reservation. So a ballot that takes longer does
+   * not count.
+   */
   reservedMs: 5_000,
 
   // Watches

@@ -33,7 +33,7 @@ const MIN_WAIT_MS = 16;
 
 export function joinStatus(facts: JoinFacts): JoinStatus {
   const { now, seeds, round, sources } = facts;
-  // Retries do not count: those of silent seeds overlap, and would keep the round open for ever.
+  // Retries do not count: those of unresponsive seeds overlap, and would keep the round open for ever.
   const isTrying = seeds.others.some(
     (seed) => round?.tried.has(seed) === false && (seed.isAsked || seed.nextAt <= now),
   );

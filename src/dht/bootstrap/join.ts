@@ -50,7 +50,7 @@ export interface JoinDeps {
 
 /**
  * A node with several seeds probably starts together with many others, so it waits up to START_MS at random.
- * A node that only dials does not wait. With the option `expect`, the window grows with the group.
+ * A client-only node does not wait. With the option `expect`, the window grows with the group.
  */
 const START_MS = 300;
 const START_MS_PER_NODE = 120;
@@ -133,7 +133,7 @@ export class Join {
     await abortable(Promise.all(this.seeds.others.map((seed) => this.#ask(seed))), signal);
   }
 
-  /** Whether the first join still waits for a seed's answer. */
+  /** Whether the first join still waits for a seed's response. */
   get awaitsSeed(): boolean {
     return (
       this.#round !== undefined && !this.wasJoined && this.seeds.all.every(({ answers }) => answers === 0)
@@ -198,7 +198,7 @@ export class Join {
     return this.#now + randomFraction(this.#deps.runtime) * ms;
   }
 
-  /** A seed's answer starts the self-lookup. If the seeds are slow, it starts from the nodes that we have. */
+  /** A seed's response starts the self-lookup. If the seeds are slow, it starts from the nodes that we have. */
   get #selfLookupAt(): number {
     if (this.#deps.selfLookup.isRequested || !this.#deps.hasNodes()) return NEVER;
     const asked = this.seeds.others.filter(({ isAsked }) => isAsked);

@@ -71,7 +71,7 @@ export class FormerOwners {
     for (const copy of copies) void this.#retireIfSilent(copy);
   }
 
-  /** Drops the copy of a host that this node has found silent, and tells the host when it returns. */
+  /** Drops the copy of a host that this node has found unresponsive, and tells the host when it returns. */
   retire(copy: HostCopy): void {
     const { contacts, handOver } = this.#deps;
     const isNew = contacts.takenOver.add(copy);
@@ -173,7 +173,7 @@ function isStillOwner(confirmation: Confirmation, taken: HostCopy): boolean {
   );
 }
 
-/** A host that only dials may change its relays, so it is known by its key. */
+/** A client-only host may change its relays, so it is known by its key. */
 function keyOf({ contact, host }: HostCopy): string {
   return hasOwnAddress(contact) || host === undefined ? placeOf(contact) : host;
 }

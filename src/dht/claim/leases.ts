@@ -56,7 +56,7 @@ export class Leases {
   #witnesses: readonly EncodedContact[] = [];
   /** When we sent the latest requests that half of the witnesses responded to. */
   #reachedAt = Number.NEGATIVE_INFINITY;
-  /** When the last round has started. */
+  /** When the last round started. */
   #askedAt = Number.NEGATIVE_INFINITY;
   #alarm: Alarm | undefined;
   #reviewAt = Number.POSITIVE_INFINITY;

@@ -14,7 +14,7 @@ export type Sighting =
   | { readonly type: 'listed'; readonly contact: EncodedContact };
 
 export interface Timing {
-  /** When the find has started. */
+  /** When the find started. */
   readonly askedAt: number;
   readonly deadAfterMs: number;
   /** The latest stamp reported by a voter or a find (0 if none), and when the claim first saw that stamp. */

@@ -159,7 +159,10 @@ export class SilentHosts {
     return this.#hosts.get(key) !== host;
   }
 
-  /** Whether the copy's host has been silent for `ms` while most of the id's closest nodes answered. Never rejects. */
+  /**
+   * Whether the copy's host has been unresponsive for `ms` while most of the id's closest nodes answered.
+   * Never rejects.
+   */
   async isDead(copy: HostCopy, ms: number): Promise<boolean> {
     const key = keyOf(copy);
     const host = this.#hosts.get(key);

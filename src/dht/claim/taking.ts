@@ -31,7 +31,7 @@ export interface Win {
   readonly dead: Dead;
   /** The closest other nodes. `undefined` if this node is alone. */
   readonly holders: readonly EncodedContact[] | undefined;
-  /** When the ballot has started. */
+  /** When the ballot started. */
   readonly at: number;
   /** Repeats the ballot. Resolves to whether the holders still grant the id. */
   voteAgain(): Promise<boolean>;
@@ -43,7 +43,7 @@ const REPEATS_MS = [250, 250, 500, 1_000, 2_000];
 export class Taking {
   /** `undefined` if the node claims its own registration, which needs no ballot. */
   readonly win: Win | undefined;
-  /** The contact of a living host that has outranked this one meanwhile. */
+  /** The contact of a live host that has superseded this one meanwhile. */
   winner: Contact | undefined;
   /** `CLAIM_LOST` means a takeover or an expired lease, and causes a retry. Any other refusal fails the claim. */
   refusal: FaultCode | undefined;

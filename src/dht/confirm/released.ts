@@ -84,7 +84,7 @@ export async function liftWithdrawals(
   for (const before of first.conflicts) {
     const contact = byId.get(before.id);
     if (contact === undefined || before.equals(contact)) continue;
-    // The first announce has replaced `before` at the holder, so the second answer does not report it.
+    // The first announce has replaced `before` at the holder, so the second response does not report it.
     if (before.parse() instanceof Refusal || !contacts.isBuriedBy(before, contact)) conflicts.push(before);
     // Caches may still have the withdrawn version, so the registration needs a newer one.
     else if (isOwn(contact)) contacts.buried(before, holder);

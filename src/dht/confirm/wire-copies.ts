@@ -9,7 +9,7 @@ import { asMerge, type Copy, type Silent } from '../contacts/copy.js';
 
 const SILENCE_OF: Record<Silent, Silence> = { host: 'all', parts: 'some', winner: 'some' };
 
-/** The copy as it is sent in the answer to a request that arrived at `now`. */
+/** The copy as it is sent in the response to a request that arrived at `now`. */
 export function exactOf(copy: Copy, now: number): Exact {
   const { contact, until, status, stamp, host, leaseMs, isMerge = false, silent } = copy;
   const silence = silent === undefined ? 'none' : SILENCE_OF[silent];
@@ -23,7 +23,7 @@ export function expiryOf(ttlSeconds: number, askedAt: number): number {
   return askedAt + Math.min(1_000 * ttlSeconds || limits.cacheMs, limits.registrationMs);
 }
 
-/** The copy in the answer to a request that was sent at `askedAt`. */
+/** The copy in the response to a request that was sent at `askedAt`. */
 export function copyOfAnswer(
   { contact, ttlSeconds }: { readonly contact: EncodedContact; readonly ttlSeconds: number },
   { ageMs, stamp, host, leaseMs, silence, isMerge }: CopyFacts,

@@ -26,7 +26,7 @@ interface Held extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
   readonly next: Held | undefined;
 }
 
-/** A full store evicts this share at once, furthest keys first, because each eviction scans all entries. */
+/** A full store evicts this fraction at once, furthest keys first, because each eviction scans all entries. */
 const EVICTED_SHARE = 0.05;
 
 const ignore = () => {};

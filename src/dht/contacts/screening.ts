@@ -52,7 +52,7 @@ export class Screening {
     return verdict instanceof Refusal ? verdict : undefined;
   }
 
-  /** How stale the copy is, judged by take-overs, dead hosts and extensions. `undefined` if none objects. */
+  /** How stale the copy is, judged by takeovers, dead hosts and extensions. `undefined` if none objects. */
   staleness(copy: Copy): Staleness | undefined {
     const { extensions, arbitration, self } = this.#deps;
     const { deadHosts, takenOver } = this.#stores;

@@ -63,7 +63,7 @@ export class Departure {
   readonly #holdings: Holdings;
   readonly #newcomers: () => readonly EncodedContact[];
   readonly #patience: Patience;
-  // Bounded by CANDIDATES, the newcomers, and the nodes in the answers to the greetings.
+  // Bounded by CANDIDATES, the newcomers, and the nodes in the responses to the greetings.
   readonly #neighbours = new Map<ContactId, Neighbour>();
   /** This node and its closest table entries, as of the start of `close`. */
   readonly #before: readonly EncodedContact[];

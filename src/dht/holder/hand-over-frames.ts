@@ -30,7 +30,7 @@ export function handedOverOf({ contact, until, stamp, host, leaseMs }: Copy, now
 
 /** Resolves when the receiver has taken all copies. @throws as a request; `ERR_BUSY` if the receiver stays full. */
 export async function sendCopies(copies: Iterable<HandedOver>, route: Route, alarms: Alarms): Promise<void> {
-  // The target is the receiver's own id, so that its answer lists no other nodes.
+  // The target is the receiver's own id, so that its response lists no other nodes.
   const query = { target: { id: route.to.idBytes }, exactWillDo: true };
   const send = async (handedOver: readonly HandedOver[]) => {
     for (let attempt = 0; attempt < FULL_ATTEMPTS; attempt++) {

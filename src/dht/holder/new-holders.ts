@@ -20,7 +20,7 @@ export interface Changes {
 /**
  * The new holders to which our node, `own`, must send the contact. A new holder is among the k closest nodes
  * now and was not before. `servers` is how many earlier holders send to a new one: those closest to it.
- * The contact's host never sends, since it does not scan its registrations for hand-over.
+ * The contact's host never sends, since it does not scan its registrations for handoff.
  * `others`: up to k other nodes closest to the contact, closest first.
  */
 export function newHoldersOf(

@@ -13,7 +13,7 @@ export type SetCompletionDeps = Pick<NodeDeps, 'arbitration' | 'contacts' | 'fin
 
 export class SetCompletion {
   readonly #deps: SetCompletionDeps;
-  // The handed-over sets. The value becomes true when a first part is confirmed, and the find is due.
+  // The handed-off sets. The value becomes true when a first part is confirmed, and the find is due.
   readonly #offered = new LatestMap<ContactId, boolean>(limits.setsToComplete);
   #isRunning = false;
 
@@ -21,7 +21,7 @@ export class SetCompletion {
     this.#deps = deps;
   }
 
-  /** Another holder has handed over a contact that may be a merge. */
+  /** Another holder has handed off a contact that may be a merge. */
   onOffered(contact: EncodedContact): void {
     const { arbitration, contacts } = this.#deps;
     if (!arbitration.mayMerge(contact.id)) return;

@@ -23,7 +23,7 @@ export type ShareFetchDeps = Pick<
 
 /** Limits the wait for a sender that keeps reporting more copies, usually to five minutes. */
 const MAX_POLLS = 300;
-/** A sender that fails this often in a row is silent. */
+/** A sender that fails this often in a row is unresponsive. */
 const MAX_FAILURES = 3;
 /** The search for settled nodes goes on without a node that is this late. */
 const LATE_MS = limits.requestFirstMs;
@@ -48,7 +48,7 @@ export class ShareFetch {
   /** The message part that asks for the share. The self-lookup adds it to its requests. */
   readonly part: Share;
   readonly #deps: ShareFetchDeps;
-  // Bounded by MAX_SOURCES and the answers in flight.
+  // Bounded by MAX_SOURCES and the responses in flight.
   readonly #sources = new Map<ContactId, Source>();
   // The nodes that are still sending, each with a promise that resolves when it is done. Bounded by `#sources`.
   readonly #senders = new Map<Source, Promise<void>>();
@@ -250,7 +250,7 @@ export class ShareFetch {
     return Math.floor(Math.min(2 * this.#deps.roundTrip.pauseMs, limits.requestCeilingMs));
   }
 
-  /** The target is the receiver's own id, so that its answer lists no nodes but the settled ones. */
+  /** The target is the receiver's own id, so that its response lists no nodes but the settled ones. */
   #request(node: EncodedContact, share: Share, waitMs = this.#pollMs): Promise<Nodes> {
     if (this.#isCancelled) return Promise.reject(new DisgoverError('CLOSED', 'another attempt has begun'));
     const query = { target: { id: node.idBytes }, exactWillDo: true, wanted: { ...ANY_COPY, waitMs }, share };

@@ -15,7 +15,7 @@ import { times } from '../times.js';
 
 interface Silence {
   readonly since: number;
-  /** When the last request has failed. */
+  /** When the last request failed. */
   readonly at: number;
   /** Whether the node was in the routing table. Any other node could be a malicious peer's invention. */
   readonly isKnown: boolean;
@@ -65,7 +65,7 @@ export class Liveness {
   readonly #runtime: Pick<Runtime, 'now'>;
   // To save memory, only nodes that have been unresponsive or were passed to `follow` have a record.
   readonly #records = new LatestMap<ContactId, NodeRecord>(limits.silentHosts);
-  // The nodes that have failed since the last answer of any node. Bounded by OUTAGE_NODES.
+  // The nodes that have failed since the last response of any node. Bounded by OUTAGE_NODES.
   #outage: { readonly since: number; readonly ids: Set<ContactId> } | undefined;
   #answeredAt = Number.NEGATIVE_INFINITY;
 
@@ -73,12 +73,12 @@ export class Liveness {
     this.#runtime = runtime;
   }
 
-  /** The number of silent nodes. */
+  /** The number of unresponsive nodes. */
   get size(): number {
     return [...this.#records.values()].filter(({ state }) => typeof state === 'object').length;
   }
 
-  /** Records the answers of the node from now on. */
+  /** Records the responses of the node from now on. */
   follow(node: EncodedContact): void {
     if (!this.#records.has(node.id)) this.#add(node, 'answers');
   }
@@ -112,7 +112,7 @@ export class Liveness {
     if (this.#outage.ids.size < OUTAGE_NODES) this.#outage.ids.add(node.id);
   }
 
-  /** Other nodes have found a node of the routing table silent. */
+  /** Other nodes have found a node of the routing table unresponsive. */
   reportedSilent(node: EncodedContact): void {
     const now = this.#runtime.now();
     this.#add(node, { since: now, at: now, isKnown: true });
@@ -149,7 +149,7 @@ export class Liveness {
     return silence !== undefined && at - silence.since >= times.silentNodeMs;
   }
 
-  /** The silent nodes that still count: those of the routing table, and those that replies have `named`. */
+  /** The unresponsive nodes that still count: those of the routing table, and those that replies have `named`. */
   silent(named: readonly EncodedContact[] = []): readonly EncodedContact[] {
     const counting: EncodedContact[] = [];
     let ids: ReadonlySet<ContactId> | undefined;
@@ -161,7 +161,7 @@ export class Liveness {
     return counting;
   }
 
-  /** All silent nodes, however long they have been silent. */
+  /** All unresponsive nodes, however long they have been unresponsive. */
   everSilent(): readonly EncodedContact[] {
     return [...this.#records.values()].flatMap(({ node, state }) => (typeof state === 'object' ? node : []));
   }

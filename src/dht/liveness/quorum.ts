@@ -44,14 +44,14 @@ interface Test {
   readonly counts: Promise<boolean>;
 }
 
-/** An answer to a request of this age still counts, so that a burst of calls shares its PINGs. */
+/** A response to a request of this age still counts, so that a burst of calls shares its PINGs. */
 const FRESH_MS = limits.requestFloorMs;
 /** A PING may need a new session: this many request timeouts. */
 const PING_REQUESTS = 3;
 
 export class Quorum {
   readonly #deps: QuorumDeps;
-  // The PINGs in flight. Bounded by the routing table and the silent nodes.
+  // The PINGs in flight. Bounded by the routing table and the unresponsive nodes.
   readonly #pings = new LazyMap<ContactId, Promise<void>>();
   readonly #tests = new LatestMap<ContactId, Test>(limits.silentHosts);
 

@@ -15,7 +15,7 @@ export interface Holders {
 
 /**
  * Returns a test for likely holders: nodes within half the expected distance of the kth closest. With k = 20,
- * 1 in 300 nodes at that distance is no holder; 1 in 8 if the network is 50 % larger than estimated.
+ * 1 in 300 nodes at that distance is not a holder; 1 in 8 if the network is 50 % larger than estimated.
  */
 export function likelyHolders(target: Key, k: number, networkSize: number): Holders['isLikely'] {
   const within = k / 2 / networkSize;

@@ -5,7 +5,7 @@ import type { Key } from '../../base/id/key.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-/** The most alternative contacts kept for a node. Each referrer adds only one, so a liar cannot add all. */
+/** The most alternative contacts kept for a node. Each referrer adds only one, so a malicious node cannot add all. */
 const MAX_OTHERS = 3;
 
 /** A contact, and the node that returned it. */
@@ -16,7 +16,7 @@ export interface Referral {
 
 /**
  * `heard`: not asked yet. `asked`: a request is in flight. `late`: the request takes longer than usual, so
- * the next one does not wait for it; its answer still counts. `answered`, `failed`: the request is over.
+ * the next one does not wait for it; its response still counts. `answered`, `failed`: the request is over.
  */
 export type LookupPeerState = 'heard' | 'asked' | 'late' | 'answered' | 'failed';
 

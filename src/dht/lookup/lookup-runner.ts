@@ -182,7 +182,7 @@ export class LookupRunner {
   }
 
   /**
-   * Runs a lookup and passes each answer and failure to `visit`. Resolves as `runLookup`.
+   * Runs a lookup and passes each response and failure to `visit`. Resolves as `runLookup`.
    * @throws `ERR_NO_NODES`, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; the signal's reason.
    */
   async run(query: NodesQuery, options: RunOptions, visit: Visit): Promise<LookupEnd | undefined> {

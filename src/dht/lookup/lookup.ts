@@ -3,7 +3,7 @@
 //
 // Parallelism is loose: up to alpha requests are in flight, and each reply triggers the next request. The
 // lookup ends when the k closest live nodes have answered. A slow peer does not delay the next request, but
-// the end waits for it, so that a miss is reliable.
+// the end waits for it, so that "not found" is reliable.
 //
 // If one holder is enough, a likely holder is asked alone until it is late. This saves a find two requests.
 

@@ -13,7 +13,10 @@ export interface ReadOptions extends Omit<FindOptions, 'signal'> {
   readonly signal?: Abortable | undefined;
   /** Whether nodes with other transports may be asked to search for us. Default true. */
   readonly onBehalf?: boolean;
-  /** Whether a silent host's copy counts even if few holders have it, or if its host has never confirmed it. */
+  /**
+   * Whether an unresponsive host's copy counts even if few holders have it, or if its host has never
+   * confirmed it.
+   */
   readonly keepsSilent?: boolean;
   /** If set, each request also subscribes to the id's next change. The search continues until this returns true. */
   readonly onAnswer?: ((step: AnsweredStep) => boolean) | undefined;

@@ -19,7 +19,7 @@ export interface LookupStep {
   readonly toldBy?: ContactId;
   /** The bit length of the XOR distance from the node to the target, 0 to 256. Only the target has 0. */
   readonly distanceBits: number;
-  /** Milliseconds from the request to its answer or failure. */
+  /** Milliseconds from the request to its response or failure. */
   readonly ms: number;
   /** The number of nodes in the reply. */
   readonly named?: number;
@@ -37,7 +37,7 @@ export type LookupOutcome = 'found' | Exclude<LookupEnd, 'no-nodes'>;
 export interface LookupTrace {
   readonly id: ContactId;
   readonly found?: Contact;
-  /** The hop of the step that found the contact, or the highest hop after a miss. */
+  /** The hop of the step that found the contact, or the highest hop if it was not found. */
   readonly hops: number;
   /** The number of requests that were answered or failed before the end. */
   readonly requests: number;

@@ -22,7 +22,7 @@ import type { Copy } from '../contacts/copy.js';
  * How the lookup has ended.
  * - `complete`: it has found enough, or has asked all the closest nodes.
  * - `outOfRequests`: it has used all its requests.
- * - `stalled`: the time is up, and the last nodes were silent for longer than a host may be.
+ * - `stalled`: the time is up, and the last nodes were unresponsive for longer than a host may be.
  * - `hurried`: the time is up, and answers were still arriving.
  * - `unanswered`: no node has answered.
  */
@@ -71,7 +71,7 @@ export interface Asking {
   readonly isConfirming: boolean;
   /** Whether the k closest nodes have already been asked. */
   readonly isWide: boolean;
-  /** Whether the search has already been repeated because holders have left. */
+  /** Whether the search has already been retried because holders have left. */
   readonly hasSeenReplaced: boolean;
   /** Whether there are more nodes to ask than the holders. */
   readonly mayAskQuorum: boolean;
@@ -137,7 +137,7 @@ function doubtOf(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict
   if (mayBeElsewhere && collected.awaitsBridge)
     return { type: 'unknown', why: 'no bridge has searched the nodes that this one cannot dial' };
 
-  // Only the holders know whether a silent host's contact has ended, or whether others reach that host.
+  // Only the holders know whether an unresponsive host's contact has ended, or whether others reach that host.
   const mayLackParts = isCut && (isSet || value?.silent !== undefined);
   if (!mayBeElsewhere && !isHostSilent && !mayLackParts) return undefined;
   // An unresponsive host's contact counts if half of the holders have it. So "not found" is unsafe if the

@@ -131,7 +131,7 @@ export class Announcer {
     else last.next ??= alarms.at(last.at + THROTTLE_MS, run);
   }
 
-  /** Sends every scheduled id. The holders' answers also reveal rivals that this node has missed. */
+  /** Sends every scheduled id. The holders' responses also reveal rivals that this node has missed. */
   republishAll(): void {
     if (this.#isClosing || this.#schedule.size === 0) return;
     const { alarms, runtime } = this.#deps;

@@ -1,4 +1,4 @@
-// The registrations of a dial-only node, kept as the application wrote them so that new versions can be
+// The registrations of a client-only node, kept as the application wrote them so that new versions can be
 // built. A contact names its relays, so it needs a new version when they change. A signed contact needs one
 // for each republish, since holders treat a second announce of one version as a replay.
 
@@ -82,7 +82,7 @@ export class RelayedEntities {
       contacts.register(renewed, { keepsStamp: true });
       return;
     }
-    // The arbiter has no versions, or a newer one would outrank the rival. So only the addresses change.
+    // The arbiter has no versions, or a newer one would supersede the rival. So only the addresses change.
     const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
     moved.stamp = own.stamp;
     if (!this.#deps.admission?.screens(id)) contacts.revise(moved);

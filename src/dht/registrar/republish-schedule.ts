@@ -23,7 +23,7 @@ const FIRST_HALVINGS = 7;
 const JITTER = 0.1;
 /** Ids that are moved in one turn of the event loop. A million at once would block it for a second. */
 export const BATCH_SIZE = 8_192;
-/** A registration is republished early, by up to this share of its period, if it can join a sweep. */
+/** A registration is republished early, by up to this fraction of its period, if it can join a sweep. */
 const EARLY_SHARE = 0.25;
 
 export interface RepublishScheduleDeps {

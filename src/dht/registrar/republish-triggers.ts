@@ -5,7 +5,7 @@
 // - half of the routing table has changed (churn);
 // - the machine was suspended, or the process was stopped.
 //
-// Single contacts are republished at once when another node claims their id, or when their relays change.
+// Single contacts are republished at once when another host announces their id, or when their relays change.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -24,8 +24,8 @@ interface RepublishTriggersDeps {
 }
 
 /**
- * All contacts are republished once this share of the routing table is new or gone, since as many holders
- * have probably changed. Hand-over alone loses some replicas when k is small or nodes crash.
+ * All contacts are republished once this fraction of the routing table is new or gone, since as many holders
+ * have probably changed. Handoff alone loses some replicas when k is small or nodes crash.
  */
 const CHURN_SHARE = 0.5;
 

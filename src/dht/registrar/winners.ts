@@ -76,7 +76,7 @@ export class Winners {
     return this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isPart(other.contact));
   }
 
-  /** Finds the value of a registered id. Resolves to whether a living rival wins. Never rejects. */
+  /** Finds the value of a registered id. Resolves to whether a live rival wins. Never rejects. */
   review(id: ContactId): Promise<boolean> {
     const review = this.#reviews.get(id) ?? this.#review(id);
     this.#reviews.set(id, review);

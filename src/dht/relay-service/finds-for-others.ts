@@ -1,4 +1,4 @@
-// Runs a limited number of finds for nodes that have fewer transports. Aborts them when the asker leaves.
+// Runs a limited number of finds for nodes that have fewer transports. Aborts them when the requester leaves.
 
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -13,13 +13,13 @@ interface Finds {
   readonly stop: AbortScope;
 }
 
-/** The abort reason when the asker's session ends. No caller sees it. */
+/** The abort reason when the requester's session ends. No caller sees it. */
 const left = new DisgoverError('LINK_LOST', 'the asker has left');
 const tooMany = new Refusal('RATE_LIMITED', 'FIND-NODEs on behalf of others');
 
 export class FindsForOthers<Found> {
   readonly #find: (id: ContactId, wanted: Wanted, signal: Abortable) => Promise<Found | undefined>;
-  // By the asker's session. Bounded by limits.findsForOthers, and per session by findsForOthersPerSession.
+  // By the requester's session. Bounded by limits.findsForOthers, and per session by findsForOthersPerSession.
   readonly #inFlight = new LazyMap<Session, Finds>();
   #count = 0;
 

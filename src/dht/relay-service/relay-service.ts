@@ -103,7 +103,7 @@ export class RelayService {
     this.#forwarder.close();
   }
 
-  /** Routes the id to a new host that has lost in arbitration, but only if the current host is silent. */
+  /** Routes the id to a new host that has lost in arbitration, but only if the current host is unresponsive. */
   async #replaceSilent(contact: EncodedContact, session: Session): Promise<void> {
     const answer = await this.hosts.ping(contact.id);
     const isSilent = !(answer instanceof Refusal) && answer?.contact === undefined;

@@ -24,7 +24,7 @@ export class RelayedHosts {
   readonly #ids = new LazyMap<Session, Set<ContactId>>();
   // The latest session of each host, even if its ids are routed to another host. Bounded by limits.sessions.
   readonly #nodes = new LazyMap<ContactId, Session>();
-  // PINGs in flight per asker. Bounded by limits.sessions and limits.requestsInFlightPerPeer.
+  // PINGs in flight per requester. Bounded by limits.sessions and limits.requestsInFlightPerPeer.
   readonly #inFlight = new LazyMap<Session, number>();
 
   constructor(own: ContactId) {
@@ -80,7 +80,7 @@ export class RelayedHosts {
 
   /**
    * Pings the host that the question names, or else the host of the id. Gives `undefined` if it is gone or is
-   * the asker, an empty answer if it is silent, and a Refusal if too many PINGs are in flight. `asker` is
+   * the requester, an empty response if it is unresponsive, and a Refusal if too many PINGs are in flight. `asker` is
    * absent if this node asks for itself.
    */
   ping(id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {

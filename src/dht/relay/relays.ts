@@ -182,7 +182,7 @@ export class Relays {
     const { contact } = relay;
     const session = await this.#sessionWith(contact);
     if (this.#relays.get(contact.id) !== relay || session === relay.session) return;
-    // Drop a relay that is silent or whose sessions keep ending.
+    // Drop a relay that is unresponsive or whose sessions keep ending.
     const now = this.#deps.now();
     if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs)
       return this.#drop(relay, session === undefined);

@@ -9,7 +9,7 @@ export interface BucketHealth {
   readonly size: number;
   /** The number of entries that did not answer their last request. */
   readonly doubtful: number;
-  /** Milliseconds since the last answer of any entry. */
+  /** Milliseconds since the last response of any entry. */
   readonly verifiedMsAgo: number;
   /** Milliseconds since the last lookup or refresh in the bucket's range. Absent if there was none. */
   readonly walkedMsAgo?: number;

@@ -134,7 +134,7 @@ export class Hints {
     if (known !== NONE) {
       const isNewer = referrer === undefined || this.#isStale(known, seconds);
       if (!isNewer) {
-        // A repeated mention renews an unverified hint. Only an answer renews a verified one.
+        // A repeated mention renews an unverified hint. Only a response renews a verified one.
         if (this.#isVerified[known] === 0) this.#seenAt[known] = seconds;
         return;
       }

@@ -150,7 +150,7 @@ export class Routing implements CheckedTable {
   /**
    * Handles a node that has dialled us. Verifies it if its entry needs an update, its bucket has room, or too
    * few replacements wait. A bucket that has some entries defers the check to a later tick: joining nodes are
-   * busy, and short-lived ones are gone by then. `isBeingAsked`: we already wait for the node's answer.
+   * busy, and short-lived ones are gone by then. `isBeingAsked`: we already wait for the node's response.
    */
   called(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
     const bucket = bucketIndex(this.#deps.own, contact.key);

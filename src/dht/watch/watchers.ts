@@ -166,7 +166,7 @@ export class Watchers {
       if (isNode || routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
       const held = contacts.held.of(id).filter(isHostCopy);
       const isSteady = !(await Promise.all(held.map(isThere))).includes(false);
-      // This node may have missed a withdrawal. The host's answer updates the store.
+      // This node may have missed a withdrawal. The host's response updates the store.
       const since = options.runtime.now() - limits.cacheMs;
       for (const copy of isSteady ? held : []) if (!isYoung(copy, since)) void hostChecks.ask(copy);
       const needs = { maxAgeMs: isSteady ? limits.republishMs : 0, waitMs: WAIT_MS, alive: true };

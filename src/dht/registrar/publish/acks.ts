@@ -1,4 +1,4 @@
-// Counts how many of the k closest nodes have acknowledged an announce. Silent nodes count among the k: they
+// Counts how many of the k closest nodes have acknowledged an announce. Unresponsive nodes count among the k: they
 // may be back soon, and lookups ask them first.
 
 import { ClosestList } from '../../../base/id/closest-list.js';
@@ -25,7 +25,7 @@ export function receiptOf({ deferred, unreached, unsure }: Nodes): Receipt {
 /** Reports ids that a sweep has finished. */
 export type OnSwept = (ids: readonly ContactId[], ackLevel: AckLevel) => void;
 
-/** The share of acks that is enough. It is below 1 because routing tables always name a few dead nodes. */
+/** The fraction of acks that is enough. It is below 1 because routing tables always name a few dead nodes. */
 const ENOUGH = 0.75;
 
 export class AckCounter {

@@ -1,5 +1,5 @@
 // Sends announces and withdrawals: one id by a lookup, many ids by a sweep. They go to the holders, to the
-// relays of a dial-only node, and to the hosts of contacts that ours outrank.
+// relays of a client-only node, and to the hosts of contacts that ours supersede.
 
 import { type DisgoverError, type FaultCode, isContactRefused, isRefused } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -265,7 +265,7 @@ export class Publisher {
     await Promise.all(Array.from({ length: Math.min(contacts.length, limits.announcesAtOnce) }, worker));
   }
 
-  /** Resolves to false if another attempt may help: the node is silent, or has not verified our address. */
+  /** Resolves to false if another attempt may help: the node is unresponsive, or has not verified our address. */
   async #redeliver(to: Receiver, announced: readonly EncodedContact[]): Promise<boolean> {
     const answers = new Answers(this.#sendDeps);
     const query = { ...announceQuery(announced), exactWillDo: true };

@@ -9,7 +9,7 @@ import { LatestMap } from '../../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { positionsIn, type Region, regionAround, shareOf } from './region.js';
 
-/** If this share of a region's expected nodes is known, their answers will name the rest. */
+/** If this fraction of a region's expected nodes is known, their responses will name the rest. */
 const ENOUGH = 0.6;
 
 interface Sorted {
@@ -18,7 +18,7 @@ interface Sorted {
 }
 
 export class KnownNodes {
-  // `leaveBehind` trims it to limits.sweepNodes. The answers of one region add to that.
+  // `leaveBehind` trims it to limits.sweepNodes. The responses of one region add to that.
   readonly #byId = new Map<ContactId, EncodedContact>();
   // The contact at which each node has failed. The node may still answer at another address.
   readonly #failed = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
