@@ -135,7 +135,8 @@ export class Reports {
 
   /** Warns that a peer uses another arbiter. `own` and `other` are the descriptions from HELLO. */
   otherArbiter(peer: EncodedContact, own: string, other: string): void {
-    const [here, there] = [own, other].map(readable);
+    const here = readable(own);
+    const there = readable(other);
     const detail = `a peer uses the arbiter ${there}, this node ${here}: start all with the same arbiter`;
     const warning = new DisgoverError('ARBITER_MISMATCH', detail);
     this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');

@@ -125,7 +125,8 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
 
   isShared(own: Contact, other: Contact): boolean {
     const { arbitration, contacts } = this.#engine;
-    const [ours, theirs] = [EncodedContact.from(own), EncodedContact.from(other)];
+    const ours = EncodedContact.from(own);
+    const theirs = EncodedContact.from(other);
     if (arbitration.isSet(theirs)) return true;
     const rival = contacts.registrations.rival(theirs.id);
     if (rival?.isMerge && rival.contact.equals(theirs)) return true;

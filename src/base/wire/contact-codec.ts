@@ -241,7 +241,8 @@ export class EncodedContact {
     if (equalBytes(this.bytes, other.bytes)) return true;
     if ((this.#marks & other.#marks & CANONICAL) > 0) return false;
     if (this.id !== other.id) return false;
-    const [own, theirs] = [this.parse(), other.parse()];
+    const own = this.parse();
+    const theirs = other.parse();
     return !(own instanceof Refusal || theirs instanceof Refusal) && isSameJson(own, theirs);
   }
 

@@ -123,7 +123,8 @@ export function readConfirmation(
   reader: ByteReader,
   readBetter: () => EncodedContact | undefined,
 ): HostConfirmation {
-  const [origin, flags] = [readOrigin(reader), reader.u8('flags')];
+  const origin = readOrigin(reader);
+  const flags = reader.u8('flags');
   const confirmation = {
     ...origin,
     isStarting: (flags & 1) > 0,

@@ -146,8 +146,15 @@ export class Join {
     const { expected, hasNodes, hasFewNodes, sources, selfLookup, alarms, onState } = this.#deps;
     const askAt = this.#askDue();
     const { state, wakeAt = NEVER } = joinStatus({
-      ...{ now: this.#now, seeds: this.seeds, round: this.#round, wasJoined: this.wasJoined, expected },
-      ...{ hasNodes: hasNodes(), hasFewNodes: hasFewNodes(), sources: sources(), selfLookup },
+      now: this.#now,
+      seeds: this.seeds,
+      round: this.#round,
+      wasJoined: this.wasJoined,
+      expected,
+      hasNodes: hasNodes(),
+      hasFewNodes: hasFewNodes(),
+      sources: sources(),
+      selfLookup,
     });
     const at = Math.min(askAt, wakeAt, this.#selfLookupAt);
     this.#alarm?.cancel();

@@ -153,7 +153,8 @@ function familyOf(target: DialTarget): 4 | 6 | 'names' {
 }
 
 function isBefore(a: KnownSeed, b: KnownSeed, now: number): boolean {
-  const [atA, atB] = [Math.max(a.nextAt, now), Math.max(b.nextAt, now)];
+  const atA = Math.max(a.nextAt, now);
+  const atB = Math.max(b.nextAt, now);
   return atA === atB ? rankOf(a) < rankOf(b) : atA < atB;
 }
 

@@ -109,8 +109,10 @@ export class SelfLookup {
 
   async #run(): Promise<void> {
     const { peers, routing } = this.#deps;
-    const [named, isJoining] = [this.named, this.#isJoining];
-    [this.#isJoining, this.#missed] = [false, 0];
+    const named = this.named;
+    const isJoining = this.#isJoining;
+    this.#isJoining = false;
+    this.#missed = 0;
     this.#knownAt = await peers.lookUpSelf(named, isJoining);
     if (this.named === named) this.named = [];
     this.#pending--;

@@ -81,7 +81,9 @@ export type Count = 'granted' | 'needsQuorum' | 'changing' | 'undecided';
  */
 export function countVoices(voices: readonly Voice[], isTakeOver: boolean, areAll: boolean): Count {
   const countOf = (kind: Voice) => voices.filter((voice) => voice === kind).length;
-  const [sure, unsure, silent] = [countOf('grants'), countOf('unsure'), countOf('silent')];
+  const sure = countOf('grants');
+  const unsure = countOf('unsure');
+  const silent = countOf('silent');
   if (sure + unsure <= countOf('abstains')) return 'undecided';
   if (areAll && silent >= voices.length / 2) return 'undecided';
   if (sure < unsure) return 'changing';

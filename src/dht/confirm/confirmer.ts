@@ -38,7 +38,8 @@ export class Confirmer {
   valueOf(copies: readonly Copy[], needs: Needs): Copy | undefined | Promise<Copy | undefined> {
     const since = this.#deps.options.runtime.now() - needs.maxAgeMs;
     const value = this.#deps.contacts.values.of(copies);
-    const deciding = value?.isMerge ? copies : value === undefined ? [] : [value];
+    if (value === undefined) return undefined;
+    const deciding = value.isMerge ? copies : [value];
     return deciding.every((copy) => isYoung(copy, since)) ? value : this.#confirm(copies, since, needs);
   }
 
@@ -62,17 +63,18 @@ export class Confirmer {
       open.delete(copy);
       living.delete(copy);
       if (confirmation.type === 'confirmed') living.add(confirmation.copy);
-      else if (copy.status !== 'unconfirmed' && confirmation.type === 'trusted') living.add(copy);
-      else if (
-        copy.status !== 'unconfirmed' &&
-        confirmation.type === 'silent' &&
-        !(confirmation.isRefused && needs.dropsRefused && hasOwnAddress(copy.contact))
-      )
-        silent.push(copy);
+      else if (copy.status !== 'unconfirmed') {
+        if (confirmation.type === 'trusted') living.add(copy);
+        else if (confirmation.type === 'silent') {
+          const hasExited = confirmation.isRefused && needs.dropsRefused && hasOwnAddress(copy.contact);
+          if (!hasExited) silent.push(copy);
+        }
+      }
       if (confirmation.type !== 'confirmed' && confirmation.type !== 'denied') unreached.push(copy);
       const better = 'better' in confirmation ? confirmation.better : undefined;
       if (better === undefined || met.some(({ contact }) => contact.equals(better.contact))) return;
-      if (met.push(better) > copies.length + MAX_NAMED || !this.#named.take(options.runtime.now())) return;
+      met.push(better);
+      if (met.length > copies.length + MAX_NAMED || !this.#named.take(options.runtime.now())) return;
       living.add(better);
       ask(better);
     };

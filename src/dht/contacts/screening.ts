@@ -78,7 +78,8 @@ export class Screening {
       arbitration.isPart(contact);
     const vetted = copies.flatMap((copy) => {
       const staleness = isListed(copy) ? 'ended' : this.staleness(copy);
-      return staleness === 'ended' ? [] : staleness === 'doubtful' ? asUnconfirmed(copy) : copy;
+      if (staleness === 'ended') return [];
+      return staleness === 'doubtful' ? asUnconfirmed(copy) : copy;
     });
     const contact = vetted.length < copies.length ? extensions?.find(id) : undefined;
     if (contact === undefined || vetted.some((copy) => copy.contact.equals(contact))) return vetted;

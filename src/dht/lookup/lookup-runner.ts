@@ -108,6 +108,9 @@ const DIAL_ROUND_TRIPS = 2;
 /** The fraction of the estimated group size that the table must hold. The estimate is usually within 25 %. */
 const KNOWN_SHARE = 0.8;
 
+/** The error codes of a lookup that ended before enough nodes had responded. */
+export const INCOMPLETE_LOOKUP: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
+
 export class LookupRunner {
   readonly k: number;
   readonly replicas: number;

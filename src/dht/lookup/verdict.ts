@@ -129,7 +129,8 @@ function doubtOf(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict
   const { value, ending, isSet, hasDropped, isAlone } = collected;
   const isCut = ending !== 'complete' && ending !== 'outOfRequests';
   if (value === undefined) {
-    if (isCut && !isAlone && (ending !== 'stalled' || hasDropped)) return { type: 'unknown' };
+    const lacksOnlySilentNodes = ending === 'stalled' && !hasDropped;
+    if (isCut && !isAlone && !lacksOnlySilentNodes) return { type: 'unknown' };
     if (ending === 'outOfRequests') return { type: 'unknown', why: 'the lookup has used all its requests' };
   }
   const isHostSilent = value?.silent === 'host';
@@ -149,7 +150,8 @@ function doubtOf(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict
   if (unheard.length === 0) return undefined;
   const hasUsableResponse = (holders: Holders) =>
     holders.unheard < holders.count && !(isMiss && holders.withSilentCopy > 0);
-  const hasQuorum = mayAskQuorum && !isCut && unheard.every(hasUsableResponse) && collected.hasQuorum;
-  if (hasQuorum === undefined) return { type: 'askQuorum' };
-  return hasQuorum ? undefined : { type: 'unknown', why: 'most of the closest nodes do not answer' };
+  const wouldQuorumSuffice = mayAskQuorum && !isCut && unheard.every(hasUsableResponse);
+  if (wouldQuorumSuffice && collected.hasQuorum === undefined) return { type: 'askQuorum' };
+  if (wouldQuorumSuffice && collected.hasQuorum) return undefined;
+  return { type: 'unknown', why: 'most of the closest nodes do not answer' };
 }

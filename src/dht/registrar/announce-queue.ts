@@ -200,9 +200,10 @@ export class AnnounceQueue {
     const taken = this.#waiting;
     this.#waiting = new LazyMap();
     for (const id of this.#running.keys()) this.#moveBack(id, taken);
-    let excess = taken.size - KeyOrder.maxItems;
-    for (const id of excess > 0 ? [...taken.keys()].reverse() : [])
-      if (excess-- > 0) this.#moveBack(id, taken);
+    if (taken.size > KeyOrder.maxItems) {
+      const excess = [...taken.keys()].slice(KeyOrder.maxItems);
+      for (const id of excess.reverse()) this.#moveBack(id, taken);
+    }
     return taken;
   }
 

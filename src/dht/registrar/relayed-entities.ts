@@ -55,7 +55,8 @@ export class RelayedEntities {
    */
   isOutdated(id: ContactId): boolean {
     const { registrations } = this.#deps.contacts;
-    const [own, current] = [registrations.own(id), registrations.current(id)];
+    const own = registrations.own(id);
+    const current = registrations.current(id);
     const transport = this.#relays.addresses;
     if (own === undefined || current === undefined || transport.length === 0) return false;
     const isStale =
@@ -69,7 +70,9 @@ export class RelayedEntities {
   renew(id: ContactId): void {
     const { contacts, arbitration } = this.#deps;
     const { registrations } = contacts;
-    const [given, own, current] = [this.#given.get(id), registrations.own(id), registrations.current(id)];
+    const given = this.#given.get(id);
+    const own = registrations.own(id);
+    const current = registrations.current(id);
     if (given === undefined || own === undefined || current === undefined) return;
     // If the application set the version fields, they yield no newer version. So try again without them.
     const { data } = given.contact;

@@ -55,7 +55,8 @@ export class OutOfReach {
   async hasNodes(waitMs = 1_000): Promise<boolean> {
     const { options, alarms, bridges } = this.#deps;
     const now = options.runtime.now();
-    if (now < this.#yesUntil || now < this.#noUntil || bridges.size === 0) return now < this.#yesUntil;
+    if (now < this.#yesUntil) return true;
+    if (now < this.#noUntil || bridges.size === 0) return false;
     this.#asking ??= this.#ask(bridges.contacts[0] as EncodedContact);
     // If the bridge does not respond, use the last report. Without one, assume yes, so that the find asks
     // other bridges.

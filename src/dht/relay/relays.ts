@@ -160,7 +160,8 @@ export class Relays {
     this.#checkedAt = this.#deps.now();
     await Promise.all(Array.from(this.#relays.values(), (relay) => this.#keep(relay)));
     // Only a bridge can forward announces and withdrawals to other transports, so drop a relay to make room for one.
-    const [last, { isBridge }] = [this.contacts[limits.relays - 1], this.#deps];
+    const last = this.contacts[limits.relays - 1];
+    const { isBridge } = this.#deps;
     if (last && !this.contacts.some(isBridge) && this.#candidates().some(isBridge))
       this.#relays.delete(last.id);
     while (!this.#isClosed && this.#relays.size < limits.relays) {

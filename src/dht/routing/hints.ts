@@ -193,7 +193,8 @@ export class Hints {
   }
 
   #goesBefore(a: number, b: number): boolean {
-    const [verifiedA, verifiedB] = [this.#isVerified[a] as number, this.#isVerified[b] as number];
+    const verifiedA = this.#isVerified[a] as number;
+    const verifiedB = this.#isVerified[b] as number;
     if (verifiedA !== verifiedB) return verifiedA < verifiedB;
     return (this.#seenAt[a] as number) < (this.#seenAt[b] as number);
   }

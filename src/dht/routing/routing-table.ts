@@ -208,7 +208,8 @@ export class RoutingTable {
   /** The arbiter for `k-bucket`: chooses between an entry and a newly verified one of the same node. */
   #decide(incumbent: TableEntry, candidate: TableEntry): TableEntry {
     if (incumbent === candidate) return incumbent;
-    const [stored, latest] = [incumbent.contact, candidate.contact];
+    const stored = incumbent.contact;
+    const latest = candidate.contact;
     if (stored.equals(latest)) return { ...candidate, contact: stored };
     // If the address is unchanged, the node's latest contact wins. Otherwise the arbiter chooses.
     const winner = haveSameAddresses(stored, latest) ? latest : this.#options.arbitrate(stored, latest);

@@ -53,11 +53,8 @@ export class Listener {
   async #run({ now, alarms, client, signal, isEnough, onNotice, onEnd }: ListenerDeps): Promise<void> {
     // Number the polls from the clock. An earlier listener may have used this lease, and the holder would
     // treat a reused number as a retry.
-    for (
-      let number = Math.floor(now()) >>> 0;
-      (await isEnough()) && this.ids.size > 0;
-      number = (number + 1) >>> 0
-    ) {
+    let number = Math.floor(now()) >>> 0;
+    while ((await isEnough()) && this.ids.size > 0) {
       const gap = alarms.sleep(GAP_MS);
       const poll = { lease: this.lease, number, ended: idsInPart(this.#ended) };
       const news = await client.poll(this.node, poll, times.pollMs, signal).catch(() => undefined);
@@ -65,6 +62,7 @@ export class Listener {
       this.heardAt = now();
       for (const id of news.changed) onNotice(id, this);
       await gap;
+      number = (number + 1) >>> 0;
     }
     onEnd(this);
   }

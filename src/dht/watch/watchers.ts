@@ -168,7 +168,9 @@ export class Watchers {
       const isSteady = !(await Promise.all(held.map(isThere))).includes(false);
       // This node may have missed a withdrawal. The host's response updates the store.
       const since = options.runtime.now() - limits.cacheMs;
-      for (const copy of isSteady ? held : []) if (!isYoung(copy, since)) void hostChecks.ask(copy);
+      if (isSteady) {
+        for (const copy of held) if (!isYoung(copy, since)) void hostChecks.ask(copy);
+      }
       const needs = { maxAgeMs: isSteady ? limits.republishMs : 0, waitMs: WAIT_MS, alive: true };
       const value = contacts.orKept(id, await confirmer.valueOf(contacts.copiesOf(id), needs));
       if (watched.told !== undefined)

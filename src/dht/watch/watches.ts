@@ -185,8 +185,10 @@ export class Watches {
     const answers: AnsweredStep[] = [];
     // A full holder returns lease 0, so the find continues to other holders. Earlier releases return no lease
     // at all, and count as enough.
-    const onAnswer = (step: AnsweredStep) =>
-      answers.push(step) > 0 && answers.filter(({ nodes }) => nodes.lease !== 0).length >= HOLDERS;
+    const onAnswer = (step: AnsweredStep) => {
+      answers.push(step);
+      return answers.filter(({ nodes }) => nodes.lease !== 0).length >= HOLDERS;
+    };
     try {
       const isEnough = await this.#areHoldersEnough();
       const asked = { ...reads.living, agree: HOLDERS, signal, ...(isEnough && { onAnswer }) };

@@ -222,7 +222,8 @@ export class Handshake {
 
   /** SHA-256 of the dialler's HELLO and then the other, each prefixed with its length (u32, big-endian). */
   #hashHellos(): Uint8Array {
-    const [own, peer] = [this.#own?.frame, this.#peer?.frame] as [Uint8Array, Uint8Array];
+    const own = this.#own?.frame as Uint8Array;
+    const peer = this.#peer?.frame as Uint8Array;
     const [first, second] = this.#side === 'dialler' ? [own, peer] : [peer, own];
     return sha256(joinBytes([bytesOfU32(first.length), first, bytesOfU32(second.length), second]));
   }

@@ -296,7 +296,8 @@ function leastRecentlyUsed(sessions: readonly Session[]): Session | undefined {
 
 /** Whether peer and contact share a direct address, or both have none. Relays change, so they are ignored. */
 function isSameProcess({ peer, dialledAddress }: Session, contact: EncodedContact): boolean {
-  const [named, wanted] = [addressesOf(peer as EncodedContact), addressesOf(contact)];
+  const named = addressesOf(peer as EncodedContact);
+  const wanted = addressesOf(contact);
   const keys = [...named, ...(dialledAddress ? [dialledAddress] : [])].map(addressKey);
   if (wanted.length === 0) return named.length === 0;
   return wanted.some((address) => keys.includes(addressKey(address)));

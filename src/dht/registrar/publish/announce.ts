@@ -16,7 +16,7 @@ import type { NodesQuery } from '../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import { lifetimeMsOf } from '../../contacts/copy.js';
 import { type ConvergeOptions, converge } from '../../lookup/converge.js';
-import type { LookupRunner } from '../../lookup/lookup-runner.js';
+import { INCOMPLETE_LOOKUP, type LookupRunner } from '../../lookup/lookup-runner.js';
 import type { QueryStep } from '../../lookup/run-lookup.js';
 import { AckCounter, type AckLevel } from './acks.js';
 import { Answers, type AnswersDeps, CONFLICT_CODES } from './answers.js';
@@ -146,7 +146,7 @@ async function sendToHolders(
     await converge(lookupRunner, query, { ...options, onNamed }, visit);
   } catch (error) {
     // The lookup fails if some nodes are late or all refuse the contact. Here a refusal counts as an ack.
-    const isIncomplete = /^ERR_(NO_NODES|LOOKUP_TIMEOUT)$/.test((error as DisgoverError).code);
+    const isIncomplete = INCOMPLETE_LOOKUP.has((error as DisgoverError).code);
     if (!isIncomplete || acks.ackLevel === 'none') throw error;
   }
   for (const holder of acks.missing) if (!gone.has(holder.id)) onMissed?.(holder);

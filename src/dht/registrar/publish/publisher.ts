@@ -102,7 +102,8 @@ export class Publisher {
     const start = self.transportNames.size === 1 ? this.#deps.claims?.ownerships.holdersOf(id) : undefined;
     const [ackLevel] = await Promise.all([announce(own, this.#sendDeps, { signal, start }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
-    const isHeard = !(await this.#askBeyond([id])) && ackLevel === 'enough' && !this.#winners.needsReview(id);
+    const hasNodesBeyond = await this.#askBeyond([id]);
+    const isHeard = !hasNodesBeyond && ackLevel === 'enough' && !this.#winners.needsReview(id);
     if (isHeard && contacts.registrations.own(id) === own && !arbitration.isPart(own))
       contacts.announced(id, sentAt);
     return ackLevel;

@@ -48,5 +48,6 @@ export function answerPing(
   const isForUs = question !== undefined && (question.host === undefined || question.host === node.id);
   const own = isForUs ? registrar.answerAbout(asked, question) : undefined;
   const passed = own?.contact === undefined ? relayService.hosts.ping(asked, asker, question) : undefined;
-  return passed instanceof Promise ? passed.then(pong) : passed instanceof Refusal ? passed : pong(own);
+  if (passed instanceof Promise) return passed.then(pong);
+  return passed instanceof Refusal ? passed : pong(own);
 }
