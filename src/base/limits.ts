@@ -141,7 +141,7 @@ export const limits = Object.freeze({
   strangerShare: Object.freeze({
     requests: { atOnce: 2_000, perSecond: 200 },
     contacts: { atOnce: 150_000, perSecond: 250 },
-    /** Incoming connections, and dial-backs that verify an address that a peer claims. */
+    /** Incoming connections, and dial-backs that verify a peer's address (`claims`, unrelated to `node.claim`). */
     links: { atOnce: 100, perSecond: 10 },
     claims: { atOnce: 100, perSecond: 1 },
   }),
@@ -276,7 +276,7 @@ export const limits = Object.freeze({
   hintsAWalk: 6,
   verifications: 64,
   verificationsPerSecond: 10,
-  /** Concurrent pings of table entries and replacements, and of addresses that strangers claim. */
+  /** Concurrent pings of table entries and replacements, and of unverified addresses (`claimsAtOnce`). */
   checksAtOnce: 16,
   claimsAtOnce: 8,
   /** Requests that fill buckets. Each may open a session. */

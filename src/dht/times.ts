@@ -10,7 +10,7 @@ export const times = Object.freeze({
   // Nodes
   /**
    * How long a node counts as a holder or a voter after it has stopped answering. The smaller side of a partition
-   * decides nothing for this long, and is then a group of its own.
+   * decides nothing for this long, and then continues as a separate group.
    */
   silentNodeMs: 30_000,
   /** After an outage of this length, other nodes have given up on this one. It republishes all its contacts. */
@@ -43,6 +43,6 @@ export const times = Object.freeze({
 
   // Watches
   pollMs,
-  /** A watcher that has missed five polls has gone. */
+  /** A watcher loses its subscriptions after missing five polls. */
   watchLeaseMs: 5 * pollMs,
 });

@@ -84,7 +84,7 @@ export class FormerOwners {
     this.#ask(keyOf(copy), owner);
   }
 
-  /** The host has announced the taken-over registration again. */
+  /** Resumes notifying a host that has announced a taken-over registration again. */
   onBack(taken: HostCopy): void {
     const owner = this.#owners.get(keyOf(taken));
     if (owner !== undefined) this.#ask(keyOf(taken), owner);

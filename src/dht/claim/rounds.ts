@@ -71,7 +71,7 @@ export type Voice = 'grants' | 'unsure' | 'abstains' | 'silent';
 
 /**
  * - `needsQuorum`: granted if most of the k closest nodes answer.
- * - `changing`: too few voters are sure, but that will soon change.
+ * - `changing`: most grants come from joining or closing voters, so the claim should retry soon.
  */
 export type Count = 'granted' | 'needsQuorum' | 'changing' | 'undecided';
 

@@ -117,12 +117,12 @@ export class SilentHosts {
     return host.since;
   }
 
-  /** The host of the copy has answered a holder. */
+  /** Stops probing the copy's host, because it has responded to a holder. */
   answered(copy: HostCopy): void {
     if (this.size > 0) this.#end(keyOf(copy));
   }
 
-  /** Whether a new process in the host's place has said that it is starting. */
+  /** Whether a new process at the host's address has reported that it is starting. */
   hasRestarted(copy: HostCopy): boolean {
     return this.#hosts.get(keyOf(copy))?.restartedAt !== undefined;
   }

@@ -80,7 +80,7 @@ export class Turn {
     this.#startClock();
   }
 
-  /** The claim has ended. */
+  /** Releases the claim's slot and timer. */
   end(): void {
     this.#stopClock();
     this.#forgetSignal();

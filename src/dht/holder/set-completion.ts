@@ -21,7 +21,7 @@ export class SetCompletion {
     this.#deps = deps;
   }
 
-  /** Another holder has handed off a contact that may be a merge. */
+  /** Called when another holder hands off a contact that may be a merge. */
   onOffered(contact: EncodedContact): void {
     const { arbitration, contacts } = this.#deps;
     if (!arbitration.mayMerge(contact.id)) return;
@@ -29,7 +29,7 @@ export class SetCompletion {
     if (contacts.held.of(contact.id).length > 0) this.onHeld(contact.id);
   }
 
-  /** A host has confirmed a contact of the id. */
+  /** Called when a host has confirmed a contact of the id. */
   onHeld(id: ContactId): void {
     if (!this.#offered.has(id)) return;
     this.#offered.set(id, true);

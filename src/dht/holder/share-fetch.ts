@@ -23,7 +23,7 @@ export type ShareFetchDeps = Pick<
 
 /** Limits the wait for a sender that keeps reporting more copies, usually to five minutes. */
 const MAX_POLLS = 300;
-/** A sender that fails this often in a row is unresponsive. */
+/** A sender counts as unresponsive after this many consecutive failures. */
 const MAX_FAILURES = 3;
 /** The search for settled nodes goes on without a node that is this late. */
 const LATE_MS = limits.requestFirstMs;

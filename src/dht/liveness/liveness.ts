@@ -78,7 +78,7 @@ export class Liveness {
     return [...this.#records.values()].filter(({ state }) => typeof state === 'object').length;
   }
 
-  /** Records the responses of the node from now on. */
+  /** Starts tracking the node's responses. */
   follow(node: EncodedContact): void {
     if (!this.#records.has(node.id)) this.#add(node, 'answers');
   }
@@ -112,7 +112,7 @@ export class Liveness {
     if (this.#outage.ids.size < OUTAGE_NODES) this.#outage.ids.add(node.id);
   }
 
-  /** Other nodes have found a node of the routing table unresponsive. */
+  /** Records that other nodes report a node in our routing table as unresponsive. */
   reportedSilent(node: EncodedContact): void {
     const now = this.#runtime.now();
     this.#add(node, { since: now, at: now, isKnown: true });
@@ -161,7 +161,7 @@ export class Liveness {
     return counting;
   }
 
-  /** All unresponsive nodes, however long they have been unresponsive. */
+  /** All unresponsive nodes, including those that no longer count as holders. */
   everSilent(): readonly EncodedContact[] {
     return [...this.#records.values()].flatMap(({ node, state }) => (typeof state === 'object' ? node : []));
   }

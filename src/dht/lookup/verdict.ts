@@ -19,11 +19,11 @@
 import type { Copy } from '../contacts/copy.js';
 
 /**
- * How the lookup has ended.
- * - `complete`: it has found enough, or has asked all the closest nodes.
- * - `outOfRequests`: it has used all its requests.
- * - `stalled`: the time is up, and the last nodes were unresponsive for longer than a host may be.
- * - `hurried`: the time is up, and answers were still arriving.
+ * How the lookup ended.
+ * - `complete`: it found enough, or asked all the closest nodes.
+ * - `outOfRequests`: it used all its requests.
+ * - `stalled`: the time is up, and no response has arrived for longer than a holder waits for a host.
+ * - `hurried`: the time is up, and responses were still arriving.
  * - `unanswered`: no node has answered.
  */
 export type Ending = 'complete' | 'outOfRequests' | 'stalled' | 'hurried' | 'unanswered';
@@ -90,7 +90,7 @@ export type Verdict =
 /**
  * - `confirming`: holders must confirm each copy.
  * - `wide`: the k closest nodes are asked.
- * - `replaced`: the same search, at the successors of holders that have left.
+ * - `replaced`: the same search, now reaching the nodes that replaced departed holders.
  * - `later`: the same search, after a pause.
  */
 export type Repetition = 'confirming' | 'wide' | 'replaced' | 'later';

@@ -39,7 +39,7 @@ export class OutOfReach {
     return names.size > 1 && [...names].every((name) => routing.isBeyond(new Set([name])));
   }
 
-  /** A node has answered a request for an id. */
+  /** Records what a response says about nodes beyond our reach. */
   heard({ beyond, exact, copy }: Nodes, from: EncodedContact): void {
     const { options, self, bridges } = this.#deps;
     // An earlier release says `beyond` only if it lacks the id.

@@ -115,7 +115,7 @@ export class RoutingTable {
     return this.#outcome ?? { type: 'kept', incumbent: incumbent as EncodedContact };
   }
 
-  /** Records a response of the node. */
+  /** Records a response from the node. */
   touch(contact: EncodedContact, now: number): void {
     const entry = this.at(contact.key);
     if (!entry?.contact.equals(contact)) return;

@@ -120,7 +120,7 @@ export class Watchers {
     return { isLeased: true, changed: watcher.last.ids };
   }
 
-  /** A copy or our own registration of the id may have changed. */
+  /** Called when a copy or our own registration of the id may have changed. */
   #onChange(id: ContactId): void {
     const watched = this.#watched.get(id);
     if (watched !== undefined && watched.copies !== this.#copiesOf(id)) this.#notifyAll(id, watched);

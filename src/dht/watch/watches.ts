@@ -116,7 +116,7 @@ export class Watches {
     }
   }
 
-  /** The link to the node has broken. If it hosts watched ids, its process may have ended. */
+  /** Refreshes the watched ids that the node hosts, since a broken link may mean that it has crashed. */
   onLinkLost(node: EncodedContact): void {
     for (const { id, value } of this.#watches.values())
       if (value?.contact !== undefined && haveSameAddresses(value.contact, node)) this.#onChange(id);

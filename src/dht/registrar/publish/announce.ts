@@ -25,7 +25,7 @@ export interface AnnounceDeps extends AnswersDeps {
   readonly lookupRunner: LookupRunner;
 }
 
-/** The parts needed to send to holders without handling their responses. */
+/** The dependencies needed to send to holders without handling their responses. */
 type Deps = Pick<AnnounceDeps, 'contacts' | 'lookupRunner'>;
 
 interface Options extends Pick<ConvergeOptions, 'signal' | 'start'> {
