@@ -59,7 +59,7 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   ]);
   record(given.json, { bench: 'faults', parameters: given, results, story: scene.story });
   if (judge.findings.size === 0) rmSync(scene.folder, { recursive: true });
-  else console.error(`the story, the logs and the data folders are in ${scene.folder}`);
+  else console.error(`the story, the logs and the data directories are in ${scene.folder}`);
 }
 
 async function play(given: Given<typeof flags>, scene: RealScene, firewall: Firewall, judge: Judge) {

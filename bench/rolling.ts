@@ -1,4 +1,4 @@
-// A rolling restart of real agents under a real Traefik and load, with and without a grace time.
+// A rolling restart of real agents under a real Traefik and load, with and without a grace period.
 
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -20,7 +20,7 @@ import { record } from './lib/results.js';
 const names = ['grace', 'none'] as const;
 
 export const flags = {
-  what: choices(names, 'with a grace time of 30 s, and without one', names),
+  what: choices(names, 'with a grace period of 30 s, and without one', names),
   agents: integer(2, 20, 'that restart, one after the other', 5),
   down: integer(0, 20, 'seconds between the end of an agent and its next start', 5),
   json: file('where the figures are written'),
@@ -117,7 +117,7 @@ async function roll({ agents, down }: Given<typeof flags>, hasGrace: boolean) {
     rmSync(scratch, { recursive: true });
   }
   const none = hasGrace && { most: 0 };
-  return gate(`${agents} agents ${hasGrace ? 'with' : 'without'} a grace time`, [
+  return gate(`${agents} agents ${hasGrace ? 'with' : 'without'} a grace period`, [
     { name: 'requests through Traefik', value: counts.requests, unit: '', least: 1 },
     { name: 'of them failed', value: counts.failed, unit: '', ...none },
     { name: 'instances ended', value: counts.ended, unit: '', ...none },

@@ -1,4 +1,4 @@
-// The upgrade from the agents of an earlier release: their data folders, a rolling upgrade, and the clients.
+// The upgrade from the agents of an earlier release: their data directories, a rolling upgrade, and the clients.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

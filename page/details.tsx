@@ -97,7 +97,7 @@ function MemberFacts({ item, lists }: { readonly item: MemberItem; readonly list
         </Fact>
       )}
       {member.graceEndsAt !== undefined && (
-        <Fact name="Grace time">Its entries stay listed until {clock(member.graceEndsAt)}.</Fact>
+        <Fact name="Grace period">Its entries stay listed until {clock(member.graceEndsAt)}.</Fact>
       )}
       <Fact name="Id">
         <code>{id}</code>

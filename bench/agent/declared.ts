@@ -1,4 +1,4 @@
-// An agent with an empty data folder starts with 1,000 services in its file.
+// An agent with an empty data directory starts with 1,000 services in its file.
 
 import type { Figure } from '../processes/figures.js';
 import { gate } from './gates.js';

@@ -1,4 +1,4 @@
-// Three agents with data folders, for one measurement.
+// Three agents with data directories, for one measurement.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

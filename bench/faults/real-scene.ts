@@ -16,7 +16,7 @@ const FIRST_GID = 20_000;
 export class RealScene extends Scene {
   readonly machines: readonly RealMachine[];
   readonly targets = new CheckTargets();
-  /** Has the data folders and the notices of the agents. */
+  /** Has the data directories and the notices of the agents. */
   readonly folder: string;
   /** If set, the agent that gets the next write is killed so many milliseconds after the request. */
   killAfterMs: number | undefined;

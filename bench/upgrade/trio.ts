@@ -1,4 +1,4 @@
-// Three agents with data folders, each of either version, and what they must list.
+// Three agents with data directories, each of either version, and what they must list.
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -43,7 +43,7 @@ import { noStore, type Store } from './store/store.js';
 import { logWarnings } from './warnings.js';
 
 export interface AgentOptions {
-  /** `identity` defaults to the key in the data folder, so that the node keeps its id, and `dial.names` to true. */
+  /** `identity` defaults to the key in the data directory, so that the node keeps its id, and `dial.names` to true. */
   readonly node: DisgoverOptions;
   /** Becomes the tag `name`. Default: the host name, followed by the HTTP port unless it is 8642. */
   readonly name?: string;
@@ -106,8 +106,8 @@ export interface Agent extends AgentDeps {
    */
   reload(options: Pick<AgentOptions, 'node' | 'http' | 'services'>): Promise<void>;
   /**
-   * Leaves the cluster and ends, within 5 seconds. The registrations end after the grace time, and the next
-   * start restores them from the data folder. `graceMs` replaces the option: with 0, they end at once.
+   * Leaves the cluster and ends, within 5 seconds. The registrations end after the grace period, and the next
+   * start restores them from the data directory. `graceMs` replaces the option: with 0, they end at once.
    */
   close(options?: Pick<AgentOptions, 'graceMs'>): Promise<void>;
 }
@@ -164,7 +164,7 @@ export async function startAgentOn(
   /** They stop the periodic work. */
   const stops: (() => void)[] = [];
   const store = dataDir === undefined ? noStore : await openStore(dataDir, runtime, log);
-  /** After a failed start, `graceMs` is absent, and the grace time of the last run goes on. */
+  /** After a failed start, `graceMs` is absent, and the grace period of the last run goes on. */
   const end = async (graceMs?: number) => {
     if (graceMs !== undefined) rows?.setGrace(graceMs);
     state = 'closing';

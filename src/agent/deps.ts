@@ -24,7 +24,7 @@ export interface AgentDeps {
   readonly instances: Instances;
   readonly store: Store;
   readonly dataDir: string | undefined;
-  /** `undefined` without a data folder. */
+  /** `undefined` without a data directory. */
   readonly diskSpace: () => DiskSpace | undefined;
   /** Those in use, which may be older than their files. */
   readonly certificates: () => readonly CertificateEnd[];

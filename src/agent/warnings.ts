@@ -57,7 +57,7 @@ function ofDisk(disk: DiskSpace | undefined): string | undefined {
   if (disk === undefined) return undefined;
   const least = Math.min(DISK.share * disk.size, DISK.maxBytes);
   return disk.free < least
-    ? `the disk of the data folder has less than ${Math.ceil(least / MIB)} MiB free`
+    ? `the disk of the data directory has less than ${Math.ceil(least / MIB)} MiB free`
     : undefined;
 }
 

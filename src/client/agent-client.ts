@@ -118,7 +118,7 @@ export interface Health {
   readonly version: string;
   /** Seconds. */
   readonly uptime: number;
-  /** Bytes: `used` by the data folder, `free` and `size` of its file system. Absent without a data folder. */
+  /** Bytes: `used` by the data directory, `free` and `size` of its file system. Absent without a data directory. */
   readonly disk?: { readonly used?: number; readonly free: number; readonly size: number };
 }
 
@@ -187,7 +187,7 @@ export class AgentClient {
     return Registration.begin(this.#connection, contact, options);
   }
 
-  /** Registers a contact until `deregister`. It outlives this program, and a restart with a data folder. */
+  /** Registers a contact until `deregister`. It outlives this program, and a restart with a data directory. */
   async put(contact: ContactInput, options: PutOptions = {}): Promise<Entry> {
     return (await put(this.#connection, contact, options)).contact;
   }

@@ -226,6 +226,6 @@ function parseUrl(text: string): URL {
 function checkToken(token: unknown): string {
   checkNotEmpty('BAD_OPTION', 'token', token);
   if (typeof token === 'string' && /^[!-~]+$/.test(token)) return token;
-  const got = typeof token === 'string' ? 'a text with other characters' : typeName(token);
+  const got = typeof token === 'string' ? 'a string with other characters' : typeName(token);
   throw new DisgoverError('BAD_OPTION', `token: visible ASCII characters, got ${got}`);
 }

@@ -126,7 +126,7 @@ export class Registration {
       await this.#connection.json(`${path}/renew`, { method: 'POST', headers, signal });
     } catch (error) {
       if (!isGone(error)) throw error;
-      // The agent has restarted without a data folder, or the lease has run out.
+      // The agent has restarted without a data directory, or the lease has run out.
       // The handle makes the agent refuse if a successor has come meanwhile.
       const { name: _, ...input } = this.#input;
       const again = { ...input, id: this.contact.id };

@@ -388,7 +388,7 @@ export class Cluster {
     await this.#ask(hasJoined);
   }
 
-  /** Makes this member's rows end the grace time of its former id. A copy of a running agent finds none. */
+  /** Makes this member's rows end the grace period of its former id. A copy of a running agent finds none. */
   #replace(id: ContactId): void {
     const { runs } = this.#list;
     const grace = runs.graces.running(id);

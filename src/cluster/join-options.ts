@@ -85,7 +85,7 @@ export function checkJoin(options: JoinOptions<never>): void {
   if (restore !== undefined && typeof restore !== 'function') refuse('restore must be a function', restore);
   if (typeName(tags) !== 'object') refuse('tags must be an object', tags);
   for (const [name, value] of Object.entries(tags))
-    if (typeof value !== 'string') refuse(`tags.${name} must be a text`, value);
+    if (typeof value !== 'string') refuse(`tags.${name} must be a string`, value);
 }
 
 function checkMs(name: string, ms: unknown, min: number, max: number): void {

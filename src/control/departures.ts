@@ -21,7 +21,7 @@ export class Departures {
     this.#log = log;
   }
 
-  /** Call it every few seconds. Returns the members whose membership should end. A grace time postpones that. */
+  /** Call it every few seconds. Returns the members whose membership should end. A grace period postpones that. */
   review(): readonly ControlMember[] {
     const now = this.#host.runtime.now();
     const away = this.#away();

@@ -382,7 +382,7 @@ function checkArbiter(options: DisgoverOptions) {
     throw badOption(`arbiter must be a function, got ${typeName(arbiter)}: spread it, ...vectorClock()`);
   for (const [name, value] of Object.entries(functions)) checkType(name, value, 'function');
   if (arbiterName !== undefined && !isArbiterName(arbiterName))
-    throw badOption(`arbiterName must be a text of 1..${ARBITER_NAME_LENGTH} characters`);
+    throw badOption(`arbiterName must be a string of 1..${ARBITER_NAME_LENGTH} characters`);
   const standard = vectorClock();
   const standardDefaults: ArbiterDefaults =
     arbiter === undefined ? standard.arbiterDefaults : (contact) => contact;

@@ -21,7 +21,7 @@ export class Attempts {
   /** `isOptional`: as in `Pools.get`. @throws DisgoverError `ERR_BAD_OPTION`. */
   constructor(pools: Pools, name: string, key: string | undefined, isOptional = false) {
     if (key !== undefined && typeof key !== 'string')
-      throw new DisgoverError('BAD_OPTION', `key must be a text, got ${shown(key)}`);
+      throw new DisgoverError('BAD_OPTION', `key must be a string, got ${shown(key)}`);
     this.#pools = pools;
     this.#name = name;
     this.#key = key;

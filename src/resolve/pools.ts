@@ -56,7 +56,7 @@ export class Pools {
   async get(name: string, fresh = false, isOptional = false): Promise<Pool> {
     this.#closed.signal.throwIfAborted();
     if (typeof name !== 'string' || name === '')
-      throw new DisgoverError('BAD_OPTION', `a name must be a text, got ${shown(name)}`);
+      throw new DisgoverError('BAD_OPTION', `a name must be a string, got ${shown(name)}`);
     const entry: Entry = this.#entries.get(name) ?? { pool: new Pool(), validUntil: 0 };
     const { pool, version, validUntil } = entry;
     // Other calls do not rely on a miss: a name works as soon as it is registered.

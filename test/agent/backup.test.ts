@@ -172,7 +172,7 @@ describe('backups', () => {
       for (const name of names) expect(statSync(at('monday', name)).mode & 0o777, name).to.equal(0o600);
     });
 
-    it('keeps the paths of files in the data folder, also through a symbolic link', async () => {
+    it('keeps the paths of files in the data directory, also through a symbolic link', async () => {
       await stopped();
       mkdirSync(at('data', 'keys'));
       symlinkSync(at('data'), at('link'));

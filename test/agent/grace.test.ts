@@ -13,7 +13,7 @@ const db = { service: 'sql', data: { port: 5432 } };
 
 type Options = NonNullable<Parameters<typeof story>[1]>;
 
-/** A story in which each agent has a grace time, and `a` has registered `db`. */
+/** A story in which each agent has a grace period, and `a` has registered `db`. */
 const withGrace = (tell: (story: Story) => Promise<void>, options: Options = {}) =>
   story(
     async (told) => {
@@ -37,7 +37,7 @@ function endsAt(...machines: readonly Machine[]): () => number {
       .length;
 }
 
-describe('an agent with a grace time', () => {
+describe('an agent with a grace period', () => {
   it(
     'stays in the watches of nodes outside the cluster until that time is over',
     withGrace(async ({ world, a, b, sleep }) => {
@@ -159,7 +159,7 @@ describe('an agent with a grace time', () => {
   );
 
   it(
-    'keeps its entries while a copy of its data folder restarts with another key',
+    'keeps its entries while a copy of its data directory restarts with another key',
     withGrace(async ({ a, b, c, sleep }) => {
       await c.stop('close');
       c.disk.flushed = a.disk.flushed;
@@ -334,7 +334,7 @@ describe('an agent with a grace time', () => {
     );
 
   it(
-    'drops a lease that ran out longer ago than the grace time',
+    'drops a lease that ran out longer ago than the grace period',
     withGrace(async ({ a, sleep }) => {
       await put(a, 'lease', { ttl: 10 });
       await a.stop('close');
@@ -505,7 +505,7 @@ describe('an agent with a grace time', () => {
 
 describe('a member’s watch of an id', () => {
   it(
-    'keeps the entry of a stopped agent until its grace time is over',
+    'keeps the entry of a stopped agent until its grace period is over',
     withGrace(async ({ a, b, sleep }) => {
       const seen: unknown[] = [];
       void (async () => {

@@ -234,7 +234,7 @@ describe('an agent that reaches less than half of its members', () => {
   );
 });
 
-describe('a data folder', () => {
+describe('a data directory', () => {
   it(
     'makes the cluster list a member that does not return from a power cut, until it is forgotten',
     story(async ({ a, b, c, sleep }) => {

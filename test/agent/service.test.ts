@@ -53,7 +53,7 @@ describe('an agent as a service', () => {
       .and.not.to.include(71);
   });
 
-  it('has a grace time', async () => {
+  it('has a grace period', async () => {
     const environment = Object.fromEntries(
       Array.from(text.matchAll(/^Environment=(\w+)=(.*)$/gm), (line) => line.slice(1)),
     );

@@ -20,7 +20,7 @@ const refused: [args: string[], code: number, message: RegExp][] = [
   [['--sed', 'a'], 64, /^UNKNOWN_FLAG: "--sed" \(did you mean "--seed"\)$/],
   [['--store=etcd://u:secret@a:1'], 64, /^UNKNOWN_FLAG: "--store=etcd:\*\*\*@a:1"/],
   [['--control', 'etcd://u:secret@a:1?x'], 64, /^BAD_URL: --control: .* got "etcd:\/\/u:\*\*\*@a:1\?x"$/],
-  [['--data'], 64, /^MISSING_VALUE: "--data <folder>"$/],
+  [['--data'], 64, /^MISSING_VALUE: "--data <directory>"$/],
   [['--name', 'a', '--name', 'b'], 64, /^DUPLICATE_FLAG: --name "a" and "b"$/],
   [['--http', '127.0.0.1:abc'], 64, /^BAD_PORT: --http: integer 0\.\.65535, got "abc"$/],
   [['--http', '127.0.0.1:0x50'], 64, /^BAD_PORT: --http: /],
@@ -40,11 +40,11 @@ const refused: [args: string[], code: number, message: RegExp][] = [
     66,
     /^KEY_FILE_UNREADABLE: --secret-file: "\/absent" cannot be read: ENOENT/,
   ],
-  [['--config', '/'], 66, /^CONFIG_IS_DIRECTORY: "\/" cannot be read: EISDIR, it is a folder$/],
+  [['--config', '/'], 66, /^CONFIG_IS_DIRECTORY: "\/" cannot be read: EISDIR, it is a directory$/],
   [
     ['--config', '/absent'],
     78,
-    /^CONFIG_NOT_FOUND: "\/absent" cannot be read: ENOENT, no such file or folder$/,
+    /^CONFIG_NOT_FOUND: "\/absent" cannot be read: ENOENT, no such file or directory$/,
   ],
   [
     ['--listen', '192.0.2.1:0'],

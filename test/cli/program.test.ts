@@ -111,12 +111,12 @@ const refused: [args: string[], code: number, message: string | RegExp][] = [
   [
     ['node', '--tls-cert', '/missing/cert'],
     66,
-    'KEY_FILE_UNREADABLE: --tls-cert: "/missing/cert" cannot be read: ENOENT, no such file or folder',
+    'KEY_FILE_UNREADABLE: --tls-cert: "/missing/cert" cannot be read: ENOENT, no such file or directory',
   ],
   [
     ['node', '--tls-ca', '/'],
     66,
-    'KEY_FILE_UNREADABLE: --tls-ca: "/" cannot be read: EISDIR, it is a folder',
+    'KEY_FILE_UNREADABLE: --tls-ca: "/" cannot be read: EISDIR, it is a directory',
   ],
   [['find', 'AAAA', '--seed', '127.0.0.1:1', '--tls-ca', '/'], 66, /^KEY_FILE_UNREADABLE: /],
   [['ping', '127.0.0.1:1', '--tls-ca', '/'], 66, /^KEY_FILE_UNREADABLE: /],

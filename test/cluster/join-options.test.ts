@@ -16,7 +16,7 @@ describe('joinCluster', () => {
     [{ requires: 'dns' }, 'requires must be an array'],
     [{ needs: [''] }, 'needs must hold texts'],
     [{ tags: ['north'] }, 'tags must be an object'],
-    [{ tags: { zone: 7 } }, 'tags.zone must be a text'],
+    [{ tags: { zone: 7 } }, 'tags.zone must be a string'],
     [{ restore: [] }, 'restore must be a function'],
     [{ signal: 7 }, 'signal must be an AbortSignal'],
     [null, 'options must be an object'],

@@ -15,7 +15,7 @@ export async function stop(scene: Scene, machine: Machine, choose: Choose, grace
   const how = graceMs > 0 ? 'close' : choose(['close', 'kill', 'power cut'] as const);
   const isStored =
     machine.disk.fault === undefined && scene.now > (scene.heardAt.get(machine) ?? 0) + STORED_MS;
-  scene.note(machine, graceMs > 0 ? 'close with a grace time' : how);
+  scene.note(machine, graceMs > 0 ? 'close with a grace period' : how);
   machine.graceMs ||= graceMs;
   scene.control?.decisions.staying.delete(machine.node.id);
   await machine.stop(how, { graceMs });
@@ -35,7 +35,7 @@ export async function start(scene: Scene, machine: Machine, choose?: Choose): Pr
     model.restore(machine.slot, backup.entries);
   }
   // Between two runs only the wall clock tells how much of a lease is left. In maintenance, or with
-  // a grace time, it may begin anew.
+  // a grace period, it may begin anew.
   for (const entry of model.entries)
     if (
       entry.slot === machine.slot &&

@@ -1,4 +1,4 @@
-// The step in which an agent stops with a grace time. Where no fault is in the way, its entries must stay
+// The step in which an agent stops with a grace period. Where no fault is in the way, its entries must stay
 // listed without a gap until it is back, or until the time is over, and no claim may win them.
 
 import assert from 'node:assert/strict';
@@ -10,7 +10,7 @@ import type { Entry } from './model.js';
 import type { Data, Scene } from './scene.js';
 import { writes } from './writes.js';
 
-/** Longer than a control plane waits for a member that has left without a grace time. */
+/** Longer than a control plane waits for a member that has left without a grace period. */
 const GRACE_MS = 20_000;
 /** The members may differ by this much in when they end the entries. */
 const MARGIN_MS = 1_000;
@@ -33,12 +33,12 @@ export async function grace(scene: Scene, choose: Choose, value: number): Promis
   const checkKept = () => {
     for (const { id } of kept) {
       for (const { slot, cluster } of witnesses())
-        assert(cluster.get(id), `${slot} lacks an entry of ${machine.slot} in its grace time`);
+        assert(cluster.get(id), `${slot} lacks an entry of ${machine.slot} in its grace period`);
       for (const { one, cluster, from } of feeds) {
         const hasEnded = cluster.changes
           .after(from)
           ?.some((it) => it.type === 'ended' && it.contact.id === id);
-        assert(!hasEnded, `an entry of ${machine.slot} has ended at ${one.slot} in its grace time`);
+        assert(!hasEnded, `an entry of ${machine.slot} has ended at ${one.slot} in its grace period`);
       }
     }
   };
@@ -70,13 +70,13 @@ export async function grace(scene: Scene, choose: Choose, value: number): Promis
   const [outcomes] = await Promise.all([Promise.all(claims), world.runtime.sleep(timeoutMs)]);
   assert(
     !outcomes.some((one) => one?.isMine),
-    `a claim has won an entry of ${machine.slot} in its grace time`,
+    `a claim has won an entry of ${machine.slot} in its grace period`,
   );
   checkKept();
   await world.runtime.sleep(2 * MARGIN_MS);
   for (const contact of kept)
     for (const { slot, cluster } of witnesses())
-      assert(!cluster.hosts(contact.id).includes(id), `${slot} lists ${machine.slot} after its grace time`);
+      assert(!cluster.hosts(contact.id).includes(id), `${slot} lists ${machine.slot} after its grace period`);
 }
 
 /** The contacts of the machine that all members list, and that nothing in the model is about to end. */

@@ -65,7 +65,7 @@ export class Machine {
   seedPorts: readonly number[] = [];
   secret: Uint8Array | undefined;
   clockMs = 0;
-  /** The grace time of the next process. */
+  /** The grace period of the next process. */
   graceMs = 0;
   /** Replaces the world's store for the controller of the next process. */
   controlStore: ControlStore | undefined;

@@ -147,7 +147,7 @@ export class Model {
     return this.#isKept(entry) && (entry.rivals.size === 0 || entry.kind === 'program');
   }
 
-  /** Whether a restart within a grace time certainly begins the entry's lease and heartbeat anew. */
+  /** Whether a restart within a grace period certainly begins the entry's lease and heartbeat anew. */
   isRenewable(entry: Entry): boolean {
     const isOver = (time: 'leaseMs' | 'heartbeatMs') => this.#isOver(entry, time, -MARGIN_MS);
     return this.exists(entry) && !isOver('leaseMs') && !isOver('heartbeatMs');

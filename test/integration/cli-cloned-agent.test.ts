@@ -37,7 +37,7 @@ describe('disgover doctor at a cloned agent', () => {
         const { code, stdout } = await run('doctor', '--agent', clone.http);
         expect(code).to.equal(77);
         expect(stdout).to.include(`${original.id}: ${addressOf(original)} keeps its place`);
-        expect(stdout).to.include(`${addressOf(clone)} a new identity: stop it, delete its data folder`);
+        expect(stdout).to.include(`${addressOf(clone)} a new identity: stop it, delete its data directory`);
 
         await stop(clone);
         rmSync(copy, { recursive: true });

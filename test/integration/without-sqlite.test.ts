@@ -12,7 +12,7 @@ describe("disgover without libsql's binary", () => {
   before(built);
   afterEach(endAll);
 
-  it('runs an agent that has no data folder', async () => {
+  it('runs an agent that has no data directory', async () => {
     const { http } = JSON.parse(await command('agent', '--http', '127.0.0.1:0', '--json').line());
     expect(await (await fetch(`${http}/v1/health`)).json()).to.include({ status: 'ok' });
   });

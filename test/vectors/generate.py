@@ -1156,8 +1156,8 @@ def cluster():
         ('its answer, with two members', {'type': 'company', 'ids': ['b25l', 'Zml2ZQ==']}),
         ('the offer of an update', {'type': 'offer', 'fingerprint': 820703447}),
         ('a question for two offered updates', {'type': 'wantUpdates', 'fingerprints': [820703447, 3799597219]}),
-        ('the rest of a grace time', {'type': 'grace', 'grace': {'id': 'b25l', 'incarnation': 1767225600001, 'ms': 12500}}),
-        ('an agent that has left in maintenance, with a grace time', {'type': 'update', 'update': {
+        ('the rest of a grace period', {'type': 'grace', 'grace': {'id': 'b25l', 'incarnation': 1767225600001, 'ms': 12500}}),
+        ('an agent that has left in maintenance, with a grace period', {'type': 'update', 'update': {
             **member, 'contact': {**agent, 'maintenance': 'défrag', 'grace': 30000}, 'state': 'left', 'incarnation': 1767225600001, 'endedAt': 1767225660}}),
         ('an agent that has returned with a new key', {'type': 'update', 'update': {
             **member, 'contact': {**agent, 'replaces': {'id': 'b25l', 'incarnation': 1767225600001}}}}),

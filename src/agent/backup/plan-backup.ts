@@ -31,7 +31,10 @@ export async function planBackup(given: Sources): Promise<BackupPlan> {
   const { port } = settings['http.listen'] ?? DEFAULT_HTTP;
   const folder = settings.data_dir ?? defaultDataFolder(given.environment, port);
   if (folder === undefined)
-    throw new DisgoverError('BAD_OPTION', 'an agent with the HTTP port 0 has no data folder without --data');
+    throw new DisgoverError(
+      'BAD_OPTION',
+      'an agent with the HTTP port 0 has no data directory without --data',
+    );
   const ownLog = join(folder, 'control.db');
   const { control = existsSync(ownLog) ? 'sqlite' : '' } = settings;
   const originals = defined({
@@ -61,7 +64,7 @@ export async function planBackup(given: Sources): Promise<BackupPlan> {
   return { files, notes };
 }
 
-/** A file in the data folder keeps its path, where the agent looks for it. Others get their usual name. */
+/** A file in the data directory keeps its path, where the agent looks for it. Others get their usual name. */
 async function named(originals: Readonly<Record<string, string>>, folder: string): Promise<BackupFile[]> {
   const files = await Promise.all(
     Object.entries(originals).map(async ([usual, original]) => ({

@@ -23,7 +23,7 @@ export async function writeBackup(
 ): Promise<void> {
   const target = resolve(folder);
   if (existsSync(target))
-    throw new DisgoverError('BACKUP_FAILED', `${quote(folder, 256)} exists: name a new folder`);
+    throw new DisgoverError('BACKUP_FAILED', `${quote(folder, 256)} exists: name a new directory`);
   let partial: string | undefined;
   try {
     partial = await mkdtemp(`${target}.partial-`);

@@ -27,7 +27,7 @@ export async function loadArbiter(path: string): Promise<ArbiterModule> {
   const stats = await stat(file).catch((cause) => {
     throw loadFailed(path, `cannot be read: ${reasonOf(cause)}`, cause);
   });
-  if (stats.isDirectory()) throw loadFailed(path, 'is a folder');
+  if (stats.isDirectory()) throw loadFailed(path, 'is a directory');
   const exported: Record<string, unknown> = await import(pathToFileURL(file).href).catch(async (cause) => {
     throw loadFailed(path, await whyNot(file, cause), cause);
   });

@@ -84,7 +84,7 @@ async function optionsOf(
   if (dataDir !== undefined) await findings.try('data_dir', () => checkDataFolder(dataDir));
   const { control, joins, permissions } = settings;
   if (control === 'sqlite' && dataDir === undefined)
-    findings.refuse('control', 'BAD_OPTION', 'sqlite needs a data folder, --data, or a path: sqlite:PATH');
+    findings.refuse('control', 'BAD_OPTION', 'sqlite needs a data directory, --data, or a path: sqlite:PATH');
   if (control === undefined)
     for (const name of ofControllers)
       if (settings[name] !== undefined && settings[name] !== false)

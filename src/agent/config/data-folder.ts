@@ -1,4 +1,4 @@
-// The data folder: its default path, and whether the agent can write to it.
+// The data directory: its default path, and whether the agent can write to it.
 
 import { constants } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
@@ -30,7 +30,7 @@ export async function checkDataFolder(folder: string): Promise<void> {
     new DisgoverError('DATA_DIR_NOT_WRITABLE', `${quote(folder)}: ${why}`, { cause });
   for (let at = folder; ; at = dirname(at)) {
     try {
-      if (!(await stat(at)).isDirectory()) throw refuse(`${quote(at)} is not a folder`);
+      if (!(await stat(at)).isDirectory()) throw refuse(`${quote(at)} is not a directory`);
       return await access(at, constants.W_OK);
     } catch (error) {
       if (error instanceof DisgoverError) throw error;

@@ -89,7 +89,7 @@ export const keys = {
   }),
   advertise: list(advertised, {
     flag: '--advertise <address>',
-    about: 'The addresses that other nodes dial, if they differ from those of `listen`; one for each.',
+    about: 'The addresses that other nodes connect to, if they differ from those of `listen`; one for each.',
     default: 'those of `listen`',
     example: '["tcp://203.0.113.7:6742"]',
   }),
@@ -153,13 +153,13 @@ export const keys = {
   grace: one(durationOrZero('1h'), {
     flag: '--grace <duration>',
     about:
-      'How long the other members keep the entries of this agent after it has stopped, so that a restart causes no outage.',
+      'How long the other members keep the registrations of this agent after it has stopped, so that a restart causes no outage.',
     default: '`0s`',
     example: '"30s"',
   }),
   data_dir: one(path, {
-    flag: '--data <folder>',
-    about: 'The folder for the key of the agent and for the contacts that are registered through it.',
+    flag: '--data <directory>',
+    about: 'The directory for the key of the agent and for the contacts that are registered through it.',
     default: '[`~/.local/state/disgover/8642`](#the-data-directory)',
     example: '"/var/lib/disgover"',
   }),
@@ -217,7 +217,7 @@ export const keys = {
     flag: '--key-file <path>',
     about:
       'The private key of the node in PEM. The id of the node derives from it. A missing file is created.',
-    default: 'in the data folder',
+    default: 'in the data directory',
     example: '"/etc/disgover/node.pem"',
   }),
   require_identity: toggle({
@@ -233,7 +233,7 @@ export const keys = {
 
   'tls.cert_file': one(credentialPath, {
     flag: '--tls-cert <path>',
-    about: 'The certificate of this node in PEM. It turns encryption on for all links.',
+    about: 'The certificate of this node in PEM. It turns encryption on for all connections between nodes.',
     example: '"/etc/disgover/cert.pem"',
     isLive: true,
   }),
@@ -245,20 +245,21 @@ export const keys = {
   }),
   'tls.ca_file': one(credentialPath, {
     flag: '--tls-ca <path>',
-    about: 'The certificate authorities to trust, in PEM. They turn encryption on for all links.',
+    about:
+      'The certificate authorities to trust, in PEM. They turn encryption on for all connections between nodes.',
     default: 'those of Node.js',
     example: '"/etc/disgover/ca.pem"',
     isLive: true,
   }),
   'tls.request_cert': toggle({
     flag: '--tls-request-cert',
-    about: 'Ask dialling nodes for a certificate.',
+    about: 'Ask connecting nodes for a certificate.',
     isLive: true,
   }),
   'tls.name': one(text, {
     flag: '--tls-name <name>',
     about: 'The name in the certificates of all nodes, if the certificates do not name their hosts.',
-    default: 'the host that is dialled',
+    default: 'the host being connected to',
     example: '"nodes.example.net"',
     isLive: true,
   }),
@@ -298,7 +299,7 @@ export const keys = {
   }),
   'intervals.beacon': one(duration('1s', '1h'), {
     flag: '--beacon <duration>',
-    about: 'Time after which all seeds are asked again, also those that have answered.',
+    about: 'Time after which all seeds are asked again, even those that have responded.',
     default: 'only seeds that fail, after 1 to 60 seconds',
     example: '"5m"',
   }),

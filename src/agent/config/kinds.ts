@@ -55,7 +55,7 @@ function ofTexts<Value>(read: (text: string, where: Where) => Value): Kind<Value
     read: (value, where) => {
       if (typeof value === 'string' && value.trim() !== '') return read(value, where);
       if (typeof value === 'string') throw new DisgoverError('BAD_OPTION', `${where.name} is empty`);
-      throw mismatch(where, 'a text', value);
+      throw mismatch(where, 'a string', value);
     },
   };
 }
@@ -165,7 +165,7 @@ export const network = ofTexts((value, { name }) => {
 
 export const seed = ofTexts((value, { name, urlReaders }) => withName(name, () => urlReaders.seed(value)));
 
-/** The store of the control plane. `sqlite` alone means a file in the data folder. */
+/** The store of the control plane. `sqlite` alone means a file in the data directory. */
 export const controlStore = ofTexts((value, { name, folder, urlReaders }) =>
   value === 'sqlite' ? value : withName(name, () => urlReaders.controlStore(value, folder)),
 );

@@ -176,7 +176,7 @@ class Reader implements ReadSettings {
     const parts = partsOf(form, name, value);
     if (parts === undefined) {
       const written = placeOf(name);
-      this.#report(new DisgoverError('BAD_OPTION', `${written.name} must be a table of texts`), written);
+      this.#report(new DisgoverError('BAD_OPTION', `${written.name} must be a table of strings`), written);
       return;
     }
     const read: [string, unknown][] = [];

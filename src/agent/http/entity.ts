@@ -32,10 +32,10 @@ export function readEntity(body: Readonly<Record<string, unknown>>, id?: Contact
   if (Object.keys(Object(contact.health)).join() === 'status,reason') delete contact.health;
   const given = name === undefined ? givenId : { name };
   if (name !== undefined && typeof name !== 'string')
-    throw new DisgoverError('BAD_FIELD', `name must be a text, got ${shown(name)}`);
+    throw new DisgoverError('BAD_FIELD', `name must be a string, got ${shown(name)}`);
   const { service } = contact;
   if (service !== undefined && (typeof service !== 'string' || service === ''))
-    throw new DisgoverError('BAD_FIELD', `service must be a text, got ${shown(service)}`);
+    throw new DisgoverError('BAD_FIELD', `service must be a string, got ${shown(service)}`);
   const ownId = given === undefined ? id : contactIdOf(given);
   if (givenId !== undefined && name !== undefined && givenId !== ownId)
     throw new DisgoverError('BAD_FIELD', 'either id or name, or a name and its id');

@@ -61,7 +61,7 @@ export function integer(
 }
 
 export function text(description: string): Parameter<string> {
-  return { description, schema: { type: 'string' }, read: once((given) => given || undefined, 'a text') };
+  return { description, schema: { type: 'string' }, read: once((given) => given || undefined, 'a string') };
 }
 
 export function yes(description: string): Parameter<boolean> {

@@ -39,8 +39,11 @@ export function addNodeMetrics(deps: AgentDeps): void {
   metrics.gauges('certificate_expiry_timestamp_seconds', 'key', 'When each certificate in use expires.', () =>
     certificates().map(({ key, to }) => [key, to / 1_000]),
   );
-  metrics.gauges('disk_bytes', 'kind', 'used: by the data folder; free and size: of its file system.', () =>
-    Object.entries({ ...diskSpace() }),
+  metrics.gauges(
+    'disk_bytes',
+    'kind',
+    'used: by the data directory; free and size: of its file system.',
+    () => Object.entries({ ...diskSpace() }),
   );
   metrics.gauge('services', 'Services that have an instance.', () => cluster.services.names.length);
   metrics.gauge('registrations', 'Entities that are registered through this agent.', () => registry.size);

@@ -25,7 +25,7 @@ const integer = (maximum: number, unit = ''): Field => ({
 });
 const text = (maxLength: number): Field => ({
   schema: { type: 'string', minLength: 1, maxLength },
-  expected: `a text of 1..${maxLength} characters`,
+  expected: `a string of 1..${maxLength} characters`,
   accepts: (value) => typeof value === 'string' && value !== '' && value.length <= maxLength,
 });
 const oneOf = (values: readonly unknown[], expected = `one of ${values.join(', ')}`): Field => ({

@@ -37,7 +37,7 @@ export function checkService(service: DeclaredService, taken: Map<string, string
   checkOptionNames('service', service, ['name', 'id', 'data', 'checks']);
   const { name, id = name } = service;
   if (![name, id].every((text) => typeof text === 'string' && text !== ''))
-    throw new DisgoverError('BAD_OPTION', 'a service needs a name, and its id must be a text');
+    throw new DisgoverError('BAD_OPTION', 'a service needs a name, and its id must be a string');
   if (taken.has(id))
     throw new DisgoverError(
       'BAD_OPTION',

@@ -1,4 +1,4 @@
-// An agent that has lost its data folder gets its clients' puts again, under a new key. These puts end the
+// An agent that has lost its data directory gets its clients' puts again, under a new key. These puts end the
 // rows of the former key, but must not end the records of a backup. So each leaves a second tombstone, a mark.
 // Unlike rows, tombstones outlast a power cut and a forgotten member.
 //

@@ -42,7 +42,7 @@ export class Rivals {
   /** Ids that a record has shared with other hosts. A lone part that is left may not show that it is one. */
   readonly #shared = new LatestMap<ContactId, true>(MAX_SHARED);
 
-  /** `formerIds`: those with which the data folder has run. */
+  /** `formerIds`: those with which the data directory has run. */
   constructor(rows: AgentRows, formerIds: readonly ContactId[] = []) {
     this.#rows = rows;
     this.#self = rows.host.contact.id as ContactId;

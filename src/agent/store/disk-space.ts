@@ -1,4 +1,4 @@
-// How much space the data folder takes, and how much is left.
+// How much space the data directory takes, and how much is left.
 
 import { readdirSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';

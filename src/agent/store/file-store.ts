@@ -1,4 +1,4 @@
-// The store of an agent with a data folder.
+// The store of an agent with a data directory.
 
 import { join } from 'node:path';
 import type { Database } from 'libsql';

@@ -121,8 +121,8 @@ export class GroupCommit {
       await this.#flush();
     } catch (cause) {
       const reason = reasons[String((cause as { code?: unknown }).code)] ?? 'it cannot be written';
-      this.#error = new DisgoverError('STORAGE_UNAVAILABLE', `the data folder: ${reason}`, { cause });
-      const unknown = `the data folder: ${reason}, and the write may take effect at a restart: repeat it`;
+      this.#error = new DisgoverError('STORAGE_UNAVAILABLE', `the data directory: ${reason}`, { cause });
+      const unknown = `the data directory: ${reason}, and the write may take effect at a restart: repeat it`;
       const error = code === 'OUTCOME_UNKNOWN' ? new DisgoverError(code, unknown, { cause }) : this.#error;
       for (const { reject } of writes) reject(error);
       this.#warn(this.#error);
@@ -134,7 +134,7 @@ export class GroupCommit {
     for (const { resolve } of writes) resolve();
     if (this.#error === undefined) return;
     this.#error = undefined;
-    this.#logger.info({}, 'the data folder can be written again');
+    this.#logger.info({}, 'the data directory can be written again');
   }
 
   /** Tests the disk by rewriting a page unchanged. On success, the listeners repeat their failed writes. */

@@ -1,4 +1,4 @@
-// The contract of an agent's persistent store. An agent without a data folder uses `noStore`.
+// The contract of an agent's persistent store. An agent without a data directory uses `noStore`.
 
 import type { DirectoryStore } from '../../cluster/directory/store.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';

@@ -1,4 +1,4 @@
-// `disgover backup`: copies the data and the keys of an agent of this host into a new folder.
+// `disgover backup`: copies the data and the keys of an agent of this host into a new directory.
 
 import type { Command } from 'commander';
 import { planBackup } from '../../agent/backup/plan-backup.js';
@@ -11,7 +11,7 @@ import { aligned, printable } from '../output/output.js';
 const NOTES = `
 Run it on the agent's host, with the agent's configuration file, variables or
 flags. The agent may be running or stopped. The backup holds private keys.
-To restore it, stop the agent and make a copy of the backup its data folder.
+To restore it, stop the agent and make a copy of the backup its data directory.
 `;
 
 /** The keys that say where the files are. */
@@ -32,8 +32,8 @@ const keyNames = [
 
 export function define(command: Command, { output, interruption }: Context): void {
   command
-    .description('Copies the registrations, the control log and the keys of an agent into a new folder.')
-    .argument('<folder>', 'the backup; it must not exist yet')
+    .description('Copies the registrations, the control log and the keys of an agent into a new directory.')
+    .argument('<directory>', 'the backup; it must not exist yet')
     .addOption(configFlag())
     .addOption(configFolderFlag())
     .optionsGroup('As given to the agent:');

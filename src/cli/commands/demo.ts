@@ -63,7 +63,7 @@ function invitation({ cairo, quito }: Cast): string[] {
     `   curl -X POST ${http}/v1/contacts -H 'content-type: application/json' -d '{"name":"mine"}'`,
     `   dig @${dnsHost} -p ${dnsPort} db.example.disgover SRV`,
     '',
-    'Or from another terminal, in this folder:',
+    'Or from another terminal, in this directory:',
     '',
     `   npx disgover find --name shop.example --agent ${http}`,
     `   npx disgover resolve image-resizer --agent ${http}`,

@@ -170,7 +170,7 @@ function linesOf({ state, hint, control, sources, seeds, warnings, health }: Exa
 
 function diskLine({ used, free, size }: NonNullable<Health['disk']>): string {
   const mib = (bytes: number) => `${Math.ceil(bytes / 2 ** 20).toLocaleString('en')} MiB`;
-  return `disk: ${mib(free)} of ${mib(size)} are free${used === undefined ? '' : `; the data folder takes ${mib(used)}`}`;
+  return `disk: ${mib(free)} of ${mib(size)} are free${used === undefined ? '' : `; the data directory takes ${mib(used)}`}`;
 }
 
 function twinLines({ id, isFirst, transport, otherTransport }: Twin): string[] {
@@ -178,8 +178,8 @@ function twinLines({ id, isFirst, transport, otherTransport }: Twin): string[] {
   const [first, second] = isFirst ? [own, other] : [other, own];
   return [
     `two processes have the key of ${id}: ${first} keeps its place, and ${second} waits`,
-    `  to give ${second} a new identity: stop it, delete its data folder and its --key-file, if any, and start it`,
-    "  a new key alone is not enough: a copied data folder holds the other's registrations",
+    `  to give ${second} a new identity: stop it, delete its data directory and its --key-file, if any, and start it`,
+    "  a new key alone is not enough: a copied data directory holds the other's registrations",
   ];
 }
 

@@ -89,7 +89,7 @@ function defineForget(command: Command, context: Context): void {
     )
     .argument(
       '[names...]',
-      'names, ids, or starts of ids (default: all dead and left members, unless their grace time runs)',
+      'names, ids, or starts of ids (default: all dead and left members, unless their grace period runs)',
     );
   addAgentFlags(command).action(async (names: readonly string[]) => {
     // `members` has read the flags that both commands accept, and also its own.

@@ -69,9 +69,9 @@ export function commandNames(command: Command): string[] {
   return visible.map((inner) => inner.name());
 }
 
-/** The kind of value, by its name in the help: `<path>`, `<folder>`. */
+/** The kind of value, by its name in the help: `<path>`, `<directory>`. */
 function valueNamed(name: string, { argChoices: choices }: Pick<Argument & Option, 'argChoices'>): Value {
   if (choices !== undefined) return { type: 'choice', choices };
   if (/^(?:file|path)$/.test(name)) return { type: 'file' };
-  return { type: name === 'folder' ? 'folder' : 'text' };
+  return { type: name === 'directory' ? 'folder' : 'text' };
 }

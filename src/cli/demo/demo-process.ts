@@ -27,7 +27,7 @@ export class DemoProcess {
   #child: ChildProcess | undefined;
   #client: AgentClient | undefined;
 
-  /** `folder` gets a data folder for each agent, which a restarted agent uses again. */
+  /** `folder` gets a data directory for each agent, which a restarted agent uses again. */
   constructor(name: string, folder: string) {
     this.name = name;
     this.#folder = join(folder, name);

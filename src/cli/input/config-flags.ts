@@ -9,7 +9,7 @@ export const configFlag = () =>
   flag('--config <file>', 'the configuration in TOML (also DISGOVER_CONFIG)', String);
 
 export const configFolderFlag = () =>
-  flag('--config-dir <folder>', 'a folder of further *.toml files (also DISGOVER_CONFIG_DIR)', String);
+  flag('--config-dir <directory>', 'a directory of further *.toml files (also DISGOVER_CONFIG_DIR)', String);
 
 /** `given` has the parsed flags of a command: `--config`, `--config-dir`, and those of the keys in `names`. */
 export function sourcesOf(given: Readonly<Record<string, unknown>>, names: readonly KeyName[]): Sources {

@@ -109,7 +109,7 @@ export function failureOf(error: unknown): Failure {
   }
   if (error instanceof AgentError) return { exitCode: exitCodeOf(error.fault), report: reportOf(error) };
   if (error instanceof DisgoverError && error.fault !== 'INTERNAL') {
-    // The data folder has passed the check of the configuration. SQLite does not say that inodes are lacking.
+    // The data directory has passed the check of the configuration. SQLite does not say that inodes are lacking.
     const mayPass = isOfSystem(error) || error.fault === 'DATA_DIR_NOT_WRITABLE';
     const exitCode = mayPass ? exitCodes.system : exitCodeOf(error.fault);
     return { exitCode, report: reportOf(error) };

@@ -289,7 +289,7 @@ export class AntiEntropy {
     }
   }
 
-  /** The grace times that run or have ended early. Two members with equal lists may differ in these. */
+  /** The grace periods that run or have ended early. Two members with equal lists may differ in these. */
   #graces(): Item[] {
     const { runs, members } = this.#deps;
     // Each member waits for the rows of one that is back.
@@ -299,7 +299,7 @@ export class AntiEntropy {
       .flatMap((grace) => (grace.ms > 0 || !isBack(grace) ? { type: 'grace', grace } : []));
   }
 
-  /** A member's grace time comes first, so that no message has the update of its departure without it. */
+  /** A member's grace period comes first, so that no message has the update of its departure without it. */
   #itemsOf(update: Member): Item[] {
     const grace = this.#deps.runs.graces.get(update.contact.id);
     const item: Item = { type: 'update', update };

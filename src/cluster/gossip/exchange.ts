@@ -65,7 +65,7 @@ export class Exchange implements Extension {
   readonly antiEntropy: AntiEntropy;
   readonly twins: Twins;
   readonly network: SessionNetwork;
-  /** How long the others keep the rows after `leave`. Default: the rest of the last run's grace time. */
+  /** How long the others keep the rows after `leave`. Default: the rest of the last run's grace period. */
   graceMs: number | undefined;
   readonly alarms: Alarms;
   readonly isQuiet: boolean;
@@ -179,7 +179,7 @@ export class Exchange implements Extension {
       : undefined;
   }
 
-  /** A member that has left without a grace time may go on as a plain node, unless it is kept out. */
+  /** A member that has left without a grace period may go on as a plain node, unless it is kept out. */
   covers(node: ContactId): boolean {
     const member = this.members.list.get(node);
     const mayBePlain = member === undefined || (member.state === 'left' && graceOf(member) === undefined);

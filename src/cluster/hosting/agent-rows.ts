@@ -34,7 +34,7 @@ export interface AgentRows {
   readonly hasCompared: () => boolean;
   /** Compares the lists with several other members. */
   readonly compareWithSeveral: () => Promise<void>;
-  /** Whether the others still count down the grace time of this member's last run. */
+  /** Whether the others still count down the grace period of this member's last run. */
   readonly isInGrace: () => boolean;
   /** Sets how long the others keep this member's rows after it has left. */
   readonly setGrace: (ms: number) => void;

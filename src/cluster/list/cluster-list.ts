@@ -137,7 +137,7 @@ export class ClusterList {
 
   /**
    * With a control plane, a member that has left is shown as `dead` until its departure is in the log. A
-   * grace time postpones that entry, so such a member is `left` at once.
+   * grace period postpones that entry, so such a member is `left` at once.
    */
   #shown(member: KnownMember): Member {
     if (graceOf(member) !== undefined) return memberOf(member, this.runs.graceEndOf(member));
@@ -181,7 +181,7 @@ export class ClusterList {
     return latest;
   }
 
-  /** An entry whose host may not confirm it, and keeps its id: it is unhealthy, or in a grace time. */
+  /** An entry whose host may not confirm it, and keeps its id: it is unhealthy, or in a grace period. */
   withheld(id: ContactId): Contact | undefined {
     const isKept = ({ origin, status }: Listing) =>
       status !== 'deleted' && status !== 'refused' && this.runs.isKept(origin);

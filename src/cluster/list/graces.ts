@@ -1,4 +1,4 @@
-// The grace times of members that have left in order to restart. Each member counts them down on its
+// The grace periods of members that have left in order to restart. Each member counts them down on its
 // monotonic clock and passes on the time that is left, so wall clocks do not matter.
 
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
@@ -23,17 +23,17 @@ interface Countdown {
   readonly endsAt: number;
   /** The deadline before it was shortened. */
   readonly firstDeadline: number;
-  /** Absent when the grace time has ended. */
+  /** Absent when the grace period has ended. */
   timer: Timer | undefined;
 }
 
-/** The whole grace time that a member has asked for when it left, if it has. */
+/** The whole grace period that a member has asked for when it left, if it has. */
 export function graceOf({ contact, state, incarnation }: MemberUpdate): Grace | undefined {
   const { id, grace: ms } = contact.contact;
   return state === 'left' && typeof ms === 'number' && ms > 0 ? { id, incarnation, ms } : undefined;
 }
 
-/** The grace time that a member ends, because it is the same agent with a new key. */
+/** The grace period that a member ends, because it is the same agent with a new key. */
 export function replacedBy({ contact }: Pick<MemberUpdate, 'contact'>): Omit<Grace, 'ms'> | undefined {
   const { id, incarnation } = Object(contact.contact.replaces);
   return typeof id === 'string' && typeof incarnation === 'number'
@@ -44,7 +44,7 @@ export function replacedBy({ contact }: Pick<MemberUpdate, 'contact'>): Omit<Gra
 export class Graces {
   readonly #runtime: () => Runtime;
   readonly #onOver: (id: ContactId) => void;
-  // The last grace time of each member. Bounded by limits.members.
+  // The last grace period of each member. Bounded by limits.members.
   readonly #countdowns = new Map<ContactId, Countdown>();
 
   constructor(runtime: () => Runtime, onOver: (id: ContactId) => void) {
@@ -77,7 +77,7 @@ export class Graces {
     this.#countdowns.set(id, countdown);
   }
 
-  /** Ends a grace time here at once. The other members are told of that after `ms`. */
+  /** Ends a grace period here at once. The other members are told of that after `ms`. */
   end(grace: Grace): void {
     this.take(grace);
     const countdown = this.#countdowns.get(grace.id);
@@ -86,7 +86,7 @@ export class Graces {
     countdown.timer = undefined;
   }
 
-  /** The grace times that other members may still count down, including those that have ended early here. */
+  /** The grace periods that other members may still count down, including those that have ended early here. */
   recent(): Grace[] {
     const now = this.#runtime().now();
     return [...this.#countdowns].flatMap(([id, { firstDeadline }]) =>
@@ -94,7 +94,7 @@ export class Graces {
     );
   }
 
-  /** The last grace time of a member as the others are told, also one that is over. */
+  /** The last grace period of a member as the others are told, also one that is over. */
   get(id: ContactId): Grace | undefined {
     const countdown = this.#countdowns.get(id);
     if (countdown === undefined) return undefined;

@@ -1,5 +1,5 @@
 // Shows and hides the rows of members. Rows belong to a run: the lifetime of one process of a member.
-// The rows of a run that has ended with a grace time stay visible until the next run replaces them.
+// The rows of a run that has ended with a grace period stay visible until the next run replaces them.
 
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { Timer } from '../../base/contracts/runtime.js';
@@ -36,7 +36,7 @@ export interface RunsDeps {
   readonly directory: Directory;
   /** False if a control plane keeps the node out. */
   readonly isAdmitted: (id: ContactId) => boolean;
-  /** The member is unchanged, but its grace time has begun or ended here. */
+  /** The member is unchanged, but its grace period has begun or ended here. */
   readonly onGrace: (member: Member) => void;
 }
 
@@ -47,7 +47,7 @@ export class Runs {
   readonly #restarted = new Map<ContactId, number>();
   // Members that are back in the same run. They may have deleted rows meanwhile. Bounded likewise.
   readonly #returning = new Set<ContactId>();
-  // Members whose rows a grace time keeps visible, with the contact of the ended run. Bounded likewise.
+  // Members whose rows a grace period keeps visible, with the contact of the ended run. Bounded likewise.
   readonly #kept = new Map<ContactId, EncodedContact>();
   #catchUp: Timer | undefined;
   /** The addresses that members have had, each with its latest member. */
@@ -69,7 +69,7 @@ export class Runs {
     return this.#living(origin) === undefined || this.#restarted.has(origin);
   }
 
-  /** Whether a grace time keeps the rows of the origin. */
+  /** Whether a grace period keeps the rows of the origin. */
   isKept(origin: ContactId): boolean {
     return this.#kept.has(origin);
   }
@@ -81,7 +81,7 @@ export class Runs {
   }
 
   /**
-   * Call it before `onMember`. Only a member that sees a run end knows that the grace time begins now. The
+   * Call it before `onMember`. Only a member that sees a run end knows that the grace period begins now. The
    * others get the time that is left through `onGrace`.
    */
   beginGrace(member: Member, before: Member | undefined): void {
@@ -89,7 +89,7 @@ export class Runs {
     if (grace !== undefined && (isLiving(before) || this.#kept.has(grace.id))) this.graces.take(grace);
   }
 
-  /** Another member has told how much of a grace time is left. */
+  /** Another member has told how much of a grace period is left. */
   onGrace(grace: Grace): void {
     this.graces.take(grace);
     this.#reviewGrace(grace.id);
@@ -165,7 +165,7 @@ export class Runs {
     this.graces.stop();
   }
 
-  /** Whether a grace time covers the member: it has left, or is back and has not sent its rows yet. */
+  /** Whether a grace period covers the member: it has left, or is back and has not sent its rows yet. */
   #isInGrace(id: ContactId): boolean {
     const grace = this.graces.running(id);
     const member = grace && this.#deps.known().get(id);
@@ -201,7 +201,7 @@ export class Runs {
     } else if (kept !== undefined) {
       this.#kept.delete(id);
       const { incarnation = Number.POSITIVE_INFINITY } = this.graces.running(id) ?? {};
-      // The grace time of a later departure may arrive before its update.
+      // The grace period of a later departure may arrive before its update.
       if (incarnation <= (known().get(id)?.incarnation ?? 0)) this.graces.end({ id, incarnation, ms: 0 });
       const successor = this.#living(id)?.contact;
       if (successor === undefined || placeOf(successor) !== placeOf(kept)) this.#vacate(kept);

@@ -206,5 +206,5 @@ const hasLeft = () => new DisgoverError('CLOSED', 'this member has left the clus
 
 function checkName(name: unknown): asserts name is string {
   if (typeof name === 'string' && name !== '') return;
-  throw new DisgoverError('BAD_OPTION', `the name of a service must be a text, got ${shown(name)}`);
+  throw new DisgoverError('BAD_OPTION', `the name of a service must be a string, got ${shown(name)}`);
 }

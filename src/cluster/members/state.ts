@@ -17,7 +17,7 @@ export function isLiving<Item extends HasState>(
   return member !== undefined && !hasEnded(member);
 }
 
-/** Whether the entries of the member are listed: it lives, or has left with a grace time that still runs. */
+/** Whether the entries of the member are listed: it lives, or has left with a grace period that still runs. */
 export function isServing(member: HasState & { readonly graceEndsAt?: number }): boolean {
   return !hasEnded(member) || member.graceEndsAt !== undefined;
 }

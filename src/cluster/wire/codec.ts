@@ -31,7 +31,7 @@ export interface Position {
 export type Item =
   /** The sender's knowledge about a member. */
   | { readonly type: 'update'; readonly update: MemberUpdate }
-  /** The rest of a member's grace time. It is sent in comparisons. */
+  /** The rest of a member's grace period. It is sent in comparisons. */
   | { readonly type: 'grace'; readonly grace: Grace }
   | { readonly type: 'batch'; readonly batch: Batch }
   /** Digest of the sender's lists. Equal digests mean equal lists. */

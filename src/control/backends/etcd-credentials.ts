@@ -22,7 +22,7 @@ export class EtcdCredentials {
       const value = options[name];
       if (value === undefined) continue;
       if (typeof value !== 'string' || value === '')
-        throw badOption(`${name} must be a text, got ${value === '' ? 'an empty one' : typeName(value)}`);
+        throw badOption(`${name} must be a string, got ${value === '' ? 'an empty one' : typeName(value)}`);
       this.#given[name] = name.endsWith('File') ? resolve(value) : value;
     }
     const { user, password, passwordFile, caFile, certFile, keyFile } = this.#given;

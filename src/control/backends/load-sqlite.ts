@@ -9,7 +9,7 @@ export async function loadSqlite(): Promise<typeof Sqlite> {
     return (await import('libsql')).default;
   } catch (cause) {
     const [reason = ''] = String(Object(cause).message).split('\n');
-    const detail = `data folders and SQLite files need libsql's binary for ${process.platform}-${process.arch} (${quote(reason, 256)}): install disgover without --omit=optional, on a platform that libsql supports`;
+    const detail = `data directories and SQLite files need libsql's binary for ${process.platform}-${process.arch} (${quote(reason, 256)}): install disgover without --omit=optional, on a platform that libsql supports`;
     throw new DisgoverError('PACKAGE_MISSING', detail, { cause });
   }
 }

@@ -7,8 +7,8 @@ import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
 const MAX_BYTES = 1_048_576;
 
 const reasons: Readonly<Record<string, string>> = {
-  ENOENT: 'no such file or folder',
-  EISDIR: 'it is a folder',
+  ENOENT: 'no such file or directory',
+  EISDIR: 'it is a directory',
   EACCES: 'permission denied',
   ENOSPC: 'the disk is full',
 };
@@ -34,7 +34,7 @@ export async function readFileBytes(
   throw new DisgoverError(tooLongCode, `${quote(path)} is longer than ${maxBytes} B`);
 }
 
-/** The code of a file system error, explained if it is common: `ENOENT, no such file or folder`. */
+/** The code of a file system error, explained if it is common: `ENOENT, no such file or directory`. */
 export function reasonOf(error: unknown): string {
   const { code = 'unknown' } = error as NodeJS.ErrnoException;
   const reason = reasons[code];

@@ -56,11 +56,11 @@ describe('loadArbiter', () => {
     });
   }
 
-  it('reports a path that is absent or is a folder', async () => {
+  it('reports a path that is absent or is a directory', async () => {
     const absent = await expectCode(loadArbiter(join(folder, 'absent.mjs')), 'ERR_ARBITER_LOAD_FAILED');
     expect(absent.message).to.match(/cannot be read: ENOENT/);
     expect((await expectCode(loadArbiter(folder), 'ERR_ARBITER_LOAD_FAILED')).message).to.match(
-      /is a folder$/,
+      /is a directory$/,
     );
   });
 });

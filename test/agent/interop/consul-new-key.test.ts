@@ -50,7 +50,7 @@ describe('a Consul service whose agent gets a new key', () => {
   for (const [how, stop, options, waitMs] of [
     ['after a stop', 'close', {}, 1_000],
     ['after a kill', 'kill', {}, 60_000],
-    ['within a grace time', 'close', { agent: { graceMs: 600_000 } }, 1_000],
+    ['within a grace period', 'close', { agent: { graceMs: 600_000 } }, 1_000],
     ['with signed contacts', 'close', { node: () => signed({ identity: owner }) }, 1_000],
   ] as const)
     it(
@@ -120,7 +120,7 @@ describe('a Consul service whose agent gets a new key', () => {
   );
 
   it(
-    'stays at its agent if only a copy of the data folder gets the key',
+    'stays at its agent if only a copy of the data directory gets the key',
     withWeb(async ({ a, b, c, sleep }) => {
       await c.stop('close');
       c.key++;

@@ -85,7 +85,7 @@ describe('the definition of a service, as clients of Consul send it', () => {
 
   const refused: [service: object, message: string][] = [
     [{ Name: null }, 'Name is missing'],
-    [{ Name: 7 }, 'Name must be a text, got 7'],
+    [{ Name: 7 }, 'Name must be a string, got 7'],
     [{ ID: 'a/../b' }, 'ID must have'],
     [{ Tags: 'blue' }, 'Tags must be a list of texts'],
     [{ Port: '80' }, 'Port must be an integer'],

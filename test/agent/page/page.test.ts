@@ -114,7 +114,7 @@ describe('the page of an agent', () => {
     await second.registry.delete(id);
   });
 
-  it('shows the failing instances of a service, and the grace time of their member', async () => {
+  it('shows the failing instances of a service, and the grace period of their member', async () => {
     const third = await start({ tags: { name: 'east' }, node: { seeds: [first.node.contact] } });
     await third.registry.put(
       { id: idOf('belt'), service: 'moving' },

@@ -15,11 +15,11 @@ const troubles = {
     begin: ({ world }: Story) => world.failing.add(PORT),
     end: ({ world }: Story) => world.failing.clear(),
   },
-  'is in a grace time': {
+  'is in a grace period': {
     begin: ({ a }: Story) => a.stop('close', { graceMs: 60_000 }),
     end: ({ a }: Story) => a.start(),
   },
-  'is in the grace time of an agent in maintenance': {
+  'is in the grace period of an agent in maintenance': {
     begin: ({ a }: Story) => a.ask('PUT', '/v1/maintenance').then(() => a.stop('close', { graceMs: 60_000 })),
     end: ({ a }: Story) => a.start().then(() => a.ask('DELETE', '/v1/maintenance')),
   },
@@ -33,7 +33,7 @@ for (const [trouble, { begin, end }] of Object.entries(troubles))
         await put(told.a, 'db', entry);
         await begin(told);
         await told.sleep(3_000);
-        expect(await told.agreed('db')).to.eql(trouble === 'is in a grace time' ? data : undefined);
+        expect(await told.agreed('db')).to.eql(trouble === 'is in a grace period' ? data : undefined);
         await tell(told);
         await end(told);
         await told.sleep(5_000);

@@ -226,7 +226,7 @@ describe('a deleted name', () => {
 describe('a name that is signed with the key of its agent', () => {
   for (const graceMs of [0, 30_000])
     it(
-      `can be changed and deleted at that agent after it got a new key, with a grace time of ${graceMs} ms`,
+      `can be changed and deleted at that agent after it got a new key, with a grace period of ${graceMs} ms`,
       story(
         async ({ a, b, sleep, agreed }) => {
           for (const name of ['db', 'api']) await put(a, name, { data: 1 });

@@ -310,7 +310,7 @@ describe('the record of a registration', () => {
       expect(after(99, failing, IN_GRACE).checkMs).to.deep.equal([0]);
     });
 
-    it('begins anew after a restart with a grace time only if it ran out meanwhile', () => {
+    it('begins anew after a restart with a grace period only if it ran out meanwhile', () => {
       const restored = { ...IN_GRACE, excusedMs: 30_000 } as const;
       expect([9, 40].map((seconds) => after(seconds, reported, restored).checkMs)).to.deep.equal([
         [16_000],

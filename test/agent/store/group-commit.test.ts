@@ -43,7 +43,7 @@ describe('GroupCommit', () => {
   it('reports the cause of a failure without SQL, and logs it once a minute', async () => {
     const { database, write, told } = table();
     database.exec('PRAGMA max_page_count = 3');
-    const message = 'STORAGE_UNAVAILABLE: the data folder: the disk is full';
+    const message = 'STORAGE_UNAVAILABLE: the data directory: the disk is full';
     for (let i = 0; i < 2; i++) {
       const fault = await write('x'.repeat(20_000)).catch((reason: Error) => reason);
       expect(fault?.message).to.equal(message);

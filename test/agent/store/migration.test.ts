@@ -1,4 +1,4 @@
-// Data folders that the agents of commit 0232e7f left when they were killed. The README of the fixture lists
+// Data directories that the agents of commit 0232e7f left when they were killed. The README of the fixture lists
 // their entries.
 
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -80,7 +80,7 @@ async function expectList(agent: Agent, entries: readonly Entry[]): Promise<void
   expect(killed.acknowledged.filter((name) => !isListed(agent, name))).to.deep.equal([]);
 }
 
-describe('a data folder of schema 1, killed while writing', () => {
+describe('a data directory of schema 1, killed while writing', () => {
   it('opens with all acknowledged writes, and keeps them through further restarts', () =>
     withFolders(async (start) => {
       for (const seconds of [10, 20, 30]) {

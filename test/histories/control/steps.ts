@@ -83,7 +83,7 @@ async function replace(scene: Scene, choose: Choose, backup: ControlPlane['backu
   await whileOff(scene, choose, off, () => {
     scene.note(undefined, backup === undefined ? 'the store is lost' : 'the store is restored');
     for (const machine of scene.world.machines) movedAt.set(machine, scene.now);
-    // A store in a file is lost with the data folder.
+    // A store in a file is lost with the data directory.
     if (backup === undefined && off === controllers) {
       for (const machine of off) newDisk(scene, machine);
       moveToSeed(

@@ -26,8 +26,8 @@ describe('readFileBytes', () => {
       messages.push((await expectCode(read(name), 'ERR_KEY_FILE_UNREADABLE')).message);
     expect(messages.map((message) => message.replace(/.*" /, ''))).to.deep.equal([
       'is longer than 4 B',
-      'cannot be read: EISDIR, it is a folder',
-      'cannot be read: ENOENT, no such file or folder',
+      'cannot be read: EISDIR, it is a directory',
+      'cannot be read: ENOENT, no such file or directory',
     ]);
   });
 });

@@ -35,7 +35,7 @@ export function readInstance(bytes: Uint8Array, type = ''): Instance {
 
 function textOf(fields: Fields, name: keyof Instance): string {
   const text = fields[name];
-  if (typeof text !== 'string' || text === '') refuse(`${name} must be a text, got ${got(text)}`);
+  if (typeof text !== 'string' || text === '') refuse(`${name} must be a string, got ${got(text)}`);
   if (/^\s|\s$|\p{Cc}/u.test(text))
     refuse(`${name} must have no blanks around it and no control characters, got ${quote(text)}`);
   return text;

@@ -37,7 +37,7 @@ function readReport(body: Readonly<Record<string, unknown>>): Report {
   for (const [name, value] of Object.entries(body)) {
     if (!REPORT.includes(name)) throw new DisgoverError('UNKNOWN_FIELD', unknownName('field', name, REPORT));
     if (typeof value !== 'string')
-      throw new DisgoverError('BAD_FIELD', `${name} must be a text, got ${shown(value)}`);
+      throw new DisgoverError('BAD_FIELD', `${name} must be a string, got ${shown(value)}`);
   }
   const report = body as unknown as Report;
   if (STATUSES.includes(report.status)) return report;

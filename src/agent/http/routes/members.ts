@@ -28,7 +28,7 @@ export const memberRoutes: readonly Route[] = [
   }),
   route('POST', '/v1/members/forget', {
     summary:
-      'Removes all dead and left members from all lists, except those in their grace time. Needs the scope `admin`.',
+      'Removes all dead and left members from all lists, except those in their grace period. Needs the scope `admin`.',
     answers,
     run: (call, { cluster }) => {
       call.checkScope('admin');

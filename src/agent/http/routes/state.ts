@@ -37,7 +37,7 @@ const health = object({
   uptime: { ...count, description: 'Seconds.' },
   'disk?': {
     ...object({ used: count, free: count, size: count }),
-    description: 'Bytes: `used` by the data folder; `free` and `size` of its file system.',
+    description: 'Bytes: `used` by the data directory; `free` and `size` of its file system.',
   },
 });
 

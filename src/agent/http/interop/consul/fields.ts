@@ -42,7 +42,7 @@ export class Fields {
   }
 
   text(name: string): string | undefined {
-    return this.valid(name, 'a text', (value) => typeof value === 'string');
+    return this.valid(name, 'a string', (value) => typeof value === 'string');
   }
 
   flag(name: string): true | undefined {
