@@ -86,9 +86,9 @@ export class Attempts {
     return this.#key !== undefined;
   }
 
-  /** The last endpoint has failed. Other calls try it last for a while. `keepsKeys`: as in `Slot`. */
-  failed(keepsKeys = false): void {
-    markFailed(this.#tried.at(-1) as Slot, this.#pools.runtime.now(), keepsKeys);
+  /** The last endpoint has failed. Other calls try it last for `leastMs` or more. `keepsKeys`: as in `Slot`. */
+  failed(keepsKeys = false, leastMs?: number): void {
+    markFailed(this.#tried.at(-1) as Slot, this.#pools.runtime.now(), keepsKeys, leastMs);
   }
 
   worked(): void {

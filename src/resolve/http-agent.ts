@@ -36,6 +36,9 @@ const addToPool = Reflect.get(Agent.prototype, 'addRequest') as AddRequest;
 /** Those of Node's global agent. The timeout closes the idle connections to instances that have left. */
 const DEFAULTS = { keepAlive: true, timeout: 5_000 };
 
+/** It must outlast the pause before a client's retry. got pauses for 1 second, and then for 2. */
+const BACKOFF_MS = 5_000;
+
 export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOptions): Agent {
   const { isName = hasNoDot, keyOf, connectTimeoutMs: timeoutMs, servername, ...ofNode } = options;
   checkType('isName', isName, 'function');
@@ -50,9 +53,11 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
     const signal = signalOfDestroy(request);
     // Without a name, Node.js would check the certificate against the endpoint's address.
     const named = { ...given, servername: servername || given.servername || String(given.host) };
-    // Many clients end a request in the same way after a timeout as when their caller cancels it.
-    const onNoResponse = () =>
-      attempts.failed(signal.aborted ? !isTimeout(signal.reason) : request.reusedSocket);
+    const onNoResponse = () => {
+      // Many clients end a request in the same way after a timeout as when their caller cancels it.
+      const mayBeHealthy = signal.aborted ? !isTimeout(signal.reason) : request.reusedSocket;
+      attempts.failed(mayBeHealthy, mayBeHealthy ? undefined : BACKOFF_MS);
+    };
     const open = async (endpoint: Endpoint) => {
       const address = { host: endpoint.host, port: endpoint.port ?? Number(given.port) };
       const socket = await socketFrom(wantsTls(endpoint) ? secure : agent, request, { ...named, ...address });

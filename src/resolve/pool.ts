@@ -90,10 +90,10 @@ export class Pool {
 }
 
 /** Calls that were in flight together count as one failure. */
-export function markFailed(slot: Slot, now: number, keepsKeys = false): void {
+export function markFailed(slot: Slot, now: number, keepsKeys = false, leastMs = FIRST_BACKOFF_MS): void {
   slot.keepsKeys = keepsKeys && (now < slot.failedUntil ? slot.keepsKeys : slot.backoffMs === 0);
   if (now < slot.failedUntil) return;
-  slot.backoffMs = Math.min(2 * slot.backoffMs || FIRST_BACKOFF_MS, MAX_BACKOFF_MS);
+  slot.backoffMs = Math.min(Math.max(2 * slot.backoffMs, leastMs), MAX_BACKOFF_MS);
   slot.failedUntil = now + slot.backoffMs;
 }
 

@@ -47,6 +47,21 @@ describe('a controller that returns with a new key', () => {
   );
 
   it(
+    'begins with an empty store, although the former one was lost right after an admission',
+    recovering(async (world) => {
+      const control = await world.begin('a', MANUAL);
+      await world.join('b', ['a']);
+      await control.approve(world.idOf('b'));
+      await world.runtime.sleep(100);
+      await world.stop('a');
+      world.newKey('a');
+      await world.lead('a', [], MANUAL, { on: new ControlStore(world.runtime) });
+      await world.until(['a'], ({ control }) => control.state === 'normal', 20_000);
+      expect(world.member('a').control.leader).to.equal(world.idOf('a'));
+    }),
+  );
+
+  it(
     'needs no approval while another controller leads',
     recovering(async (world) => {
       await world.begin('ab', MANUAL);

@@ -565,9 +565,11 @@ describe('the resolver', () => {
     it('does not repeat a request that was sent, and avoids its endpoint afterwards', async () => {
       await register('web', { port: await dropping(), ...first });
       await register('web', { port: await echoing('a') });
-      names = resolver(agent.cluster, { runtime: stoppedClock });
+      let now = 0;
+      names = resolver(agent.cluster, { runtime: { ...stoppedClock, now: () => now } });
       const options = { agent: closing(names.httpAgent()) };
       expect(await failureOf(send('http://web/', options))).to.equal('ECONNRESET');
+      now += 2_500;
       expect([await send('http://web/', options), dropped]).to.deep.equal(['a web/', 1]);
     });
 
