@@ -42,9 +42,12 @@ interface FormerOwner {
   isBeingAsked: boolean;
 }
 
-/** The pause between two rounds of questions. */
+/** The pause between two rounds of PINGs to a former owner. */
 const PAUSE_MS = 4_000;
-/** Give up after this many notices. The owner evidently reaches no holder that knows of the takeover. */
+/**
+ * How often a former owner is told of a takeover. If it still keeps its claim, it evidently reaches no holder
+ * that knows of the takeover, and this node gives up.
+ */
 const NOTICES = 5;
 /** The most ids to ask a host about at once. Confirmations for finds queue behind them. */
 const ASKED_AT_ONCE = 96;
@@ -81,13 +84,13 @@ export class FormerOwners {
     const owner = this.#owners.get(keyOf(copy)) ?? { taken: new Map(), activeAt: 0, isBeingAsked: false };
     this.#owners.set(keyOf(copy), owner);
     owner.taken.set(copy, 0);
-    this.#ask(keyOf(copy), owner);
+    this.#startAsking(keyOf(copy), owner);
   }
 
   /** Resumes notifying a host that has announced a taken-over registration again. */
   onBack(taken: HostCopy): void {
     const owner = this.#owners.get(keyOf(taken));
-    if (owner !== undefined) this.#ask(keyOf(taken), owner);
+    if (owner !== undefined) this.#startAsking(keyOf(taken), owner);
   }
 
   /** Forgets the registrations whose copies have expired everywhere. */
@@ -104,7 +107,10 @@ export class FormerOwners {
     return this.#deps.options.runtime.now();
   }
 
-  /** Usually needs no request: the successor's last find has just made us ask the host, and the result is cached. */
+  /**
+   * Retires the copy if its host does not respond to this node either. That usually needs no request: the
+   * successor's last find has just made us ask the host, and the failure is cached.
+   */
   async #retireIfSilent(copy: HostCopy): Promise<void> {
     const confirmation = await this.#deps.hostChecks.askWithin(
       copy,
@@ -114,12 +120,15 @@ export class FormerOwners {
     if (confirmation.type === 'silent') this.retire(copy);
   }
 
-  #ask(key: string, owner: FormerOwner): void {
+  #startAsking(key: string, owner: FormerOwner): void {
     owner.activeAt = this.#now;
     if (!owner.isBeingAsked) void this.#keepAsking(key, owner);
   }
 
-  /** Gives up after times.awayMs. A host that is away for longer notices that itself, and republishes its ids. */
+  /**
+   * Pings the former owner until it has been told of every takeover, for up to times.awayMs. A host that is
+   * away for longer notices its own absence, and republishes its ids.
+   */
   async #keepAsking(key: string, owner: FormerOwner): Promise<void> {
     owner.isBeingAsked = true;
     while (owner.taken.size > 0 && this.#now - owner.activeAt < times.awayMs) {
@@ -141,7 +150,10 @@ export class FormerOwners {
     }
   }
 
-  /** Resolves to whether the host has answered or has gone. */
+  /**
+   * Tells the host about one takeover, and updates our records from its response. Resolves to false if the
+   * host is still unresponsive, or to true if it has responded or exited.
+   */
   async #askAbout(owner: FormerOwner, copy: HostCopy): Promise<boolean> {
     const { hostChecks, contacts } = this.#deps;
     const confirmation = await hostChecks.ask(copy, true);
@@ -173,7 +185,10 @@ function isStillOwner(confirmation: Confirmation, taken: HostCopy): boolean {
   );
 }
 
-/** A client-only host may change its relays, so it is known by its key. */
+/**
+ * Identifies a host by its addresses. A client-only host can change its relays, so its node id is used
+ * instead.
+ */
 function keyOf({ contact, host }: HostCopy): string {
   return hasOwnAddress(contact) || host === undefined ? placeOf(contact) : host;
 }

@@ -8,9 +8,10 @@
 // measures the lease from when it *sent* the last successful round, and gives up slightly early. A claimant
 // measures from its first unanswered probe, which is later, and needs more than half of the k closest nodes.
 //
-// An unresponsive witness still counts after the routing table drops it. Otherwise an owner that is cut off
-// would soon renew with just the few nodes on its side. Witnesses that refuse connections also count until
-// some node responds, unless the application allows a group of one.
+// An unresponsive witness stays in the total after the routing table drops it. Otherwise an owner that is cut
+// off would soon renew with just the few nodes on its side. A witness that refuses connections stays in the
+// total until some other node responds, because a firewall may be refusing all our connections. With `expect:
+// 1`, such a witness is dropped at once.
 //
 // A client-only owner must also reach one of its relays, because claimants can probe it only through them.
 
@@ -39,9 +40,10 @@ interface Group {
 }
 
 /** The owner gives up after this fraction of a lease. The margin allows for late timers and clock drift. */
-const USED = 0.9;
-/** Fractions of a lease. A renewal pings just enough witnesses, and each retry pings all of them. */
+const GIVEN_UP_AFTER = 0.9;
+/** After this fraction of a lease, the owner renews it by pinging just enough witnesses. */
 const RENEWED_AFTER = 0.25;
+/** After this further fraction without success, the owner retries by pinging all witnesses. */
 const REPEATED_AFTER = 0.125;
 /** The longest pause before a failed renewal is retried. */
 const REPEAT_MS = 30_000;
@@ -73,7 +75,8 @@ export class Leases {
       group.wonAt = Math.min(group.wonAt, wonAt);
       return;
     }
-    // Witnesses are not tracked while there are no claims. Start with the unresponsive nodes, which must count.
+    // Witnesses are not tracked while there are no claims. Start with the unresponsive nodes: the routing
+    // table may have dropped them, but they belong to the total of which the owner must reach half.
     if (this.#groups.size === 0) this.#witnesses = this.#deps.liveness.silent();
     this.#groups.set(leaseMs, { count: 1, wonAt });
     this.review();
@@ -85,15 +88,18 @@ export class Leases {
     if (this.#groups.size === 0) this.#alarm?.cancel();
   }
 
-  /** Counts the latest answers, ends the claims whose time is over, and asks the witnesses if that is due. */
+  /**
+   * Extends the leases from the latest responses, ends the claims whose leases have expired, and pings the
+   * witnesses if it is time to renew.
+   */
   review(): void {
     this.#alarm?.cancel();
     if (this.#groups.size === 0) return;
     const now = this.#deps.options.runtime.now();
-    this.#renew(now);
+    this.#updateWitnessesAndReachedAt(now);
     let nextAt = Number.POSITIVE_INFINITY;
     for (const [leaseMs, group] of this.#groups) {
-      const lastsMs = USED * leaseMs;
+      const lastsMs = GIVEN_UP_AFTER * leaseMs;
       if (Math.max(this.#reachedAt, group.wonAt) <= now - lastsMs)
         group.wonAt = this.#endClaims(leaseMs, now - lastsMs);
       if (group.count === 0) continue;
@@ -101,7 +107,7 @@ export class Leases {
       const isRepeat = this.#askedAt > from;
       const repeatMs = Math.min(REPEATED_AFTER * leaseMs, REPEAT_MS);
       const dueAt = isRepeat ? this.#askedAt + repeatMs : from + RENEWED_AFTER * leaseMs;
-      if (dueAt <= now) this.#ask(now, isRepeat);
+      if (dueAt <= now) this.#pingWitnesses(now, isRepeat);
       nextAt = Math.min(nextAt, from + lastsMs, dueAt <= now ? now + repeatMs : dueAt);
     }
     this.#reviewAt = nextAt;
@@ -114,41 +120,43 @@ export class Leases {
   }
 
   /** 1 if this node counts as one of its own k closest nodes, or 0 if it is client-only. */
-  get #own(): number {
+  get #selfCount(): number {
     return Number(!this.#deps.self.isDialOnly);
   }
 
   /** How many witnesses must answer. */
-  get #needed(): number {
-    return Math.max(Math.ceil((this.#witnesses.length + this.#own) / 2), 1) - this.#own;
+  get #witnessesNeeded(): number {
+    return Math.max(Math.ceil((this.#witnesses.length + this.#selfCount) / 2), 1) - this.#selfCount;
   }
 
-  /** When this node has last reached a relay, if it needs one. */
+  /** When this client-only node last reached one of its relays. Infinity for a node that needs no relay. */
   get #relayedAt(): number {
     const { self, registrar, liveness } = this.#deps;
     if (!self.isDialOnly) return Number.POSITIVE_INFINITY;
     return Math.max(...registrar.relays.map((relay) => liveness.reachedAt(relay)));
   }
 
-  #renew(now: number): void {
+  #updateWitnessesAndReachedAt(now: number): void {
     const { self, routing, liveness, options } = this.#deps;
     const { key } = self.contact;
-    const count = Math.max(options.k, LEAST_NODES) - this.#own;
+    const count = Math.max(options.k, LEAST_NODES) - this.#selfCount;
     const hasLeft = (node: EncodedContact) =>
       options.expected === 1 ? liveness.isGone(node) : liveness.isSurelyGone(node);
     const stays = (node: EncodedContact) => !hasLeft(node) && !liveness.isWrittenOff(node, this.#reachedAt);
     const nodes = closestOf(key, [...routing.closest(key, count), ...this.#witnesses.filter(stays)], count);
     for (const node of nodes) liveness.follow(node);
+    // Most recently reached first. `|| 0` replaces the NaN from two nodes that were never reached.
     this.#witnesses = nodes.sort((a, b) => Math.sign(liveness.reachedAt(b) - liveness.reachedAt(a)) || 0);
-    const deciding = this.#witnesses[this.#needed - 1];
-    const ofHalf = this.#needed === 0 ? now : deciding && liveness.reachedAt(deciding);
-    if (ofHalf !== undefined) this.#reachedAt = Math.max(this.#reachedAt, Math.min(ofHalf, this.#relayedAt));
+    const deciding = this.#witnesses[this.#witnessesNeeded - 1];
+    const halfReachedAt = this.#witnessesNeeded === 0 ? now : deciding && liveness.reachedAt(deciding);
+    if (halfReachedAt !== undefined)
+      this.#reachedAt = Math.max(this.#reachedAt, Math.min(halfReachedAt, this.#relayedAt));
   }
 
   /** Pings the witnesses. Prefers those that responded most recently, because their sessions are still open. */
-  #ask(now: number, asksAll: boolean): void {
+  #pingWitnesses(now: number, asksAll: boolean): void {
     this.#askedAt = now;
-    const witnesses = asksAll ? this.#witnesses : this.#witnesses.slice(0, this.#needed + 1);
+    const witnesses = asksAll ? this.#witnesses : this.#witnesses.slice(0, this.#witnessesNeeded + 1);
     for (const node of [...witnesses, ...this.#deps.registrar.relays]) void this.#deps.quorum.ping(node);
   }
 }

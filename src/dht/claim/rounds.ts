@@ -49,7 +49,7 @@ export function afterFind(sighting: Sighting, { askedAt, deadAfterMs, met }: Tim
       const { copy, since } = sighting;
       const until = since + waitMsOf(copy, deadAfterMs);
       if (askedAt < until) return { type: 'awaitHost', copy, until };
-      // Copies from earlier releases have no stamp. Voters report them as stamp 1.
+      // A host that runs an older version of disgover sends no stamp. Voters report its copy as stamp 1.
       const stamp = Math.max(copy.stamp, 1);
       if (met.stamp > stamp && !isOverdue) return { type: 'findAgain' };
       return { type: 'ballot', dead: { stamp: Math.max(stamp, met.stamp), owner: copy } };

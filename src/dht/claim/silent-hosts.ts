@@ -57,7 +57,7 @@ interface SilentHost {
   /** False if this node may not or cannot dial the host. Claims then probe it indirectly, through their finds. */
   canProbe: boolean;
   /** The final check that the host is unresponsive while a majority responds. Cleared if the check fails. */
-  test?: Promise<boolean> | undefined;
+  finalCheck?: Promise<boolean> | undefined;
   /** Wakes each waiting claim. Bounded by the running claims. */
   readonly waiting: Set<() => void>;
 }
@@ -67,8 +67,8 @@ interface SilentHost {
  * later claims should not have to wait again.
  */
 const LINGER_MS = 30_000;
-/** Start the final check while the claims are still waiting, so that it adds no delay. */
-const TESTED_AFTER_MS = limits.claimDeadMs / 2;
+/** After this much silence, `finalCheck` starts. The claims are then still waiting, so it adds no delay. */
+const FINAL_CHECK_AFTER_MS = limits.claimDeadMs / 2;
 /** The usual pause between two checks that this node reaches most nodes. */
 const MAJORITY_MS = 3 * times.probeMs;
 /** Replaces LINGER_MS for a host that we cannot probe. Only repeated finds show that it is still unresponsive. */
@@ -108,18 +108,19 @@ export class SilentHosts {
     host.usedAt = this.#now;
     host.leaseMs = Math.max(host.leaseMs, copy.leaseMs ?? 0);
     this.#hosts.set(key, host);
-    // Restart at most once per registration, because a bridge reports every copy as just confirmed.
-    if (copy.stamp > host.stamp && (copy.seenAt ?? host.since) > host.since) this.#restart(host);
+    // A copy that was confirmed after the silence began shows that the host was running. Restart the silence
+    // only if the stamp is new too, because a bridge reports every copy as just confirmed.
+    if (copy.stamp > host.stamp && (copy.seenAt ?? host.since) > host.since) this.#restartSilence(host);
     host.stamp = Math.max(host.stamp, copy.stamp);
     if (known !== undefined) return host.since;
-    void this.#probeAll(key, host, copy);
+    void this.#keepProbing(key, host, copy);
     void this.#followMajority(key, host, copy);
     return host.since;
   }
 
   /** Stops probing the copy's host, because it has responded to a holder. */
   answered(copy: HostCopy): void {
-    if (this.size > 0) this.#end(keyOf(copy));
+    if (this.size > 0) this.#stopProbing(keyOf(copy));
   }
 
   /** Whether a new process at the host's address has reported that it is starting. */
@@ -167,12 +168,12 @@ export class SilentHosts {
     const key = keyOf(copy);
     const host = this.#hosts.get(key);
     if (host === undefined) return false;
-    host.test ??= this.#test(key, host, copy);
-    if (!(await host.test)) host.test = undefined;
-    return host.test !== undefined && this.#hosts.get(key) === host && this.#now >= host.since + ms;
+    host.finalCheck ??= this.#runFinalCheck(key, host, copy);
+    if (!(await host.finalCheck)) host.finalCheck = undefined;
+    return host.finalCheck !== undefined && this.#hosts.get(key) === host && this.#now >= host.since + ms;
   }
 
-  async #test(key: string, host: SilentHost, copy: HostCopy): Promise<boolean> {
+  async #runFinalCheck(key: string, host: SilentHost, copy: HostCopy): Promise<boolean> {
     const { quorum, alarms, liveness } = this.#deps;
     if (!(await this.#reachesMost(copy))) return false;
     // The host may also be a holder. Start the quorum's check of it now, so that the ballots can reuse the result.
@@ -193,10 +194,10 @@ export class SilentHosts {
         this.#askWitnesses(host, copy, heardBy);
       // While a witness hears from the host, the silence restarts anyway, so skip the majority check.
       const hasMost = heardBy === undefined && (await this.#reachesMost(copy));
-      if (!hasMost || !hadMost) this.#restart(host);
+      if (!hasMost || !hadMost) this.#restartSilence(host);
       hadMost = hasMost;
       const isCutOff = !hasMost && heardBy === undefined;
-      await this.#deps.alarms.sleep(this.#stretched(isCutOff ? times.probeMs : MAJORITY_MS, host));
+      await this.#deps.alarms.sleep(this.#pauseBeforeCheck(isCutOff ? times.probeMs : MAJORITY_MS, host));
     }
   }
 
@@ -204,16 +205,20 @@ export class SilentHosts {
    * The pause before the next check. A check pings k nodes, so the pause grows when the group is slow, up to
    * a quarter of the lease.
    */
-  #stretched(usualMs: number, { leaseMs }: SilentHost): number {
+  #pauseBeforeCheck(usualMs: number, { leaseMs }: SilentHost): number {
     const slowness = this.#deps.roundTrip.pauseMs / limits.requestFloorMs;
     return Math.max(usualMs, Math.min(slowness * usualMs, leaseMs / 4));
   }
 
-  #restart(host: SilentHost): void {
+  #restartSilence(host: SilentHost): void {
     host.since = this.#now;
-    host.test = undefined;
+    host.finalCheck = undefined;
   }
 
+  /**
+   * Asks the host's closest nodes when they last heard from it. Restarts its silence if one has heard from it
+   * since.
+   */
   #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy, only?: EncodedContact): void {
     const { routing, options, client } = this.#deps;
     // A client-only host cannot renew its lease without a relay, and the probes already ask its relays.
@@ -239,26 +244,27 @@ export class SilentHosts {
     return this.#deps.options.runtime.now();
   }
 
-  #end(key: string): void {
+  #stopProbing(key: string): void {
     const host = this.#hosts.get(key);
     this.#hosts.delete(key);
     for (const wake of host?.waiting ?? []) wake();
   }
 
-  async #probeAll(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
+  async #keepProbing(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
     while (this.#hosts.get(key) === host) {
       void this.#probe(key, host, copy);
-      if (host.waiting.size > 0 && this.#now - host.since >= TESTED_AFTER_MS) void this.isDead(copy, 0);
-      // Keep the host quarantined. It is a holder of some of its own ids, and each of those finds would wait for it.
+      if (host.waiting.size > 0 && this.#now - host.since >= FINAL_CHECK_AFTER_MS) void this.isDead(copy, 0);
+      // Keep the host quarantined, so that lookups skip it. The host is also a holder of some of its own ids,
+      // and each find of those ids would otherwise wait for it.
       if (copy.host !== undefined) this.#deps.routing.onProbed(copy.host, copy.contact, 2 * times.probeMs);
       const dueAt = this.#now + times.probeMs;
       await this.#deps.alarms.sleep(times.probeMs);
-      // Time during which this process was stalled does not count, because no probes were sent.
+      // If this process was stalled, it sent no probes, so subtract that time from the host's silence.
       const lateMs = this.#now - dueAt;
       if (lateMs > times.probeMs) host.since = Math.min(host.since + lateMs, this.#now);
       const isUnused =
         host.waiting.size === 0 && this.#now - host.usedAt > (host.canProbe ? LINGER_MS : UNPROBED_MS);
-      if (isUnused && this.#hosts.get(key) === host) this.#end(key);
+      if (isUnused && this.#hosts.get(key) === host) this.#stopProbing(key);
     }
   }
 
@@ -269,7 +275,7 @@ export class SilentHosts {
         anew,
       });
       if (this.#hosts.get(key) !== host) return;
-      if (confirmation.type !== 'silent') this.#end(key);
+      if (confirmation.type !== 'silent') this.#stopProbing(key);
       else if (confirmation.isStarting) {
         host.since = this.#now;
         host.restartedAt ??= this.#now;

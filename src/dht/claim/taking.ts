@@ -43,7 +43,10 @@ const REPEATS_MS = [250, 250, 500, 1_000, 2_000];
 export class Taking {
   /** `undefined` if the node claims its own registration, which needs no ballot. */
   readonly win: Win | undefined;
-  /** The contact of a live host that has superseded this one meanwhile. */
+  /**
+   * Set if a running host's contact supersedes ours during the announce. The claim then loses to that
+   * contact.
+   */
   winner: Contact | undefined;
   /** `CLAIM_LOST` means a takeover or an expired lease, and causes a retry. Any other refusal fails the claim. */
   refusal: FaultCode | undefined;
@@ -76,7 +79,7 @@ export class Taking {
     lost: AbortSignal,
   ): Promise<boolean> {
     const { quorum, registrar, alarms } = this.#deps;
-    const isPrompt = await this.#await(announce);
+    const isPrompt = await this.#awaitAnnounce(announce);
     if (quorum.isAlone) return true;
     for (const ms of REPEATS_MS) {
       if (!this.#isDeferredByMost || this.refusal !== undefined || lost.aborted) break;
@@ -92,7 +95,7 @@ export class Taking {
    * Waits for the announce, which unresponsive holders can delay. After `patienceMs`, it is enough that half
    * of the holders have stored the contact. Resolves to whether the announce finished within `patienceMs`.
    */
-  async #await(announce: Promise<unknown>): Promise<boolean> {
+  async #awaitAnnounce(announce: Promise<unknown>): Promise<boolean> {
     const { alarms, roundTrip } = this.#deps;
     // Wait less after a takeover, because the dead owner is often one of the holders.
     const patienceMs = roundTrip.deadlineMs * (this.win?.dead.owner === undefined ? 2 : 0.25);

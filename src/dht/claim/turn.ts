@@ -33,8 +33,8 @@ export class Turn {
   readonly #deps: TurnDeps;
   readonly #deadline: Deadline;
   readonly #forgetSignal: () => void;
-  #release: (() => void) | undefined;
-  #ms: number;
+  #releaseBallotSlot: (() => void) | undefined;
+  #timeoutMs: number;
   /** How much of the timeout was used up when the clock last stopped. */
   #usedMs = 0;
   #clock: { readonly startedAt: number; readonly alarm: Alarm } | undefined;
@@ -43,22 +43,22 @@ export class Turn {
     const { timeoutMs, deadAfterMs, signal } = deadline;
     this.#deps = deps;
     this.#deadline = deadline;
-    this.#ms = timeoutMs ?? limits.lookupMs + deadAfterMs;
+    this.#timeoutMs = timeoutMs ?? limits.lookupMs + deadAfterMs;
     this.#forgetSignal = onAbort(signal, () => this.signal.abort(signal?.reason));
   }
 
-  /** Waits for a place in the first queue. Returns `undefined` if one is free. @throws the signal's reason. */
+  /** Waits for a slot in `ballots`. Returns `undefined` if one is free. @throws the signal's reason. */
   begin(): Promise<void> | undefined {
     const { ballots } = this.#deps;
-    this.#release = ballots.tryAcquire();
-    if (this.#release !== undefined) return void this.#startClock();
+    this.#releaseBallotSlot = ballots.tryAcquire();
+    if (this.#releaseBallotSlot !== undefined) return void this.#startClock();
     return ballots.acquire(this.signal).then((release) => {
-      this.#release = release;
+      this.#releaseBallotSlot = release;
       this.#startClock();
     });
   }
 
-  /** Runs a find when the second queue has room. */
+  /** Runs a find when the `finds` queue has room. */
   async find<Result>(run: () => Promise<Result>): Promise<Result> {
     const { finds } = this.#deps;
     this.leaveQueue();
@@ -69,14 +69,14 @@ export class Turn {
   }
 
   leaveQueue(): void {
-    this.#release?.();
+    this.#releaseBallotSlot?.();
   }
 
   /** Extends the default deadline to cover a wait of `ms` for the owner's lease or restart. */
   allowWait(ms: number): void {
-    if (this.#deadline.timeoutMs !== undefined || limits.lookupMs + ms <= this.#ms) return;
+    if (this.#deadline.timeoutMs !== undefined || limits.lookupMs + ms <= this.#timeoutMs) return;
     this.#stopClock();
-    this.#ms = limits.lookupMs + ms;
+    this.#timeoutMs = limits.lookupMs + ms;
     this.#startClock();
   }
 
@@ -89,8 +89,8 @@ export class Turn {
 
   #startClock(): void {
     const { runtime, alarms } = this.#deps;
-    const alarm = alarms.after(this.#ms - this.#usedMs, () =>
-      this.signal.abort(this.#deadline.reason(this.#ms)),
+    const alarm = alarms.after(this.#timeoutMs - this.#usedMs, () =>
+      this.signal.abort(this.#deadline.reason(this.#timeoutMs)),
     );
     this.#clock = { startedAt: runtime.now(), alarm };
   }

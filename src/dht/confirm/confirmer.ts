@@ -22,19 +22,22 @@ export interface Needs extends Wanted {
 }
 
 /** Each host may refer us to a better contact. One call follows at most this many referrals. */
-const MAX_NAMED = 3;
+const MAX_REFERRALS = 3;
 /** The burst size of the rate limit on following referrals. */
-const NAMED_AT_ONCE = 100;
+const REFERRAL_BURST = 100;
 
 export class Confirmer {
   readonly #deps: ConfirmerDeps;
-  readonly #named = new RateLimit(NAMED_AT_ONCE, limits.verificationsPerSecond);
+  readonly #referralLimit = new RateLimit(REFERRAL_BURST, limits.verificationsPerSecond);
 
   constructor(deps: ConfirmerDeps) {
     this.#deps = deps;
   }
 
-  /** The value. It is a promise only if a host must be asked, and it never rejects. */
+  /**
+   * The arbiter's result for the copies, after confirming stale ones with their hosts. Returns a promise only
+   * if a host must be asked. Never rejects.
+   */
   valueOf(copies: readonly Copy[], needs: Needs): Copy | undefined | Promise<Copy | undefined> {
     const since = this.#deps.options.runtime.now() - needs.maxAgeMs;
     const value = this.#deps.contacts.values.of(copies);
@@ -74,18 +77,21 @@ export class Confirmer {
       const better = 'better' in confirmation ? confirmation.better : undefined;
       if (better === undefined || met.some(({ contact }) => contact.equals(better.contact))) return;
       met.push(better);
-      if (met.length > copies.length + MAX_NAMED || !this.#named.take(options.runtime.now())) return;
+      if (met.length > copies.length + MAX_REFERRALS || !this.#referralLimit.take(options.runtime.now()))
+        return;
       living.add(better);
       ask(better);
     };
     for (const copy of copies) if (!copy.isMerge && !isYoung(copy, since)) ask(copy);
+    // Wait only until the best remaining copy needs no more confirmation. A merge needs all hosts' responses.
     while (open.size > 0) {
       const value = values.of([...living]) as Copy;
       if (!value.isMerge && !open.has(value)) break;
       await (open.get(value) ?? Promise.all(open.values()));
     }
     const known = [...living].filter((copy) => !open.has(copy));
-    // A stored merge counts only while at least one host's copy remains.
+    // A stored merge has no host to confirm it. Return it only if some host's copy remains, even an
+    // unresponsive host's.
     if (known.every(({ isMerge }) => isMerge))
       return silent.length === 0 ? undefined : values.among([], [...known, ...silent], needs.alive);
     const value = values.among(known, silent, needs.alive) as Copy;

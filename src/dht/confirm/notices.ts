@@ -1,5 +1,6 @@
-// Tells a host that its contact has lost, in case the winner's host cannot. The losing host then announces
-// again, and learns the winner from the holders. So a false notice costs only one announce.
+// Tells a host that another contact has superseded its own, in case the winner's host cannot tell it. The
+// losing host then announces again, and learns the winner from the holders. So a false notice costs only one
+// announce.
 
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
@@ -31,7 +32,10 @@ export class Notices {
     return this.#running.size;
   }
 
-  /** Called when a newer process uses the key of the copy's host. Drops the copy unless the old process responds. */
+  /**
+   * Called when a newer process uses the same key pair as the copy's host. Drops the copy unless the old
+   * process responds.
+   */
   async checkTwin(earlier: HostCopy): Promise<void> {
     const { options, hostChecks, contacts } = this.#deps;
     const askedAt = options.runtime.now();

@@ -1,5 +1,5 @@
-// Compatibility with earlier releases. Their holders report neither a copy's age nor whether it is a merge,
-// and their hosts and relays treat a request for confirmation as a plain PING.
+// Compatibility with peers that run an older version of disgover. As holders, they report neither a copy's
+// age nor whether it is a merge. As hosts and relays, they treat a request for confirmation as a plain PING.
 
 import { Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -14,14 +14,18 @@ import { asMerge, type Confirmation, type Copy, type HostCopy, unconfirmedCopy }
 type Arbiter = Pick<Arbitration, 'mayMerge' | 'merges' | 'keeps'>;
 
 /**
- * Whether the response comes from a newly started node of release 0.4.0, which does not fetch its share. If
- * most holders are such nodes, we ask the k closest, because former holders may still have the copy.
+ * Whether the response comes from a newly started node of release 0.4.0, which does not fetch existing copies
+ * when it joins. If most holders are such nodes, we ask the k closest, because former holders may still have
+ * the copy.
  */
 export function isYoungRelease({ isNew, unsure }: Pick<Nodes, 'isNew' | 'unsure'>): boolean {
   return isNew === true && unsure === undefined;
 }
 
-/** Guesses the facts that an earlier release omits from its response. */
+/**
+ * A peer that runs an older version of disgover returns a contact without its age, and does not say whether
+ * it is a merge. This guesses both. The contact is assumed to be stale unless that peer is its host.
+ */
 export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbiter: Arbiter): CopyFacts {
   const ageMs = haveSameAddresses(contact, from) ? 0 : limits.registrationMs;
   const isMerge = contact.addresses.length === 0 || arbiter.merges(contact);
@@ -39,7 +43,10 @@ export function orMerge(copy: Copy, value: Copy | undefined, arbiter: Arbiter): 
   return isUnclear ? { ...asMerge(copy), silent: 'host' } : value;
 }
 
-/** Interprets a response with a contact other than `asked`: a merge, a newer version, or another host's winner. */
+/**
+ * Interprets the response of a host that runs an older version of disgover, and has returned a contact other
+ * than `asked`. That contact can be a merge, an update, or another host's winning contact.
+ */
 export function confirmationOfReleased(
   asked: Copy,
   seen: HostCopy,
@@ -47,7 +54,7 @@ export function confirmationOfReleased(
   arbiter: Arbiter,
 ): Confirmation {
   if (arbiter.merges(contact) && asked.status !== 'unconfirmed') return { type: 'confirmed', copy: seen };
-  // A relay may have asked another of its hosts.
+  // The same addresses mean the same host, unless they are a relay's: the relay may have asked another host.
   if (haveSameAddresses(contact, asked.contact) && !isRelayedOnly(contact))
     return { type: 'confirmed', copy: { ...seen, contact } };
   const better = unconfirmedCopy(contact, asked.until);
@@ -63,9 +70,9 @@ export interface LiftWithdrawalsDeps {
 }
 
 /**
- * A holder of an earlier release ignores the announce of a withdrawn contact, and returns the number of its
- * last tombstone. This retries the announce with that number, and resolves to the response that the holder
- * would have given without tombstones. @throws as a request.
+ * A holder that runs an older version of disgover ignores the announce of a withdrawn contact, and returns
+ * the number of its last tombstone. This retries the announce with that number, and resolves to the response
+ * that the holder would have given without tombstones. @throws as a request.
  */
 export async function liftWithdrawals(
   holder: EncodedContact,

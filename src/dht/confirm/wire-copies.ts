@@ -18,7 +18,10 @@ export function exactOf(copy: Copy, now: number): Exact {
   return { contact, ttlMs: status === 'unconfirmed' && !isMerge ? 0 : leftMs, facts };
 }
 
-/** When a contact from a response expires. A lifetime of 0 is extended, to leave time for a confirmation. */
+/**
+ * When a contact from a response expires. A lifetime of 0 marks an unconfirmed copy, which is kept for
+ * limits.cacheMs so that there is time to ask its host.
+ */
 export function expiryOf(ttlSeconds: number, askedAt: number): number {
   return askedAt + Math.min(1_000 * ttlSeconds || limits.cacheMs, limits.registrationMs);
 }

@@ -80,12 +80,12 @@ export class Liveness {
 
   /** Starts tracking the node's responses. */
   follow(node: EncodedContact): void {
-    if (!this.#records.has(node.id)) this.#add(node, 'answers');
+    if (!this.#records.has(node.id)) this.#setState(node, 'answers');
   }
 
   /**
-   * Records a response. `node` is absent if the request went to a bare address. Returns the outage that this
-   * ends.
+   * Records a response. `node` is absent if the request went to a bare address. If requests have failed since
+   * the previous response from any node, returns that outage.
    */
   answered(node: EncodedContact | undefined, askedAt: number): Outage | undefined {
     const record = node && this.#records.get(node.id);
@@ -99,13 +99,20 @@ export class Liveness {
     return outage && { ms: this.#runtime.now() - outage.since, nodes: outage.ids.size };
   }
 
-  /** `isKnown`: the node is in the routing table. */
+  /**
+   * Records a failed request, which makes the node silent or gone. `isKnown`: the node is in the routing
+   * table.
+   */
   failed(node: EncodedContact, error: DisgoverError, isKnown: boolean): void {
     const now = this.#runtime.now();
     const last = this.#silenceOf(node);
     const before = last !== undefined && now - last.at < UNTESTED_MS ? last : undefined;
     if (isSilence(error))
-      this.#add(node, { since: before?.since ?? now, at: now, isKnown: isKnown || before?.isKnown === true });
+      this.#setState(node, {
+        since: before?.since ?? now,
+        at: now,
+        isKnown: isKnown || before?.isKnown === true,
+      });
     else if (!this.isGone(node)) this.gone(node, now);
     if (wasNotDialled(error)) return;
     this.#outage ??= { since: now, ids: new Set() };
@@ -115,7 +122,7 @@ export class Liveness {
   /** Records that other nodes report a node in our routing table as unresponsive. */
   reportedSilent(node: EncodedContact): void {
     const now = this.#runtime.now();
-    this.#add(node, { since: now, at: now, isKnown: true });
+    this.#setState(node, { since: now, at: now, isKnown: true });
   }
 
   gone({ id }: EncodedContact, refusedAt?: number): void {
@@ -149,7 +156,11 @@ export class Liveness {
     return silence !== undefined && at - silence.since >= times.silentNodeMs;
   }
 
-  /** The unresponsive nodes that still count: those of the routing table, and those that replies have `named`. */
+  /**
+   * The unresponsive nodes that are still treated as holders and voters. A node that was not in the routing
+   * table could be invented, so it is included only if it is in `named`, the nodes listed in a lookup's
+   * replies.
+   */
   silent(named: readonly EncodedContact[] = []): readonly EncodedContact[] {
     const counting: EncodedContact[] = [];
     let ids: ReadonlySet<ContactId> | undefined;
@@ -171,7 +182,7 @@ export class Liveness {
     return typeof state === 'object' ? state : undefined;
   }
 
-  #add(node: EncodedContact, state: NodeRecord['state']): void {
+  #setState(node: EncodedContact, state: NodeRecord['state']): void {
     this.#records.set(node.id, { node, reachedAt: this.reachedAt(node), state });
   }
 }

@@ -5,6 +5,10 @@
 // pings the id's k closest nodes and requires a majority. Unresponsive nodes count towards the total, or each
 // side of a partition would see itself as the whole group.
 //
+// A node that refuses the connection is assumed to have exited, and is left out of the total. That lets the
+// survivors continue when most processes crash. The price is that a firewall that splits the group by
+// refusing connections gives each side a majority.
+//
 // Invariant: a holder is ignored only if it was unresponsive *while* a majority responded. This matters just
 // after a partition heals, when the minority side reaches a majority again but its records of the holders are
 // stale.
@@ -41,12 +45,18 @@ export interface QuorumDeps {
 interface Test {
   readonly at: number;
   /** Whether a majority still responded at the end of the check. */
-  readonly counts: Promise<boolean>;
+  readonly hadMajority: Promise<boolean>;
 }
 
-/** A response to a request of this age still counts, so that a burst of calls shares its PINGs. */
+/**
+ * A node that responded to a request sent within this time is not pinged again, so a burst of checks is
+ * cheap.
+ */
 const FRESH_MS = limits.requestFloorMs;
-/** A PING may need a new session: this many request timeouts. */
+/**
+ * How many request timeouts to wait for a PING. One is too few, because a session may have to be opened
+ * first.
+ */
 const PING_REQUESTS = 3;
 
 export class Quorum {
@@ -80,24 +90,24 @@ export class Quorum {
     named: readonly EncodedContact[],
     unheard: readonly EncodedContact[],
   ): Promise<boolean> {
-    const hasMost = () => this.#hasMost(key, named, unheard);
+    const hasMost = () => this.#pingForMajority(key, named, unheard);
     if (!(await hasMost())) return false;
-    const areSilent = await Promise.all(unheard.map((holder) => this.#isSilent(holder, hasMost)));
+    const areSilent = await Promise.all(unheard.map((holder) => this.#confirmSilence(holder, hasMost)));
     return !areSilent.includes(false);
   }
 
-  async #isSilent(holder: EncodedContact, hasMost: () => Promise<boolean>): Promise<boolean> {
+  async #confirmSilence(holder: EncodedContact, hasMost: () => Promise<boolean>): Promise<boolean> {
     const { options, liveness } = this.#deps;
     const now = options.runtime.now();
     const isValid = ({ at }: Test) => liveness.reachedAt(holder) < at && now - at < times.silentNodeMs;
     let test = this.#tests.get(holder.id);
     if (test === undefined || !isValid(test)) {
-      test = { at: now, counts: this.#pingAnew(holder).then(hasMost) };
+      test = { at: now, hadMajority: this.#pingAnew(holder).then(hasMost) };
       this.#tests.set(holder.id, test);
     }
-    const counts = await test.counts;
-    if (!counts) this.#tests.delete(holder.id);
-    return counts && liveness.reachedAt(holder) < test.at;
+    const hadMajority = await test.hadMajority;
+    if (!hadMajority) this.#tests.delete(holder.id);
+    return hadMajority && liveness.reachedAt(holder) < test.at;
   }
 
   /** Pings over a new dial, because a dial that started during a partition can fail after the partition heals. */
@@ -110,7 +120,11 @@ export class Quorum {
     );
   }
 
-  #hasMost(key: Key, named: readonly EncodedContact[], unheard: readonly EncodedContact[]): Promise<boolean> {
+  #pingForMajority(
+    key: Key,
+    named: readonly EncodedContact[],
+    unheard: readonly EncodedContact[],
+  ): Promise<boolean> {
     const { options, alarms, self, routing, liveness } = this.#deps;
     const own = self.isDialOnly ? [] : [self.contact];
     const nodes = closestOf(

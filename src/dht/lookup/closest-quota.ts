@@ -7,7 +7,10 @@ import type { LookupPeer } from './lookup-peer.js';
 /** The transports by which this node can dial the contact. Empty if there is none. */
 export type KindsOf = (contact: EncodedContact) => readonly string[];
 
-/** Has k places. Callers must pass the peers to `take` closest first. */
+/**
+ * Tells a lookup which of its peers are among the k closest. The lookup passes its peers to `take`, closest
+ * first, and each peer takes one of k places until none is left.
+ */
 export class ClosestQuota {
   readonly #k: number;
   readonly #kindsOf: KindsOf | undefined;

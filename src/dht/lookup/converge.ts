@@ -60,7 +60,10 @@ function keyOfTarget(target: Target): Key {
   return 'key' in target ? target.key : keyOf(target.id);
 }
 
-/** The `count` closest nodes according to the alpha closest, including slow ones. @throws as `converge`. */
+/**
+ * Runs a lookup until the alpha closest nodes have responded. Returns the `count` closest nodes that it has
+ * heard of, including those that have not responded. @throws as `converge`.
+ */
 export async function approach(
   lookupRunner: LookupRunner,
   target: Target,

@@ -1,7 +1,8 @@
 // A lookup over disjoint paths (S/Kademlia: Baumgart, Mies 2007, §4.4). A lying node can spoil only one path.
 //
-// A node that another path has asked counts as an empty reply, so each path needs fewer than k answers. That
-// succeeds as often as k answers on each path, with a third to a half of the requests.
+// When a path comes to a node that another path has asked, it treats that node as having replied with no
+// contacts. So each path needs fewer than k real replies. This finds the target as often as requiring k real
+// replies on each path, with a third to a half of the requests.
 
 import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -57,7 +58,7 @@ export class DisjointLookup implements LookupMachine {
     let waiting = false;
     for (let i = 0; i < this.#paths.length; i++) {
       const path = this.#paths[this.#turn++ % this.#paths.length] as Lookup;
-      const move = this.#nextOf(path, now);
+      const move = this.#advancePath(path, now);
       if (move.type === 'ask' && this.requests < this.#options.maxRequests) {
         this.#pathOf.set(move.peer, path);
         return move;
@@ -93,10 +94,10 @@ export class DisjointLookup implements LookupMachine {
   }
 
   /** The path's next move. Skips the nodes that other paths have asked. */
-  #nextOf(path: Lookup, now: number): LookupMove {
+  #advancePath(path: Lookup, now: number): LookupMove {
     for (;;) {
       const move = path.next(now);
-      const used = move.type === 'ask' ? this.#usedLike(move.peer.contact) : undefined;
+      const used = move.type === 'ask' ? this.#earlierRequestTo(move.peer.contact) : undefined;
       if (move.type !== 'ask' || used === undefined) return move;
       path.asked(move.peer, now);
       // The node has failed at this address. This path may know another address for it.
@@ -109,7 +110,7 @@ export class DisjointLookup implements LookupMachine {
   }
 
   /** Any path's earlier request to the node, if it was answered or went to the address in `contact`. */
-  #usedLike(contact: EncodedContact): LookupPeer | undefined {
+  #earlierRequestTo(contact: EncodedContact): LookupPeer | undefined {
     return this.#used
       .get(contact.id)
       ?.find((peer) => peer.state === 'answered' || haveSameAddresses(peer.contact, contact));

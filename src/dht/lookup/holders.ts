@@ -9,7 +9,10 @@ export interface Holders {
   readonly isLikely: (contact: EncodedContact) => boolean;
   /** Whether the node has an open session. Connected likely holders are asked first. */
   readonly isConnected: (contact: EncodedContact) => boolean;
-  /** How many of the k closest, including the alpha closest, must lack the target to end the lookup. Default k. */
+  /**
+   * The lookup ends once this many of the k closest nodes, including the alpha closest, have responded
+   * without the target. Default k.
+   */
   readonly denials?: number | undefined;
 }
 

@@ -5,7 +5,10 @@ import type { Key } from '../../base/id/key.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-/** The most alternative contacts kept for a node. Each referrer adds only one, so a malicious node cannot add all. */
+/**
+ * The limit on alternative contacts for one node. Each responding node can add only one, so a malicious node
+ * cannot fill the list with false addresses.
+ */
 const MAX_OTHERS = 3;
 
 /** A contact, and the node that returned it. */
@@ -51,8 +54,9 @@ export class LookupPeer {
   }
 
   /**
-   * Whether the peer may omit its closest nodes from a response that has the target. Only start nodes may. If
-   * we learned of the peer from a response, our table knows too few nodes in that region.
+   * Whether the peer is allowed to omit its closest nodes from a response that has the target. That applies
+   * only to a start node that is asked alone. If we learned of the peer from a response, our routing table
+   * has too few nodes in that region, and needs the list.
    */
   get exactWillDo(): boolean {
     return this.isAskedAlone && this.toldBy === undefined;

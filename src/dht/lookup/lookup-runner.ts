@@ -105,8 +105,11 @@ export interface LookupRunnerDeps {
 
 /** A new session needs one round trip to connect, and one more if the handshake must end first. */
 const DIAL_ROUND_TRIPS = 2;
-/** The fraction of the estimated group size that the table must hold. The estimate is usually within 25 %. */
-const KNOWN_SHARE = 0.8;
+/**
+ * For `knowsGroup`, the routing table must hold this fraction of the estimated number of nodes. The estimate
+ * is usually within 25 %.
+ */
+const KNOWN_FRACTION = 0.8;
 
 /** The error codes of a lookup that ended before enough nodes had responded. */
 export const INCOMPLETE_LOOKUP: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
@@ -155,7 +158,7 @@ export class LookupRunner {
       isSettled &&
       !this.#kinds &&
       routing.networkSize > 0 &&
-      routing.size >= KNOWN_SHARE * routing.networkSize &&
+      routing.size >= KNOWN_FRACTION * routing.networkSize &&
       !routing.hasFullBucket
     );
   }
@@ -193,7 +196,7 @@ export class LookupRunner {
     options.signal?.throwIfAborted();
     const { timeoutMs: ms = limits.lookupMs, signal } = options;
     const target = 'key' in query.target ? query.target.key : keyOf(query.target.id);
-    let lookup = this.#lookup(target, options);
+    let lookup = this.#createLookup(target, options);
     const reason = () =>
       new DisgoverError('LOOKUP_TIMEOUT', `${ms} ms, ${lookup.requests} asked, ${lookup.answers} answered`);
     return await withTimeout({ timers: this.#deps.alarms, ms, signal, reason }, async (stop) => {
@@ -203,20 +206,20 @@ export class LookupRunner {
         leave();
         this.#running.delete(stop);
       };
-      // Release at once on abort: the caller may never ask for the next step.
+      // Free the lookup's slot as soon as it aborts, because the caller might never ask for the next step.
       stop.add({ onAbort: release });
       try {
         leave = await this.#slots.acquire(stop);
-        lookup.hear(options.start ?? (await this.#start(target, stop)));
+        lookup.hear(options.start ?? (await this.#awaitStartNodes(target, stop)));
         this.#deps.routing.lookedUp(target);
-        let end = await this.#follow(lookup, query, target, options, stop, visit);
+        let end = await this.#drive(lookup, query, target, options, stop, visit);
         if (end === 'no-nodes' && options.start === undefined) {
           // Dials that began during an outage fail even after it is over, so each node gets a second try.
-          lookup = this.#lookup(target, options);
-          lookup.hear(await this.#start(target, stop));
-          end = await this.#follow(lookup, query, target, options, stop, visit);
+          lookup = this.#createLookup(target, options);
+          lookup.hear(await this.#awaitStartNodes(target, stop));
+          end = await this.#drive(lookup, query, target, options, stop, visit);
         }
-        if (end === 'no-nodes') throw this.#noNodes(`${lookup.requests} asked, none answered`);
+        if (end === 'no-nodes') throw this.#noNodesError(`${lookup.requests} asked, none answered`);
         return end;
       } finally {
         release();
@@ -229,7 +232,7 @@ export class LookupRunner {
     for (const stop of this.#running) stop.abort(reason);
   }
 
-  async #follow(
+  async #drive(
     lookup: Lookup | DisjointLookup,
     query: NodesQuery,
     target: Key,
@@ -239,7 +242,8 @@ export class LookupRunner {
   ): Promise<LookupEnd | undefined> {
     const checked = (answer: Promise<Nodes>, from: EncodedContact) =>
       check === undefined ? answer : answer.then((nodes) => check(nodes, from)?.then(() => nodes) ?? nodes);
-    // Each transport has its own closest nodes.
+    // Tell peers which nodes we already know, so that their responses can omit them. Skip this if we have
+    // several transports, because each transport has its own closest nodes.
     let asked = spare && !this.#kinds ? { ...query, known: start?.map(({ key }) => prefixOf(key)) } : query;
     const findNode: DriverDeps['findNode'] = ({ contact, toldBy, exactWillDo }, signal) => {
       const request = exactWillDo ? { ...asked, exactWillDo } : asked;
@@ -268,12 +272,12 @@ export class LookupRunner {
       others.note(step);
       return visit(step);
     });
-    const isDue = asksBridges?.() === true;
-    if ((end === undefined && !isDue) || end === 'no-nodes') return end;
-    return (await others.ask(stop, visit, isDue)) ? undefined : end;
+    const mustAskBridges = asksBridges?.() === true;
+    if ((end === undefined && !mustAskBridges) || end === 'no-nodes') return end;
+    return (await others.ask(stop, visit, mustAskBridges)) ? undefined : end;
   }
 
-  #lookup(target: Key, run: RunOptions): Lookup | DisjointLookup {
+  #createLookup(target: Key, run: RunOptions): Lookup | DisjointLookup {
     const { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials, skipsLate } = run;
     const kinds = this.#kinds?.length ?? 1;
     const { contact: self } = this.#deps.self;
@@ -308,7 +312,8 @@ export class LookupRunner {
     const { lateMs, ms = 0 } = pool.roundTripOf(contact.id);
     const dials = Number(!pool.get(contact)?.isOpen) + Number(mayConfirm);
     const moreTrips = dials * DIAL_ROUND_TRIPS + Number(mayConfirm);
-    // Asking one node at a time only saves requests, so do not wait for a node that is slower than average.
+    // A peer that is asked alone holds up the whole lookup, just to save requests. So it becomes late after
+    // the time that an average peer needs, even if it is known to be slower.
     return Math.min(lateMs + moreTrips * ms, isAskedAlone ? roundTrip.fewMs(2 + moreTrips) : Infinity);
   }
 
@@ -317,7 +322,7 @@ export class LookupRunner {
     return (this.#kinds ?? []).filter((name) => addresses.some(({ type }) => type === name));
   }
 
-  async #start(target: Key, signal: Abortable): Promise<readonly EncodedContact[]> {
+  async #awaitStartNodes(target: Key, signal: Abortable): Promise<readonly EncodedContact[]> {
     const { peers, bootstrap, routing } = this.#deps;
     const known = peers.start(target, this.k);
     if (known.length > 0) return known;
@@ -326,10 +331,10 @@ export class LookupRunner {
     signal.throwIfAborted();
     const found = peers.start(target, this.k);
     if (found.length > 0) return found;
-    throw this.#noNodes('no other node is known');
+    throw this.#noNodesError('no other node is known');
   }
 
-  #noNodes(detail: string): DisgoverError {
+  #noNodesError(detail: string): DisgoverError {
     const { count, fault: cause } = this.#deps.bootstrap.tried;
     const seeds = count === 0 ? 'no seeds' : `${count} ${count === 1 ? 'seed' : 'seeds'} tried`;
     const why = cause === undefined ? '' : `, last: ${cause.message}`;

@@ -5,7 +5,8 @@
 // lookup ends when the k closest live nodes have answered. A slow peer does not delay the next request, but
 // the end waits for it, so that "not found" is reliable.
 //
-// If one holder is enough, a likely holder is asked alone until it is late. This saves a find two requests.
+// If one holder's response is enough, the lookup asks a single likely holder, and sends no further request
+// until that node answers or is late. This saves a find two requests.
 
 import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -68,7 +69,7 @@ export class Lookup {
   /** Whether a likely holder is asked alone. Once one has answered or is late, alpha nodes are asked at once. */
   #asksAlone: boolean;
   /** Whether a reply has contained the target. */
-  #isHeld = false;
+  #hasSeenTarget = false;
 
   constructor(target: Key, options: LookupOptions) {
     this.target = target;
@@ -97,10 +98,11 @@ export class Lookup {
   #add(contact: EncodedContact, toldBy: LookupPeer | undefined): void {
     if (this.#hasFailed(contact)) return;
     const peer = new LookupPeer(contact, toldBy, this.#options.holders?.isLikely(contact));
-    const out = this.#peers.add(peer);
-    if (out === peer) return;
+    // A full list evicts its furthest peer, which can be the new one.
+    const evicted = this.#peers.add(peer);
+    if (evicted === peer) return;
     this.#seen.set(contact.id, peer);
-    if (out !== undefined && out.state === 'heard') this.#seen.delete(out.contact.id);
+    if (evicted !== undefined && evicted.state === 'heard') this.#seen.delete(evicted.contact.id);
   }
 
   /** The next move. Call it again after each `ask`. `now` is in milliseconds. */
@@ -113,14 +115,14 @@ export class Lookup {
     }
     const candidate = this.#candidate();
     if (candidate !== undefined && this.requests < this.#options.maxRequests) {
-      if (!this.#hasRoom()) return { type: 'wait', until: this.#nextLate() };
+      if (!this.#hasRoom()) return { type: 'wait', until: this.#nextLateAt() };
       candidate.isAskedAlone = this.#asksAlone && candidate.isLikely;
       return { type: 'ask', peer: candidate };
     }
-    if (this.#isDenied() || this.#isSettled())
+    if (this.#hasEnoughDenials() || this.#haveClosestAnswered())
       return { type: 'end', reason: this.answers === 0 ? 'no-nodes' : 'closest' };
     if (this.#inFlight.size === 0) return { type: 'end', reason: 'requests' };
-    const until = this.#nextLate();
+    const until = this.#nextLateAt();
     return until === undefined ? this.#awaitLate(now) : { type: 'wait', until };
   }
 
@@ -144,7 +146,7 @@ export class Lookup {
     all: readonly EncodedContact[] = [],
   ): boolean {
     if (!this.#inFlight.delete(peer)) return false;
-    this.#isHeld ||= hasTarget;
+    this.#hasSeenTarget ||= hasTarget;
     peer.state = 'answered';
     if (this.#seen.get(peer.contact.id)?.state !== 'answered') this.#setCurrent(peer);
     if (peer.isLikely) this.#asksAlone = false;
@@ -191,10 +193,13 @@ export class Lookup {
     return next !== undefined;
   }
 
-  /** Makes `peer` the entry that represents its node. */
+  /**
+   * A node has one `LookupPeer` for each address that is tried. This makes `peer` the one that the lookup
+   * uses.
+   */
   #setCurrent(peer: LookupPeer): void {
     this.#seen.set(peer.contact.id, peer);
-    // A node that closer ones have pushed out stays out.
+    // Replace the node's entry only if it has one. Closer nodes may have evicted it from the list.
     if (this.#peers.remove(peer.key)) this.#peers.add(peer);
   }
 
@@ -214,7 +219,7 @@ export class Lookup {
 
   /** How many of the k closest must answer without the target. `undefined` means all. */
   get #denials(): number | undefined {
-    return this.#isHeld ? undefined : this.#options.holders?.denials;
+    return this.#hasSeenTarget ? undefined : this.#options.holders?.denials;
   }
 
   /**
@@ -235,10 +240,10 @@ export class Lookup {
   }
 
   /** Whether enough nodes have answered without the target. */
-  #isDenied(): boolean {
+  #hasEnoughDenials(): boolean {
     const { k, alpha } = this.#options;
     const denials = this.#denials;
-    if (denials === undefined || !this.#isSettled(alpha)) return false;
+    if (denials === undefined || !this.#haveClosestAnswered(alpha)) return false;
     const answered = this.#peers.items.slice(0, k).filter(({ state }) => state === 'answered');
     return answered.length >= denials;
   }
@@ -268,7 +273,7 @@ export class Lookup {
   }
 
   /** Whether the `count` closest have all answered. */
-  #isSettled(count = this.#options.k): boolean {
+  #haveClosestAnswered(count = this.#options.k): boolean {
     const quota = this.#quota(count);
     for (const peer of this.#peers.items) {
       if (quota.isFull) break;
@@ -287,10 +292,10 @@ export class Lookup {
     const isCloser = (key: Key) => compareDistance(this.target, key, peer.key) < 0;
     const count = own !== undefined && isCloser(own) ? k - 1 : k;
     const isFormer = kindsOf === undefined && named.filter(({ key }) => isCloser(key)).length >= count;
-    return !isFormer && this.#isPlaced(peer, count);
+    return !isFormer && this.#isAmongClosest(peer, count);
   }
 
-  #isPlaced(peer: LookupPeer, count: number): boolean {
+  #isAmongClosest(peer: LookupPeer, count: number): boolean {
     const quota = this.#quota(count);
     for (const other of this.#peers.items) {
       if (quota.isFull) return false;
@@ -304,9 +309,10 @@ export class Lookup {
     return new ClosestQuota(count, this.#options.kindsOf);
   }
 
+  /** Whether the lookup has reached its final phase, in which it asks the remaining closest nodes all at once. */
   #isBurst(): boolean {
     const { alpha, burst } = this.#options;
-    return burst === true && this.#isSettled(alpha);
+    return burst === true && this.#haveClosestAnswered(alpha);
   }
 
   /**
@@ -324,7 +330,7 @@ export class Lookup {
     return until <= now ? { type: 'giveUp', peer } : { type: 'wait', until };
   }
 
-  #nextLate(): number | undefined {
+  #nextLateAt(): number | undefined {
     let until: number | undefined;
     for (const { state, lateAt } of this.#inFlight) {
       if (state === 'asked' && (until === undefined || lateAt < until)) until = lateAt;

@@ -25,34 +25,36 @@ const PAUSES_MS = [0, 100, 200, 400, 800, 1_600];
 
 export class OnBehalf {
   readonly #deps: OnBehalfDeps;
-  readonly #beyond: ClosestList<LookupPeer>;
+  /** The closest bridges that have reported nodes that we cannot dial. */
+  readonly #reportingBridges: ClosestList<LookupPeer>;
   /** The nodes of each reply. Bounded by the requests of a lookup. */
   readonly #named: (readonly EncodedContact[])[] = [];
-  #isBridged = false;
+  /** Set once a bridge has responded to the lookup. If it reports no nodes beyond our reach, we believe it. */
+  #skipsFallback = false;
 
   constructor(target: Key, deps: OnBehalfDeps) {
     this.#deps = deps;
-    this.#beyond = new ClosestList(target, limits.onBehalfAsked);
+    this.#reportingBridges = new ClosestList(target, limits.onBehalfAsked);
   }
 
   /** Collects the nodes to ask from a step of the lookup. */
   note(step: QueryStep): void {
     if (step.type !== 'answered') return;
-    if (step.nodes.beyond) this.#beyond.add(step.peer);
+    if (step.nodes.beyond) this.#reportingBridges.add(step.peer);
     this.#named.push(step.nodes.contacts);
-    this.#isBridged ||= this.#deps.isBridging(step.peer.contact);
+    this.#skipsFallback ||= this.#deps.isBridging(step.peer.contact);
   }
 
   /**
-   * Asks the bridges one at a time, and resolves to true once `visit` returns true. With `isDue`, it asks
+   * Asks the bridges one at a time, and resolves to true once `visit` returns true. With `mustAsk`, it asks
    * even if no bridge in the lookup reported nodes beyond our reach. @throws the signal's reason.
    */
-  async ask(signal: Abortable, visit: Visit, isDue = false): Promise<boolean> {
-    this.#isBridged &&= !isDue;
+  async ask(signal: Abortable, visit: Visit, mustAsk = false): Promise<boolean> {
+    if (mustAsk) this.#skipsFallback = false;
     for (const pauseMs of PAUSES_MS) {
       if (pauseMs > 0) await abortable(this.#deps.alarms.sleep(pauseMs), signal);
       const steps: QueryStep[] = [];
-      for (const peer of this.#toAsk()) {
+      for (const peer of this.#bridgesToAsk()) {
         signal.throwIfAborted();
         steps.unshift(await this.#ask(peer, signal));
         if (visit(steps[0] as QueryStep)) return true;
@@ -67,9 +69,9 @@ export class OnBehalf {
    * The bridges that reported nodes that we cannot dial. If the lookup reached no bridge, falls back on
    * bridges that we met earlier, and then on those listed in responses.
    */
-  #toAsk(): readonly LookupPeer[] {
-    if (this.#beyond.items.length > 0) return this.#beyond.items;
-    if (this.#isBridged) return [];
+  #bridgesToAsk(): readonly LookupPeer[] {
+    if (this.#reportingBridges.items.length > 0) return this.#reportingBridges.items;
+    if (this.#skipsFallback) return [];
     const { bridges, isBridging, isEligible } = this.#deps;
     const met = bridges();
     const known =

@@ -14,8 +14,8 @@ export interface ReadOptions extends Omit<FindOptions, 'signal'> {
   /** Whether nodes with other transports may be asked to search for us. Default true. */
   readonly onBehalf?: boolean;
   /**
-   * Whether an unresponsive host's copy counts even if few holders have it, or if its host has never
-   * confirmed it.
+   * If true, the find can return an unresponsive host's copy even if fewer than half of the holders have it,
+   * or if the host has never confirmed it. A claim needs this, because it must wait for any possible owner.
    */
   readonly keepsSilent?: boolean;
   /** If set, each request also subscribes to the id's next change. The search continues until this returns true. */

@@ -74,7 +74,7 @@ class Driver implements Waiter {
   readonly #signal: Abortable;
   readonly #visit: Visit;
   readonly #requests = new AbortScope();
-  // When each request was sent. Both are bounded by the requests in flight.
+  // When each pending request was sent. This map and `#arrived` are bounded by the requests in flight.
   readonly #asked = new Map<LookupPeer, number>();
   readonly #arrived: QueryStep[] = [];
   // Rings when the first request in flight becomes late. It is only ever moved to an earlier time.
@@ -114,18 +114,18 @@ class Driver implements Waiter {
   #step(): boolean {
     const step = this.#arrived.shift();
     if (step !== undefined) {
-      this.#take(step);
+      this.#applyStep(step);
       return true;
     }
     const move = this.#lookup.next(this.#deps.now());
     if (move.type === 'ask') this.#ask(move.peer);
     else if (move.type === 'giveUp') this.#giveUp(move.peer);
     else if (move.type === 'end') this.#end(move.reason);
-    else if (move.until !== undefined) this.#watch(move.until);
+    else if (move.until !== undefined) this.#wakeAt(move.until);
     return move.type === 'ask' || move.type === 'giveUp';
   }
 
-  #take(step: QueryStep): void {
+  #applyStep(step: QueryStep): void {
     if (step.type === 'failed') this.#lookup.failed(step.peer, !wasNotDialled(step.error));
     else {
       const { contacts, exact } = step.nodes;
@@ -136,8 +136,9 @@ class Driver implements Waiter {
     if (step.type === 'failed' && step.error.code === 'ERR_NO_TRANSPORT_FOR') return;
     if (this.#visit(step)) return this.#end(undefined);
     // The caller wants more than this contact, and the peer has left out its neighbours: ask it again.
-    const isAlone = step.type === 'answered' && step.nodes.exact && step.nodes.contacts.length === 0;
-    if (isAlone && step.peer.exactWillDo) this.#lookup.again?.(step.peer);
+    const hasOmittedNeighbours =
+      step.type === 'answered' && step.nodes.exact && step.nodes.contacts.length === 0;
+    if (hasOmittedNeighbours && step.peer.exactWillDo) this.#lookup.again?.(step.peer);
   }
 
   #ask(peer: LookupPeer): void {
@@ -155,7 +156,7 @@ class Driver implements Waiter {
     const error = new DisgoverError('TIMEOUT', 'no answer, long after the other nodes');
     const sentAt = this.#asked.get(peer) as number;
     this.#deps.onGivenUp?.(peer, error, sentAt);
-    this.#take({ type: 'failed', peer, error, ms: this.#deps.now() - sentAt });
+    this.#applyStep({ type: 'failed', peer, error, ms: this.#deps.now() - sentAt });
   }
 
   #arrive(step: QueryStep): void {
@@ -165,7 +166,7 @@ class Driver implements Waiter {
     this.run();
   }
 
-  #watch(until: number): void {
+  #wakeAt(until: number): void {
     if (until >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = until;

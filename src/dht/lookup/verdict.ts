@@ -1,9 +1,12 @@
 // Decides the result of a search, as a pure function of the collected responses. `find.ts` has the design.
 //
-// A contact that its host has confirmed is enough by itself. Three weaker results need responses from at
-// least half of the holders: "not found", the contact of an unresponsive host, and a value that may be
-// incomplete because the lookup was cut short. If most holders are unresponsive, one holder is enough,
-// provided that a majority of the k closest nodes responds.
+// A contact that its host has confirmed is enough by itself. Three weaker results are not trusted if most
+// holders failed to respond: "not found", the contact of an unresponsive host, and a value that may be
+// incomplete because the lookup was cut short. There is one exception, only if `replicas` is less than k: one
+// responding holder is enough if the lookup was not cut short and a majority of the k closest nodes responds.
+//
+// A holder that the lookup chose not to ask has not failed to respond. So a healthy find that stops after 8
+// of 20 holders (DENIALS in `search.ts`) passes this test.
 //
 // A search without a value is `absent` (not found) only if all of the following are true as well. Otherwise
 // it is retried, or is `unknown`, which makes the find reject.
@@ -44,7 +47,7 @@ export interface Holders {
 }
 
 export interface Collected {
-  /** The arbiter's result for the copies that count. */
+  /** The arbiter's result for the usable copies that the search has collected. */
   readonly value: Copy | undefined;
   readonly isSet: boolean;
   readonly ending: Ending;
@@ -52,7 +55,10 @@ export interface Collected {
   readonly holders: () => readonly Holders[];
   /** There are nodes beyond our reach, and no bridge has searched them. */
   readonly awaitsBridge: boolean;
-  /** A holder's best copy has turned out to be ended. That holder may have the copies of other hosts. */
+  /**
+   * A holder returned a registration that has ended. A holder returns only its best copy, so it may still
+   * have a valid one from another host.
+   */
   readonly hasDropped: boolean;
   /** A holder received a copy by handoff, and cannot confirm it because the host is unresponsive. */
   readonly hasUnconfirmed: boolean;
@@ -73,7 +79,7 @@ export interface Asking {
   readonly isWide: boolean;
   /** Whether the search has already been retried because holders have left. */
   readonly hasSeenReplaced: boolean;
-  /** Whether there are more nodes to ask than the holders. */
+  /** Whether `replicas` is less than k. Only then can a quorum check reach nodes other than the holders. */
   readonly mayAskQuorum: boolean;
   /** Whether there is enough time for another search. */
   readonly hasTime: boolean;
@@ -102,7 +108,8 @@ export function verdictOf(collected: Collected, asking: Asking): Verdict {
   if (value !== undefined && !(value.silent === 'host' && asking.alive)) return { type: 'found', value };
   if (collected.hasUnconfirmed && !asking.alive)
     return { type: 'unknown', why: 'a new holder has its contact, and its host does not answer' };
-  // An unresponsive host's copy counts if half of the holders have it. A joining holder could tip the balance.
+  // A find returns an unresponsive host's copy if half of the holders have it. If too few have it now, a
+  // joining holder that is about to receive it could tip the balance.
   const mayGetCopy = collected.hasSilentCopy && !asking.alive;
   const areChanging = ({ changing, count, unheard }: Holders) =>
     changing > (count - unheard) / 2 || (changing > 0 && mayGetCopy);
@@ -125,33 +132,53 @@ export function verdictOf(collected: Collected, asking: Asking): Verdict {
 }
 
 /** Returns `unknown` or `askQuorum` if too few nodes responded to trust the result, otherwise `undefined`. */
-function doubtOf(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict | undefined {
+function doubtOf(collected: Collected, asking: Asking): Verdict | undefined {
   const { value, ending, isSet, hasDropped, isAlone } = collected;
-  const isCut = ending !== 'complete' && ending !== 'outOfRequests';
+
+  // 1. An empty result means nothing if the lookup stopped before it had asked the nodes that can respond.
   if (value === undefined) {
     const lacksOnlySilentNodes = ending === 'stalled' && !hasDropped;
-    if (isCut && !isAlone && !lacksOnlySilentNodes) return { type: 'unknown' };
+    if (isCutShort(ending) && !isAlone && !lacksOnlySilentNodes) return { type: 'unknown' };
     if (ending === 'outOfRequests') return { type: 'unknown', why: 'the lookup has used all its requests' };
   }
+
+  // 2. If there is nothing to return, or responses were still arriving, another node may have the real value.
+  // That includes the nodes that only a bridge can reach.
   const isHostSilent = value?.silent === 'host';
-  const mayBeElsewhere = value === undefined || (isHostSilent && alive) || ending === 'hurried';
+  const hasNothingToReturn = value === undefined || (isHostSilent && asking.alive);
+  const mayBeElsewhere = hasNothingToReturn || ending === 'hurried';
   if (mayBeElsewhere && collected.awaitsBridge)
     return { type: 'unknown', why: 'no bridge has searched the nodes that this one cannot dial' };
 
-  // Only the holders know whether an unresponsive host's contact has ended, or whether others reach that host.
-  const mayLackParts = isCut && (isSet || value?.silent !== undefined);
-  if (!mayBeElsewhere && !isHostSilent && !mayLackParts) return undefined;
-  // An unresponsive host's contact counts if half of the holders have it. So "not found" is unsafe if the
-  // holders that have it, plus those that did not respond, are a majority.
-  const isMiss = value === undefined && !alive;
-  const areUnheard = ({ count, unheard, withSilentCopy }: Holders) =>
-    unheard > 0 && unheard + (isMiss ? withSilentCopy : 0) > count / 2;
-  const unheard = collected.holders().filter(areUnheard);
-  if (unheard.length === 0) return undefined;
-  const hasUsableResponse = (holders: Holders) =>
-    holders.unheard < holders.count && !(isMiss && holders.withSilentCopy > 0);
-  const wouldQuorumSuffice = mayAskQuorum && !isCut && unheard.every(hasUsableResponse);
+  // 3. Anything less than a complete, confirmed value needs responses from enough holders. Only they know
+  // whether an unresponsive host's contact has ended, or whether other nodes can reach that host.
+  const mayBeIncomplete = isCutShort(ending) && (isSet || value?.silent !== undefined);
+  const dependsOnHolders = mayBeElsewhere || isHostSilent || mayBeIncomplete;
+  return dependsOnHolders ? doubtAboutHolders(collected, asking) : undefined;
+}
+
+/** Returns `unknown` or `askQuorum` if too few holders responded on some transport, otherwise `undefined`. */
+function doubtAboutHolders(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict | undefined {
+  // Without `alive`, a find returns an unresponsive host's contact if half of the holders have it. So "not
+  // found" is unsafe if the holders that have it, plus those that did not respond, are a majority.
+  const silentCopiesMatter = collected.value === undefined && !alive;
+  const hasTooFewResponses = ({ count, unheard, withSilentCopy }: Holders) =>
+    unheard > 0 && unheard + (silentCopiesMatter ? withSilentCopy : 0) > count / 2;
+  const transportsInDoubt = collected.holders().filter(hasTooFewResponses);
+  if (transportsInDoubt.length === 0) return undefined;
+
+  // A quorum shows that the missing holders are cut off, rather than this node. The remaining holders then
+  // decide, if there is at least one, and none of them has a copy that contradicts "not found".
+  const hasUsableResponse = ({ count, unheard, withSilentCopy }: Holders) =>
+    unheard < count && !(silentCopiesMatter && withSilentCopy > 0);
+  const wouldQuorumSuffice =
+    mayAskQuorum && !isCutShort(collected.ending) && transportsInDoubt.every(hasUsableResponse);
   if (wouldQuorumSuffice && collected.hasQuorum === undefined) return { type: 'askQuorum' };
   if (wouldQuorumSuffice && collected.hasQuorum) return undefined;
   return { type: 'unknown', why: 'most of the closest nodes do not answer' };
+}
+
+/** Whether the lookup failed, because it timed out or no node answered. */
+function isCutShort(ending: Ending): boolean {
+  return ending !== 'complete' && ending !== 'outOfRequests';
 }

@@ -14,7 +14,10 @@ export interface ListenerDeps {
   readonly alarms: Alarms;
   readonly client: Pick<RpcClient, 'poll'>;
   readonly signal: Abortable;
-  /** Whether the holder sees all changes that matter to this node. */
+  /**
+   * Whether a holder's notices cover every change. False if some hosts use another transport, which ends the
+   * polling.
+   */
   readonly isEnough: () => Promise<boolean>;
   readonly onNotice: (id: ContactId, listener: Listener) => void;
   /** The listener has ended, and its ids get no more notices. */
@@ -26,6 +29,7 @@ const GAP_MS = 20;
 
 export class Listener {
   readonly node: EncodedContact;
+  /** The holder's token for our subscriptions. If the holder no longer accepts it, the subscriptions are lost. */
   readonly lease: number;
   // The ids that we watch at this holder. This set and `#ended` are bounded by the watches.
   readonly ids = new Set<ContactId>();

@@ -41,7 +41,7 @@ interface Watched {
   readonly watchers: Set<Watcher>;
   /** The contents of the copies when the first watcher asked. */
   readonly copies: string;
-  /** The value that was sent to the watchers. Absent until the first response is ready. */
+  /** `textOf` the contact that this node returned to the watchers. Absent until the first response is ready. */
   told?: string;
 }
 
@@ -85,16 +85,16 @@ export class Watchers {
     const watched = this.#watched.get(id) ?? {
       key: keyOfId(id),
       watchers: new Set(),
-      copies: this.#copiesOf(id),
+      copies: this.#fingerprintOfCopies(id),
     };
     this.#watched.set(id, watched);
     if (!watcher.ids.has(id)) this.#size++;
     watcher.ids.add(id);
     watched.watchers.add(watcher);
     void Promise.resolve(answer).then((exact) =>
-      this.#compare(id, watched, textOf(exact?.contact, exact?.facts.silence === 'all')),
+      this.#notifyIfChanged(id, watched, textOf(exact?.contact, exact?.facts.silence === 'all')),
     );
-    void this.#run();
+    void this.#monitorWhileWatched();
     return watcher.lease;
   }
 
@@ -105,7 +105,7 @@ export class Watchers {
     if (watcher?.lease !== lease || !isProved) return { isLeased: false, changed: [] };
     watcher.heardAt = options.runtime.now();
     // Unsubscribing sends a notice too, in case the watcher has subscribed to the id again since it sent this poll.
-    for (const id of ended) if (watcher.ids.has(id)) this.#notify(watcher, id);
+    for (const id of ended) if (watcher.ids.has(id)) this.#notifyAndUnsubscribe(watcher, id);
     if (watcher.last?.number === number) return { isLeased: true, changed: watcher.last.ids };
     watcher.wake?.();
     if (watcher.changed.size === 0)
@@ -123,10 +123,11 @@ export class Watchers {
   /** Called when a copy or our own registration of the id may have changed. */
   #onChange(id: ContactId): void {
     const watched = this.#watched.get(id);
-    if (watched !== undefined && watched.copies !== this.#copiesOf(id)) this.#notifyAll(id, watched);
+    if (watched !== undefined && watched.copies !== this.#fingerprintOfCopies(id))
+      this.#notifyAll(id, watched);
   }
 
-  async #run(): Promise<void> {
+  async #monitorWhileWatched(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
     const { options, alarms, contacts } = this.#deps;
@@ -136,7 +137,7 @@ export class Watchers {
       await alarms.sleep(times.pollMs);
       for (const [node, watcher] of this.#watchers) {
         if (options.runtime.now() - watcher.heardAt < times.watchLeaseMs) continue;
-        for (const id of watcher.ids) this.#notify(watcher, id);
+        for (const id of watcher.ids) this.#notifyAndUnsubscribe(watcher, id);
         this.#watchers.delete(node);
       }
       void this.#checkAll();
@@ -161,34 +162,40 @@ export class Watchers {
       return answer;
     };
     const check = async ([id, watched]: [ContactId, Watched]) => {
-      // A node's own id has no copies. Its neighbours see it come back through their routing tables instead.
-      const isNode = watched.told === '' && routing.get(id) !== undefined;
-      if (isNode || routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
+      // The watched id may be a node's id, of which holders keep no copies. If we reported the id as absent
+      // and the routing table now has that node, the watchers must find it again.
+      const hasNodeAppeared = watched.told === '' && routing.get(id) !== undefined;
+      if (hasNodeAppeared || routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
       const held = contacts.held.of(id).filter(isHostCopy);
-      const isSteady = !(await Promise.all(held.map(isThere))).includes(false);
-      // This node may have missed a withdrawal. The host's response updates the store.
+      const haveAllHostsConfirmed = !(await Promise.all(held.map(isThere))).includes(false);
+      // Ask the hosts about copies that have not been confirmed recently, in case this node has missed a
+      // withdrawal. There is no need to wait: `ask` removes a withdrawn copy, and that notifies the watchers.
       const since = options.runtime.now() - limits.cacheMs;
-      if (isSteady) {
+      if (haveAllHostsConfirmed) {
         for (const copy of held) if (!isYoung(copy, since)) void hostChecks.ask(copy);
       }
-      const needs = { maxAgeMs: isSteady ? limits.republishMs : 0, waitMs: WAIT_MS, alive: true };
+      const needs = {
+        maxAgeMs: haveAllHostsConfirmed ? limits.republishMs : 0,
+        waitMs: WAIT_MS,
+        alive: true,
+      };
       const value = contacts.orKept(id, await confirmer.valueOf(contacts.copiesOf(id), needs));
       if (watched.told !== undefined)
-        this.#compare(id, watched, textOf(value?.contact, value?.silent === 'host'));
+        this.#notifyIfChanged(id, watched, textOf(value?.contact, value?.silent === 'host'));
     };
     await Promise.all([...this.#watched].map(check));
   }
 
-  #compare(id: ContactId, watched: Watched, value: string): void {
+  #notifyIfChanged(id: ContactId, watched: Watched, value: string): void {
     watched.told ??= value;
     if (watched.told !== value) this.#notifyAll(id, watched);
   }
 
   #notifyAll(id: ContactId, { watchers }: Watched): void {
-    for (const watcher of watchers) this.#notify(watcher, id);
+    for (const watcher of watchers) this.#notifyAndUnsubscribe(watcher, id);
   }
 
-  #notify(watcher: Watcher, id: ContactId): void {
+  #notifyAndUnsubscribe(watcher: Watcher, id: ContactId): void {
     const { watchers } = this.#watched.get(id) as Watched;
     watchers.delete(watcher);
     if (watchers.size === 0) this.#watched.delete(id);
@@ -198,7 +205,7 @@ export class Watchers {
     watcher.wake?.();
   }
 
-  #copiesOf(id: ContactId): string {
+  #fingerprintOfCopies(id: ContactId): string {
     const { held, registrations } = this.#deps.contacts;
     const contacts = [registrations.own(id), ...held.of(id).map(({ contact }) => contact)];
     return contacts
@@ -208,7 +215,10 @@ export class Watchers {
   }
 }
 
-/** A string for comparing watched values. A contact from an unresponsive host equals no contact. */
+/**
+ * The contact's bytes as a string, for detecting changes. Returns '' both if there is no contact and if its
+ * host is unresponsive, because a watch reports either case as `undefined`.
+ */
 export function textOf(contact: EncodedContact | undefined, isHostSilent = false): string {
   return contact === undefined || isHostSilent ? '' : binaryText(contact.bytes);
 }

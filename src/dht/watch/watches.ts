@@ -50,15 +50,20 @@ interface Watch {
   /** Whether the value is this node's registration. */
   isOwn?: boolean;
   listeners: readonly Listener[];
-  /** A notice during `finding` resets the state to `due`, because the running find may have read the old value. */
+  /**
+   * `due`: the watch needs a new find. `finding`: that find is running. `current`: its result is up to date.
+   * A notice during `finding` resets the state to `due`, because the running find may have read the old
+   * value.
+   */
   state: 'due' | 'finding' | 'current';
   wake?: () => void;
 }
 
 /** A watch listens to two holders, because one may miss a change or fail. */
 const HOLDERS = 2;
-/** The pause between finds when no holder sends notices, and the minimum pause between any two finds. */
+/** The pause between a watch's finds when no holder sends notices. */
 const UNHEARD_MS = 2_000;
+/** The minimum pause between two finds of one watch. */
 const GAP_MS = 50;
 
 export class Watches {
@@ -67,7 +72,7 @@ export class Watches {
   readonly #watches = new LazyMap<ContactId, Watch>();
   // By node. Bounded by HOLDERS for each watch.
   readonly #listeners = new LazyMap<ContactId, Listener>();
-  readonly #turns = new Semaphore(limits.lookups / 2, limits.watches, 'watches');
+  readonly #findSlots = new Semaphore(limits.lookups / 2, limits.watches, 'watches');
   readonly #closed = new AbortScope();
   #forgetRegistrations: (() => void) | undefined;
 
@@ -119,7 +124,7 @@ export class Watches {
   /** Refreshes the watched ids that the node hosts, since a broken link may mean that it has crashed. */
   onLinkLost(node: EncodedContact): void {
     for (const { id, value } of this.#watches.values())
-      if (value?.contact !== undefined && haveSameAddresses(value.contact, node)) this.#onChange(id);
+      if (value?.contact !== undefined && haveSameAddresses(value.contact, node)) this.#requestFind(id);
   }
 
   close(reason: DisgoverError): void {
@@ -131,7 +136,7 @@ export class Watches {
     const watch: Watch = { id, readers: new Set(), stop: new AbortScope(), listeners: [], state: 'due' };
     this.#watches.set(id, watch);
     this.#forgetRegistrations ??= this.#deps.contacts.registrations.onChange((change) =>
-      this.#onChange(change.id),
+      this.#requestFind(change.id),
     );
     void this.#run(watch);
     return watch;
@@ -144,7 +149,7 @@ export class Watches {
     for (const listener of watch.listeners) listener.remove(watch.id);
   }
 
-  #onChange(id: ContactId): void {
+  #requestFind(id: ContactId): void {
     const watch = this.#watches.get(id);
     if (watch === undefined) return;
     watch.state = 'due';
@@ -162,7 +167,7 @@ export class Watches {
         watch.state = 'due';
         // A node that is cut off still knows when its own registration has ended.
         if (watch.isOwn && !contacts.registrations.has(watch.id))
-          this.#show(watch, { contact: undefined, isAbsent: false });
+          this.#publishToReaders(watch, { contact: undefined, isAbsent: false });
         await alarms.sleep(Math.min(GAP_MS * 4 ** failures++, UNHEARD_MS));
       }
       await alarms.sleep(GAP_MS);
@@ -180,11 +185,12 @@ export class Watches {
   async #find(watch: Watch): Promise<void> {
     const { finder, contacts } = this.#deps;
     const { id, stop: signal } = watch;
-    const release = await this.#turns.acquire(signal);
+    const release = await this.#findSlots.acquire(signal);
     watch.state = 'finding';
     const answers: AnsweredStep[] = [];
-    // A full holder returns lease 0, so the find continues to other holders. Earlier releases return no lease
-    // at all, and count as enough.
+    // Continue the find until HOLDERS nodes have accepted the subscription. A full holder declines with lease
+    // 0. A peer whose version of disgover has no watches returns no lease at all, and is counted as if it had
+    // accepted.
     const onAnswer = (step: AnsweredStep) => {
       answers.push(step);
       return answers.filter(({ nodes }) => nodes.lease !== 0).length >= HOLDERS;
@@ -195,18 +201,18 @@ export class Watches {
       const contact = await finder.find(id, asked);
       signal.throwIfAborted();
       if (contact === undefined) contacts.doubt(id);
-      this.#show(watch, {
+      this.#publishToReaders(watch, {
         contact,
         isAbsent: answers.every(({ nodes }) => nodes.exact === undefined) && !contact,
       });
-      this.#listen(watch, answers);
+      this.#chooseListeners(watch, answers);
       if (watch.state === 'finding') watch.state = 'current';
     } finally {
       release();
     }
   }
 
-  #show(watch: Watch, value: WatchedValue): void {
+  #publishToReaders(watch: Watch, value: WatchedValue): void {
     watch.value = value;
     watch.isOwn =
       value.contact !== undefined &&
@@ -214,8 +220,11 @@ export class Watches {
     for (const wake of watch.readers) wake();
   }
 
-  /** Listens to holders whose response matched the value. A holder that lacks the value might never see it change. */
-  #listen(watch: Watch, answers: readonly AnsweredStep[]): void {
+  /**
+   * Chooses the holders to long-poll after a find. A holder qualifies only if its response matched the find's
+   * result: one that lacks the winning contact might never see that contact change.
+   */
+  #chooseListeners(watch: Watch, answers: readonly AnsweredStep[]): void {
     const { id } = watch;
     const value = textOf(watch.value?.contact);
     const listenerOf = ({ peer, nodes }: AnsweredStep) => {
@@ -229,6 +238,7 @@ export class Watches {
           nodes.lease &&
           textOf(nodes.exact?.contact, nodes.copy?.silence === 'all') === value,
       )
+      // Prefer the holders that we already poll.
       .sort((a, b) => Number(!listenerOf(a)) - Number(!listenerOf(b)))
       .slice(0, HOLDERS);
     for (const listener of [...watch.listeners, ...answers.map(listenerOf)]) listener?.remove(id);
@@ -245,11 +255,11 @@ export class Watches {
       signal: this.#closed,
       isEnough: () => this.#areHoldersEnough(),
       onNotice: (id, { ids }) => {
-        if (ids.has(id) || this.#watches.get(id)?.state === 'finding') this.#onChange(id);
+        if (ids.has(id) || this.#watches.get(id)?.state === 'finding') this.#requestFind(id);
       },
       onEnd: (ended) => {
         if (this.#listeners.get(node.id) === ended) this.#listeners.delete(node.id);
-        for (const id of ended.ids) this.#onChange(id);
+        for (const id of ended.ids) this.#requestFind(id);
       },
     });
     this.#listeners.set(node.id, listener);
