@@ -11,7 +11,8 @@ export interface Circumstances extends Omit<AdmissionContext, 'now' | 'known'> {
 }
 
 export class Admission {
-  // The functions that have vouched for a contact. Bounded by the arbiter's rules.
+  // The admission functions that have vouched for a contact, which means that they check signatures. Bounded by
+  // the number of `byPrefix` rules.
   readonly #vouching = new Set<ArbiterAdmission | undefined>();
   readonly #admit: ArbiterAdmission;
   readonly #now: () => number;
@@ -23,7 +24,7 @@ export class Admission {
     this.#onFault = onFault;
   }
 
-  /** Whether the contacts of the id are checked. With `byPrefix`, that depends on its rule. */
+  /** Whether an admission function applies to the id. With `byPrefix`, that depends on the id's prefix. */
   screens(id: string): boolean {
     return admissionFor(this.#admit, id) !== undefined;
   }
@@ -36,9 +37,12 @@ export class Admission {
     return this.#vouching.has(admissionFor(this.#admit, id));
   }
 
-  /** The candidate must parse. It is refused if the user's function throws or returns no verdict. */
+  /**
+   * Asks the user's function whether to admit `candidate`, which must parse. If the function throws or returns no
+   * valid verdict, the fault is reported and the candidate is refused.
+   */
   ask(candidate: EncodedContact, { known, ...circumstances }: Circumstances): Verdict | Refusal {
-    // The user's function gets copies, because it may change them.
+    // The user's function gets clones of the contacts (`draft`), because it might modify its arguments.
     const context = { ...circumstances, now: this.#now(), known: known?.draft() };
     const fault = (code: FaultCode, detail: string, cause?: unknown): Refusal => {
       const incumbent = known?.contact;
@@ -56,7 +60,7 @@ export class Admission {
     } catch (cause) {
       return fault('ARBITER_THREW', quoteThrown(cause), cause);
     }
-    // An unhandled rejection would end the process.
+    // An async function is a fault. Catch its rejection anyway, because an unhandled one would end the process.
     if (verdict instanceof Promise) verdict.catch(() => {});
     return fault('ARBITER_BAD_RESULT', `expected a verdict or a Refusal, got ${typeName(verdict)}`);
   }

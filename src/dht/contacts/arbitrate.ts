@@ -22,16 +22,19 @@ export interface ArbiterFault {
 const FAULTS_ALLOWED = 100;
 const PAUSE_MS = 60_000;
 
-/** The shipped arbiters that always return one of their arguments. */
-const CHOOSING = /^(vector-clock|last-write-wins|signed)\b/;
+/** Matches the descriptions of the built-in arbiters that never merge, but return one of their arguments. */
+const NEVER_MERGES = /^(vector-clock|last-write-wins|signed)\b/;
 
-/** What is known of one arbiter function. `byPrefix` has one for each kind of name. */
+/** The state of one arbiter function. A `byPrefix` arbiter consists of several such functions. */
 interface Rule {
   readonly arbiter: ArbiterFunction;
-  /** Built-in arbiters do not change their arguments, so they need no copies (bench: `micro arbiters`). */
+  /**
+   * True for built-in arbiters, which do not modify their arguments and so need no clones (bench: `micro
+   * arbiters`).
+   */
   readonly onlyReads: boolean;
   readonly mayMerge: boolean;
-  /** True once it has merged two contacts. */
+  /** True once the arbiter has returned a merge: a contact that differs from both of its arguments. */
   hasMerged: boolean;
   faultsInARow: number;
   pausedUntil: number;
@@ -42,7 +45,7 @@ export class Arbitration {
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
   readonly #parts: ArbiterParts | undefined;
-  // Bounded by the arbiter's rules.
+  // One entry per arbiter function. Bounded by the number of `byPrefix` rules.
   readonly #rules: Rule[] = [];
 
   constructor(
@@ -76,20 +79,26 @@ export class Arbitration {
     try {
       result = rule.arbiter(before, arriving);
     } catch (cause) {
-      return this.#fault(rule, new Refusal('ARBITER_THREW', quoteThrown(cause)), incumbent, candidate, cause);
+      return this.#recordFault(
+        rule,
+        new Refusal('ARBITER_THREW', quoteThrown(cause)),
+        incumbent,
+        candidate,
+        cause,
+      );
     }
     if (rule.onlyReads) {
       if (result === arriving)
-        return this.#succeeded(rule, incumbent?.equals(candidate) ? incumbent : candidate);
-      if (incumbent !== undefined && result === before) return this.#succeeded(rule, incumbent);
+        return this.#recordSuccess(rule, incumbent?.equals(candidate) ? incumbent : candidate);
+      if (incumbent !== undefined && result === before) return this.#recordSuccess(rule, incumbent);
     }
-    // The arbiter may have changed the copy that it returns, so compare content and not identity.
+    // The arbiter may have modified an argument and returned it, so compare the result by content.
     const merged = readResult(result, candidate);
-    if (merged instanceof Refusal) return this.#fault(rule, merged, incumbent, candidate);
-    if (incumbent?.equals(merged)) return this.#succeeded(rule, incumbent);
-    if (candidate.equals(merged)) return this.#succeeded(rule, candidate);
+    if (merged instanceof Refusal) return this.#recordFault(rule, merged, incumbent, candidate);
+    if (incumbent?.equals(merged)) return this.#recordSuccess(rule, incumbent);
+    if (candidate.equals(merged)) return this.#recordSuccess(rule, candidate);
     rule.hasMerged ||= rule.mayMerge && incumbent !== undefined;
-    return this.#succeeded(rule, merged);
+    return this.#recordSuccess(rule, merged);
   }
 
   /** Whether the arbiter prefers `stored`, unchanged, to `contact`. If so, `unregister(contact)` fails. */
@@ -98,7 +107,10 @@ export class Arbitration {
     return this.decide(stored, contact) === stored;
   }
 
-  /** Whether the contact may be a merge: the arbiter declares it a set, or has merged before. It must parse. */
+  /**
+   * Whether the contact, which must parse, could be a real merge: its arbiter declares it a set, or has merged
+   * any two contacts before.
+   */
   merges(contact: EncodedContact): boolean {
     return this.#ruleOf(contact.id).hasMerged || this.isSet(contact);
   }
@@ -126,18 +138,19 @@ export class Arbitration {
     for (const rule of this.#rules) if (rule.arbiter === arbiter) return rule;
     const description = descriptionOf(arbiter);
     const onlyReads = description !== undefined;
-    const mayMerge = !CHOOSING.test(description ?? '');
+    const mayMerge = !NEVER_MERGES.test(description ?? '');
     const rule = { arbiter, onlyReads, mayMerge, hasMerged: false, faultsInARow: 0, pausedUntil: 0 };
     this.#rules.push(rule);
     return rule;
   }
 
-  #succeeded(rule: Rule, current: EncodedContact): EncodedContact {
+  #recordSuccess(rule: Rule, current: EncodedContact): EncodedContact {
     rule.faultsInARow = 0;
     return current;
   }
 
-  #fault(
+  /** Reports a fault of the arbiter, and returns the contact to keep. Too many faults pause the arbiter. */
+  #recordFault(
     rule: Rule,
     { code, detail }: Refusal,
     incumbent: EncodedContact | undefined,
@@ -158,7 +171,7 @@ export class Arbitration {
 function readResult(result: unknown, candidate: EncodedContact): EncodedContact | Refusal {
   try {
     if (typeof (result as { then?: unknown } | null | undefined)?.then === 'function') {
-      // An unhandled rejection would end the process.
+      // An async arbiter is a fault. Catch its rejection anyway, because an unhandled one would end the process.
       (result as Promise<unknown>).then(undefined, () => {});
       return new Refusal('ARBITER_BAD_RESULT', 'got a promise: an arbiter decides at once');
     }

@@ -1,4 +1,4 @@
-// The cache of found values. An entry expires with the holder's replica at the latest.
+// Caches the results of finds. An entry never outlives the replica that it came from.
 
 import { LRUCache } from 'lru-cache';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -15,7 +15,7 @@ export class ContactCache {
   #misses: LRUCache<ContactId, true> | undefined;
 
   constructor(now: () => number) {
-    // With any other resolution, LRUCache sets its own timers.
+    // With a `ttlResolution` above 0, LRUCache would start real timers, which bypass the runtime's clock.
     this.#clock = { perf: { now }, ttlResolution: 0 };
   }
 
@@ -36,7 +36,7 @@ export class ContactCache {
     this.delete(id);
     const ttl = Math.ceil(Math.min(value.until - this.#clock.perf.now(), maxMs));
     if (ttl <= 0) return;
-    // With `max`, an LRUCache would allocate all its entries at once.
+    // Limit the entries with `maxSize`, because the option `max` would allocate room for all of them at once.
     this.#cache ??= new LRUCache({ ...this.#clock, maxSize: limits.cacheEntries, sizeCalculation: () => 1 });
     this.#cache.set(id, value, { ttl });
   }
@@ -57,6 +57,7 @@ export class ContactCache {
     this.#misses.set(id, true);
   }
 
+  /** Whether the cache has a "not found" for the id that is younger than `maxAgeMs`. */
   isMissing(id: ContactId, maxAgeMs = Number.POSITIVE_INFINITY): boolean {
     return this.#misses?.has(id) === true && limits.missMs - this.#misses.getRemainingTTL(id) < maxAgeMs;
   }

@@ -20,14 +20,16 @@ interface Held extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
   readonly bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
   readonly isMerge: boolean | undefined;
-  /** See `HeldContacts.#distanceOf`. */
+  /**
+   * The first 31 bits of the XOR distance from the id's key to this node's key. Eviction starts with the largest.
+   */
   readonly distance: number;
   /** The id's next copy. Most ids have one copy, and an array would cost each of them 50 more bytes. */
   readonly next: Held | undefined;
 }
 
 /** A full store evicts this fraction at once, furthest keys first, because each eviction scans all entries. */
-const EVICTED_SHARE = 0.05;
+const EVICTED_FRACTION = 0.05;
 
 const ignore = () => {};
 
@@ -38,23 +40,26 @@ export class HeldContacts {
   onChange: (id: ContactId) => void = ignore;
   readonly #maxBytes: number;
   /** The first bits of our own key. */
-  readonly #own: number;
+  readonly #ownPrefix: number;
   readonly #now: () => number;
   // Bounded by `maxSize` and `#maxBytes`.
   readonly #held = new Map<ContactId, Held>();
-  // Caches the parsed contacts of the last merged id, because a single write reads them many times.
+  // The parsed contacts of the merged set that was read last. One write to a set reads its copies many times.
   #parsed: { readonly id: ContactId; readonly contacts: WeakMap<Uint8Array, EncodedContact> } | undefined;
   #size = 0;
   #bytes = 0;
   /** The distance of the nearest key that the last eviction dropped. */
-  #edge = Number.POSITIVE_INFINITY;
-  /** The distance of the nearest evicted key, and the time by which all evicted copies will be republished. */
+  #lastEvictionEdge = Number.POSITIVE_INFINITY;
+  /**
+   * Until `until`, this store may lack evicted copies at a distance of `edge` or more. By then, their hosts will
+   * have republished them.
+   */
   #evicted = { edge: Number.POSITIVE_INFINITY, until: 0 };
 
   constructor(own: Key, now: () => number, maxBytes: number = limits.heldBytes) {
     this.maxSize = Math.floor((limits.heldEntries * maxBytes) / limits.heldBytes);
     this.#maxBytes = maxBytes;
-    this.#own = prefixOf(own);
+    this.#ownPrefix = prefixOf(own);
     this.#now = now;
     this.tombstones = new Tombstones(now);
   }
@@ -112,7 +117,7 @@ export class HeldContacts {
     const distance = first?.distance ?? this.#distanceOf(hosted.contact);
     const kept: Uint8Array[] = [];
     for (let held = first; held !== undefined; held = held.next) kept.push(held.bytes);
-    this.#count(first, -1);
+    this.#updateTotals(first, -1);
     let next: Held | undefined;
     for (const { contact, until, status, seenAt, stamp, host, leaseMs, isMerge } of copies.toReversed()) {
       const bytes = kept.includes(contact.bytes) ? contact.bytes : keptCopyOf(contact.bytes);
@@ -120,12 +125,15 @@ export class HeldContacts {
       next = { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge, distance, next };
     }
     this.#held.set(id, next as Held);
-    this.#count(next, 1);
+    this.#updateTotals(next, 1);
     this.onChange(id);
     this.#makeRoom();
   }
 
-  /** Extends the lifetime of the id's only copy, if it is confirmed and unchanged. Returns false otherwise. */
+  /**
+   * Handles a republish by extending the stored copy's lifetime. Returns false, and changes nothing, unless the
+   * id has exactly one copy, which is confirmed and identical to what `host` has announced.
+   */
   renew(contact: EncodedContact, host: EncodedContact): boolean {
     const { id, bytes, stamp, leaseMs, lifetimeSeconds } = contact;
     const held = this.#held.get(id);
@@ -141,7 +149,7 @@ export class HeldContacts {
   }
 
   delete(id: ContactId): void {
-    this.#count(this.#held.get(id), -1);
+    this.#updateTotals(this.#held.get(id), -1);
     if (this.#held.delete(id)) this.onChange(id);
   }
 
@@ -169,8 +177,9 @@ export class HeldContacts {
     this.tombstones.dropExpired();
   }
 
-  #count(first: Held | undefined, sign: 1 | -1): void {
-    // The bytes of several copies count twice, because `Values` keeps their merge.
+  /** Adds (1) or subtracts (-1) one id's list of copies in the totals `#size` and `#bytes`. */
+  #updateTotals(first: Held | undefined, sign: 1 | -1): void {
+    // If an id has several copies, `Values` may cache their merge. Count their bytes twice to allow for that.
     const times = first?.next === undefined ? 1 : 2;
     for (let held = first; held !== undefined; held = held.next) {
       if (!held.isMerge) this.#size += sign;
@@ -184,25 +193,25 @@ export class HeldContacts {
     if (this.#isFullerThan(1)) this.#evictFurthest();
   }
 
-  /** Whether the store is fuller than `share` (0 to 1) of its limits. */
-  #isFullerThan(share: number): boolean {
-    return this.#size > share * this.maxSize || this.#bytes > share * this.#maxBytes;
+  /** Whether the number of copies or their bytes exceed `fraction` (0 to 1) of the limit. */
+  #isFullerThan(fraction: number): boolean {
+    return this.#size > fraction * this.maxSize || this.#bytes > fraction * this.#maxBytes;
   }
 
   /** Whether to skip a new id: the store is almost full and has already evicted nearer keys. */
   #wouldBeEvicted(contact: EncodedContact): boolean {
-    if (!this.#isFullerThan(1 - 2 * EVICTED_SHARE) || this.#held.has(contact.id)) return false;
-    return this.#distanceOf(contact) >= this.#edge;
+    if (!this.#isFullerThan(1 - 2 * EVICTED_FRACTION) || this.#held.has(contact.id)) return false;
+    return this.#distanceOf(contact) >= this.#lastEvictionEdge;
   }
 
   /** Evicts the keys furthest from ours, so that a flood of random keys cannot push out the nearest. */
   #evictFurthest(): void {
     const distances = Int32Array.from(this.#held.values(), ({ distance }) => distance);
-    const edge = distances.sort()[Math.floor(distances.length * (1 - EVICTED_SHARE))] as number;
+    const edge = distances.sort()[Math.floor(distances.length * (1 - EVICTED_FRACTION))] as number;
     this.#held.forEach(({ distance }, id) => {
       if (distance >= edge) this.delete(id);
     });
-    this.#edge = edge;
+    this.#lastEvictionEdge = edge;
     const now = this.#now();
     const before = now < this.#evicted.until ? this.#evicted.edge : edge;
     this.#evicted = { edge: Math.min(edge, before), until: now + 1.1 * limits.republishMs };
@@ -210,7 +219,7 @@ export class HeldContacts {
 
   /** The first 31 bits of the XOR distance. V8 stores larger numbers as heap objects. */
   #distanceOf({ key }: { readonly key: Key }): number {
-    return (prefixOf(key) ^ this.#own) >>> 1;
+    return (prefixOf(key) ^ this.#ownPrefix) >>> 1;
   }
 }
 

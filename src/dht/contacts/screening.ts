@@ -12,10 +12,10 @@ import { reportConflict } from './conflict.js';
 import { asConfirmed, asUnconfirmed, type Copy, lifetimeMsOf, unconfirmedCopy } from './copy.js';
 import type { ContactStores, ContactsDeps } from './deps.js';
 
-/** `known` counts only if this node has no version of the id. */
+/** How a contact has arrived. `known` is a version to compare it with, used only if this node stores none. */
 type How = Partial<Omit<Circumstances, 'from'>> & { readonly from?: EncodedContact | undefined };
 
-/** The time that an announced part needs to reach the cluster list of every member. */
+/** How long a host's part of a set needs, after its announce, to reach the cluster list of every member. */
 const LISTED_MS = 5_000;
 const NOT_VOUCHED: Verdict = Object.freeze({ isVouched: false });
 
@@ -35,7 +35,7 @@ export class Screening {
     const { admission, reports, self } = this.#deps;
     if (!admission?.screens(contact.id) || contact.id === self.contact.id) return NOT_VOUCHED;
     const { from, isWithdrawal = false, isAnnounced = false, isFromHost = false } = how;
-    const known = this.#owned(contact.id) ?? how.known;
+    const known = this.#versionShowingOwner(contact.id) ?? how.known;
     const verdict = admission.ask(contact, { known, isWithdrawal, isAnnounced, isFromHost, from: from?.id });
     if (known === undefined) return verdict;
     // Two keys have signed the id, and this node cannot tell which one owns it.
@@ -43,7 +43,7 @@ export class Screening {
       reportConflict(this.#deps, known, contact);
     else if (!(verdict instanceof Refusal) && verdict.isEquivocal)
       reports.happened('equivocation', { incumbent: known.contact, candidate: contact.contact });
-    known.forgetParsed(); // or refused announces would leave each registration parsed
+    known.forgetParsed(); // frees memory, which refused announces could otherwise tie up
     return verdict;
   }
 
@@ -52,7 +52,10 @@ export class Screening {
     return verdict instanceof Refusal ? verdict : undefined;
   }
 
-  /** How stale the copy is, judged by takeovers, dead hosts and extensions. `undefined` if none objects. */
+  /**
+   * Whether a takeover, a dead host or an extension shows that the copy has ended or is doubtful. `undefined` if
+   * nothing suggests that it is out of date.
+   */
   staleness(copy: Copy): Staleness | undefined {
     const { extensions, arbitration, self } = this.#deps;
     const { deadHosts, takenOver } = this.#stores;
@@ -65,12 +68,16 @@ export class Screening {
     return this.#stores.registrations.own(contact.id)?.equals(contact) ? undefined : 'ended';
   }
 
-  /** Leaves out the copies that have ended. An extension's own contact of the id takes their place. */
+  /**
+   * Drops the copies whose registrations have ended, and marks doubtful ones as unconfirmed. If any are dropped,
+   * adds the contact that an extension, such as the cluster list, has for the id.
+   */
   vetted(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
     const { extensions, arbitration, options } = this.#deps;
     const { deadHosts, takenOver } = this.#stores;
     if (extensions?.isEmpty !== false && deadHosts.size + takenOver.size === 0) return copies;
     const now = options.runtime.now();
+    // Once a cluster member's part of a set has had time to reach the cluster list, the list replaces the copy.
     const isListed = ({ contact, host, until }: Copy) =>
       host &&
       now >= until - lifetimeMsOf(contact) + LISTED_MS &&
@@ -88,7 +95,7 @@ export class Screening {
   }
 
   /** A known version that shows which key owns the id. A withdrawn version will do. */
-  #owned(id: ContactId): EncodedContact | undefined {
+  #versionShowingOwner(id: ContactId): EncodedContact | undefined {
     const { registrations, held, cache, values } = this.#stores;
     const known = registrations.current(id) ?? (values.of(held.of(id)) ?? cache.get(id))?.contact;
     return known ?? held.tombstones.of(id);

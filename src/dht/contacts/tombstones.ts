@@ -1,5 +1,6 @@
-// Withdrawn contacts. A tombstone exposes a delayed announce, gives the next registration a version to
-// supersede, and keeps a signed id bound to its owner.
+// Remembers withdrawn contacts. A tombstone lets a holder recognize an announce that arrives after its
+// withdrawal. It also gives the next registration a version to supersede, and keeps a signed id bound to its
+// owner.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -8,7 +9,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 export class Tombstones {
   readonly #now: () => number;
-  // By id, or by id and sender. In order of expiry, since all live equally long.
+  // Keyed by id, or by id and sender. All tombstones live equally long, so the map is in order of expiry.
   readonly #tombstones = new LatestMap<string, { contact: EncodedContact; until: number }>(limits.tombstones);
 
   constructor(now: () => number) {
@@ -19,13 +20,16 @@ export class Tombstones {
     return this.#tombstones.size;
   }
 
-  /** Adds a tombstone for the longest lifetime of a contact. With `sender`, it applies only to that node. */
+  /**
+   * Adds a tombstone, which lasts as long as any replica can. With `sender`, it affects only announces from that
+   * node.
+   */
   add(contact: EncodedContact, sender?: ContactId): void {
     contact.forgetParsed();
     this.#tombstones.set(keyFor(contact.id, sender), { contact, until: this.#now() + limits.registrationMs });
   }
 
-  /** The withdrawn contact of the id. With `sender`, also one that applies only to that node. */
+  /** The withdrawn contact of the id. With `sender`, a tombstone that was added for that node takes precedence. */
   of(id: ContactId, sender?: ContactId): EncodedContact | undefined {
     if (this.size === 0) return undefined;
     const tombstone = this.#tombstones.get(keyFor(id, sender)) ?? this.#tombstones.get(id);

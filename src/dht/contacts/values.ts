@@ -18,16 +18,18 @@ interface Decided {
 
 export class Values {
   readonly #deps: ValuesDeps;
-  // Memoized, because a large set takes milliseconds to merge. An entry lives as long as its first input.
+  // The arbiter's results, cached because a large set takes milliseconds to merge. Keyed by the first input's
+  // bytes, and collected with them.
   readonly #decided = new WeakMap<Uint8Array, Decided>();
-  // The copies that each stored merge contains. An entry lives as long as the bytes of the merge.
+  // Maps the bytes of each stored merge to the bytes of the copies that are already merged into it. An entry is
+  // collected with the merge.
   readonly #contained = new WeakMap<Uint8Array, readonly Uint8Array[]>();
 
   constructor(deps: ValuesDeps) {
     this.#deps = deps;
   }
 
-  /** The winning copy itself, or a merge if the result equals none of the copies. */
+  /** Applies the arbiter to the copies of one id. Returns the winning copy itself, or a merge. */
   of(copies: readonly Copy[]): Copy | undefined {
     if (copies.length <= 1) return copies[0];
     const ordered = copies.toSorted(inOrder);
@@ -35,12 +37,12 @@ export class Values {
     const isPart = this.#deps.arbitration.isPart(contact);
     const winner = ordered.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
     // If one host's set happens to contain all the others, the result is still a merge and not a winner.
-    const isOfOne = (one: Copy) => !this.isSet(one) || copies.every((copy) => isSameHost(copy, one));
-    if (winner !== undefined && isOfOne(winner)) return winner;
+    const canWinAlone = (one: Copy) => !this.isSet(one) || copies.every((copy) => isSameHost(copy, one));
+    if (winner !== undefined && canWinAlone(winner)) return winner;
     const untils = copies.map(({ until }) => until);
     return {
       contact,
-      // A set with leases changes when its first part ends. Another set lasts as long as its last copy.
+      // A set with leases is valid until its first part expires. Any other merge lasts as long as its last copy.
       until: isPart ? Math.min(...untils) : Math.max(...untils),
       ...weakestOf(copies),
       stamp: 0,
@@ -49,17 +51,21 @@ export class Values {
     };
   }
 
-  /** The value when some hosts are unresponsive. Copies in `living` take precedence over those in `silent`. */
+  /**
+   * Like `of`, when the hosts of the `silent` copies are unresponsive. The `living` copies take precedence. A set
+   * with leases still includes the silent parts, unless `alive` is true.
+   */
   among(living: readonly Copy[], silent: readonly Copy[], alive: boolean): Copy | undefined {
     const all = this.of([...living, ...silent]);
     if (all === undefined || silent.length === 0) return all;
-    // For a signed id, only the owner's latest version counts, even if its host is unresponsive.
+    // For a signed id, the owner's latest version wins even if its host is unresponsive.
     const isOwned = this.#deps.admission?.hasOwner(all.contact.id) === true;
     const isLatestSilent =
       isOwned && !living.some(({ contact }) => contact.equals(all.contact)) && silent.includes(all);
     if (living.length === 0 || isLatestSilent) return { ...all, silent: 'host' };
     if (alive || !this.#deps.arbitration.isPart(all.contact)) return this.of(living);
-    // An unresponsive host's part counts until its lease expires, but must not make the whole set look stale.
+    // An unresponsive host's part stays in the set until its lease expires. The status comes from the living
+    // parts alone, so that the whole set does not look stale.
     return { ...all, ...weakestOf(living), silent: 'parts' };
   }
 
@@ -94,12 +100,15 @@ export class Values {
     const known = this.#decided.get(first);
     if (known?.inputs.length === inputs.length && known.inputs.every((bytes, i) => bytes === inputs[i]))
       return known.result;
-    const result = this.#fromStoredMerge(contacts) ?? this.#inHalves(contacts);
+    const result = this.#fromStoredMerge(contacts) ?? this.#mergeInHalves(contacts);
     if (inputs.length > 2) this.#decided.set(first, { inputs, result });
     return result;
   }
 
-  /** Adds to a stored merge only what it lacks. Otherwise each write would cost one merge for every host. */
+  /**
+   * A shortcut for when one of the contacts is a stored merge: merges in only the contacts that it lacks.
+   * Otherwise each write would cost one merge per host. Returns `undefined` if the shortcut does not apply.
+   */
   #fromStoredMerge(contacts: readonly EncodedContact[]): EncodedContact | undefined {
     const { arbitration } = this.#deps;
     const merge = contacts.find(({ bytes }) => this.#contained.has(bytes));
@@ -107,18 +116,19 @@ export class Values {
     const contained = new Set(this.#contained.get(merge.bytes));
     const others = contacts.filter(({ bytes }) => !contained.has(bytes));
     if (others.length === 0) return merge;
-    const added = this.#inHalves(others);
+    const added = this.#mergeInHalves(others);
     const result = arbitration.decide(merge, added);
-    // If the order matters to the arbiter, it must get all copies in the order of their registration.
+    // If swapping the arguments changes the result, the shortcut is unsafe. The caller then gives the arbiter all
+    // copies in the order of their registration.
     return result.equals(arbitration.decide(added, merge)) ? result : undefined;
   }
 
   /** Merges by halves, so that most merges are of small sets. */
-  #inHalves(contacts: readonly EncodedContact[]): EncodedContact {
+  #mergeInHalves(contacts: readonly EncodedContact[]): EncodedContact {
     if (contacts.length === 1) return contacts[0] as EncodedContact;
     const half = Math.ceil(contacts.length / 2);
-    const incumbent = this.#inHalves(contacts.slice(0, half));
-    return this.#deps.arbitration.decide(incumbent, this.#inHalves(contacts.slice(half)));
+    const incumbent = this.#mergeInHalves(contacts.slice(0, half));
+    return this.#deps.arbitration.decide(incumbent, this.#mergeInHalves(contacts.slice(half)));
   }
 }
 

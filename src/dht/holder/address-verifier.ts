@@ -1,5 +1,5 @@
-// Verifies by dial-back that an announcing node is reachable at the addresses in its HELLO. A peer that we
-// have dialled there needs no dial-back. A proof lasts one hour.
+// Verifies that an announcing peer is reachable at the addresses in its HELLO, by connecting to them (a
+// dial-back). A peer that this node has already dialled there needs no dial-back. A proof lasts one hour.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
@@ -57,7 +57,8 @@ export class AddressVerifier {
     const peer = session.peer as EncodedContact;
     const { routing, self } = this.#deps;
     let areProved: boolean | undefined;
-    // Allocates no filtered list, since this runs for each announced contact.
+    // Check that the peer has answered at every address for which this node has a transport. `areProved` stays
+    // undefined if there is none. This runs for each announced contact, so it avoids the array of a `filter`.
     for (const address of addressesOf(peer))
       if (self.hasTransport(address.type) && areProved !== false)
         areProved = routing.hasAnsweredAt(address, peer);

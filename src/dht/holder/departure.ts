@@ -35,19 +35,22 @@ interface Neighbour {
   readonly node: EncodedContact;
   readonly key: EncodedContact['key'];
   /**
-   * Whether the neighbour had its share before we began to close. If so, it needs only the copies that it
-   * inherits.
+   * Whether the neighbour had finished joining before this node began to close. If so, it already has the ids for
+   * which it was a holder then, and needs only the others.
    */
   wasSettled: boolean;
-  /** `leaves`: closing or failed. `late`: still receives copies, but does not count towards `replicas`. */
+  /**
+   * `leaves`: the neighbour is closing or has failed. `late`: it is slow to respond. A late neighbour still gets
+   * copies, but another node gets them too.
+   */
   state: 'stays' | 'late' | 'leaves';
   /** The ids already sent to the neighbour. Bounded by the holdings. */
   readonly given: Set<ContactId>;
 }
 
 /**
- * How many neighbours are told that we are closing. A small k does not lower this, because dead entries in
- * routing tables isolate joining nodes.
+ * How many neighbours a closing node notifies. A small k does not lower this: a neighbour that is not told keeps
+ * a dead entry in its routing table, and such entries can cut joining nodes off from the group.
  */
 export const NEIGHBOURS = 20;
 /** How many table entries are considered as receivers. It is generous, since most of the closest may be closing. */
@@ -55,7 +58,10 @@ const CANDIDATES = 4 * NEIGHBOURS;
 const MAX_PASSES = 12;
 /** The pause between two passes while the rest of `close` is still running. */
 const PAUSE_MS = 50;
-/** Pending nodes count as late after this long without any response. `Patience` allows three such waits. */
+/**
+ * If no neighbour responds for this long, those with open requests are marked `late`. `close` has time for three
+ * such waits (see `Patience`).
+ */
 const LATE_MS = times.closeSilenceMs / 3;
 
 export class Departure {
@@ -66,9 +72,12 @@ export class Departure {
   // Bounded by CANDIDATES, the newcomers, and the nodes in the responses to the greetings.
   readonly #neighbours = new Map<ContactId, Neighbour>();
   /** This node and its closest table entries, as of the start of `close`. */
-  readonly #before: readonly EncodedContact[];
-  /** The ids that have arrived since the last pass. `all` if the neighbours have changed. */
-  #due: Set<ContactId> | 'all' = 'all';
+  readonly #nodesBeforeClose: readonly EncodedContact[];
+  /**
+   * The ids that the next pass must send: those that arrived since the last pass, or `all` if the neighbours
+   * changed.
+   */
+  #idsToSend: Set<ContactId> | 'all' = 'all';
 
   constructor(
     deps: DepartureDeps,
@@ -81,9 +90,9 @@ export class Departure {
     this.#newcomers = newcomers;
     this.#patience = patience;
     const known = deps.routing.closest(deps.self.contact.key, CANDIDATES);
-    this.#before = [deps.self.contact, ...known];
-    for (const node of newcomers()) this.#meet(node, false);
-    for (const node of known) this.#meet(node, true);
+    this.#nodesBeforeClose = [deps.self.contact, ...known];
+    for (const node of newcomers()) this.#addNeighbour(node, false);
+    for (const node of known) this.#addNeighbour(node, true);
   }
 
   /**
@@ -93,48 +102,52 @@ export class Departure {
   async run(others: Promise<unknown>): Promise<void> {
     const closest = closestOf(this.#deps.self.contact.key, this.#neighbours.values(), NEIGHBOURS);
     if (this.#holdings.size > 0)
-      await this.#await(closest.map((neighbour) => [neighbour, this.#greet(neighbour)]));
-    let isLast = false;
+      await this.#awaitOrMarkLate(closest.map((neighbour) => [neighbour, this.#greet(neighbour)]));
+    let haveOthersEnded = false;
     const othersEnded = others.then(() => {
-      isLast = true;
+      haveOthersEnded = true;
     });
-    // Passes count only after `others` has resolved. Until then, the time limit on `others` bounds the loop.
-    for (let passes = 0; passes < MAX_PASSES; passes += Number(isLast)) {
+    // MAX_PASSES limits only the passes after `others` has resolved. Until then, the time limit on `others`
+    // bounds the loop.
+    for (let passes = 0; passes < MAX_PASSES; passes += Number(haveOthersEnded)) {
       await this.#pass();
-      if (!isLast && !this.#isDue) await Promise.race([othersEnded, this.#deps.alarms.sleep(PAUSE_MS)]);
-      for (const node of this.#newcomers()) this.#meet(node, false);
-      if (this.#patience.isSpent || (isLast && !this.#isDue)) return;
+      if (!haveOthersEnded && !this.#hasIdsToSend)
+        await Promise.race([othersEnded, this.#deps.alarms.sleep(PAUSE_MS)]);
+      for (const node of this.#newcomers()) this.#addNeighbour(node, false);
+      if (this.#patience.isSpent || (haveOthersEnded && !this.#hasIdsToSend)) return;
     }
   }
 
   /** Called when a new copy of the id arrives. The id must be sent again, even to earlier receivers. */
   onArrived(id: ContactId): void {
     for (const { given } of this.#neighbours.values()) given.delete(id);
-    if (this.#due !== 'all') this.#due.add(id);
+    if (this.#idsToSend !== 'all') this.#idsToSend.add(id);
   }
 
-  get #isDue(): boolean {
-    return this.#due === 'all' || this.#due.size > 0;
+  get #hasIdsToSend(): boolean {
+    return this.#idsToSend === 'all' || this.#idsToSend.size > 0;
   }
 
-  #meet(node: EncodedContact, wasSettled: boolean): void {
+  #addNeighbour(node: EncodedContact, wasSettled: boolean): void {
     if (this.#neighbours.has(node.id) || !this.#deps.self.canDial(node)) return;
     this.#neighbours.set(node.id, { node, key: node.key, wasSettled, state: 'stays', given: new Set() });
-    this.#due = 'all';
+    this.#idsToSend = 'all';
   }
 
+  /** Tells the neighbour that this node is closing, and adds the nodes in its response as possible receivers. */
   async #greet(neighbour: Neighbour): Promise<void> {
     const { self, lookupRunner } = this.#deps;
     const { contacts } = await this.#request(neighbour, {
       target: { id: self.contact.idBytes },
       wanted: ANY_COPY,
     });
-    for (const node of contacts) if (lookupRunner.isEligible(node)) this.#meet(node, false);
+    for (const node of contacts) if (lookupRunner.isEligible(node)) this.#addNeighbour(node, false);
   }
 
+  /** Sends each pending id to those of its future holders that lack it. */
   async #pass(): Promise<void> {
-    const due = this.#due;
-    this.#due = new Set();
+    const due = this.#idsToSend;
+    this.#idsToSend = new Set();
     const staying = [...this.#neighbours.values()].filter(({ state }) => state !== 'leaves');
     const lists = new Map<Neighbour, ContactId[]>();
     const assign = (id: ContactId) => {
@@ -151,7 +164,7 @@ export class Departure {
       const route = { to: receiver.node, request: (query: NodesQuery) => this.#request(receiver, query) };
       return sendCopies(this.#holdings.handedOver(ids), route, this.#deps.alarms);
     };
-    await this.#await(Array.from(lists, ([receiver, ids]) => [receiver, send(receiver, ids)]));
+    await this.#awaitOrMarkLate(Array.from(lists, ([receiver, ids]) => [receiver, send(receiver, ids)]));
   }
 
   /** The nodes that should hold the id when all closing ones have gone, and do not have it yet. */
@@ -174,7 +187,7 @@ export class Departure {
     );
     const former = closestOf(
       key,
-      this.#before.filter((node) => node.id !== host),
+      this.#nodesBeforeClose.filter((node) => node.id !== host),
       replicas,
     );
     const hasIt = ({ node, wasSettled, given }: Neighbour) =>
@@ -183,23 +196,26 @@ export class Departure {
   }
 
   /** Waits as long as any neighbour makes progress, then marks the unfinished neighbours as late. */
-  async #await(works: readonly (readonly [Neighbour, Promise<void>])[]): Promise<void> {
+  async #awaitOrMarkLate(works: readonly (readonly [Neighbour, Promise<void>])[]): Promise<void> {
     const open = new Set<Neighbour>();
     const awaited: Promise<void>[] = [];
     for (const [neighbour, work] of works) {
       const ended = work.then(
-        () => this.#set(neighbour, 'stays'),
-        () => this.#set(neighbour, 'leaves'),
+        () => this.#setState(neighbour, 'stays'),
+        () => this.#setState(neighbour, 'leaves'),
       );
       if (neighbour.state === 'late') continue;
       open.add(neighbour);
       awaited.push(ended.then(() => void open.delete(neighbour)));
     }
     if (awaited.length > 0) await this.#patience.waitFor(Promise.all(awaited), LATE_MS);
-    for (const neighbour of open) this.#set(neighbour, 'late');
+    for (const neighbour of open) this.#setState(neighbour, 'late');
   }
 
-  /** @throws as a request; `ERR_CLOSED` if the neighbour is closing. */
+  /**
+   * Sends a FIND-NODE that is marked as `closing`, and updates the neighbour's state from the response.
+   * @throws the errors of a request; `ERR_CLOSED` if copies were sent to a neighbour that is leaving.
+   */
   async #request(neighbour: Neighbour, query: NodesQuery): Promise<Nodes> {
     const nodes = await this.#deps.findNode(
       neighbour.node,
@@ -207,19 +223,20 @@ export class Departure {
       {},
     );
     if (!nodes.deferred) this.#patience.onProgress();
-    if (nodes.unsure === 'closing') this.#set(neighbour, 'leaves');
+    if (nodes.unsure === 'closing') this.#setState(neighbour, 'leaves');
     else if (nodes.unsure === 'joining' && neighbour.wasSettled) {
       neighbour.wasSettled = false;
-      this.#due = 'all';
+      this.#idsToSend = 'all';
     }
     if (neighbour.state === 'leaves' && query.handedOver !== undefined)
       throw new DisgoverError('CLOSED', 'the receiver is closing');
     return nodes;
   }
 
-  #set(neighbour: Neighbour, state: Neighbour['state']): void {
+  /** `leaves` is final. If a neighbour leaves or is late, the receivers of all ids must be chosen again. */
+  #setState(neighbour: Neighbour, state: Neighbour['state']): void {
     if (neighbour.state === 'leaves') return;
     neighbour.state = state;
-    if (state !== 'stays') this.#due = 'all';
+    if (state !== 'stays') this.#idsToSend = 'all';
   }
 }

@@ -18,7 +18,10 @@ export interface FellowHoldersDeps
 /** With more replicas than this, enough survive until the routing table's own checks, so no pings are needed. */
 const FEW_REPLICAS = 5;
 const ROUND_MS = 20_000;
-/** A node is pinged only after this long without traffic, so one PING serves both ends. The session stays open. */
+/**
+ * A holder is pinged only after this long without a frame from it, so a PING in one direction saves the PING in
+ * the other. The pings also keep the session open.
+ */
 const QUIET_MS = 30_000;
 /** A small sample is enough, because the ids on one node have only a few distinct sets of holders. */
 const SAMPLED_IDS = 16;
@@ -44,7 +47,7 @@ export class FellowHolders {
     this.#alarm = undefined;
     if (contacts.held.size === 0) return;
     this.onHeld();
-    // The client reports a failure to the routing table.
+    // A failed ping needs no handling here, because `client` reports it to the routing table.
     for (const node of this.#sample())
       if ((pool.msSinceFrameOf(node) ?? QUIET_MS) >= QUIET_MS)
         client.ping(node, node.idBytes).catch(() => {});

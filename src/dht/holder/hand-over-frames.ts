@@ -19,7 +19,10 @@ const HEAD_BYTES = 15;
 /** Leaves room for the other parts of the request. */
 const BATCH_BYTES = limits.partsBytes - limits.envelopeBytes;
 const REQUESTS_AT_ONCE = 4;
-/** A full receiver frees space as hosts confirm its copies. The sender retries for up to five seconds. */
+/**
+ * A receiver whose queue is full rejects a batch, but frees space as hosts confirm the queued copies. So the
+ * sender retries for up to five seconds.
+ */
 const FULL_PAUSE_MS = 100;
 const FULL_ATTEMPTS = 50;
 
@@ -28,9 +31,12 @@ export function handedOverOf({ contact, until, stamp, host, leaseMs }: Copy, now
   return { contact, ttlSeconds, origin: { stamp, host, leaseMs } };
 }
 
-/** Resolves when the receiver has taken all copies. @throws as a request; `ERR_BUSY` if the receiver stays full. */
+/**
+ * Resolves when the receiver has accepted all copies.
+ * @throws the errors of a request; `ERR_BUSY` if the receiver's queue stays full.
+ */
 export async function sendCopies(copies: Iterable<HandedOver>, route: Route, alarms: Alarms): Promise<void> {
-  // The target is the receiver's own id, so that its response lists no other nodes.
+  // The copies travel in a FIND-NODE. Asking for the receiver's own id keeps lists of nodes out of the response.
   const query = { target: { id: route.to.idBytes }, exactWillDo: true };
   const send = async (handedOver: readonly HandedOver[]) => {
     for (let attempt = 0; attempt < FULL_ATTEMPTS; attempt++) {

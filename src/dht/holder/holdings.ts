@@ -55,7 +55,7 @@ export class Holdings {
     this.#isClosed = true;
   }
 
-  /** A copy may move from one store to another during a scan, so the ids are listed first. */
+  /** A snapshot of all ids. A scan of the live stores could miss a copy that moves from one store to another. */
   #ids(): readonly ContactId[] {
     const { held, registrations } = this.#deps.contacts;
     return [...held.ids(), ...this.#receiver.ids(), ...registrations.ids()];

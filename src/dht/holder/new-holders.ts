@@ -1,4 +1,4 @@
-// Finds the new holders of a contact after churn, and the earlier holders that send it to each of them.
+// After nodes join or leave, decides to which new holders of a contact this node must send its replica.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -39,15 +39,15 @@ export function newHoldersOf(
   if (!isAffected) return [];
   const former: EncodedContact[] = [];
   const added: EncodedContact[] = [];
-  // The number of closer nodes that were present before the changes.
+  // How many of the nodes visited so far, all closer to the key than `holder`, were there before the changes.
   let before = 0;
   for (const [place, holder] of closestOf(key, [own, ...others], k + 1).entries()) {
     const goneCloser = gone.filter((other) => compareDistance(key, other, holder.key) < 0).length;
     const hasJoined = joined.has(holder.id);
     const isNew = hasJoined || before + goneCloser >= k;
     if (isNew && place < k) added.push(holder);
-    // A holder that a newcomer pushed out still sends, since it may be the only one near the newcomer. The
-    // other holders do not count on that.
+    // If a newcomer has pushed this node out of the k closest, this node still sends, since it may be the only
+    // holder near the newcomer. But it does not rely on another pushed-out node to send.
     else if (!isNew && !settling.has(holder.id) && (place < k || holder === own)) former.push(holder);
     if (!hasJoined) before++;
   }

@@ -13,7 +13,8 @@ export type SetCompletionDeps = Pick<NodeDeps, 'arbitration' | 'contacts' | 'fin
 
 export class SetCompletion {
   readonly #deps: SetCompletionDeps;
-  // The handed-off sets. The value becomes true when a first part is confirmed, and the find is due.
+  // The ids of handed-off sets. An id maps to true once a host has confirmed a part, so that the set can be
+  // fetched.
   readonly #offered = new LatestMap<ContactId, boolean>(limits.setsToComplete);
   #isRunning = false;
 
@@ -33,14 +34,17 @@ export class SetCompletion {
   onHeld(id: ContactId): void {
     if (!this.#offered.has(id)) return;
     this.#offered.set(id, true);
-    if (!this.#isRunning) void this.#run();
+    if (!this.#isRunning) void this.#fetchSets();
   }
 
-  /** Runs one find at a time, to leave capacity for the application's finds. */
-  async #run(): Promise<void> {
+  /**
+   * Fetches the sets with finds, which store their results. Runs one at a time, to leave capacity for the
+   * application.
+   */
+  async #fetchSets(): Promise<void> {
     this.#isRunning = true;
-    for (const [id, isDue] of this.#offered) {
-      if (!isDue) continue;
+    for (const [id, hasConfirmedPart] of this.#offered) {
+      if (!hasConfirmedPart) continue;
       this.#offered.delete(id);
       // If the find fails, the set keeps only the members of live hosts.
       await this.#deps.finder.valueOf(id, reads.wholeSet).catch(() => {});

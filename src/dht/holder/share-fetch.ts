@@ -1,4 +1,5 @@
-// One attempt by a joining node to fetch its share of the copies. `share.ts` has the design.
+// One attempt by a joining node to fetch its share: the replicas that it should now hold. `share.ts` has the
+// design.
 
 import { DisgoverError } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
@@ -25,14 +26,14 @@ export type ShareFetchDeps = Pick<
 const MAX_POLLS = 300;
 /** A sender counts as unresponsive after this many consecutive failures. */
 const MAX_FAILURES = 3;
-/** The search for settled nodes goes on without a node that is this late. */
+/** How long each round of `#askSettled` waits for responses before it continues without the slow nodes. */
 const LATE_MS = limits.requestFirstMs;
 const MAX_SOURCES = 4 * limits.lookupCandidates;
-/** The search for settled nodes asks at most this many. */
+/** The most nodes to ask in the search for settled nodes, which are nodes that have finished joining. */
 const MAX_ASKED = 2 * limits.lookupRequests;
 const MAX_AHEAD = 4_096;
 
-/** A node that may have copies for us. We do not know yet while it is `unasked` or `silent`. */
+/** A node that may have replicas for this joining node. In the states `unasked` and `silent`, it has yet to say. */
 interface Source {
   node: EncodedContact;
   readonly key: Key;
@@ -45,7 +46,10 @@ const isUnheard = ({ state }: Source) => state === 'unasked' || state === 'silen
 const hasAnswered = ({ state }: Source) => state === 'joining' || state === 'settled';
 
 export class ShareFetch {
-  /** The message part that asks for the share. The self-lookup adds it to its requests. */
+  /**
+   * The FIND-NODE field that asks a neighbour for this node's replicas. The lookup of this node's own id carries
+   * it.
+   */
   readonly part: Share;
   readonly #deps: ShareFetchDeps;
   // Bounded by MAX_SOURCES and the responses in flight.
@@ -77,8 +81,8 @@ export class ShareFetch {
   }
 
   /**
-   * Stops this attempt when a newer one begins. Its requests carry the old number, which would restart the
-   * senders.
+   * Stops this attempt when a newer one begins. Each attempt has its own `part.number`, and a sender starts its
+   * transfer over when that number changes, so this attempt must send no more requests.
    */
   cancel(): void {
     this.#isCancelled = true;
@@ -86,7 +90,7 @@ export class ShareFetch {
 
   /** Records a response or failure from the self-lookup. */
   onStep(step: QueryStep): void {
-    const source = this.#sourceOf(step.peer.contact);
+    const source = this.#getOrAddSource(step.peer.contact);
     if (step.type === 'answered') this.#onAnswer(step.peer.contact, step.nodes);
     else if (!hasAnswered(source)) source.state = stateAfter(step.error);
   }
@@ -112,9 +116,9 @@ export class ShareFetch {
   async #awaitSources(): Promise<void> {
     const { options, alarms } = this.#deps;
     for (let round = 0; round < MAX_POLLS; round++) {
-      const elders = this.#elders();
-      const unheard = elders.filter(isUnheard);
-      if (unheard.length > Math.min(elders.length, options.replicas) / 2) {
+      const formerHolders = this.#formerHolders();
+      const unheard = formerHolders.filter(isUnheard);
+      if (unheard.length > Math.min(formerHolders.length, options.replicas) / 2) {
         const isRetry = unheard.some(({ state }) => state === 'silent');
         await Promise.all([
           isRetry && alarms.sleep(this.#pollMs),
@@ -125,8 +129,11 @@ export class ShareFetch {
     }
   }
 
-  /** The k closest nodes that are settled, or might be. Excludes nodes that have long been unresponsive. */
-  #elders(): readonly Source[] {
+  /**
+   * The nodes that held this node's replicas before it joined: the k closest that have finished joining, or have
+   * yet to respond. Excludes nodes that have long been unresponsive.
+   */
+  #formerHolders(): readonly Source[] {
     const { self, options } = this.#deps;
     const since = options.runtime.now() - times.silentNodeMs;
     const counts = (source: Source) =>
@@ -136,17 +143,17 @@ export class ShareFetch {
 
   /** Whether most former holders of one of the ids have yet to answer. */
   #lacksHolders(ids: readonly ContactId[]): boolean {
-    const elders = this.#elders();
-    if (!elders.some(isUnheard)) return false;
+    const formerHolders = this.#formerHolders();
+    if (!formerHolders.some(isUnheard)) return false;
     return ids.some((id) => {
-      const holders = closestOf(keyOfId(id), elders, this.#deps.options.replicas);
+      const holders = closestOf(keyOfId(id), formerHolders, this.#deps.options.replicas);
       return holders.filter(isUnheard).length > holders.length / 2;
     });
   }
 
   /**
-   * Fetches the copies of these ids ahead of the others. Resolves to whether this node now has them all. Returns
-   * `undefined` while it has not heard from the nodes that may have them.
+   * Fetches the copies of these ids without waiting for the rest of the transfer. Resolves to whether they have
+   * all arrived. Returns `undefined` if too few of their former holders have responded so far.
    */
   fetchAhead(ids: readonly ContactId[]): Promise<boolean> | undefined {
     if (!this.#knowsAllSenders || this.#lacksHolders(ids)) return undefined;
@@ -154,7 +161,10 @@ export class ShareFetch {
     return Promise.all(fetches).then((results) => !results.includes(false));
   }
 
-  /** A round asks every sender, so rounds run one at a time, and each takes all queued ids. */
+  /**
+   * Queues the id for the next round of `fetchAhead`, and returns that round's result, or false if the queue is
+   * full. A round costs a request to every sender, so rounds run one at a time, and each takes all queued ids.
+   */
   #enqueue(id: ContactId): Promise<boolean> | false {
     if (this.#queued.size >= MAX_AHEAD) return false;
     if (this.#queued.size === 0) this.#lastRound = this.#lastRound.then(() => this.#fetchQueued());
@@ -165,7 +175,7 @@ export class ShareFetch {
 
   async #fetchQueued(): Promise<boolean> {
     const ids = [...this.#queued];
-    // Senders may have dropped out while the ids have waited.
+    // Check again that enough former holders respond, because some may have failed while the ids were queued.
     const asksEnough = !this.#isCancelled && !this.#lacksHolders(ids);
     const requests: Promise<Nodes>[] = [];
     while (this.#queued.size > 0) {
@@ -179,13 +189,16 @@ export class ShareFetch {
     return hasAll;
   }
 
-  /** Asks the `start` nodes for settled nodes, and then the k closest of those. */
+  /**
+   * Searches for the k closest nodes that have finished joining, beginning at `start`, and asks each for
+   * replicas.
+   */
   async #askSettled(start: readonly EncodedContact[]): Promise<void> {
     const { self, options, alarms, lookupRunner } = this.#deps;
     const named = new Set<Source>();
     const ask = async (node: EncodedContact) => {
       for (const other of await this.#ask(node))
-        if (lookupRunner.isEligible(other)) named.add(this.#sourceOf(other));
+        if (lookupRunner.isEligible(other)) named.add(this.#getOrAddSource(other));
     };
     let next = closestOf(self.contact.key, start, start.length);
     for (let asked = 0; next.length > 0 && asked < MAX_ASKED; asked += next.length) {
@@ -196,9 +209,9 @@ export class ShareFetch {
     }
   }
 
-  /** Asks a node for the share. Resolves to the settled nodes that it names. Never rejects. */
+  /** Asks a node to send this node's replicas. Resolves to the settled nodes that it lists. Never rejects. */
   async #ask(node: EncodedContact): Promise<readonly EncodedContact[]> {
-    const source = this.#sourceOf(node);
+    const source = this.#getOrAddSource(node);
     if (source.state === 'unasked') source.state = 'silent';
     try {
       const nodes = await this.#request(node, { ...this.part, wantsSettled: true }, 0);
@@ -210,7 +223,7 @@ export class ShareFetch {
     }
   }
 
-  #sourceOf(node: EncodedContact): Source {
+  #getOrAddSource(node: EncodedContact): Source {
     const source = this.#sources.get(node.id) ?? {
       node,
       key: node.key,
@@ -222,16 +235,16 @@ export class ShareFetch {
   }
 
   #onAnswer(node: EncodedContact, { unsure, hasMore, contacts }: Nodes): void {
-    const source = this.#sourceOf(node);
-    // Other nodes may have named an old address.
+    const source = this.#getOrAddSource(node);
+    // Keep the contact at which the node has responded. The one that other nodes listed may have an old address.
     source.node = node;
     source.state = unsure === 'joining' ? 'joining' : 'settled';
-    if (hasMore && !this.#senders.has(source)) this.#senders.set(source, this.#awaitRest(source));
+    if (hasMore && !this.#senders.has(source)) this.#senders.set(source, this.#pollUntilSent(source));
     if (this.#sources.size >= MAX_SOURCES) return;
-    for (const other of contacts) if (other.id !== this.#deps.self.contact.id) this.#sourceOf(other);
+    for (const other of contacts) if (other.id !== this.#deps.self.contact.id) this.#getOrAddSource(other);
   }
 
-  async #awaitRest(sender: Source): Promise<void> {
+  async #pollUntilSent(sender: Source): Promise<void> {
     for (let polls = 0, failures = 0; polls < MAX_POLLS && hasAnswered(sender); polls++) {
       try {
         if (!(await this.#request(sender.node, this.part)).hasMore) break;
@@ -250,7 +263,10 @@ export class ShareFetch {
     return Math.floor(Math.min(2 * this.#deps.roundTrip.pauseMs, limits.requestCeilingMs));
   }
 
-  /** The target is the receiver's own id, so that its response lists no nodes but the settled ones. */
+  /**
+   * Sends a FIND-NODE that asks for replicas. Its target is the receiver's own id, which keeps the usual list of
+   * closest nodes out of the response. Any nodes that it does list are settled ones.
+   */
   #request(node: EncodedContact, share: Share, waitMs = this.#pollMs): Promise<Nodes> {
     if (this.#isCancelled) return Promise.reject(new DisgoverError('CLOSED', 'another attempt has begun'));
     const query = { target: { id: node.idBytes }, exactWillDo: true, wanted: { ...ANY_COPY, waitMs }, share };

@@ -1,4 +1,4 @@
-// Sends a joining neighbour its share of the copies. `share.ts` has the design.
+// Sends a joining neighbour its share: the replicas that it should now hold. `share.ts` has the design.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -19,7 +19,9 @@ import type { Holdings } from './holdings.js';
 
 export type ShareSenderDeps = Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing'>;
 
-/** A node that has asked for its share over this session. The copies go back over it, so no dial is needed. */
+/**
+ * A joining node that has asked for its replicas. They are sent over the session of its request, to save a dial.
+ */
 interface Newcomer {
   readonly node: EncodedContact;
   readonly session: Session;
@@ -35,26 +37,41 @@ interface Newcomer {
   wake?: (() => void) | undefined;
 }
 
-/** We skip a copy if this many settled holders are closer to the newcomer. It is two in case one of them is dead. */
+/**
+ * This node does not send a copy if this many established holders are closer to the joining node, because they
+ * send it. It is two in case one of them is dead.
+ */
 const SENDERS = 2;
 /**
- * A node with more ids than this waits GATHER_MS before it scans. Newcomers that start together then share
- * one scan, and none receives copies that belong to the next newcomer.
+ * A node with more ids than this waits GATHER_MS before it scans them for a joining node. One scan then serves
+ * all nodes that join together, and none of them is sent copies that belong on another.
  */
 const GATHERED_FROM = 256;
 const GATHER_MS = 250;
-/** The pause after a scan, as a multiple of its duration. It stops peers from keeping this node busy with scans. */
+/**
+ * After scanning its ids for joining nodes, this node pauses for this multiple of the scan's duration. Peers
+ * therefore cannot keep it busy with scans.
+ */
 const SCAN_PAUSE = 3;
-/** Caps the duration that is used for that pause, because a busy node also does other work during a scan. */
+/**
+ * The most time per id that counts as a scan's duration when the pause between scans is computed. A busy node
+ * also does other work during a scan, which must not lengthen the pause.
+ */
 const SCAN_MS_PER_ID = 0.05;
 /**
- * How long a request for a share is remembered. The newcomer enters our routing table within about a minute,
- * and that must not trigger a second handoff.
+ * How long this node remembers that a joining node has asked for its replicas. The joining node enters the
+ * routing table within about a minute, and `HandOverSender` must not then send the replicas again.
  */
 const SERVED_MS = 90_000;
-/** Extra request time for a newcomer, which is busy. A timeout would repeat the scan and the whole transfer. */
+/**
+ * Added to the timeout of requests that carry replicas, because a joining node is busy. A timeout would repeat
+ * the scan and the whole transfer.
+ */
 const RECEIVER_MS = times.silentNodeMs / 2;
-/** A newcomer's first request arrives with its HELLO, a moment before its PROOF. */
+/**
+ * How often to check whether a joining node has finished the handshake. Its request for replicas arrives with its
+ * HELLO, but nothing is sent until its PROOF follows.
+ */
 const PROOF_POLL_MS = 16;
 
 export class ShareSender {
@@ -70,41 +87,42 @@ export class ShareSender {
     this.#holdings = holdings;
   }
 
-  /** The nodes that are receiving their share, or have just received it. They may not be in the routing table yet. */
+  /** The joining nodes that are receiving replicas, or just have. The routing table might not list them yet. */
   get newcomers(): readonly EncodedContact[] {
-    return this.#recent().map(({ node }) => node);
+    return this.#pruneAndListNewcomers().map(({ node }) => node);
   }
 
-  /** Whether the node has recently asked for its share, so that `HandOverSender` need not push it. */
+  /** Whether the node has recently asked for its replicas, so that `HandOverSender` need not send them unasked. */
   hasAsked({ id }: EncodedContact): boolean {
     return this.#now - (this.#askedAt.get(id) ?? Number.NEGATIVE_INFINITY) < SERVED_MS;
   }
 
   /**
-   * Starts sending the share, unless this is a repeated request. Returns whether more copies are coming. A
-   * repeated request is a long poll: it waits up to `waitMs` for the transfer to finish.
+   * Handles a joining node's request for its replicas, and returns whether more are coming. The first request
+   * starts the transfer. A request waits up to `waitMs` for the transfer to finish, unless it names `ids` to send
+   * at once.
    */
   onAsked({ number, ids }: Share, session: Session, waitMs: number): boolean | Promise<boolean> {
     const known = this.#newcomers.get(session);
-    const newcomer = known?.number === number ? known : this.#begin(number, session);
+    const newcomer = known?.number === number ? known : this.#beginTransfer(number, session);
     newcomer.activeAt = this.#now;
     if (ids.length > 0 && session.isProved)
       return this.#send(newcomer, ids).then((hasArrived) => !hasArrived);
-    if (!isOwed(newcomer) || waitMs === 0) return ids.length > 0 || isOwed(newcomer);
+    if (!isTransferPending(newcomer) || waitMs === 0) return ids.length > 0 || isTransferPending(newcomer);
     return new Promise((resolve) => {
       newcomer.wake?.();
       const alarm = this.#deps.alarms.after(waitMs, () => resolve(true));
       newcomer.wake = () => {
         alarm.cancel();
-        resolve(isOwed(newcomer));
+        resolve(isTransferPending(newcomer));
       };
     });
   }
 
-  /** Sends the peer its share without being asked, because it may have missed announces. */
+  /** Sends the peer all replicas that it should hold, without being asked, because it may have missed announces. */
   sendAgain(session: Session): void {
     if ((session.peer as EncodedContact).addresses.length === 0) return;
-    this.#begin(this.#newcomers.get(session)?.number ?? 0, session);
+    this.#beginTransfer(this.#newcomers.get(session)?.number ?? 0, session);
   }
 
   /** The closest nodes of the routing table that are not known to be joining. */
@@ -121,8 +139,9 @@ export class ShareSender {
   passOn(id: ContactId): void {
     if (this.#newcomers.size === 0) return;
     const { routing, options } = this.#deps;
-    const newcomers = this.#recent();
-    // A fast path, because this runs for every announce while a group is starting.
+    const newcomers = this.#pruneAndListNewcomers();
+    // Return early if this node is a holder even if every newcomer outside the routing table is closer to the id.
+    // This shortcut matters because every announce gets here while a group is starting.
     const room = options.replicas - newcomers.filter(({ node }) => routing.known(node) === undefined).length;
     if (room > 0 && routing.isAmongClosest(keyOfId(id), room)) return;
     const holders = this.#holdersOf(id, newcomers);
@@ -133,8 +152,9 @@ export class ShareSender {
 
   forget(session: Session): void {
     const newcomer = this.#newcomers.get(session);
-    // The newcomer may not ask again, so let `HandOverSender` push the rest.
-    if (newcomer !== undefined && isOwed(newcomer)) this.#askedAt.delete(newcomer.node.id);
+    // If the transfer is unfinished, the newcomer might never ask for the rest. Forgetting its request makes
+    // `hasAsked` false, which lets `HandOverSender` send the replicas unasked.
+    if (newcomer !== undefined && isTransferPending(newcomer)) this.#askedAt.delete(newcomer.node.id);
     this.#newcomers.delete(session);
   }
 
@@ -142,14 +162,15 @@ export class ShareSender {
     return this.#deps.options.runtime.now();
   }
 
-  #recent(): readonly Newcomer[] {
+  /** Forgets the newcomers whose transfer ended a while ago, and returns the others. */
+  #pruneAndListNewcomers(): readonly Newcomer[] {
     const since = this.#now - times.settlingMs;
     for (const [session, newcomer] of this.#newcomers)
-      if (!isOwed(newcomer) && newcomer.activeAt < since) this.forget(session);
+      if (!isTransferPending(newcomer) && newcomer.activeAt < since) this.forget(session);
     return [...this.#newcomers.values()];
   }
 
-  #begin(number: number, session: Session): Newcomer {
+  #beginTransfer(number: number, session: Session): Newcomer {
     const node = session.peer as EncodedContact;
     const activeAt = this.#now;
     const newcomer: Newcomer = {
@@ -172,12 +193,15 @@ export class ShareSender {
     return newcomer;
   }
 
-  /** All newcomers that ask during one scan share the next. */
+  /**
+   * Scans this node's ids, and queues each for the newcomers that should hold it. Newcomers that ask during a
+   * scan are served together by the next one.
+   */
   async #scanForAll(): Promise<void> {
     this.#isScanning = true;
     for (;;) {
       if (this.#holdings.size > GATHERED_FROM) await this.#deps.alarms.sleep(GATHER_MS);
-      const newcomers = this.#recent();
+      const newcomers = this.#pruneAndListNewcomers();
       const due = newcomers.filter(({ scan }) => scan === 'due');
       if (due.length === 0) break;
       const startedAt = this.#now;
@@ -186,7 +210,7 @@ export class ShareSender {
       if (scanning !== undefined) await scanning;
       for (const newcomer of due) {
         newcomer.scan = 'done';
-        if (!isOwed(newcomer)) newcomer.wake?.();
+        if (!isTransferPending(newcomer)) newcomer.wake?.();
       }
       const pauseMs = SCAN_PAUSE * Math.min(this.#now - startedAt, SCAN_MS_PER_ID * this.#holdings.size);
       if (pauseMs > 0) await this.#deps.alarms.sleep(pauseMs);
@@ -194,7 +218,9 @@ export class ShareSender {
     this.#isScanning = false;
   }
 
-  /** Queues the id for those of the `due` newcomers that should hold it, unless other holders will send it. */
+  /**
+   * Queues the id for each newcomer of this scan (`due`) that should hold it, unless other holders will send it.
+   */
   #assign(id: ContactId, due: readonly Newcomer[], newcomers: readonly Newcomer[]): void {
     const own = this.#deps.self.contact;
     const holders = this.#holdersOf(id, newcomers);
@@ -220,7 +246,7 @@ export class ShareSender {
       ...newcomers.map(({ node }) => node),
     ];
     const others = nodes.filter((node) => node.id !== host);
-    // Each transport has its own holders. A newcomer is ranked among the nodes that it can dial.
+    // Each transport has its own holders. With several transports, take the closest nodes on each of them.
     if (self.transportNames.size === 1) return closestOf(key, others, options.replicas);
     return [...self.transportNames].flatMap((name) => {
       const reach = new Set([name]);
@@ -239,7 +265,7 @@ export class ShareSender {
   async #sendQueued(newcomer: Newcomer): Promise<void> {
     const { session, ids, node } = newcomer;
     newcomer.isSending = true;
-    await undefined; // ids that are queued in one loop share a request
+    await undefined; // lets the caller queue more ids, so that they go out in one request
     while (!session.isProved && session.endedBy === undefined) await this.#deps.alarms.sleep(PROOF_POLL_MS);
     // The newcomer is about to hold copies, so get it into the routing table, where lookups can find it.
     this.#deps.routing.verify(node, session.isAddressProved);
@@ -248,7 +274,7 @@ export class ShareSender {
       if (!(await this.#send(newcomer, drained(ids)))) return this.forget(session);
     }
     newcomer.isSending = false;
-    if (!isOwed(newcomer)) newcomer.wake?.();
+    if (!isTransferPending(newcomer)) newcomer.wake?.();
   }
 
   /** Resolves to whether the copies of the ids have arrived. */
@@ -268,7 +294,7 @@ export class ShareSender {
   }
 }
 
-function isOwed({ scan, isSending }: Newcomer): boolean {
+function isTransferPending({ scan, isSending }: Newcomer): boolean {
   return scan !== 'done' || isSending;
 }
 

@@ -26,7 +26,8 @@ const GONE_MS = limits.closeMs / 2;
 export class StandIn {
   readonly #deps: StandInDeps;
   readonly #holdings: Holdings;
-  // Bounded by limits.heldEntries. Further ids wait for their republish.
+  // The ids that closing nodes have handed off. Bounded by limits.heldEntries; further ids wait for their
+  // republish.
   readonly #ids: ContactId[] = [];
   #alarm: Alarm | undefined;
 
@@ -35,15 +36,19 @@ export class StandIn {
     this.#holdings = holdings;
   }
 
-  /** Queues a copy from a closing node. The routing table shows the proper holders only after that node has left. */
+  /**
+   * Queues an id that a closing node has handed off. Forwarding waits for GONE_MS, because the routing table
+   * shows the id's proper holders only after the closing node has left.
+   */
   onInherited(id: ContactId): void {
     if (this.#ids.length >= limits.heldEntries) return;
     this.#ids.push(id);
     this.#alarm?.cancel();
-    this.#alarm = this.#deps.alarms.after(GONE_MS, () => void this.#offer());
+    this.#alarm = this.#deps.alarms.after(GONE_MS, () => void this.#forwardQueued());
   }
 
-  async #offer(): Promise<void> {
+  /** Sends each queued id to its holders, unless this node is one of them. */
+  async #forwardQueued(): Promise<void> {
     const { routing, options } = this.#deps;
     const lists = new Map<EncodedContact, ContactId[]>();
     await this.#holdings.scan((id) => {

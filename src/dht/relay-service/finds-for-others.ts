@@ -23,7 +23,7 @@ export class FindsForOthers<Found> {
   readonly #inFlight = new LazyMap<Session, Finds>();
   #count = 0;
 
-  /** `find` must not delegate the search again, or two nodes could pass it back and forth. */
+  /** `find` must not ask another node to search on its behalf, or two nodes could pass a search back and forth. */
   constructor(find: (id: ContactId, wanted: Wanted, signal: Abortable) => Promise<Found | undefined>) {
     this.#find = find;
   }
@@ -58,8 +58,8 @@ export class FindsForOthers<Found> {
       return await this.#find(id, wanted, finds.stop);
     } catch (error) {
       if (!(error instanceof DisgoverError)) throw error;
-      // A bridge that knows no other node has searched all that it can. Other failures must not look like
-      // "not found".
+      // If this node knows no other node, there is nowhere else to search, so the result is "not found". Any
+      // other failure is sent as a refusal, so that the requester does not conclude that the id is absent.
       return error.code === 'ERR_NO_NODES' ? undefined : tooMany;
     } finally {
       this.#count--;

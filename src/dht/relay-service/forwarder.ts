@@ -39,12 +39,14 @@ interface Host {
 
 export class Forwarder {
   readonly #deps: ForwarderDeps;
-  // Hosts with waiting updates, in round-robin order. An entry can outlast its session. Bounded like `#size`.
+  // Hosts with waiting updates, in round-robin order. An entry can outlast its session. Bounded by
+  // limits.onwardWaiting.
   readonly #hosts = new LazyMap<Session, Host>();
   readonly #buckets: TokenBuckets;
   // The latest update of each id that is being sent. Bounded by limits.onwardAtOnce.
   readonly #inFlight = new LazyMap<ContactId, Update>();
-  // The number of waiting updates. Beyond limits.onwardWaiting, the host with the most loses its oldest.
+  // The number of waiting updates. Above limits.onwardWaiting, the longest queue of any host loses its oldest
+  // update.
   #size = 0;
   #running = 0;
   #alarm: Alarm | undefined;
@@ -69,7 +71,10 @@ export class Forwarder {
     return this.#buckets.size;
   }
 
-  /** Queues an update from the session's host, unless an identical one is in flight. */
+  /**
+   * Queues a host's announce or withdrawal for forwarding. Skips it if the host can dial all known nodes itself,
+   * or if an identical update is in flight.
+   */
   add(how: Update['how'], contact: EncodedContact, session: Session): void {
     if (this.#isClosed || !this.#deps.isBeyond(session)) return;
     const update = { how, contact, by: (session.peer as EncodedContact).id };
@@ -79,8 +84,8 @@ export class Forwarder {
     const host = this.#hosts.get(session) ?? { waiting: new Map(), slot: this.#buckets.slotOf(update.by) };
     this.#hosts.set(session, host);
     host.waiting.set(contact.id, update);
-    if (++this.#size > limits.onwardWaiting) this.#dropOne();
-    this.#run();
+    if (++this.#size > limits.onwardWaiting) this.#evictFromLongestQueue();
+    this.#sendWaiting();
   }
 
   /** Drops the announces of a session that has ended. Its withdrawals are still forwarded. */
@@ -97,7 +102,7 @@ export class Forwarder {
   }
 
   /** Sends updates round-robin over the hosts, within the limits on concurrency and rate. */
-  #run(): void {
+  #sendWaiting(): void {
     if (this.#isClosed) return;
     const now = this.#deps.now();
     let soonest = Number.POSITIVE_INFINITY;
@@ -110,17 +115,19 @@ export class Forwarder {
         continue;
       }
       this.#drop(session, update.contact.id);
+      // If the host has more updates, move it to the end of the round-robin order.
       if (this.#hosts.delete(session)) this.#hosts.set(session, host);
       void this.#send(update);
     }
     this.#alarm?.cancel();
-    if (soonest < Number.POSITIVE_INFINITY) this.#alarm = this.#deps.alarms.at(soonest, () => this.#run());
+    if (soonest < Number.POSITIVE_INFINITY)
+      this.#alarm = this.#deps.alarms.at(soonest, () => this.#sendWaiting());
   }
 
   #isBeingSent({ how, contact, by }: Update, session: Session): boolean {
     const sending = this.#inFlight.get(contact.id);
-    const isChanged = this.#hosts.get(session)?.waiting.has(contact.id) ?? false;
-    return !isChanged && sending?.how === how && sending.by === by && sending.contact.equals(contact);
+    const hasNewerWaiting = this.#hosts.get(session)?.waiting.has(contact.id) ?? false;
+    return !hasNewerWaiting && sending?.how === how && sending.by === by && sending.contact.equals(contact);
   }
 
   async #send(update: Update): Promise<void> {
@@ -135,7 +142,7 @@ export class Forwarder {
     } finally {
       this.#running--;
       if (this.#inFlight.get(contact.id) === update) this.#inFlight.delete(contact.id);
-      this.#run();
+      this.#sendWaiting();
     }
   }
 
@@ -146,7 +153,7 @@ export class Forwarder {
     if (waiting.size === 0) this.#hosts.delete(session);
   }
 
-  #dropOne(): void {
+  #evictFromLongestQueue(): void {
     let largest: readonly [Session, Host] | undefined;
     for (const one of this.#hosts)
       if (largest === undefined || one[1].waiting.size > largest[1].waiting.size) largest = one;

@@ -37,7 +37,7 @@ export class RelayService {
     this.hosts = new RelayedHosts(self.contact.id);
     this.finds = new FindsForOthers(async (id, { maxAgeMs, alive }, signal) => {
       const now = runtime.now();
-      // Bypass the cache for such a high `maxAgeMs`, or it would return a value of any age.
+      // A very high `maxAgeMs` would let the find return a cached contact of any age, so bypass the cache then.
       const fresh = maxAgeMs > limits.cacheMs;
       const asked = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
       const value = await deps.finder.valueOf(id, asked);
@@ -58,7 +58,10 @@ export class RelayService {
     return this.hosts.get(contact.id)?.contact.equals(contact) === true;
   }
 
-  /** Handles an accepted announce. If the contact names this relay, its PINGs now go to the session. */
+  /**
+   * Handles an accepted announce. If the contact names this relay, forwards the announce, and routes PINGs for
+   * the id to the session, unless a responsive host has a better contact for the id.
+   */
   announced(contact: EncodedContact, session: Session): void {
     if (this.hosts.serves(contact, session)) this.#forwarder.add('announced', contact, session);
     const host = this.hosts.get(contact.id);
@@ -103,7 +106,10 @@ export class RelayService {
     this.#forwarder.close();
   }
 
-  /** Routes the id to a new host that has lost in arbitration, but only if the current host is unresponsive. */
+  /**
+   * Called when a second host announces a relayed id, and the arbiter prefers the first host's contact. Routes
+   * the id to the second host only if the first no longer answers a ping with its contact.
+   */
   async #replaceSilent(contact: EncodedContact, session: Session): Promise<void> {
     const answer = await this.hosts.ping(contact.id);
     const isSilent = !(answer instanceof Refusal) && answer?.contact === undefined;

@@ -22,12 +22,12 @@ export interface AskingDeps {
   readonly relayService: { readonly hosts: Pick<RelayedHosts, 'ping'> };
 }
 
-/** The next relay is asked after this time. A late response from an earlier relay is still accepted. */
+/** If a relay has not responded within this time, the next one is asked too. A late response is still accepted. */
 const RELAY_LATE_MS = 250;
 
 /**
- * Passes the host's current contact to `read` and resolves to the result. `read` gets `undefined` if the
- * host, or every relay that answers, does not have the id.
+ * Pings the host of `asked`, passes its current contact to `read`, and resolves to the result. `read` gets
+ * `undefined` if the host, or every relay that answers, does not have the id.
  * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`, the errors of a ping; the signal's reason.
  */
 export function askHost<Result>(
@@ -40,7 +40,7 @@ export function askHost<Result>(
   for (const { type } of addresses) {
     if (!deps.self.hasTransport(type)) continue;
     return deps.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
-      // The id belongs to the answering node itself, which makes it a candidate for the routing table.
+      // If the pinged id is the responding node's own id, offer that node to the routing table.
       if (isVisit && peer?.id === asked.id) deps.routing.verify(peer);
       return read(contactIn(pong, asked), peer);
     });
@@ -48,7 +48,11 @@ export function askHost<Result>(
   return askRelays(asked, deps, { signal }).then(({ contact }) => read(contact));
 }
 
-/** The first response from the host through any relay, or an empty one if there is none. @throws as `askHost`. */
+/**
+ * Pings a host through its relays, and resolves to the host's first response. The result is empty if relays
+ * respond but none gets an answer from the host.
+ * @throws the same errors as `askHost`.
+ */
 export async function askRelays(
   asked: EncodedContact,
   deps: AskingDeps,
@@ -56,18 +60,18 @@ export async function askRelays(
   question?: Question,
 ): Promise<HostAnswer> {
   const { signal } = options;
-  let isAnswered = false;
-  let last: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can dial');
+  let hasRelayAnswered = false;
+  let lastError: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can dial');
   const passed = withResolvers<HostAnswer>();
   const askOne = async (ask: () => Promise<HostAnswer>) => {
     try {
       const answer = await ask();
       if (contactIn(answer, asked) !== undefined || answer.confirmation !== undefined) passed.resolve(answer);
-      isAnswered = true;
+      hasRelayAnswered = true;
     } catch (error) {
       if (signal?.aborted || (error instanceof DisgoverError && error.code === 'ERR_CLOSED'))
         passed.reject(error);
-      last = error;
+      lastError = error;
     }
   };
   const asks: Promise<void>[] = [];
@@ -80,7 +84,7 @@ export async function askRelays(
   }
   const answer = await Promise.race([passed.promise, Promise.all(asks).then(() => undefined)]);
   if (answer) return answer;
-  if (!isAnswered) throw last;
+  if (!hasRelayAnswered) throw lastError;
   return {};
 }
 
@@ -102,7 +106,8 @@ function askerOf(
       return passed ?? {};
     };
   }
-  // Prefer the relay's address in our routing table. The host may reach the relay at a different one.
+  // Prefer the relay's address in the routing table. The address in the contact is the one that the host uses,
+  // and might not work from here.
   const known = routing.get(via);
   if (known === undefined && !self.hasTransport(address.type)) return undefined;
   const relay = known ?? EncodedContact.from({ id: via, transport: address });

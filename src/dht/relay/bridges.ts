@@ -27,7 +27,10 @@ export class Bridges {
     return [...this.#met.values()].reverse();
   }
 
-  /** Orders relay candidates: first the bridges, closest to `key` first, since more nodes can dial them. */
+  /**
+   * Orders the candidates for this node's relays: the bridges, closest to `key` first, and then `others`. Bridges
+   * make better relays, because more nodes can dial them.
+   */
   aheadOf(others: readonly EncodedContact[], key: Key): readonly EncodedContact[] {
     const bridges = closestOf(key, this.#met.values(), limits.bridges);
     return [...bridges, ...others.filter(({ id }) => !this.#met.has(id))];

@@ -18,7 +18,10 @@ export interface OutOfReachDeps {
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }
 
-/** How long a bridge's report is cached. "Yes" lasts longer than "no", since another bridge may know more nodes. */
+/**
+ * How long to cache a bridge's report on whether it knows nodes that this node cannot dial. "Yes" lasts longer
+ * than "no", because one bridge's "no" does not rule out that another bridge knows such nodes.
+ */
 const YES_MS = 60_000;
 const NO_MS = 20_000;
 
@@ -39,10 +42,11 @@ export class OutOfReach {
     return names.size > 1 && [...names].every((name) => routing.isBeyond(new Set([name])));
   }
 
-  /** Records what a response says about nodes beyond our reach. */
+  /** Records whether a FIND-NODE response reports nodes that this node cannot dial (the flag `beyond`). */
   heard({ beyond, exact, copy }: Nodes, from: EncodedContact): void {
     const { options, self, bridges } = this.#deps;
-    // An earlier release says `beyond` only if it lacks the id.
+    // A bridge's response without `beyond` means "no", with one exception. A peer that runs an older disgover
+    // version omits the flag whenever it returns a contact. Such a response has `exact` but no `copy`.
     const isNo =
       bridges.size > 0 &&
       (exact === undefined || copy !== undefined) &&
@@ -58,19 +62,25 @@ export class OutOfReach {
     if (now < this.#yesUntil) return true;
     if (now < this.#noUntil || bridges.size === 0) return false;
     this.#asking ??= this.#ask(bridges.contacts[0] as EncodedContact);
-    // If the bridge does not respond, use the last report. Without one, assume yes, so that the find asks
-    // other bridges.
+    // If the bridge does not respond in time, use the report that expired last. Without any report, assume yes,
+    // so that the find asks other bridges.
     const answer = await Promise.race([this.#asking, alarms.sleep(waitMs)]);
-    return answer ?? this.#yesUntil >= this.#noUntil;
+    return answer ?? this.#isPresumedYes;
+  }
+
+  /** True if the cached "yes" ends no earlier than the cached "no", or if no bridge has reported yet. */
+  get #isPresumedYes(): boolean {
+    return this.#yesUntil >= this.#noUntil;
   }
 
   async #ask(bridge: EncodedContact): Promise<boolean | undefined> {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
     const { options } = this.#deps;
     const nodes = await this.#deps.findNode(bridge, query, {}).catch((error) => {
-      // Extend the "yes". Unresponsive bridges are soon forgotten, and "not found" would then wrongly look certain.
-      if (isSilence(error) && this.#yesUntil >= this.#noUntil)
-        this.#yesUntil = options.runtime.now() + YES_MS;
+      // If the bridge is unresponsive, keep assuming that there are nodes out of reach, unless the last report
+      // denied it. The bridge will soon be forgotten, and without bridges a "not found" would wrongly look
+      // certain.
+      if (isSilence(error) && this.#isPresumedYes) this.#yesUntil = options.runtime.now() + YES_MS;
       return undefined;
     });
     this.#asking = undefined;

@@ -18,12 +18,13 @@ export interface RelayedHost {
 
 export class RelayedHosts {
   readonly #own: ContactId;
-  // Bounded by limits.relayedIds: beyond it, the session with the most ids loses its oldest.
+  // The host of each relayed id. Bounded by limits.relayedIds: when full, the host with the most ids loses its
+  // oldest.
   readonly #hosts = new LazyMap<ContactId, RelayedHost>();
   // The ids of each session, oldest first. Bounded by limits.sessions and limits.relayedIdsPerSession.
   readonly #ids = new LazyMap<Session, Set<ContactId>>();
   // The latest session of each host, even if its ids are routed to another host. Bounded by limits.sessions.
-  readonly #nodes = new LazyMap<ContactId, Session>();
+  readonly #sessionOfHost = new LazyMap<ContactId, Session>();
   // PINGs in flight per requester. Bounded by limits.sessions and limits.requestsInFlightPerPeer.
   readonly #inFlight = new LazyMap<Session, number>();
 
@@ -39,12 +40,15 @@ export class RelayedHosts {
     return [...this.#ids.keys()];
   }
 
-  /** Whether the contact names this relay, and the host has no address of its own. If so, it is remembered. */
+  /**
+   * Whether this node is a relay for the contact: the contact names it, and the session's peer has no address of
+   * its own. If so, also records the session as the route to that peer.
+   */
   serves(contact: EncodedContact, session: Session): boolean {
     const peer = session.peer as EncodedContact;
     if (peer.contact.transport !== undefined || !relaysOf(contact).some(({ via }) => via === this.#own))
       return false;
-    if (session.endedBy === undefined) this.#nodes.set(peer.id, session);
+    if (session.endedBy === undefined) this.#sessionOfHost.set(peer.id, session);
     return true;
   }
 
@@ -57,7 +61,7 @@ export class RelayedHosts {
     if (!ids.has(id)) this.#drop(id);
     this.#ids.set(session, ids.add(id));
     this.#hosts.set(id, { session, contact });
-    if (this.#hosts.size > limits.relayedIds) this.#dropOne();
+    if (this.#hosts.size > limits.relayedIds) this.#evictFromLargestHost();
   }
 
   get(id: ContactId): RelayedHost | undefined {
@@ -75,25 +79,28 @@ export class RelayedHosts {
   forget(session: Session): void {
     for (const id of this.#ids.get(session) ?? []) this.#hosts.delete(id);
     this.#ids.delete(session);
-    if (session.peer && this.#nodes.get(session.peer.id) === session) this.#nodes.delete(session.peer.id);
+    if (session.peer && this.#sessionOfHost.get(session.peer.id) === session)
+      this.#sessionOfHost.delete(session.peer.id);
   }
 
   /**
-   * Pings the host that the question names, or else the host of the id. Gives `undefined` if it is gone or is
-   * the requester, an empty response if it is unresponsive, and a Refusal if too many PINGs are in flight. `asker` is
-   * absent if this node asks for itself.
+   * Passes a PING on to the host that `question` names, or else to the host of the id. Returns `undefined` if
+   * that host is not connected or is the requester, and a Refusal if too many PINGs are in flight. Resolves to an
+   * empty response if the host is unresponsive. `asker` is the requester's session, and is absent if this node
+   * itself asks.
    */
   ping(id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {
-    const host = question?.host === undefined ? this.#hosts.get(id)?.session : this.#nodes.get(question.host);
+    const host =
+      question?.host === undefined ? this.#hosts.get(id)?.session : this.#sessionOfHost.get(question.host);
     if (host === undefined || host === asker) return undefined;
-    const isTooMuch = asker && (this.#inFlight.get(asker) ?? 0) >= limits.requestsInFlightPerPeer;
-    if (isTooMuch || host.pending.size >= limits.requestsInFlightPerPeer)
+    const isAskerAtLimit = asker && (this.#inFlight.get(asker) ?? 0) >= limits.requestsInFlightPerPeer;
+    if (isAskerAtLimit || host.pending.size >= limits.requestsInFlightPerPeer)
       return new Refusal('RATE_LIMITED', 'relayed PINGs');
     return this.#ask(host, id, asker, question);
   }
 
   async #ask(host: Session, id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> {
-    if (asker !== undefined) this.#count(asker, 1);
+    if (asker !== undefined) this.#countInFlight(asker, 1);
     try {
       const make = (requestId: number) =>
         ({ type: 'ping', requestId, id: bytesOfContactId(id), question }) as const;
@@ -106,11 +113,11 @@ export class RelayedHosts {
     } catch {
       return {}; // a timeout, an ERROR and a closed session look the same to the asker
     } finally {
-      if (asker !== undefined) this.#count(asker, -1);
+      if (asker !== undefined) this.#countInFlight(asker, -1);
     }
   }
 
-  #count(asker: Session, change: 1 | -1): void {
+  #countInFlight(asker: Session, change: 1 | -1): void {
     const count = (this.#inFlight.get(asker) ?? 0) + change;
     if (count > 0) this.#inFlight.set(asker, count);
     else this.#inFlight.delete(asker);
@@ -126,7 +133,7 @@ export class RelayedHosts {
   }
 
   /** Evicts from the host with the most ids, so that one large host cannot push out the others. */
-  #dropOne(): void {
+  #evictFromLargestHost(): void {
     let largest = new Set<ContactId>();
     for (const ids of this.#ids.values()) if (ids.size > largest.size) largest = ids;
     const [oldest] = largest;

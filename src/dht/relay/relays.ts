@@ -46,7 +46,10 @@ const CHANGE_MS = limits.relayKeepAliveMs / 2;
 
 /** How long a node with too few relays keeps checking whether a former relay has restarted. */
 const RESTART_MS = 30_000;
-/** How long we keep a closing relay waiting while we check whether former relays have restarted. */
+/**
+ * When a relay says that it is closing, this node pings its former relays, which could replace it if they have
+ * restarted. The closing relay is waiting for a response, so the pings get only this long.
+ */
 const RECALL_MS = 250;
 
 export class Relays {
@@ -55,12 +58,12 @@ export class Relays {
   readonly #relays = new LazyMap<ContactId, Relay>();
   // Failed relays, each with the time until which it is skipped.
   readonly #failed = new LatestMap<ContactId, number>(limits.relaysFailed);
-  // Relays that have closed or failed, each with the time until which it may restart.
+  // Relays that have closed or failed, each with the time until which it is pinged in case it restarts.
   readonly #former = new LatestMap<EncodedContact, number>(limits.relays);
   #addresses: readonly TransportInfo[] = [];
-  /** The addresses that the registered contacts name. */
-  #named: readonly TransportInfo[] = [];
-  /** The last result of `onChanged`. */
+  /** The relay addresses in this node's registrations. They lag behind `#addresses` until `onChanged` is called. */
+  #publishedAddresses: readonly TransportInfo[] = [];
+  /** The last result of `onChanged`: if a promise, it resolves when the new relay addresses are announced. */
   #announced: unknown;
   #check: Promise<void> | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
@@ -121,8 +124,8 @@ export class Relays {
     const relay = this.#relays.get(id);
     if (relay === undefined && !this.#failed.has(id)) return undefined;
     const recalled =
-      this.#former.size > 0 && Promise.race([this.#recall(), this.#deps.alarms.sleep(RECALL_MS)]);
-    if (relay === undefined) this.#fail(id);
+      this.#former.size > 0 && Promise.race([this.#pingFormerRelays(), this.#deps.alarms.sleep(RECALL_MS)]);
+    if (relay === undefined) this.#markFailed(id);
     else this.#drop(relay, true);
     return Promise.resolve(recalled)
       .then(() => this.#check)
@@ -148,7 +151,7 @@ export class Relays {
   #checkNow(): Promise<void> {
     this.#check ??= this.#checkAll().finally(() => {
       this.#check = undefined;
-      void this.#recall();
+      void this.#pingFormerRelays();
       this.#checkAt(this.#checkedAt + (this.#former.size > 0 ? CHECK_MS : limits.relayKeepAliveMs));
       for (const { session } of this.#relays.values()) if (session.endedBy !== undefined) this.#checkSoon();
     });
@@ -158,8 +161,9 @@ export class Relays {
   /** Replaces relays that no longer answer. */
   async #checkAll(): Promise<void> {
     this.#checkedAt = this.#deps.now();
-    await Promise.all(Array.from(this.#relays.values(), (relay) => this.#keep(relay)));
-    // Only a bridge can forward announces and withdrawals to other transports, so drop a relay to make room for one.
+    await Promise.all(Array.from(this.#relays.values(), (relay) => this.#checkRelay(relay)));
+    // If no relay is a bridge (a node with a transport that this node lacks) but a candidate is, drop a relay to
+    // make room for it. Only a bridge can forward announces and withdrawals to other transports.
     const last = this.contacts[limits.relays - 1];
     const { isBridge } = this.#deps;
     if (last && !this.contacts.some(isBridge) && this.#candidates().some(isBridge))
@@ -167,7 +171,7 @@ export class Relays {
     while (!this.#isClosed && this.#relays.size < limits.relays) {
       const next = this.#candidates().slice(0, limits.relays - this.#relays.size);
       if (next.length === 0) break;
-      await Promise.all(next.map((candidate) => this.#take(candidate)));
+      await Promise.all(next.map((candidate) => this.#tryAsRelay(candidate)));
     }
     if (!this.#isClosed) this.#updateAddresses();
   }
@@ -179,7 +183,8 @@ export class Relays {
       .filter(({ id }) => !this.#relays.has(id) && (this.#failed.get(id) ?? Number.NEGATIVE_INFINITY) <= now);
   }
 
-  async #keep(relay: Relay): Promise<void> {
+  /** Pings a relay. If it responds over a new session, it has lost its routes and gets all announces again. */
+  async #checkRelay(relay: Relay): Promise<void> {
     const { contact } = relay;
     const session = await this.#sessionWith(contact);
     if (this.#relays.get(contact.id) !== relay || session === relay.session) return;
@@ -192,12 +197,13 @@ export class Relays {
     await this.#deps.announceAll(contact);
   }
 
-  async #take(contact: EncodedContact): Promise<void> {
+  async #tryAsRelay(contact: EncodedContact): Promise<void> {
     const session = await this.#sessionWith(contact);
-    if (session === undefined) return this.#fail(contact.id);
+    if (session === undefined) return this.#markFailed(contact.id);
     if (this.#isClosed) return;
     this.#relays.set(contact.id, { contact, session, renewedAt: Number.NEGATIVE_INFINITY });
-    // A returning relay that our contacts still name needs the announces again.
+    // If this node's registrations still name the relay, it was dropped and is back. It needs the announces again
+    // to route PINGs here.
     if (this.#addresses.some(({ via }) => via === contact.id)) await this.#deps.announceAll(contact);
   }
 
@@ -213,7 +219,7 @@ export class Relays {
 
   #drop({ contact }: Relay, mayRestart: boolean): void {
     this.#relays.delete(contact.id);
-    this.#fail(contact.id);
+    this.#markFailed(contact.id);
     if (mayRestart) this.#former.set(contact, this.#deps.now() + RESTART_MS);
   }
 
@@ -221,7 +227,7 @@ export class Relays {
    * Pings former relays while we have too few. A restarted relay cannot dial us, and lookups avoid it for a
    * while, so it takes this ping to put it back into the routing table. Does not reject.
    */
-  #recall(): Promise<unknown> {
+  #pingFormerRelays(): Promise<unknown> {
     for (const [contact, until] of this.#former)
       if (until <= this.#deps.now() || this.#relays.has(contact.id) || this.size >= limits.relays)
         this.#former.delete(contact);
@@ -231,7 +237,7 @@ export class Relays {
     return Promise.all(Array.from(this.#former.keys(), ping));
   }
 
-  #fail(id: ContactId): void {
+  #markFailed(id: ContactId): void {
     this.#failed.set(id, this.#deps.now() + limits.relayKeepAliveMs);
   }
 
@@ -240,15 +246,16 @@ export class Relays {
     const addresses = relayAddresses(this.contacts);
     if (addresses.length > 0 && addresses.map(addressKey).join() !== this.#addresses.map(addressKey).join())
       this.#addresses = addresses;
-    if (!this.#deps.isNeeded()) this.#named = this.#addresses; // no contact names other relays yet
-    if (this.#named === this.#addresses) return;
+    if (!this.#deps.isNeeded()) this.#publishedAddresses = this.#addresses; // no registration to update
+    if (this.#publishedAddresses === this.#addresses) return;
     const now = this.#deps.now();
-    // Announce at once if our contacts are down to one working relay. A deploy may close that relay next, and
+    // New relay addresses are normally announced at most once per CHANGE_MS. Do not wait if this node's
+    // registrations have lost relays and name at most one that works. A deploy may close that relay next, and
     // this node would then look dead.
-    const left = this.#named.filter(({ via }) => this.#relays.has(via as ContactId));
-    const isUrgent = left.length < Math.min(2, this.#named.length);
+    const working = this.#publishedAddresses.filter(({ via }) => this.#relays.has(via as ContactId));
+    const isUrgent = working.length < Math.min(2, this.#publishedAddresses.length);
     if (!isUrgent && now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);
-    this.#named = this.#addresses;
+    this.#publishedAddresses = this.#addresses;
     this.#changedAt = now;
     this.#announced = this.#deps.onChanged();
   }
