@@ -29,8 +29,9 @@ export function givenId(contact: GivenContact): unknown {
 }
 
 /**
- * Rejects a name that cannot be used as an id. `register` treats such a name as plain data and picks a random
- * id, which would let every claim win. @throws DisgoverError `ERR_BAD_ID`, and as `givenId`.
+ * Throws if a contact to be claimed has no id, and a name that cannot be used as one. `register` would pick a
+ * random id instead, so every claim of that name would win. @throws DisgoverError `ERR_BAD_ID`, and as
+ * `givenId`.
  */
 export function checkName(contact: unknown): void {
   const given = checkObject(contact);

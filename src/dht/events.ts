@@ -56,7 +56,7 @@ type Listener<Name extends keyof DisgoverEvents> = (event: DisgoverEvents[Name])
 
 export class Events {
   readonly #onThrow: (event: keyof DisgoverEvents, cause: unknown) => void;
-  // Bounded by the application.
+  // The listeners of each event. Bounded by how many the application adds.
   readonly #listeners = new LazyMap<keyof DisgoverEvents, Set<Listener<never>>>();
 
   /** `onThrow` is called for every listener that throws or rejects. */

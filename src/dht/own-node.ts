@@ -15,14 +15,14 @@ export class OwnNode {
   readonly transportNames: ReadonlySet<string>;
   readonly #options: ResolvedOptions;
   #contact: EncodedContact;
-  // At most limits.addressesInContact.
+  // The `addressKey` of each address of this node. At most limits.addressesInContact.
   #addressKeys: ReadonlySet<string> = new Set();
 
   /** @throws the errors of `arbiterDefaults`, and contact errors. */
   constructor(options: ResolvedOptions) {
     this.#options = options;
     this.transportNames = new Set(options.transports.map(({ name }) => name));
-    this.#contact = this.#make(undefined);
+    this.#contact = this.#buildOwnContact(undefined);
   }
 
   /** The node's own contact. It has addresses once the node listens. */
@@ -36,7 +36,7 @@ export class OwnNode {
   }
 
   listensAt(infos: readonly TransportInfo[]): void {
-    if (infos.length > 0) this.#contact = this.#make(infos.length === 1 ? infos[0] : infos);
+    if (infos.length > 0) this.#contact = this.#buildOwnContact(infos.length === 1 ? infos[0] : infos);
     this.#addressKeys = new Set(addressesOf(this.#contact).map(addressKey));
   }
 
@@ -63,7 +63,8 @@ export class OwnNode {
 
   /**
    * Completes a contact for registration: adds `transport` if it has none, then applies `arbiterDefaults`.
-   * `known`: the previous version of the contact. `now`: its time, if not the present. @throws as the constructor.
+   * `known`: the previous version of the contact. `now`: the time to give the new version, by default the
+   * current time. @throws as the constructor.
    */
   fill(
     given: Contact,
@@ -72,7 +73,7 @@ export class OwnNode {
     now?: number,
   ): EncodedContact {
     const at = given.transport ?? transport;
-    return this.#filled(
+    return this.#withArbiterDefaults(
       at === undefined ? given : { ...given, transport: copyOfJson(at) },
       known,
       now === undefined ? {} : { now },
@@ -85,22 +86,27 @@ export class OwnNode {
    */
   withdrawalOf(registered: EncodedContact): EncodedContact {
     if (admissionFor(this.#options.arbiterAdmission, registered.id) === undefined) return registered;
-    return this.#filled(registered.draft(), registered, { isWithdrawal: true });
+    return this.#withArbiterDefaults(registered.draft(), registered, { isWithdrawal: true });
   }
 
-  /** A contact that proves a statement about another id. @throws as the constructor. */
+  /**
+   * Builds a contact with the id `statement`, which the arbiter signs as a statement about the id `about`.
+   * @throws as the constructor.
+   */
   proofOf(statement: Contact['id'], about: string): EncodedContact {
     const { transport } = this.#contact.draft();
-    return this.#filled({ id: statement, ...(transport && { transport }) }, undefined, { about });
+    return this.#withArbiterDefaults({ id: statement, ...(transport && { transport }) }, undefined, {
+      about,
+    });
   }
 
-  #make(transport: Contact['transport']): EncodedContact {
+  #buildOwnContact(transport: Contact['transport']): EncodedContact {
     const { id, data } = this.#options;
     const contact = { id, ...(data !== undefined && { data }), ...(transport && { transport }) };
-    return this.#filled(EncodedContact.from(contact).draft(), undefined);
+    return this.#withArbiterDefaults(EncodedContact.from(contact).draft(), undefined);
   }
 
-  #filled(
+  #withArbiterDefaults(
     contact: Contact,
     known: EncodedContact | undefined,
     more: Partial<Pick<RegistrationContext, 'isWithdrawal' | 'about' | 'now'>> = {},

@@ -86,7 +86,7 @@ export class Reports {
   }
 
   seedFailed(seed: DialTarget, { code, message }: DisgoverError): void {
-    // A guest retries every second until it is admitted, which would flood the log.
+    // A node that is waiting for admission to a cluster retries often, so warnings would flood the log.
     const level = code === 'ERR_GUEST' ? 'debug' : 'warn';
     this.#logger[level]({ seed: addressesOf(seed), code, detail: message }, 'seed failed');
   }

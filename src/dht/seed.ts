@@ -41,9 +41,9 @@ export function parseSeed(seed: Seed, type: string): DialTarget {
 }
 
 /**
- * Makes a typo throw at once, so that it is not retried forever.
- * Returns the target if at least one address is valid. Invalid ones may come from a remote node's contact.
- * @throws DisgoverError `ERR_BAD_HOST`, `ERR_BAD_PORT`.
+ * Validates hosts and ports, so that a mistyped seed throws at once instead of being retried for ever. One
+ * valid address is enough, because the target may be a remote node's contact. @throws DisgoverError
+ * `ERR_BAD_HOST`, `ERR_BAD_PORT`.
  */
 function checkDialable<Target extends DialTarget>(target: Target): Target {
   let fault: unknown;

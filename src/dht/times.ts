@@ -13,9 +13,14 @@ export const times = Object.freeze({
    * decides nothing for this long, and then continues as a separate group.
    */
   silentNodeMs: 30_000,
-  /** After an outage of this length, other nodes have given up on this one. It republishes all its contacts. */
+  /**
+   * A node that was cut off for this long republishes its registrations, because others have given up on it.
+   */
   outageMs: 10_000,
-  /** How long a node still counts as joining after we send it its share, since other nodes may still be sending. */
+  /**
+   * How long we still treat a node as joining after we have sent it the replicas that it should hold. Other
+   * nodes may still be sending theirs.
+   */
   settlingMs: 10_000,
   /** The total time that `close` waits for unresponsive nodes. It is well within the default `timeoutMs`. */
   closeSilenceMs: 1_500,
@@ -27,7 +32,10 @@ export const times = Object.freeze({
   silentHostLeastMs: 1_000,
   /** The grace period in which a restarted host can register its ids again. A claim's deadline allows for it. */
   startingMs: 10_000,
-  /** How long a host and a holder try to reach each other. A node that is away for longer notices that itself. */
+  /**
+   * How long a host and a holder keep trying to reach each other. A node that is cut off for longer detects
+   * the outage itself.
+   */
   awayMs: 180_000,
   /** The pause before a host retries an announce that a holder missed. Several retries fit into `maxAgeMs`. */
   redeliveryMs: 5_000,
@@ -36,8 +44,8 @@ export const times = Object.freeze({
   /** The pause between probes of an unresponsive host. No probe times out sooner, so one is always in flight. */
   probeMs: limits.requestFloorMs,
   /**
-   * A claimant that is unresponsive for this long loses its reservation. So a ballot that takes longer does
-   * not count.
+   * A holder's reservation of an id lapses if the claimant is unresponsive for this long. So a claim cannot
+   * win with votes that took longer than this to collect.
    */
   reservedMs: 5_000,
 

@@ -17,11 +17,14 @@ export interface ConcurrentJoinsDeps {
   readonly bootstrap: { hurry(): Promise<void>; awaitsSeed(asker: EncodedContact): boolean };
 }
 
-/** The longest wait. A dead address must not delay a join, nor make the joiner try its next seed. */
+/**
+ * How long a reply to a joining node is delayed at most. It is short, so that an earlier joiner's dead
+ * address neither stalls the join nor makes the joining node try its next seed.
+ */
 const MAX_WAIT_MS = 200;
 /**
- * A seed that is still waiting for its own seed repeats the wait up to this often, well within
- * limits.requestFirstMs.
+ * While this node is waiting for its own seed, it delays a reply by up to this many times MAX_WAIT_MS. The
+ * total is well within the asker's timeout, limits.requestFirstMs.
  */
 const MAX_WAITS = 6;
 
@@ -52,7 +55,8 @@ export class ConcurrentJoins {
         alarm.cancel();
         resolve();
       };
-      // Only the request to a seed lacks `isJoining`. Other joiners must not wait for each other.
+      // A request without `isJoining` uses us as a seed, so it also waits for our own join. Requests with the
+      // flag do not, because two joining nodes would wait for each other.
       void Promise.all([...earlier, isJoining || bootstrap.hurry()])
         .then(() => routing.settled())
         .then(done);

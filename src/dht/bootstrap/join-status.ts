@@ -28,21 +28,30 @@ export interface JoinStatus {
   readonly wakeAt?: number;
 }
 
-/** Shorter waits are skipped: alarms are too coarse for them, and another node's lookup takes that long anyway. */
+/**
+ * A node reports `joined` at once if others can find it within this time. Alarms are too coarse for such a
+ * short wait, and another node's lookup takes that long anyway.
+ */
 const MIN_WAIT_MS = 16;
 
 export function joinStatus(facts: JoinFacts): JoinStatus {
   const { now, seeds, round, sources } = facts;
-  // Retries do not count: those of unresponsive seeds overlap, and would keep the round open for ever.
-  const isTrying = seeds.others.some(
-    (seed) => round?.tried.has(seed) === false && (seed.isAsked || seed.nextAt <= now),
-  );
+  // A round waits only for the first attempt at each seed. Retries of unresponsive seeds overlap, so waiting
+  // for those would keep the round open for ever.
+  const isTrying = seeds.others.some((seed) => {
+    const awaitsFirstResult = round !== undefined && !round.tried.has(seed);
+    return awaitsFirstResult && (seed.isAsked || seed.nextAt <= now);
+  });
   if (facts.hasNodes) return withNodes(facts, isTrying);
   if (isTrying) return {};
-  return round && sources.waitedFor > 0 && now < round.until ? { wakeAt: round.until } : withoutNodes(facts);
+  const awaitsSources = round !== undefined && sources.waitedFor > 0 && now < round.until;
+  return awaitsSources ? { wakeAt: round.until } : withoutNodes(facts);
 }
 
-/** A seed enters the table as soon as it answers, but the first join lasts until others can find us. */
+/**
+ * The status when the routing table has nodes. That alone does not mean `joined`: a seed enters the table as
+ * soon as it responds, but the first join lasts until other nodes can find us.
+ */
 function withNodes(facts: JoinFacts, isTrying: boolean): JoinStatus {
   const { now, seeds, round, wasJoined, hasFewNodes, selfLookup } = facts;
   if (!selfLookup.isRequested && (round !== undefined || seeds.others.some(({ isAsked }) => isAsked)))

@@ -30,7 +30,10 @@ export interface JoinDeps {
   readonly alarms: Alarms;
   /** The initial size of the group, including this node. Absent: any size. */
   readonly expected: number | undefined;
-  /** Rejects when the seed does not answer. `isWatch`: the seed has answered the last request. */
+  /**
+   * Sends a request to a seed, and rejects if that fails. `isWatch`: this is a periodic check of a seed that
+   * responded last time.
+   */
   readonly ask: (seed: DialTarget, fallback: Fallback | undefined, isWatch: boolean) => Promise<SeedAnswer>;
   readonly selfLookup: Pick<SelfLookup, 'isRequested' | 'findableAt' | 'request' | 'onSeed' | 'onAlone'>;
   readonly networkSize: () => number;
@@ -57,14 +60,17 @@ const START_MS_PER_NODE = 120;
 const MAX_START_MS = 12_000;
 /** After the join, the remaining seeds are asked at random times within this window, to spread the load. */
 const SPREAD_MS = 10_000;
-/** How often a seed is asked. The period grows with the group, so that a seed gets 5 requests a second. */
+/**
+ * The interval at which a working seed is polled, in case it has restarted. The interval grows with the
+ * group, so that a seed gets about 5 requests a second at most.
+ */
 const WATCH_MS = 10_000;
 const WATCH_MS_PER_NODE = 200;
-/** With more seeds than this, the period grows with their number too. */
+/** With more seeds than this, the interval for polling each seed grows in proportion to their number. */
 const WATCHED_SEEDS = 4;
 /** The longest backoff for a seed that may be restarting or cut off. */
 const RETRY_MS = 15_000;
-/** A seed that is not watched is asked after this time, unless the routing table has it. */
+/** A seed that is not polled regularly is asked again after this time, unless it is in the routing table. */
 const REVISIT_MS = 1_200_000;
 /** There can be very many client-only nodes, so each polls a seed only this many times, while it knows few nodes. */
 const DIAL_ONLY_WATCHES = 6;
@@ -79,9 +85,9 @@ export class Join {
   lastFault: DisgoverError | undefined;
   wasJoined = false;
   readonly #deps: JoinDeps;
-  readonly seeds = new SeedList(() => this.#isAnswered || this.#awaitsSources);
+  readonly seeds = new SeedList(() => this.#hasRegularSeedAnswered || this.#awaitsSources);
   /** Whether a regular seed (not a fallback) has answered. */
-  #isAnswered = false;
+  #hasRegularSeedAnswered = false;
   #state: JoinState = 'joining';
   #round: (Round & Resolvers<void> & { readonly tried: Set<KnownSeed> }) | undefined;
   /** No seed is asked before this time. That gives the seed that was asked last a head start. */
@@ -140,7 +146,10 @@ export class Join {
     );
   }
 
-  /** Asks the seeds that are due, and computes the state. Called whenever one of its facts has changed. */
+  /**
+   * Asks the seeds whose `nextAt` has passed, and recomputes the join state. Called whenever the seeds, the
+   * sources or the routing table change.
+   */
   update(): void {
     if (this.#isClosed || !this.#isStarted) return;
     const { expected, hasNodes, hasFewNodes, sources, selfLookup, alarms, onState } = this.#deps;
@@ -164,7 +173,7 @@ export class Join {
     if (state === this.#state) return;
     this.#state = state;
     this.wasJoined ||= state === 'joined';
-    if (state === 'joined') this.#spread();
+    if (state === 'joined') this.#spreadUntriedSeeds();
     onState(state);
   }
 
@@ -205,7 +214,10 @@ export class Join {
     return this.#now + randomFraction(this.#deps.runtime) * ms;
   }
 
-  /** A seed's response starts the self-lookup. If the seeds are slow, it starts from the nodes that we have. */
+  /**
+   * When to look up our own key without waiting any longer for a seed. Normally a seed's response starts that
+   * lookup. If the seeds are slow, it starts from the nodes that are already in the routing table.
+   */
   get #selfLookupAt(): number {
     if (this.#deps.selfLookup.isRequested || !this.#deps.hasNodes()) return NEVER;
     const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
@@ -217,7 +229,10 @@ export class Join {
     this.update();
   }
 
-  /** Asks the seeds that are due, each with a head start over the next. Returns when the next one is due. */
+  /**
+   * Asks the seeds whose `nextAt` has passed, each with a head start over the next. Returns the time at which
+   * to ask another seed.
+   */
   #askDue(): number {
     for (let seed = this.seeds.next(this.#now); seed !== undefined; seed = this.seeds.next(this.#now)) {
       const at = Math.max(seed.nextAt, this.#headStartUntil);
@@ -225,7 +240,8 @@ export class Join {
       // A seed that its source has dropped is asked only while this node has no peers.
       const isFormer = seed.namedBy.size === 0 && this.#deps.hasNodes();
       const isWatched = seed.answers > 0 && this.#isWatched(seed);
-      if (isFormer || (!isWatched && this.#deps.isKnown(seed.target, seed.id))) this.#met(seed);
+      if (isFormer || (!isWatched && this.#deps.isKnown(seed.target, seed.id)))
+        this.#countAnswerAndReschedule(seed);
       else {
         this.#headStartUntil = this.#now + limits.dialHeadStartMs;
         void this.#ask(seed, isWatched && seed.failures === 0);
@@ -238,23 +254,24 @@ export class Join {
     seed.isAsked = true;
     seed.triedAt = this.#now;
     const fallback = fallbackOf(seed);
-    // Once all seeds have failed, a seed that has answered with another id is dialled without id.
+    // Another node may now be at the seed's address. If all seeds have failed, dial the bare address as a
+    // last resort, and accept any id.
     const isReplaced = seed.fault?.fault === 'ID_MISMATCH' && fallback === undefined;
-    const isLast = isReplaced && this.seeds.others.every(({ failures }) => failures > 0);
-    const target = isLast ? addressesOf(seed.target) : seed.target;
+    const acceptsAnyId = isReplaced && this.seeds.others.every(({ failures }) => failures > 0);
+    const target = acceptsAnyId ? addressesOf(seed.target) : seed.target;
     try {
       const { id, named } = await this.#deps.ask(target, fallback, isWatch);
-      this.#isAnswered ||= fallback === undefined;
-      if (isLast) seed.target = target;
+      this.#hasRegularSeedAnswered ||= fallback === undefined;
+      if (acceptsAnyId) seed.target = target;
       const wasCutOff = seed.answers === 0 && seed.failures > 0;
       seed.id = id;
       seed.fault = undefined;
       seed.failures = 0;
       seed.hasNamed ||= named.length > 0;
-      this.#met(seed);
-      if (named.length > 0 && !this.#deps.selfLookup.isRequested) this.#spread();
+      this.#countAnswerAndReschedule(seed);
+      if (named.length > 0 && !this.#deps.selfLookup.isRequested) this.#spreadUntriedSeeds();
       if (!this.#isClosed) await this.#deps.selfLookup.onSeed(named, !isWatch, wasCutOff);
-      if (!this.#deps.hasNodes()) seed.nextAt = this.#retryAt(seed);
+      if (!this.#deps.hasNodes()) seed.nextAt = this.#advanceBackoff(seed);
     } catch (error) {
       this.#failed(seed, asDisgoverError(error));
     }
@@ -269,19 +286,20 @@ export class Join {
     const isKnownFault = seed.fault?.code === fault.code && this.#state === 'joined';
     this.lastFault = fault;
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
-    this.#isAnswered ||= NOT_YET_ADMITTED.has(fault.fault) && fallbackOf(seed) === undefined;
+    this.#hasRegularSeedAnswered ||= NOT_YET_ADMITTED.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
-    seed.nextAt = this.#retryAt(seed);
+    seed.nextAt = this.#advanceBackoff(seed);
     if (!isKnownFault) this.#deps.onSeedFailed(seed.target, fault);
   }
 
-  #met(seed: KnownSeed): void {
+  #countAnswerAndReschedule(seed: KnownSeed): void {
     seed.answers++;
     const ms = this.#isWatched(seed) ? this.#watchMs : REVISIT_MS;
     seed.nextAt = this.#now + jittered(this.#deps.runtime, ms, 0.25);
   }
 
+  /** Whether the seed is polled regularly, in case it restarts and no longer knows any node. */
   #isWatched(seed: KnownSeed): boolean {
     const { isDialOnly, hasFewNodes } = this.#deps;
     if (seed.namedBy.size === 0 || fallbackOf(seed) !== undefined) return false;
@@ -293,16 +311,17 @@ export class Join {
     return ms * Math.max(1, this.seeds.others.length / WATCHED_SEEDS);
   }
 
-  #retryAt(seed: KnownSeed): number {
+  /** Counts a failure of the seed, and returns the time of the next attempt. */
+  #advanceBackoff(seed: KnownSeed): number {
     const { runtime, hasNodes } = this.#deps;
     const maxMs = NOT_YET_ADMITTED.has(seed.fault?.fault ?? '') ? MAX_BACKOFF_MS : RETRY_MS;
-    // In a large group, many nodes wait for the same seed.
+    // In a large group, many nodes retry the same seed, so each of them waits longer.
     const scale = hasNodes() ? this.#watchMs / WATCH_MS : 1;
     return this.#now + scale * backoffMs(runtime, ++seed.failures, maxMs);
   }
 
   /** Gives each seed that was never asked a random due time within the next SPREAD_MS. */
-  #spread(): void {
+  #spreadUntriedSeeds(): void {
     for (const seed of this.seeds.others)
       if (isUntried(seed)) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);
   }

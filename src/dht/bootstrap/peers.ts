@@ -31,7 +31,10 @@ import type { SeedAnswer } from './join.js';
 /** Table maintenance asks a node about once in 15 minutes, so its session closes after the reply. */
 const MAINTENANCE = Object.freeze({ once: true });
 
-/** A peer knows us once it has dialled back. That takes at most this many times as long as our request. */
+/**
+ * A peer adds us to its routing table only after dialling us back. We assume that this takes at most this
+ * many times as long as our request to the peer.
+ */
 const DIAL_BACK = 1.5;
 
 /** A node that knows fewer nodes than this may be in an isolated subgroup, so it keeps asking its seeds for more. */
@@ -70,7 +73,7 @@ export class Peers {
    * refuse us.
    */
   onSession(session: Session): void {
-    if (!session.isDialled) this.#met(session);
+    if (!session.isDialled) this.#offerToTable(session);
     this.#concurrentJoins.end(session);
   }
 
@@ -79,7 +82,7 @@ export class Peers {
     const { routing, options } = this.#deps;
     if (request.isJoining && !session.endedBy)
       this.#joiners.set(session, (session.peer as EncodedContact).id);
-    // With k nodes in the table, the reply is full without the concurrent joiners.
+    // A reply lists k nodes. If the table has that many, there is no need to wait for other joining nodes.
     return routing.size < options.k ? this.#concurrentJoins.ready(request, session) : undefined;
   }
 
@@ -89,8 +92,9 @@ export class Peers {
   }
 
   /**
-   * The process with the node's key that has joined last, if its address is verified. When a deploy starts new processes
-   * with the old keys, they must meet each other before the old ones close.
+   * Several processes can use one key pair, as when a deploy starts new processes with the old keys. Returns
+   * the contact of the last one that joined and has a verified address, or else `node`. This lets the new
+   * processes meet each other before the old ones close.
    */
   latestProcessOf(node: EncodedContact): EncodedContact {
     const { routing } = this.#deps;
@@ -108,7 +112,7 @@ export class Peers {
     const peer = session.peer as EncodedContact;
     // A peer sends CLOSE before it hangs up. Without one, it was killed or the network has failed.
     const isLost = isProved && endedBy?.code === 'LINK_LOST';
-    if (session.isGoodbye) this.#left(session);
+    if (session.isGoodbye) this.#onGoodbye(session);
     else if (isLost) this.#deps.routing.doubt(peer);
     if (session.hasProvedKey && (session.isGoodbye || isLost)) void this.#refillTwinsOf(peer);
   }
@@ -116,15 +120,17 @@ export class Peers {
   onAnswered(target: DialTarget, session: Session): void {
     const { routing, bridges } = this.#deps;
     const isFirst = session.isDialled && !session.hasAnswered;
-    // A session may outlast the peer's entry, as when one side was a guest for a while.
+    // A connected peer can be missing from the routing table, for example if one side was waiting for
+    // admission.
     const isMissing = session.reachedAt.length > 0 && routing.couldAdd(session.peer as EncodedContact);
     if (session.isProved && !session.isGuest && (isFirst || isMissing)) {
       session.hasAnswered = true;
-      this.#met(session);
+      this.#offerToTable(session);
     }
     if (!(target instanceof EncodedContact)) return;
     routing.answered(target);
-    // Add a bridge again after a failure. Its session may have survived, in which case `#met` does not run again.
+    // A failed request removes a node from `bridges`, so add it back now. If its session survived the
+    // failure, `#offerToTable` does not run again to do that.
     const known = target.addresses.length > 1 ? routing.known(target) : undefined;
     if (known !== undefined) bridges.met(known);
   }
@@ -138,7 +144,10 @@ export class Peers {
     else routing.failed(target, askedAt);
   }
 
-  /** The node has left the routing table. Another process with its key, which was kept out, can take its place. */
+  /**
+   * Called when a node has left the routing table. The table has one entry per id, so another connected
+   * process with the same key pair can now take its place.
+   */
   onRemoved(node: EncodedContact): void {
     for (const { peer } of this.#twinsOf(node)) this.#deps.routing.verify(peer as EncodedContact);
   }
@@ -152,8 +161,9 @@ export class Peers {
   }
 
   /**
-   * Resends the share to other processes with the same key as the one that has exited. Announces reach only
-   * one of them, and they cannot dial each other to hand off copies.
+   * Called when a process has exited. Sends any other process with the same key pair the replicas that it
+   * should hold. It may lack some, because announces reach only one process per key pair, and such processes
+   * cannot dial each other for a handoff.
    */
   async #refillTwinsOf(ended: EncodedContact): Promise<void> {
     const { routing, handOver } = this.#deps;
@@ -163,19 +173,23 @@ export class Peers {
     for (const session of this.#twinsOf(ended)) handOver.shareSender.sendAgain(session);
   }
 
-  /** Handles a goodbye. A peer with no key and no verified address may forge one, so we ping the node. */
-  #left({ peer, hasProvedKey, reachedAt }: Session): void {
+  /**
+   * Removes a peer that says it is closing. If the peer has proved neither its key nor its address, it could
+   * be impersonating another node, so we check that node instead of removing it.
+   */
+  #onGoodbye({ peer, hasProvedKey, reachedAt }: Session): void {
     const { routing } = this.#deps;
     const contact = peer as EncodedContact;
     if (hasProvedKey || reachedAt.length > 0) routing.left(contact);
     else routing.doubt(contact);
   }
 
-  #met(session: Session): void {
+  #offerToTable(session: Session): void {
     if (session.isVisit) return;
     const { routing, dialPolicy, bridges, self } = this.#deps;
     const peer = session.peer as EncodedContact;
-    // An accepted link does not prove that the peer listens at its address, so it cannot move a known id.
+    // The peer dialled us, and the table has its id at another address. An incoming connection does not prove
+    // that the peer listens at the new address, so that must be verified first.
     const isElsewhere = !session.isDialled && routing.isElsewhere(peer);
     if (isElsewhere) session.isAddressProved = false;
     if (isElsewhere || session.reachedAt.length === 0) {
@@ -198,8 +212,8 @@ export class Peers {
   }
 
   /**
-   * The nodes that a lookup starts from: the closest in our table, for each transport. Before a deferred
-   * self-lookup, the table has little but the seed, so the nodes that it has named are added.
+   * The nodes that a lookup starts from: the closest in our table, for each transport. Until this node has
+   * looked up its own key, the table has little but the seed, so the nodes from the seed's reply are added.
    */
   start(target: Key, count: number): readonly EncodedContact[] {
     const { options, routing, lookupRunner } = this.#deps;
@@ -249,7 +263,8 @@ export class Peers {
   async askSeed(seed: DialTarget, fallback: Fallback | undefined, isWatch: boolean): Promise<SeedAnswer> {
     const { self, dialPolicy, client, routing } = this.#deps;
     dialPolicy.trust(seed);
-    // A seed that has kept its session has not restarted.
+    // This periodic check looks for a seed that has restarted. An open session rules that out, so a PING is
+    // enough.
     if (isWatch && routing.size >= ISLAND_NODES && this.idAt(seed) !== undefined)
       return client.ping(seed, self.contact.idBytes, {}, (_pong, { peer }) => ({ id: peer?.id, named: [] }));
     if (fallback !== undefined && seed instanceof EncodedContact) {
@@ -276,8 +291,9 @@ export class Peers {
 
   /**
    * Looks up our own key, so that we and our neighbours learn of each other. `named`: the nodes from a seed's
-   * reply. `isJoining`: this node asks for its share of the copies. Resolves to the time from which our nearest
-   * neighbour knows us, because lookups of our id end there. Never rejects.
+   * reply. `isJoining`: also fetch the replicas that this node should hold. Resolves to the estimated time at
+   * which our nearest neighbour knows us. Lookups of our id end at that neighbour, so others can find us from
+   * then on. Never rejects.
    */
   async lookUpSelf(named: readonly EncodedContact[], isJoining: boolean): Promise<number> {
     const { self, options, routing, lookupRunner } = this.#deps;
@@ -289,7 +305,8 @@ export class Peers {
     let nearest: { readonly key: Key; readonly knowsUsAt: number } | undefined;
     const { share } = this.#deps.handOver;
     const fetch = share.begin(isJoining);
-    // The lookup asks only one process per key, so any others are verified separately. Bounded by the requests.
+    // The first contact seen for each id. The lookup asks each id only once, so a second process with the
+    // same id at another address is verified separately. Bounded by the requests.
     const firstNamed = new Map(start.map((node) => [node.id, node]));
     const visit = (step: QueryStep) => {
       fetch?.onStep(step);

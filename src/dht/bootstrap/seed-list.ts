@@ -20,6 +20,7 @@ export interface KnownSeed {
   target: DialTarget;
   /** The seed's rank in the list of each origin. Empty if all origins have dropped it; see `offer`. */
   readonly namedBy: Map<SeedOrigin, number>;
+  /** Whether an attempt to ask the seed is in progress. */
   isAsked: boolean;
   /** Whether the seed has turned out to be this node. */
   isSelf: boolean;
@@ -30,7 +31,10 @@ export interface KnownSeed {
   fault: DisgoverError | undefined;
   /** Consecutive failures. */
   failures: number;
-  /** How often the seed has answered, or was found in the routing table when it was due. */
+  /**
+   * How many times the seed has responded. Also includes scheduled requests that were skipped as unnecessary,
+   * for example because the seed was already in the routing table.
+   */
   answers: number;
   /** Whether a reply of the seed has listed a node. */
   hasNamed: boolean;
@@ -84,8 +88,9 @@ export class SeedList {
   }
 
   /**
-   * Replaces the seeds from one origin. New seeds are due at `nextAt`. Returns whether the list has changed.
-   * If no origin lists a seed any more, those that have answered are kept, in case we lose all our peers.
+   * Replaces the seeds from one origin. New seeds will be asked at `nextAt`. Returns whether the list has
+   * changed. If the lists of all origins are now empty, the seeds that once responded are kept, in case we
+   * lose all our peers.
    */
   offer(by: SeedOrigin, targets: readonly DialTarget[], nextAt: number): boolean {
     const before = new Set(this.#byKey.values());
@@ -104,7 +109,10 @@ export class SeedList {
     return all.length !== before.size || all.some((seed) => !before.has(seed));
   }
 
-  /** The seed that is due first. Among seeds that are due now, the one with the best rank in its source. */
+  /**
+   * The seed to ask next: the one with the earliest `nextAt`. If that time has passed for several, the one
+   * that comes first in its source's list.
+   */
   next(now: number): KnownSeed | undefined {
     let next: KnownSeed | undefined;
     for (const seed of this.others)

@@ -19,11 +19,16 @@ export interface SelfLookupDeps {
 
 /** A client-only node defers its self-lookup, because a script that finds one entity does not need 20 sessions. */
 const DEFER_MS = 3_000;
-/** How long to wait before deciding that a node is not joining. It says so only in its second request to a seed. */
+/**
+ * How long to wait before concluding that a new peer is not joining. A joining node sets `isJoining` only in
+ * its second request to a seed.
+ */
 const JOINER_MS = 500;
 
 export class SelfLookup {
-  /** Start nodes from the seeds' replies, until they were asked. Bounded by limits.lookupCandidates. */
+  /**
+   * The nodes that seeds have listed, from which the next lookup starts. Bounded by limits.lookupCandidates.
+   */
   named: readonly EncodedContact[] = [];
   /** Whether a lookup was requested since the routing table was last empty. */
   isRequested = false;
@@ -35,9 +40,12 @@ export class SelfLookup {
   #deferral: Alarm | undefined;
   #isHurried = false;
   /** Whether this node may lack replicas, which the next lookup then asks for. */
-  #isJoining = false;
-  /** How many new neighbours since the last lookup were not joining, which means that the lookup missed them. */
-  #missed = 0;
+  #needsReplicas = false;
+  /**
+   * How many neighbours the last lookup missed. A neighbour that appears later, and is not joining, must have
+   * been running already, so the lookup should have found it.
+   */
+  #missedNeighbours = 0;
 
   constructor(deps: SelfLookupDeps) {
     this.#deps = deps;
@@ -50,7 +58,7 @@ export class SelfLookup {
 
   /** Resolves when the lookup has ended, or at once if it is deferred. Never rejects. */
   request(named: readonly EncodedContact[] = []): Promise<void> {
-    this.#isJoining ||= !this.isRequested || named.length > 0;
+    this.#needsReplicas ||= !this.isRequested || named.length > 0;
     this.isRequested = true;
     this.named = [...named, ...this.named].slice(0, limits.lookupCandidates);
     if (this.#deps.self.isDialOnly && !this.#isHurried)
@@ -70,9 +78,10 @@ export class SelfLookup {
   }
 
   /**
-   * Handles a seed's response. Only a new or recovered seed triggers a lookup, since others may list dead
-   * nodes. A seed that was unreachable ever since we joined may have its own network, even if it lists no
-   * node near us.
+   * Handles the nodes that a seed has listed. The first response starts a lookup. Later, only a new or
+   * recovered seed (`isNew`) that lists unknown neighbours does, since routine responses may list dead nodes.
+   * `wasCutOff`: the seed was unreachable until now. It may then belong to a separate network, so any listed
+   * node is a reason for a lookup.
    */
   async onSeed(named: readonly EncodedContact[], isNew: boolean, wasCutOff: boolean): Promise<void> {
     const { routing } = this.#deps;
@@ -94,14 +103,20 @@ export class SelfLookup {
     alarms.after(JOINER_MS, () => {
       if (peers.isJoiner(node) || !routing.isNeighbour(node)) return;
       routing.doubt(node);
-      if (2 * ++this.#missed <= Math.min(routing.size, options.k)) return;
-      // Most neighbours are new. If we were in a small isolated subgroup, we never received our share, so fetch it.
-      this.#isJoining ||= routing.size - this.#missed < options.k;
+      this.#missedNeighbours++;
+      const hasMissedMost = 2 * this.#missedNeighbours > Math.min(routing.size, options.k);
+      if (!hasMissedMost) return;
+      // If we knew fewer than k nodes before, we were in a small isolated subgroup, and never received the
+      // replicas that we should hold. The new lookup then fetches them.
+      this.#needsReplicas ||= routing.size - this.#missedNeighbours < options.k;
       void this.request();
     });
   }
 
-  /** Called when the routing table is empty. The nodes that a seed has named may still answer. */
+  /**
+   * Called when the routing table becomes empty. Runs a deferred lookup now, because the nodes that a seed
+   * listed earlier may still respond.
+   */
   onAlone(): void {
     this.isRequested = false;
     if (this.#deferral && this.named.length > 0) void this.hurry();
@@ -110,9 +125,9 @@ export class SelfLookup {
   async #run(): Promise<void> {
     const { peers, routing } = this.#deps;
     const named = this.named;
-    const isJoining = this.#isJoining;
-    this.#isJoining = false;
-    this.#missed = 0;
+    const isJoining = this.#needsReplicas;
+    this.#needsReplicas = false;
+    this.#missedNeighbours = 0;
     this.#knownAt = await peers.lookUpSelf(named, isJoining);
     if (this.named === named) this.named = [];
     this.#pending--;

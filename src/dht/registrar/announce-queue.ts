@@ -27,12 +27,15 @@ export interface AnnounceQueueDeps {
   readonly onNoNodes?: () => void;
 }
 
-/** A call that waits until an id is sent, or is aborted with `ERR_CLOSED`. It must not re-enter the queue. */
+/**
+ * A call that waits until an id is sent, or is aborted with `ERR_CLOSED`. Its callbacks must not call the
+ * queue synchronously.
+ */
 export interface Caller extends Waiter {
   onDone(): void;
 }
 
-/** `undefined` for the many ids without a caller, which saves up to a million arrays. */
+/** The calls that wait for one id. Most ids have none, and `undefined` saves up to a million empty arrays. */
 type Callers = Caller[] | undefined;
 
 type Waiting = LazyMap<ContactId, Callers>;
@@ -57,7 +60,7 @@ export class AnnounceQueue {
   // Ids of the running sweep. Bounded by KeyOrder.maxItems.
   #swept: Waiting = new LazyMap();
   #gathering: Alarm | undefined;
-  #isJoining = false;
+  #isContinuePending = false;
   #isClosed = false;
 
   constructor(deps: AnnounceQueueDeps) {
@@ -74,7 +77,7 @@ export class AnnounceQueue {
     const callers = this.#waiting.get(id);
     if (callers === undefined) this.#waiting.set(id, [caller]);
     else callers.push(caller);
-    if (!this.#isJoining) void this.#joinSoon();
+    if (!this.#isContinuePending) void this.#continueSoon();
   }
 
   /** Enqueues ids for which no caller waits: one batch per turn of the event loop, the first one at once. */
@@ -110,7 +113,7 @@ export class AnnounceQueue {
   /** Starts as many queued ids as the limits allow. */
   run(): void {
     if (this.#isClosed || !this.#deps.publisher.hasNodes()) return;
-    if (this.#deps.publisher.isWorthSweeping(this.#waiting.size)) return this.#gather();
+    if (this.#deps.publisher.isWorthSweeping(this.#waiting.size)) return this.#scheduleSweep();
     for (const [id, callers] of this.#waiting) {
       if (this.#running.size >= limits.announcesAtOnce) return;
       if (this.#running.has(id) || this.#swept.has(id)) continue;
@@ -126,10 +129,10 @@ export class AnnounceQueue {
   }
 
   /** Like `#runSoon`, but also releases the callers if the routing table is empty. */
-  async #joinSoon(): Promise<void> {
-    this.#isJoining = true;
+  async #continueSoon(): Promise<void> {
+    this.#isContinuePending = true;
     await undefined;
-    this.#isJoining = false;
+    this.#isContinuePending = false;
     this.#continue();
   }
 
@@ -138,7 +141,10 @@ export class AnnounceQueue {
     this.abortAllBut(new LazyMap());
   }
 
-  /** Enqueues the `kept` ids unless they are being sent one by one. Aborts all others with `ERR_CLOSED`. */
+  /**
+   * Aborts all ids except those in `kept`, and rejects their callers with `ERR_CLOSED`. Each kept id
+   * continues its individual send if one is running, and is queued otherwise.
+   */
   abortAllBut(kept: Pick<LazyMap<ContactId, unknown>, 'has' | 'keys'>): void {
     const closed = new DisgoverError('CLOSED', 'the node is closed');
     const abort = (callers: Callers) => {
@@ -165,14 +171,14 @@ export class AnnounceQueue {
   }
 
   /** Starts a sweep after a short wait for more ids. Does nothing while another sweep runs. */
-  #gather(): void {
+  #scheduleSweep(): void {
     if (this.#swept.size > 0) return;
     const { size } = this.#waiting;
     this.#gathering ??= this.#deps.alarms.after(GATHER_MS, () => {
       this.#gathering = undefined;
       const { size: sizeNow } = this.#waiting;
       if (!this.#deps.publisher.hasNodes()) this.#releaseCallers();
-      else if (sizeNow >= size + GATHER_GROWTH && sizeNow < KeyOrder.maxItems) this.#gather();
+      else if (sizeNow >= size + GATHER_GROWTH && sizeNow < KeyOrder.maxItems) this.#scheduleSweep();
       else void this.#sweep();
     });
   }

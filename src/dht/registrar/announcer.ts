@@ -47,7 +47,7 @@ export class Announcer {
   readonly #deps: AnnouncerDeps;
   readonly #queue: AnnounceQueue;
   readonly #schedule: RepublishSchedule;
-  // Each of these ids is queued or scheduled. Bounded by the former registrations.
+  // Withdrawals that are queued, or scheduled for a retry. Bounded by the former registrations.
   readonly #withdrawals = new LazyMap<ContactId, EncodedContact>();
   // Ids that were never announced because the routing table was empty. Bounded by the registrations.
   readonly #unannounced = new Set<ContactId>();
@@ -104,7 +104,10 @@ export class Announcer {
     this.#queue.join(id, caller);
   }
 
-  /** The id's withdrawal, until enough holders have acknowledged it or the retries run out. */
+  /**
+   * The withdrawal that still has to be sent for the id, if any. While the node closes, each withdrawal is
+   * built here on first use.
+   */
   pendingWithdrawal(id: ContactId): EncodedContact | undefined {
     const known = this.#withdrawals.get(id);
     const registered = this.#shutdown?.registered.get(id);
@@ -131,7 +134,10 @@ export class Announcer {
     else last.next ??= alarms.at(last.at + THROTTLE_MS, run);
   }
 
-  /** Sends every scheduled id. The holders' responses also reveal rivals that this node has missed. */
+  /**
+   * Sends all scheduled ids early, after a random delay. The holders' responses also reveal conflicting
+   * contacts that this node has missed.
+   */
   republishAll(): void {
     if (this.#isClosing || this.#schedule.size === 0) return;
     const { alarms, runtime } = this.#deps;
@@ -212,12 +218,18 @@ export class Announcer {
     else this.#schedule.delete(id);
   }
 
-  /** Schedules a retry if too few holders acknowledged. After the last retry, the replicas are left to expire. */
+  /**
+   * Called after a withdrawal was sent. Once too few holders have acknowledged it, the withdrawal is repeated
+   * at every step of the backoff. Replicas that remain after the last step are left to expire.
+   */
   #onWithdrawn(id: ContactId, ackLevel: AckLevel): void {
     if (this.#queue.has(id)) return;
-    if (!this.#isClosing && (ackLevel !== 'enough' || this.#schedule.isBackingOff(id))) {
+    const needsRetry = !this.#isClosing && (ackLevel !== 'enough' || this.#schedule.isBackingOff(id));
+    if (needsRetry) {
+      // `set` starts the backoff or advances it by one step, and ends it after the last step.
       this.#schedule.set(id, 'few', limits.registrationMs);
-      if (this.#schedule.isBackingOff(id)) return;
+      const hasRetriesLeft = this.#schedule.isBackingOff(id);
+      if (hasRetriesLeft) return;
     }
     this.#schedule.delete(id);
     this.#withdrawals.delete(id);
@@ -226,6 +238,7 @@ export class Announcer {
     registered.delete(id);
     this.#shutdown.hasAck ||= ackLevel !== 'none';
     if (ackLevel !== 'none') this.#shutdown.onProgress();
+    // A closing node stops waiting if no holder acknowledged its first withdrawal, or if all have been sent.
     if (!this.#shutdown.hasAck || registered.size + this.#withdrawals.size === 0) end();
   }
 }

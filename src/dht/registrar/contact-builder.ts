@@ -12,7 +12,7 @@ import type { Relays } from '../relay/relays.js';
 import type { RegistrarDeps } from './deps.js';
 
 const RANDOM_ID_BYTES = 20;
-/** With signed contacts, an id of 20 bytes must belong to a public key. So random ids get another length. */
+/** The length of random ids if contacts are signed. Ids of 20 bytes are then reserved for public keys. */
 const ADMITTED_ID_BYTES = 24;
 
 /** Options that users put into a contact by mistake, each with the advice for its warning. */
@@ -95,8 +95,9 @@ export class ContactBuilder {
   }
 
   /**
-   * The version to register after `rival` has won. Different data with the same version is a concurrent
-   * change: the version stays, and the arbiter decides. @throws as `fill`.
+   * Builds the contact for a retry after `rival` has superseded ours. If `given` has the rival's version
+   * fields but other data, the two are concurrent changes. The version is then not incremented, and the
+   * arbiter decides between them. @throws as `fill`.
    */
   nextAgainst(rival: EncodedContact, given: EncodedContact): EncodedContact {
     return haveSame(['data'], given, rival) ? this.nextOf(rival, given) : this.fill(given.draft(), rival);
@@ -124,7 +125,10 @@ export class ContactBuilder {
     return isClaimed && admission?.screens(id) ? known.stamp : undefined;
   }
 
-  /** The id of the name, or a random id. An invalid name only causes a warning: it may be plain data. */
+  /**
+   * Derives an id from the name, or picks a random id. An invalid name only causes a warning, because the
+   * application may be using `name` as an ordinary field.
+   */
   #idFor(name: string | undefined): ContactId {
     const { options, reports } = this.#deps;
     const id = name === undefined ? undefined : idOfName(name);
@@ -139,7 +143,7 @@ export class ContactBuilder {
   }
 
   #encodeEntity(id: ContactId, input: GivenContact): EncodedContact {
-    // Other objects are read through their property descriptors.
+    // Plain objects have a fast path. Anything else is read through its property descriptors.
     const isPlain = Object.getPrototypeOf(input) === Object.prototype;
     const encoded = isPlain && EncodedContact.encodeEntity(id, input);
     if (encoded instanceof EncodedContact) return encoded;

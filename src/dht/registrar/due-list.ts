@@ -1,4 +1,5 @@
-// A FIFO queue of items that all have the same period. Insertion order is due order, apart from the jitter.
+// A FIFO queue of items that each wait for a due time. All items wait equally long, apart from jitter, so the
+// queue needs no sorting.
 
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 
@@ -7,7 +8,7 @@ const TICK_MS = 100;
 
 export class DueList<Item> {
   readonly #startMs: number;
-  // Ticks since the start. Bounded by the registrations.
+  // Each item's due time, in ticks since `#startMs`. Bounded by the registrations.
   readonly #dueAt = new LazyMap<Item, number>();
   // Cached, because finding the first entry of a Map is slow after many deletions.
   #soonest = Number.POSITIVE_INFINITY;

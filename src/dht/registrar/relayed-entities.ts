@@ -17,7 +17,7 @@ export class RelayedEntities {
   readonly #deps: RegistrarDeps;
   readonly #builder: ContactBuilder;
   readonly #relays: Pick<Relays, 'addresses'>;
-  // Bounded by the registrations.
+  // Each contact as the application passed it to `register`. Bounded by the registrations.
   readonly #given = new LazyMap<ContactId, EncodedContact>();
   readonly #announced = new WeakSet<EncodedContact>();
 
@@ -50,8 +50,9 @@ export class RelayedEntities {
   }
 
   /**
-   * Whether the contact names former relays, or holders would treat its next announce as a replay. False for
-   * a signed contact that has moved to another host, since a new signature would take it back.
+   * Whether our contact needs a new version: its relays have changed, or holders would treat another announce
+   * as a replay. False if the contact is signed and another host has taken the id, since signing a new
+   * version would take the id back.
    */
   isOutdated(id: ContactId): boolean {
     const { registrations } = this.#deps.contacts;
@@ -74,7 +75,8 @@ export class RelayedEntities {
     const own = registrations.own(id);
     const current = registrations.current(id);
     if (given === undefined || own === undefined || current === undefined) return;
-    // If the application set the version fields, they yield no newer version. So try again without them.
+    // Try the application's contact first. If it has fixed version fields, the result is no newer than
+    // before, so try again with only its id and data.
     const { data } = given.contact;
     for (const fields of current === own
       ? [given.contact, { id, ...(data !== undefined && { data }) }]
@@ -85,7 +87,8 @@ export class RelayedEntities {
       contacts.register(renewed, { keepsStamp: true });
       return;
     }
-    // The arbiter has no versions, or a newer one would supersede the rival. So only the addresses change.
+    // Either the arbiter has no versions, or another host has won and a newer version would take the id back.
+    // So keep the version, and change only the addresses.
     const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
     moved.stamp = own.stamp;
     if (!this.#deps.admission?.screens(id)) contacts.revise(moved);

@@ -16,12 +16,12 @@ import type { Publisher } from './publish/publisher.js';
 /** The delay after an announce that no holder has acknowledged. */
 const RETRY_MS = 10_000;
 /**
- * The backoff starts at limits.republishMs / 2 ** 7, about 9 seconds, and doubles each time. It costs seven
- * announces, and reaches holders soon after they return.
+ * After too few acks, the republish period is halved this many times, to about 9 seconds. It then doubles
+ * with each announce. This costs seven extra announces, and reaches holders soon after they return.
  */
 const FIRST_HALVINGS = 7;
 const JITTER = 0.1;
-/** Ids that are moved in one turn of the event loop. A million at once would block it for a second. */
+/** How many ids are queued for sending in one turn of the event loop. A million would block it for a second. */
 export const BATCH_SIZE = 8_192;
 /** A registration is republished early, by up to this fraction of its period, if it can join a sweep. */
 const EARLY_SHARE = 0.25;
@@ -44,7 +44,7 @@ export class RepublishSchedule {
   // Ids in backoff, each with the index of its current period in `#lists`. Bounded by the registrations.
   readonly #backoffs = new LazyMap<ContactId, number>();
   /** Whether the last batch was full, so that more ids may be due. */
-  #isFull = false;
+  #wasBatchFull = false;
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
 
@@ -71,7 +71,7 @@ export class RepublishSchedule {
   set(id: ContactId, ackLevel: AckLevel, lifetimeMs: number): void {
     this.#remove(id);
     const normal = Math.ceil(Math.log2(limits.registrationMs / lifetimeMs));
-    const halvings = ackLevel === 'none' ? normal : this.#halvingsAfter(id, ackLevel, normal);
+    const halvings = ackLevel === 'none' ? normal : this.#advanceBackoff(id, ackLevel, normal);
     const periodMs = limits.republishMs / 2 ** halvings;
     const isRetried = ackLevel === 'none' && RETRY_MS < periodMs;
     const dueMs = jittered(this.#deps.runtime, isRetried ? RETRY_MS : periodMs, JITTER);
@@ -89,8 +89,12 @@ export class RepublishSchedule {
     for (const list of this.#all) list.delete(id);
   }
 
-  /** How often to halve the next period. A backoff runs up to the normal period, even after enough acks. */
-  #halvingsAfter(id: ContactId, ackLevel: AckLevel, normal: number): number {
+  /**
+   * Starts, advances or ends the id's backoff. Returns how many times limits.republishMs is halved to give
+   * the next delay. Once started, a backoff continues up to the normal period, even if enough holders
+   * acknowledge.
+   */
+  #advanceBackoff(id: ContactId, ackLevel: AckLevel, normal: number): number {
     const before = this.#backoffs.get(id);
     if (before === undefined && ackLevel === 'enough') return normal;
     const halvings = Math.max(normal, before === undefined ? FIRST_HALVINGS : before - 1);
@@ -106,7 +110,7 @@ export class RepublishSchedule {
   /** One alarm serves all ids. It is set to the earliest due time. */
   #setAlarm(): void {
     const { runtime, alarms } = this.#deps;
-    const soonest = this.#isFull ? runtime.now() : Math.min(...this.#all.map((list) => list.soonest));
+    const soonest = this.#wasBatchFull ? runtime.now() : Math.min(...this.#all.map((list) => list.soonest));
     if (soonest >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = soonest;
@@ -123,15 +127,19 @@ export class RepublishSchedule {
     const soon = (halvings: number) => now + (EARLY_SHARE * limits.republishMs) / 2 ** halvings;
     const count = () =>
       this.#lists.reduce((sum, list, halvings) => sum + (list?.count(soon(halvings)) ?? 0), 0);
-    const isSwept = this.#isFull || this.#deps.publisher.isWorthSweeping(this.#retries.count(now) + count());
+    const isSwept =
+      this.#wasBatchFull || this.#deps.publisher.isWorthSweeping(this.#retries.count(now) + count());
     const due = this.#take(BATCH_SIZE, (halvings) =>
       isSwept && halvings !== undefined ? soon(halvings) : now,
     );
-    this.#isFull = due.length === BATCH_SIZE;
+    this.#wasBatchFull = due.length === BATCH_SIZE;
     return due;
   }
 
-  /** Takes all ids, due or not, a batch at a time. Counting down skips those that rejoin meanwhile. */
+  /**
+   * Removes and yields all scheduled ids, a batch at a time. The number of batches is fixed at the start, so
+   * ids that are scheduled again meanwhile cannot keep the loop running.
+   */
   *takeAll(): Iterable<ContactId> {
     for (let left = this.size; left > 0; left -= BATCH_SIZE)
       yield* this.#take(Math.min(left, BATCH_SIZE), () => Number.POSITIVE_INFINITY);

@@ -40,7 +40,10 @@ export class RepublishTriggers {
     this.#churn = this.#noChurn();
   }
 
-  /** A node has answered again. This node was cut off if several nodes, or all that it knows, had failed. */
+  /**
+   * Called when a node responds after a series of failed requests. If several nodes, or all known ones, were
+   * failing for long enough, this node was probably cut off, so it republishes everything.
+   */
   onOutageEnded({ ms, nodes }: Outage): void {
     const { routing, announcer } = this.#deps;
     if (ms >= times.outageMs && nodes >= Math.min(OUTAGE_NODES, routing.size)) announcer.republishAll();
@@ -83,7 +86,10 @@ export class RepublishTriggers {
     return Promise.all(Array.from(relayed.ids, announce));
   }
 
-  /** Republishes outdated contacts when a relay reconnects. It may have ignored signed ones as replays. */
+  /**
+   * Called when a relay reconnects. The relay may have ignored our resent signed contacts as replays, so
+   * contacts that need a new version are republished.
+   */
   onRelayReconnected(): void {
     const { relayed, announcer } = this.#deps;
     for (const id of relayed.ids) if (relayed.isOutdated(id)) announcer.republish(id);

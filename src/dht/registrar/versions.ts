@@ -70,7 +70,7 @@ export class ExactVersions implements Versions, IdRules {
   publish(packed: PackedContact, onDone: () => void = ignore): void {
     const { contacts, builder } = this.#deps;
     const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
-    // The arbiter must not choose between this version and the one that it replaces.
+    // Replace the registration directly, because the arbiter might otherwise keep the previous version.
     contacts.revise(contact);
     contacts.reinstate(contact.id);
     registerVersion(this.#deps, contact, {

@@ -19,14 +19,17 @@ export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitrati
   readonly onSilentRival: (rival: HostCopy) => void;
 }
 
-/** Several holders send notices about the same winner. Those within this time of a confirmation are ignored. */
+/**
+ * When another host's contact supersedes ours, several holders notify us. To avoid one find per notice,
+ * notices are ignored for this long after the winning contact was confirmed.
+ */
 const NOTICED_MS = 5_000;
 
 export class Winners {
   readonly #deps: WinnersDeps;
-  // The winner that was last reported for each registration.
+  // Maps each of our registrations to the winning contact in its last `displaced` event.
   readonly #reported = new WeakMap<EncodedContact, EncodedContact>();
-  // Bounded by the registrations.
+  // The reviews in progress, which concurrent callers share. Bounded by the registrations.
   readonly #reviews = new LazyMap<ContactId, Promise<boolean>>();
   readonly #slots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'reviews');
 
@@ -34,7 +37,10 @@ export class Winners {
     this.#deps = deps;
   }
 
-  /** Called when a registration's rival may have changed. `isConfirmed`: the rival's host has just confirmed it. */
+  /**
+   * Emits `displaced` if a new contact from another host now supersedes our registration. `isConfirmed` means
+   * that the other host has just confirmed its contact. Otherwise a find checks the contact first.
+   */
   onRanked(id: ContactId, isConfirmed: boolean): void {
     const { contacts, reports, isRegistering } = this.#deps;
     const own = contacts.registrations.own(id);
@@ -47,7 +53,11 @@ export class Winners {
     reports.happened('displaced', { own: own.contact, standing: winner.contact.contact });
   }
 
-  /** Reviews a stale winner when someone asks about the id, because a loser is not told when the winner withdraws. */
+  /**
+   * Called when we are asked about an id. If our registration has lost to a contact that was not confirmed
+   * recently, a find checks that contact again, because nobody tells us when it is withdrawn. `isNotice`: the
+   * asker says that our registration is superseded.
+   */
   onAsked(id: ContactId, isNotice: boolean): void {
     const { options, isRegistering } = this.#deps;
     const since = options.runtime.now() - (isNotice ? NOTICED_MS : limits.cacheMs);
@@ -61,13 +71,19 @@ export class Winners {
     return rival?.isMerge ? undefined : rival;
   }
 
-  /** The contact to return for a plain PING. Ignores an unconfirmed rival, which may have ended. */
+  /**
+   * The contact to return for a plain PING. Another host's winning contact is returned only once it is
+   * confirmed, because it may have been withdrawn.
+   */
   current(id: ContactId): EncodedContact | undefined {
     const own = this.#deps.contacts.registrations.own(id);
     return own && this.winnerOver(id) ? (this.#reported.get(own) ?? own) : this.#deps.contacts.hosted(id);
   }
 
-  /** Whether holders have named other hosts, whose contacts or parts may have ended. */
+  /**
+   * Whether we know of another host's winning contact for the id, or of its part of a set. Either may have
+   * been withdrawn since, which takes a find to check.
+   */
   needsReview(id: ContactId): boolean {
     const { contacts, arbitration } = this.#deps;
     // Also check the held copies, because storing a new part clears the cache entry.
@@ -76,7 +92,10 @@ export class Winners {
     return this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isPart(other.contact));
   }
 
-  /** Finds the value of a registered id. Resolves to whether a live rival wins. Never rejects. */
+  /**
+   * Runs a find for an id that we have registered. Resolves to whether the contact of another running host
+   * supersedes ours. Never rejects.
+   */
   review(id: ContactId): Promise<boolean> {
     const review = this.#reviews.get(id) ?? this.#review(id);
     this.#reviews.set(id, review);
@@ -91,7 +110,8 @@ export class Winners {
     const isStale = () => replaced !== undefined && this.#hasOldPart(replaced);
     if (!this.needsReview(id) && !isStale()) return undefined;
     return this.review(id).then(async (isOutranked) => {
-      // A former holder gets no announces, so it may still have our old part. A fresh read makes it confirm with us.
+      // The merged set still contains elements that we have removed. They may come from a former holder,
+      // which no longer gets our announces. A fresh find makes that node ask us for the current version.
       if (isStale()) await this.#deps.finder.valueOf(id, reads.current).catch(() => {});
       return isOutranked;
     });
@@ -121,15 +141,17 @@ export class Winners {
     const release = await this.#slots.acquire(new AbortScope());
     const own = contacts.registrations.own(id);
     const stamp = own?.stamp;
-    const heard = this.winnerOver(id);
+    const previousWinner = this.winnerOver(id);
     const asked = own !== undefined && arbitration.isPart(own) ? reads.set : reads.living;
     const value = own && (await finder.valueOf(id, asked).catch(() => undefined));
     release();
     this.#reviews.delete(id);
-    const isCurrent = contacts.registrations.own(id)?.stamp === stamp;
-    if (isCurrent && value === undefined) return false;
-    if (isCurrent && value && heard && !heard.contact.equals(value.contact)) onSilentRival(heard);
-    const isConfirmed = isCurrent && this.winnerOver(id)?.contact.equals((value as Copy).contact) === true;
+    const isSameRegistration = contacts.registrations.own(id)?.stamp === stamp;
+    if (isSameRegistration && value === undefined) return false;
+    if (isSameRegistration && value && previousWinner && !previousWinner.contact.equals(value.contact))
+      onSilentRival(previousWinner);
+    const isConfirmed =
+      isSameRegistration && this.winnerOver(id)?.contact.equals((value as Copy).contact) === true;
     this.onRanked(id, isConfirmed);
     return isConfirmed;
   }

@@ -39,7 +39,10 @@ interface SubRange {
 
 /** One candidate to ask, and a spare in case the first does not answer. */
 const MAX_CANDIDATES = 2;
-/** A request into a sub-range adds 2 to `searches`. A reply that spans it adds 1: its sender may be new. */
+/**
+ * The score in `searches` at which a sub-range is fully searched. A request that targets the sub-range scores
+ * 2. A reply that merely covers it scores 1, because the sender may be new and know few nodes.
+ */
 const FULL_SEARCH = 2;
 /** The request budget: two per missing entry, plus a few. It ends the fill if most nodes are dead. */
 const REQUESTS_PER_ENTRY = 2;
@@ -148,6 +151,7 @@ export class BucketFill {
       length /= 2;
       const middle = begin + length;
       const isLowEmptier =
+        // Comparing with a random bit (0 or 1) only affects the result if both halves are equally full.
         this.#takenIn(begin, length) - this.#takenIn(middle, length) < ((chance >> level) & 1);
       const isLow =
         !this.#hasFit(isFit, middle, length) || (isLowEmptier && this.#hasFit(isFit, begin, length));

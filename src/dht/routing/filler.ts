@@ -24,10 +24,16 @@ export interface FillerDeps extends Pick<RoutingDeps, 'own' | 'k' | 'runtime' | 
 /** The time between two requests: for the first fill of a bucket, and for later fills. */
 const STEP_MS = 1_000 / limits.fillsPerSecond;
 const LATER_STEP_MS = 30_000;
-/** A timer that is this late shows a busy process. The step is then skipped, and the interval doubles. */
+/**
+ * If the timer fires this late, the process is busy. The filler then skips a request and doubles its
+ * interval.
+ */
 const LATE_MS = 20;
 const MAX_STEP_MS = 60_000;
-/** A step on time multiplies the interval by this. Recovery is slow, as many nodes may share a process. */
+/**
+ * Each timer that fires on time shrinks the interval between requests by this factor. The recovery is slow,
+ * because many nodes may share the busy process.
+ */
 const RECOVERY = 0.95;
 
 export class Filler {
@@ -69,8 +75,8 @@ export class Filler {
       this.#stepMs = isLate
         ? Math.min(2 * this.#stepMs, MAX_STEP_MS)
         : Math.max(STEP_MS, RECOVERY * this.#stepMs);
-      const isAsked = isLate || this.#inFlight >= limits.fillsAtOnce || this.#askNext();
-      if (isAsked || this.#inFlight > 0) this.#alarm = this.#stepLater();
+      const mayHaveMore = isLate || this.#inFlight >= limits.fillsAtOnce || this.#askNext();
+      if (mayHaveMore || this.#inFlight > 0) this.#alarm = this.#stepLater();
       else this.#fills.clear();
     });
   }
@@ -87,14 +93,15 @@ export class Filler {
         void this.#ask(fill, request, peer);
         return true;
       }
-      // Every table entry has failed recently. Try this bucket again later.
+      // A request without a peer means that every table entry has failed recently. Try this bucket again
+      // later.
       if (request !== undefined) fill?.failed(request);
-      else if (fill?.isDone !== false) this.#end(bucket);
+      else if (fill === undefined || fill.isDone) this.#markFilled(bucket);
     }
     return false;
   }
 
-  #end(bucket: number): void {
+  #markFilled(bucket: number): void {
     this.#fills.delete(bucket);
     this.#deps.state.filled(bucket, this.#deps.runtime.now());
   }

@@ -21,10 +21,15 @@ const MAX_CELL = 32;
 const FIRST_CAPACITY = 16;
 /** How many cells an eviction compares to find a crowded one. */
 const CELLS_COMPARED = 4;
-/** The nodes that supply hints are hashed into 256 shares. One share may supply a sixteenth of all hints. */
-const SHARES = 256;
-const SHARE_OF_ALL = 16;
-const MIN_SHARE = 64;
+/**
+ * Keeps one peer from flooding the cache. A referrer is the peer whose reply listed a hint. Referrers are
+ * divided into this many groups by the last byte of their key, and each group has a quota of unverified
+ * hints.
+ */
+const REFERRER_GROUPS = 256;
+/** A group's quota is the maximum number of hints divided by this, but at least MIN_QUOTA. */
+const QUOTA_DIVISOR = 16;
+const MIN_QUOTA = 64;
 
 const NONE = -1;
 /** Shared placeholders until the first hint arrives. Many nodes never get one. */
@@ -35,29 +40,32 @@ const NO_UINT8 = new Uint8Array(0);
 export class Hints {
   /** The number of hints that fit into the budget. */
   readonly maxSize: number;
-  // Grows up to `maxSize`.
+  // The number of slots in the arrays below, one for each hint. Grows up to `maxSize`.
   #capacity = 0;
+  /** How many leading bits of a key select its cell. */
   #bits = 1;
+  /** The first slot of each cell. The cell's other slots are linked through `#next`. */
   #cells = NO_INT32;
   #next = NO_INT32;
+  /** The first 32 bits of each hint's key. `#low` has the next 32. */
   #high = NO_UINT32;
   #low = NO_UINT32;
-  /** In seconds. */
+  /** When each hint was added or last renewed, in seconds. */
   #seenAt = NO_UINT32;
   #isVerified = NO_UINT8;
-  #share = NO_UINT8;
+  #referrerGroup = NO_UINT8;
   #length = NO_UINT8;
   #contacts = NO_UINT8;
-  /** The number of unverified hints in each share. */
-  #shareCounts = NO_UINT32;
+  /** The number of unverified hints that each group of referrers has supplied. */
+  #groupCounts = NO_UINT32;
   /** The head of the free list, which is linked through `#next`. */
   #free = NONE;
   #size = 0;
-  #hand = 0;
+  #evictionCursor = 0;
 
   /** `bytes` is the total budget. If it is too small for one hint, none is kept. */
   constructor(bytes: number) {
-    const forHints = bytes - 4 * SHARES - 2 * CELL_BYTES;
+    const forHints = bytes - 4 * REFERRER_GROUPS - 2 * CELL_BYTES;
     this.maxSize = Math.max(0, Math.floor(forHints / (HINT_BYTES + CELL_BYTES / CELL_MEAN)));
   }
 
@@ -67,7 +75,7 @@ export class Hints {
 
   /** The current size of the arrays. */
   get bytes(): number {
-    return this.#capacity * HINT_BYTES + this.#cells.byteLength + this.#shareCounts.byteLength;
+    return this.#capacity * HINT_BYTES + this.#cells.byteLength + this.#groupCounts.byteLength;
   }
 
   /** Adds an unverified hint from a reply. It replaces an existing hint only if that one is stale. */
@@ -83,7 +91,7 @@ export class Hints {
   /** Removes the hint of a node that has failed or has entered the table. */
   forget(key: Key): void {
     if (this.#size === 0) return;
-    const at = this.#find(prefixOf(key), lowOf(key));
+    const at = this.#slotOf(prefixOf(key), lowOf(key));
     if (at !== NONE) this.#remove(at);
   }
 
@@ -130,7 +138,7 @@ export class Hints {
     const high = prefixOf(key);
     const low = lowOf(key);
     const seconds = Math.floor(now / 1_000);
-    const known = this.#size === 0 ? NONE : this.#find(high, low);
+    const known = this.#size === 0 ? NONE : this.#slotOf(high, low);
     if (known !== NONE) {
       const isNewer = referrer === undefined || this.#isStale(known, seconds);
       if (!isNewer) {
@@ -140,8 +148,8 @@ export class Hints {
       }
       this.#remove(known);
     }
-    const share = referrer === undefined ? 0 : (referrer[keyBytes - 1] as number);
-    if (referrer !== undefined && (this.#shareCounts[share] as number) >= this.#maxPerShare) return;
+    const referrerGroup = referrer === undefined ? 0 : (referrer[keyBytes - 1] as number);
+    if (referrer !== undefined && (this.#groupCounts[referrerGroup] as number) >= this.#groupQuota) return;
     if (!this.#makeRoomFor(high, referrer !== undefined, seconds)) return;
     const at = this.#free;
     this.#free = this.#next[at] as number;
@@ -150,15 +158,16 @@ export class Hints {
     this.#low[at] = low;
     this.#seenAt[at] = seconds;
     this.#isVerified[at] = referrer === undefined ? 1 : 0;
-    this.#share[at] = share;
-    if (referrer !== undefined) this.#shareCounts[share] = (this.#shareCounts[share] as number) + 1;
+    this.#referrerGroup[at] = referrerGroup;
+    if (referrer !== undefined)
+      this.#groupCounts[referrerGroup] = (this.#groupCounts[referrerGroup] as number) + 1;
     this.#length[at] = bytes.length;
     this.#contacts.set(bytes, at * CONTACT_BYTES);
     this.#link(at);
   }
 
-  get #maxPerShare(): number {
-    return Math.max(MIN_SHARE, this.maxSize / SHARE_OF_ALL);
+  get #groupQuota(): number {
+    return Math.max(MIN_QUOTA, this.maxSize / QUOTA_DIVISOR);
   }
 
   /** Frees a slot by growing the arrays or by evicting a hint. Returns false if neither is possible. */
@@ -167,16 +176,16 @@ export class Hints {
     const cell = this.#cellOf(high);
     if (this.#countIn(cell) >= MAX_CELL && !this.#evictFrom(cell, isUnverified, seconds)) return false;
     if (this.#free !== NONE) return true;
-    return this.#evictFrom(this.#crowded(), isUnverified, seconds);
+    return this.#evictFrom(this.#nextCrowdedCell(), isUnverified, seconds);
   }
 
   /** The fullest of the next few cells. Evicting there keeps the hints spread over the key space. */
-  #crowded(): number {
+  #nextCrowdedCell(): number {
     const cells = this.#cells.length;
-    let fullest = this.#hand;
+    let fullest = this.#evictionCursor;
     for (let i = 0; i < CELLS_COMPARED; i++) {
-      this.#hand = (this.#hand + 1) % cells;
-      if (this.#countIn(this.#hand) > this.#countIn(fullest)) fullest = this.#hand;
+      this.#evictionCursor = (this.#evictionCursor + 1) % cells;
+      if (this.#countIn(this.#evictionCursor) > this.#countIn(fullest)) fullest = this.#evictionCursor;
     }
     return fullest;
   }
@@ -186,13 +195,13 @@ export class Hints {
     let victim = NONE;
     for (let at = this.#cells[cell] as number; at !== NONE; at = this.#next[at] as number) {
       const isSpared = isUnverified && this.#isVerified[at] === 1 && !this.#isStale(at, seconds);
-      if (!isSpared && (victim === NONE || this.#goesBefore(at, victim))) victim = at;
+      if (!isSpared && (victim === NONE || this.#isEvictedBefore(at, victim))) victim = at;
     }
     if (victim !== NONE) this.#remove(victim);
     return victim !== NONE;
   }
 
-  #goesBefore(a: number, b: number): boolean {
+  #isEvictedBefore(a: number, b: number): boolean {
     const verifiedA = this.#isVerified[a] as number;
     const verifiedB = this.#isVerified[b] as number;
     if (verifiedA !== verifiedB) return verifiedA < verifiedB;
@@ -204,7 +213,7 @@ export class Hints {
     return (seconds - (this.#seenAt[at] as number)) * 1_000 > ms;
   }
 
-  #find(high: number, low: number): number {
+  #slotOf(high: number, low: number): number {
     let at = this.#cells[this.#cellOf(high)] as number;
     while (at !== NONE && (this.#high[at] !== high || this.#low[at] !== low)) at = this.#next[at] as number;
     return at;
@@ -231,8 +240,9 @@ export class Hints {
       while (this.#next[before] !== at) before = this.#next[before] as number;
       this.#next[before] = next;
     }
-    const share = this.#share[at] as number;
-    if (this.#isVerified[at] === 0) this.#shareCounts[share] = (this.#shareCounts[share] as number) - 1;
+    const referrerGroup = this.#referrerGroup[at] as number;
+    if (this.#isVerified[at] === 0)
+      this.#groupCounts[referrerGroup] = (this.#groupCounts[referrerGroup] as number) - 1;
     this.#next[at] = this.#free;
     this.#free = at;
     this.#size--;
@@ -251,14 +261,14 @@ export class Hints {
     this.#low = grown(this.#low, new Uint32Array(this.#capacity));
     this.#seenAt = grown(this.#seenAt, new Uint32Array(this.#capacity));
     this.#isVerified = grown(this.#isVerified, new Uint8Array(this.#capacity));
-    this.#share = grown(this.#share, new Uint8Array(this.#capacity));
+    this.#referrerGroup = grown(this.#referrerGroup, new Uint8Array(this.#capacity));
     this.#length = grown(this.#length, new Uint8Array(this.#capacity));
     this.#contacts = grown(this.#contacts, new Uint8Array(this.#capacity * CONTACT_BYTES));
-    if (before === 0) this.#shareCounts = new Uint32Array(SHARES);
+    if (before === 0) this.#groupCounts = new Uint32Array(REFERRER_GROUPS);
     this.#next = new Int32Array(this.#capacity);
     this.#bits = Math.max(1, Math.floor(Math.log2(this.#capacity / CELL_MEAN)));
     this.#cells = new Int32Array(2 ** this.#bits).fill(NONE);
-    this.#hand = 0;
+    this.#evictionCursor = 0;
     for (let at = 0; at < before; at++) this.#link(at);
     for (let at = this.#capacity - 1; at >= before; at--) {
       this.#next[at] = this.#free;

@@ -28,6 +28,7 @@ export class LostNodes {
     limits.lostNodes,
   );
   #alarm: Alarm | undefined;
+  /** Limits `answered` to probing all lost nodes once per round. */
   #hasProbedAll = false;
 
   constructor(deps: LostNodesDeps) {
@@ -52,7 +53,10 @@ export class LostNodes {
     this.#lost.delete(id);
   }
 
-  /** Called when a node has answered. If it was lost, the others are probably back too. */
+  /**
+   * Called when a node has responded. If it was lost, a partition has probably healed, so all other lost
+   * nodes are probed at once.
+   */
   answered(node: EncodedContact): void {
     if (!this.#lost.delete(node.id)) return;
     this.#deps.onBack(node);

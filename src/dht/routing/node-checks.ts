@@ -29,7 +29,7 @@ export class NodeChecks {
   readonly #entries: Verifier;
   /** Checks of unverified addresses. A separate queue keeps them from delaying the other checks. */
   readonly #unverified: Verifier;
-  // Bounded by limits.verifications.
+  // The nodes whose old address `contest` is pinging. Bounded by limits.verifications.
   readonly #contested = new Set<ContactId>();
   #isClosed = false;
 
@@ -61,7 +61,7 @@ export class NodeChecks {
 
   /** Queues a check of the contact's address; see `Verifier.add`. Resolves to the error if it fails. */
   addUnverified(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
-    // The node may dial back to verify us while our own check is pending.
+    // Reuse a pending check: our check can make the node dial us back, which would start another one.
     return this.#unverified.pending(contact) ?? this.#unverified.add(contact, isAtAsker);
   }
 
@@ -76,7 +76,10 @@ export class NodeChecks {
     return this.#unverified.settled();
   }
 
-  /** Pings a node's old address, which the arbiter prefers. If that fails, `newcomer` replaces the entry. */
+  /**
+   * Called when a known node appears at a new address, but the arbiter prefers its old contact. Pings the old
+   * address, and replaces the table entry with `newcomer` if that fails.
+   */
   async contest(incumbent: EncodedContact, newcomer: EncodedContact): Promise<void> {
     const { id } = incumbent;
     if (this.#contested.has(id) || this.#contested.size >= limits.verifications) return;
@@ -106,12 +109,13 @@ export class NodeChecks {
 
   async #check(contact: EncodedContact): Promise<unknown> {
     if (!this.#table.known(contact)?.equals(contact)) return this.#checkAddress(contact);
-    // Asking the neighbours one by one spreads the work of a self-lookup over time.
+    // Check a neighbour with FIND-NODE instead of PING. The reply also reveals new nodes near us, which
+    // spreads the work of looking up our own key over time.
     if (this.#table.isNeighbour(contact)) return this.askForNeighbours(contact);
     try {
       this.#table.add(await this.#deps.peers.ping(contact));
     } catch {
-      // The client has counted the failure.
+      // The RPC client has already reported the failure to the routing table.
     }
     return undefined;
   }

@@ -35,7 +35,7 @@ export class Quarantine {
     // Requests that were in flight together count as one failure.
     const isHeld = before !== undefined && now < before.until;
     if (isHeld && (contact === undefined || before.contact?.equals(contact))) return;
-    // The backoff restarts long after the last failure, or for another contact of the id.
+    // The backoff starts over if the last quarantine ended long ago, or was for another contact of the id.
     const isInARow =
       before !== undefined &&
       now < before.until + limits.quarantineLastMs &&
@@ -46,7 +46,10 @@ export class Quarantine {
     this.#failed.set(id, { strikes, at: now, until: now + ms, contact });
   }
 
-  /** If the id is quarantined at the addresses of `at`, it stays so at least until that time. */
+  /**
+   * Extends a running quarantine to `until`, provided that the node failed at the addresses of the contact
+   * `at`.
+   */
   prolong(id: ContactId, at: EncodedContact, now: number, until: number): void {
     const failed = this.#failed.get(id);
     if (failed?.contact === undefined || now >= failed.until || until <= failed.until) return;

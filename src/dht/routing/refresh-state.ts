@@ -5,9 +5,9 @@ import type { Key } from '../../base/id/key.js';
 
 export class RefreshState {
   readonly #own: Key;
-  // By bucket. Each collection here has at most 256 entries.
+  // When each bucket last had a lookup or was filled. Each collection here has at most 256 entries.
   readonly #lookedUpAt = new Map<number, number>();
-  // A bucket must be filled once before lookups can keep it fresh.
+  // The buckets that have been filled. Any other bucket needs a refresh, even if it had a recent lookup.
   readonly #filled = new Set<number>();
   // Buckets that have lost an entry since their last fill.
   readonly #lost = new Set<number>();

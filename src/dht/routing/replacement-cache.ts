@@ -1,4 +1,5 @@
-// The replacement cache (Kademlia §4.1): newcomers that wait for a place in a bucket or for their check.
+// The replacement cache (Kademlia §4.1): nodes that are waiting to enter the routing table, because their
+// bucket is full or their address has not been verified yet.
 
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';

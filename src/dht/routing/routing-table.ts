@@ -71,6 +71,10 @@ export class RoutingTable {
   readonly #buckets: Buckets;
   // The entries of all buckets, unordered.
   readonly #entries: TableEntry[] = [];
+  /**
+   * The result of the running `add`. `k-bucket` reports it through synchronous events, whose handlers set
+   * this.
+   */
   #outcome: AddOutcome | undefined;
 
   constructor(options: RoutingTableOptions) {
@@ -168,7 +172,10 @@ export class RoutingTable {
     return false;
   }
 
-  /** The reach to filter entries by. `undefined` if all are within it, so that none needs to be tested. */
+  /**
+   * Returns `reach`, a set of transports, or `undefined` if every entry can be dialled with them. Callers
+   * then skip the test for each entry.
+   */
   #filterOf(reach: Reach | undefined): Reach | undefined {
     return reach === undefined || this.#kinds.areAllWithin(reach) ? undefined : reach;
   }
@@ -183,7 +190,7 @@ export class RoutingTable {
     return this.closest(this.#options.own, count, { doubtful: true }).at(-1)?.bucket;
   }
 
-  /** Whether a bucket may have turned nodes away. */
+  /** Whether any bucket is full. If so, the table may be missing nodes for lack of room. */
   get hasFullBucket(): boolean {
     const { k } = this.#options;
     return this.size >= k && this.#entries.some(({ bucket }) => this.sizeOf(bucket) >= k);

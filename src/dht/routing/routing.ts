@@ -27,13 +27,19 @@ import { ReplacementCache } from './replacement-cache.js';
 import { RoutingTable, type TableEntry } from './routing-table.js';
 import { checkIntervalMs, nextToCheck, refreshIntervalMs, TICK_MS } from './schedule.js';
 
-/** How many nodes a lookup asks first. A hint must be closer than the last of them. */
+/**
+ * How many nodes a lookup asks first. A cached node from outside the table (a hint) is used only if it is
+ * closer to the target than the furthest of these.
+ */
 const FIRST_ASKED = 3;
 /** An entry is removed after this many consecutive failures. */
 const MAX_FAILURES = 2;
 /** For a full bucket, nodes that dial us are verified only until it has this many replacements. */
 const REPLACEMENTS_WANTED = 2;
-/** A bucket with fewer entries verifies a newcomer at once. A fuller one waits for the next tick. */
+/**
+ * A node that dials us is verified at once if its bucket has fewer entries than this. Otherwise it waits for
+ * the maintenance that runs once a minute.
+ */
 const FEW_ENTRIES = 4;
 /** A node that has answered within this time is not checked again. */
 const FRESH_MS = 60_000;
@@ -48,7 +54,9 @@ export class Routing implements CheckedTable {
   readonly #hints: Hints;
   readonly #quarantine = new Quarantine(undefined, limits.nodeQuarantineMs);
   // The node that last responded at each `addressKey`. This detects a process that restarts with a new id.
-  readonly #owners = new LatestMap<string, { contact: EncodedContact; answeredAt: number }>(limits.residents);
+  readonly #lastNodeAt = new LatestMap<string, { contact: EncodedContact; answeredAt: number }>(
+    limits.residents,
+  );
   readonly #checks: NodeChecks;
   readonly #lost: LostNodes;
   readonly #refreshState: RefreshState;
@@ -68,9 +76,9 @@ export class Routing implements CheckedTable {
     this.#checks = new NodeChecks(deps, this);
     this.#lost = new LostNodes({
       ...deps,
-      isWanted: (contact, isRecent) => this.#isMissing(contact, isRecent),
+      isWanted: (contact, isRecent) => this.#shouldProbeLost(contact, isRecent),
       probe: (contact) => this.#checks.add(contact),
-      // Nodes may have joined on its side of the partition.
+      // A lost node is back, perhaps after a partition. Ask it for nodes that joined on its side meanwhile.
       onBack: (contact) => void this.#checks.askForNeighbours(contact),
     });
     this.#refreshState = new RefreshState(deps.own);
@@ -137,8 +145,9 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Checks the contact's address, and adds the node if it answers. Skips fresh entries and waiting
-   * replacements: two nodes would otherwise verify each other forever. See `Verifier.add` for `isAtAsker`.
+   * Checks the contact's address, and adds the node if it responds. Skips a table entry that has responded
+   * recently, and a node that is already waiting for room in a full bucket. Each check dials the other node,
+   * so two nodes would otherwise verify each other for ever. See `Verifier.add` for `isAtAsker`.
    */
   verify(contact: EncodedContact, isAtAsker = false): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
@@ -148,9 +157,10 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Handles a node that has dialled us. Verifies it if its entry needs an update, its bucket has room, or too
-   * few replacements wait. A bucket that has some entries defers the check to a later tick: joining nodes are
-   * busy, and short-lived ones are gone by then. `isBeingAsked`: we already wait for the node's response.
+   * Handles a node that has dialled us. Its address is verified if its table entry needs an update, if its
+   * bucket has room, or if the full bucket has too few replacements. For a bucket with room and at least
+   * FEW_ENTRIES, the check is left to the periodic maintenance: joining nodes are busy, and short-lived ones
+   * are gone by then. The check is also deferred if `isBeingAsked`: our own request to the node is in flight.
    */
   called(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
     const bucket = bucketIndex(this.#deps.own, contact.key);
@@ -167,7 +177,7 @@ export class Routing implements CheckedTable {
     if (isWanted) this.verify(contact, isAtAsker);
   }
 
-  /** Checks the contact's address even if the node is known; see `NodeChecks.addClaim`. */
+  /** Checks the contact's address even if the node is known; see `NodeChecks.addUnverified`. */
   askAtAddress(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
     return this.#isClosed ? undefined : this.#checks.addUnverified(contact, isAtAsker);
   }
@@ -213,8 +223,9 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Records that a node did not answer at the address in `asked`. Its table entry counts the failure only if
-   * it has that address. A request sent (`askedAt`) before the entry's last failure does not count again.
+   * Records that a node did not respond at the address in `asked`. MAX_FAILURES in a row remove its table
+   * entry, unless the entry has another address. `askedAt` is when the request was sent: requests that were
+   * in flight together are treated as one failure.
    */
   failed(asked: EncodedContact, askedAt = this.#deps.runtime.now()): void {
     if (this.#isClosed) return;
@@ -242,7 +253,7 @@ export class Routing implements CheckedTable {
     if (oldest !== undefined && !this.#isFresh(oldest.contact)) this.#checks.add(oldest.contact);
   }
 
-  /** Removes a contact that this node may not or cannot dial. This does not count as a failure. */
+  /** Removes a contact that this node is forbidden or unable to dial. The other node is not quarantined. */
   denied(contact: EncodedContact): void {
     this.#hints.forget(contact.key);
     if (this.known(contact)?.equals(contact)) this.remove(contact.id);
@@ -250,7 +261,7 @@ export class Routing implements CheckedTable {
 
   /** Whether the node was the last to answer at the address, within the last hour. */
   hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
-    const owner = this.#owners.get(addressKey(address));
+    const owner = this.#lastNodeAt.get(addressKey(address));
     return (
       owner?.contact.id === contact.id && this.#deps.runtime.now() < owner.answeredAt + limits.registrationMs
     );
@@ -263,7 +274,7 @@ export class Routing implements CheckedTable {
     this.#table.remove(entry.key);
     this.#networkSize = undefined;
     this.#deps.events.onRemoved(entry.contact);
-    this.#promote(entry.key);
+    this.#checkReplacement(entry.key);
   }
 
   /** Removes a node that has said goodbye. An entry of the same id at another address stays. */
@@ -300,8 +311,8 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Extends a failed node's quarantine to `ms` from now. It is being probed at `at`, so lookups need not
-   * retry it.
+   * Extends a failed node's quarantine to `ms` from now. The caller is already probing the node at the
+   * addresses of `at`, so lookups need not retry it.
    */
   onProbed(id: ContactId, at: EncodedContact, ms: number): void {
     const now = this.#deps.runtime.now();
@@ -354,7 +365,10 @@ export class Routing implements CheckedTable {
     return hints.length === 0 ? verified : closestOf(target, [...hints, ...verified], count + hints.length);
   }
 
-  /** The hints that are closer than the entries that a lookup asks first. Others are not worth the risk. */
+  /**
+   * Cached nodes from outside the table that are closer to the target than the last entry that a lookup asks
+   * first. A cached node may be dead, so it is worth asking only if it is closer.
+   */
   #hintsFor(target: Key, verified: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
     const now = this.#deps.runtime.now();
     const bar = verified[FIRST_ASKED - 1]?.key;
@@ -364,7 +378,7 @@ export class Routing implements CheckedTable {
       .filter((contact) => reach === undefined || isWithin(reach, contact));
   }
 
-  /** Marks the bucket of `target` as fresh. */
+  /** Records a lookup of `target`, which postpones the next refresh of its bucket. */
   lookedUp(target: Key): void {
     this.#refreshState.lookedUp(target, this.#deps.runtime.now());
   }
@@ -410,7 +424,7 @@ export class Routing implements CheckedTable {
   addressCheckFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void {
     if (isReplaced) this.#lost.forget(contact);
     if (wasAsked) this.#quarantine.strike(contact.id, this.#deps.runtime.now(), contact);
-    this.#promote(contact.key);
+    this.#checkReplacement(contact.key);
   }
 
   sizes() {
@@ -421,7 +435,7 @@ export class Routing implements CheckedTable {
       verifications: this.#checks.size,
       lost: this.#lost.size,
       hints: this.#hints.size,
-      residents: this.#owners.size,
+      residents: this.#lastNodeAt.size,
     };
   }
 
@@ -443,10 +457,11 @@ export class Routing implements CheckedTable {
     this.#checks.close();
   }
 
+  /** Records that the node responds at this address, and forgets any other node that was known there. */
   #assignAddress(contact: EncodedContact, address: TransportInfo): void {
     const key = addressKey(address);
-    const former = this.#owners.get(key)?.contact;
-    this.#owners.set(key, { contact, answeredAt: this.#deps.runtime.now() });
+    const former = this.#lastNodeAt.get(key)?.contact;
+    this.#lastNodeAt.set(key, { contact, answeredAt: this.#deps.runtime.now() });
     if (former === undefined || former.id === contact.id) return;
     const entry = this.#table.at(former.key)?.contact ?? former;
     // The previous owner has moved, and the table already has its new address.
@@ -466,8 +481,12 @@ export class Routing implements CheckedTable {
     return this.#refreshState.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
   }
 
-  /** Whether to probe a lost node. After a while only its closest neighbours do, which is enough for lookups. */
-  #isMissing({ key }: EncodedContact, isRecent: boolean): boolean {
+  /**
+   * Whether we should probe a node that became unresponsive. A recently lost node is probed if its bucket has
+   * room. Later only its closest neighbours probe it, which is enough for lookups to find it again. We are
+   * such a neighbour if its bucket is nearly empty.
+   */
+  #shouldProbeLost({ key }: EncodedContact, isRecent: boolean): boolean {
     if (isRecent) return this.#hasRoomFor(key);
     if (this.#deps.isDialOnly()) return this.size === 0;
     return this.#table.sizeOf(bucketIndex(this.#deps.own, key) as number) < 2;
@@ -480,7 +499,7 @@ export class Routing implements CheckedTable {
   }
 
   /** If the bucket of `key` has room, checks its newest replacement. */
-  #promote(key: Key): void {
+  #checkReplacement(key: Key): void {
     const bucket = bucketIndex(this.#deps.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
     const replacement = this.#replacements.take(key);
@@ -499,7 +518,7 @@ export class Routing implements CheckedTable {
       this.#tick = this.#isClosed ? undefined : this.#scheduleTick();
       this.#deps.events.onTick();
       this.refresh();
-      for (const key of this.#replacements.keys()) this.#promote(key);
+      for (const key of this.#replacements.keys()) this.#checkReplacement(key);
     });
   }
 

@@ -30,7 +30,10 @@ type State = 'queued' | 'waiting' | 'done' | 'failed' | 'ended';
 
 type QueuedCall = Pick<Call<unknown>, 'begin' | 'resume' | 'onAbort'>;
 
-/** Begins calls in the order in which they were made. Many calls at once begin and end in time slices. */
+/**
+ * Starts `register` and `unregister` calls in the order in which the application made them. A large burst of
+ * calls is spread over several turns of the event loop, so that it does not block the process.
+ */
 export class CallQueue {
   /** Once set, each call that has not yet begun or not yet registered its contact rejects with this error. */
   closedBy: DisgoverError | undefined;

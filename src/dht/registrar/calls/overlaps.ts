@@ -46,7 +46,7 @@ export class Overlaps {
     return this.#open.has(id);
   }
 
-  /** The id is unregistered, so running calls of `register` must no longer change it. */
+  /** Called when the id is unregistered. Stops earlier `register` calls from registering it again. */
   overrule(id: ContactId): void {
     const overlap = this.#open.get(id);
     if (overlap !== undefined) overlap.decidedBy = ++overlap.last;

@@ -20,7 +20,10 @@ export interface Registering extends Caller {
   readonly terms?: Terms | undefined;
 }
 
-/** Extra settings for a registration made by a claim. With `keepsStamp`, the call does not retry against a rival. */
+/**
+ * Extra settings for a registration made by a claim. With `keepsStamp`, the call does not retry with a newer
+ * version when holders report a conflicting contact.
+ */
 export interface Terms extends Order {
   /** A version that the new one must supersede even though it has ended, such as a dead owner's contact. */
   readonly follows?: EncodedContact | undefined;
@@ -40,7 +43,10 @@ export function registerVersion(deps: CallDeps, contact: EncodedContact, call: R
   announcer.announce(id, call);
 }
 
-/** The most announces in one call. Each may discover a still newer rival at other holders. */
+/**
+ * The maximum number of versions that one call announces. A limit is needed because each announce may reveal
+ * an even newer conflicting contact.
+ */
 const ATTEMPTS = 3;
 
 export class RegisterCall extends Call<Contact> implements Registering {
@@ -56,7 +62,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   #attempts = 0;
   /** The registration before this call, if there was one. */
   #replaced: EncodedContact | undefined;
-  /** Set once the call has started a find to check whether its rival is still registered. */
+  /** Set once the call has started a find to check whether a conflicting contact is still registered. */
   #isReviewed = false;
   #isRivalConfirmed = false;
 
@@ -91,6 +97,10 @@ export class RegisterCall extends Call<Contact> implements Registering {
     return undefined;
   }
 
+  /**
+   * Runs each time a wait ends: for relays, for an announce, or for the find that checks a conflict.
+   * Announces a newer version if ours has lost, and finally returns the id's current contact.
+   */
   protected nextStep(): Contact | undefined {
     const { winners } = this.deps;
     const announced = this.#announced;
@@ -111,12 +121,15 @@ export class RegisterCall extends Call<Contact> implements Registering {
     return undefined;
   }
 
-  /** The version that may beat the rival of `announced`. `undefined` if there is no rival, or no such version. */
+  /**
+   * If another contact has superseded `announced`, builds a version that may win against it. Returns
+   * `undefined` if there is no conflict, or if a retry cannot win.
+   */
   #versionAfter(announced: EncodedContact): EncodedContact | undefined {
     const { contacts, builder } = this.deps;
     const rival = contacts.displacerOf(announced);
     const next = rival && builder.nextAgainst(rival, this.given);
-    // If the arbiter lets the later registration win a tie, a later stamp is enough.
+    // Announcing an identical contact again helps only if the arbiter lets the later registration win a tie.
     return next?.equals(announced) && !contacts.wouldWinLater(announced) ? undefined : next;
   }
 
@@ -142,13 +155,15 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const { id } = overlap;
     this.terms?.check?.();
     const first = builder.nextOf(this.#predecessor(id), this.given);
-    if (overlap.decidedBy > this.#number) return this.#currentContact(first);
+    const isOverruledByLaterCall = overlap.decidedBy > this.#number;
+    if (isOverruledByLaterCall) return this.#currentContact(first);
     this.#replaced = contacts.registrations.own(id);
     overlap.isTentative ||= this.#replaced === undefined;
     overlap.decidedBy = this.#number;
     return this.#announce(first);
   }
 
+  /** The known contact that the new version must supersede. */
   #predecessor(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.deps;
     if (this.terms?.keepsStamp) return contacts.registrations.own(id);

@@ -6,7 +6,10 @@ import { copyOfPlain } from '../../contact-input.js';
 import type { Caller } from '../announce-queue.js';
 import { Call, type CallDeps } from './call.js';
 
-/** With `unregister`, the arbiter may keep a known contact. With `release`, the registration always ends. */
+/**
+ * `unregister` has no effect if the arbiter prefers the known contact to the given one. `release` always ends
+ * the registration.
+ */
 type Ending = 'unregister' | 'release';
 
 /**

@@ -33,7 +33,7 @@ export class AckCounter {
   readonly #isOwn: (id: ContactId) => boolean;
   // Bounded by the requests of a lookup.
   readonly #acked = new Set<ContactId>();
-  // Nodes that this node may not dial. Bounded by the requests of a lookup.
+  // Nodes that we are not allowed to dial, so no ack is expected. Bounded by the requests of a lookup.
   readonly #excluded = new Set<ContactId>();
 
   /** `count`: the number of intended holders. `isOwn`: whether an id belongs to this node. */

@@ -47,13 +47,14 @@ export async function announce(
   deps: AnnounceDeps,
   { mayBeEcho, ...options }: Options = {},
 ): Promise<AckLevel> {
-  // Send the winning rival along. Otherwise a new holder would serve our losing contact as the id's value.
+  // If another host's contact has superseded ours, send that one too. Otherwise a new holder would know only
+  // our losing contact, and return it to finds.
   const rival = deps.contacts.rivalOf(own.id);
   const ttlSeconds = rival && Math.floor(Math.min(rival.until - deps.now(), limits.registrationMs) / 1_000);
   const handedOver = rival && [{ contact: rival.contact, ttlSeconds: ttlSeconds as number, origin: rival }];
   const query = { ...announceQuery([own]), handedOver };
   const answers = new Answers(deps);
-  // One holder per error code.
+  // For each error code, the last holder that refused the announce with it.
   const refusedBy = new Map<FaultCode, EncodedContact>();
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => {
     refusedBy.set(fault, holder);
@@ -86,8 +87,8 @@ export function announceFor(contact: EncodedContact, host: ContactId, deps: Deps
 }
 
 /**
- * The number of nodes that get a withdrawal. It exceeds the holders, because nodes that have joined since the
- * announce may have pushed some of them out.
+ * How many of the closest nodes get a withdrawal. This is more than `replicas`, because nodes that joined
+ * since the announce may have displaced holders that still have the contact.
  */
 export function withdrawalFanout(replicas: number): number {
   return Math.ceil(1.5 * replicas);
@@ -130,7 +131,8 @@ async function sendToHolders(
     if (step.type === 'answered') {
       onNodes?.(step.nodes, contact);
       acks.add([contact, ...step.nodes.contacts]);
-      // Do not count a closing holder. It forwards the contact, but not one that arrives just before it exits.
+      // A closing holder's response is not an ack. That holder hands its replicas to other nodes, but loses
+      // any that arrive just before it exits.
       if (step.nodes.unsure === 'closing' && query.announced !== undefined) return false;
     } else {
       const { error } = step;
@@ -145,7 +147,8 @@ async function sendToHolders(
   try {
     await converge(lookupRunner, query, { ...options, onNamed }, visit);
   } catch (error) {
-    // The lookup fails if some nodes are late or all refuse the contact. Here a refusal counts as an ack.
+    // `converge` throws if some nodes are late or all refuse the contact. The send has still succeeded if any
+    // holder acknowledged it, and refusing the contact is also an acknowledgement.
     const isIncomplete = INCOMPLETE_LOOKUP.has((error as DisgoverError).code);
     if (!isIncomplete || acks.ackLevel === 'none') throw error;
   }

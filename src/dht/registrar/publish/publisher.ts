@@ -26,6 +26,7 @@ import { type Receiver, Redelivery } from './redelivery.js';
 
 /** With this many ids per region of k nodes, a sweep needs fewer requests than single announces. */
 const MIN_IDS_PER_REGION = 2;
+/** A sweep does not wait for slow nodes if it includes a contact whose lifetime is this short. */
 const SHORT_LIFETIME_MS = 120_000;
 
 export class Publisher {
@@ -34,11 +35,14 @@ export class Publisher {
   readonly #deps: RegistrarDeps;
   readonly #relays: Relays;
   readonly #relayed: RelayedEntities;
-  readonly #refusals = new WeakMap<EncodedContact, Set<FaultCode>>();
+  readonly #reportedRefusals = new WeakMap<EncodedContact, Set<FaultCode>>();
   readonly #winners: Winners;
   readonly #redelivery: Redelivery;
   readonly #sendDeps: SweepDeps & AnnounceDeps;
-  /** Finishes one region per turn of the event loop, since each may resume a thousand callers. */
+  /**
+   * Lets sweeps finish only one region of the key space per turn of the event loop, since finishing a region
+   * may resume a thousand waiting calls.
+   */
   readonly #regionBudget: TickBudget;
   readonly #lastSweep: LastSweep;
 
@@ -81,11 +85,13 @@ export class Publisher {
     return this.#deps.routing.size > 0;
   }
 
+  /** Whether `count` ids should be sent together in a sweep (see `sweep.ts`) rather than one by one. */
   isWorthSweeping(count: number): boolean {
     const { options, self, routing, contacts } = this.#deps;
     // A client-only host may need new relays for each announce, so it can sweep only its final withdrawals.
     if (count <= limits.announcesAtOnce || (self.isDialOnly && contacts.registrations.size > 0)) return false;
-    // A sweep cannot send to a separate k holders for each transport.
+    // If some nodes lack one of our transports, each transport has its own holders. A sweep cannot handle
+    // that.
     if ([...self.transportNames].some((name) => routing.isBeyond(new Set([name])))) return false;
     return count * options.replicas >= MIN_IDS_PER_REGION * routing.networkSize;
   }
@@ -98,13 +104,14 @@ export class Publisher {
     if (own === undefined || signal.aborted) return 'none';
     const sentAt = options.runtime.now();
     const toRelays = this.#sendToRelays(announceQuery([own]), signal);
-    // Reuse a claim's voters only with a single transport. With several, each transport has its own holders.
+    // A claim has already found the id's holders, so start from those. With several transports that list is
+    // not enough, because each transport has its own holders.
     const start = self.transportNames.size === 1 ? this.#deps.claims?.ownerships.holdersOf(id) : undefined;
     const [ackLevel] = await Promise.all([announce(own, this.#sendDeps, { signal, start }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
-    const hasNodesBeyond = await this.#askBeyond([id]);
-    const isHeard = !hasNodesBeyond && ackLevel === 'enough' && !this.#winners.needsReview(id);
-    if (isHeard && contacts.registrations.own(id) === own && !arbitration.isPart(own))
+    const hasNodesBeyond = await this.#findRivalsViaBridges([id]);
+    const isUnrivalled = !hasNodesBeyond && ackLevel === 'enough' && !this.#winners.needsReview(id);
+    if (isUnrivalled && contacts.registrations.own(id) === own && !arbitration.isPart(own))
       contacts.announced(id, sentAt);
     return ackLevel;
   }
@@ -120,7 +127,8 @@ export class Publisher {
   async announceMany(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<void> {
     const { contacts } = this.#deps;
     const answers = new Answers(this.#sendDeps);
-    // A refusal does not name the rival, so these are announced one by one. Bounded by the ids of a region.
+    // Contacts that a holder refused. A refusal omits the conflicting contact, so each is announced again on
+    // its own, which looks up the conflict. Bounded by the ids of a region.
     const refused: EncodedContact[] = [];
     const task: SweepTask = {
       how: 'announced',
@@ -134,7 +142,7 @@ export class Publisher {
       },
       onSwept: async (swept, ackLevel) => {
         await Promise.all([this.#announceEach(refused.splice(0), signal), this.#redelivery.flush()]);
-        await Promise.all([this.#askBeyond(swept), this.#regionBudget.next()]);
+        await Promise.all([this.#findRivalsViaBridges(swept), this.#regionBudget.next()]);
         onSwept(swept, ackLevel);
       },
     };
@@ -163,7 +171,8 @@ export class Publisher {
       },
     };
     const { self, admission } = this.#deps;
-    // Signed withdrawals must be sent one by one, and so must those that a relay passes on.
+    // A closing node can withdraw all its contacts from a holder with one request. That does not work if
+    // withdrawals must be signed, or forwarded by a relay.
     if (this.withdrawsAll && admission === undefined && !self.isDialOnly)
       return this.#lastSweep.run(task, this.#deps.routing.networkSize, signal);
     return new Sweep(task, this.#sendDeps, signal).run();
@@ -172,7 +181,8 @@ export class Publisher {
   /** Sends all registrations to one relay. Never rejects. */
   async announceAllTo(relay: EncodedContact): Promise<void> {
     const { key } = this.#deps.self.contact;
-    for (const announced of this.#relayed.batches()) await this.#send(relay, { target: { key }, announced });
+    for (const announced of this.#relayed.batches())
+      await this.#sendToRelay(relay, { target: { key }, announced });
   }
 
   /** Announces our registration to the host of another contact of its id, until that host answers. */
@@ -191,13 +201,13 @@ export class Publisher {
   }
 
   /** Has a bridge look for rivals on holders that we cannot dial. Resolves to whether such nodes exist. */
-  async #askBeyond(ids: readonly ContactId[]): Promise<boolean> {
+  async #findRivalsViaBridges(ids: readonly ContactId[]): Promise<boolean> {
     const { outOfReach, contacts, arbitration } = this.#deps;
     if (!(await outOfReach.hasNodes())) return false;
     const asked = ids.map((id) => {
       const own = contacts.registrations.own(id);
-      // Skip the find if a rival is known. It would forget an ended rival whose version `register` must still
-      // supersede.
+      // Skip the find if we already know a contact that supersedes ours. If that contact was withdrawn, the
+      // find would make us forget it, but `register` still needs it to build a higher version.
       if (own === undefined || this.#winners.winnerOver(id)) return undefined;
       return arbitration.isPart(own) ? this.#winners.review(id) : this.#winners.survey(id);
     });
@@ -206,40 +216,49 @@ export class Publisher {
   }
 
   /**
-   * Ignores the rejection if the id was registered again since. All versions of a claim share one stamp, so a
-   * takeover applies to all of them.
+   * Passes the holders' rejection on to the id's claim, unless the id was registered again since the
+   * announce. `STALE_SEQ` rejects only the announced version. Other codes, such as that of a takeover, also
+   * apply to later updates of the same claim, which have the same `stamp`.
    */
   #onRejected(announced: EncodedContact, code: FaultCode): void {
     const { contacts, claims } = this.#deps;
     const own = contacts.registrations.own(announced.id);
-    const isMeant = code === 'STALE_SEQ' ? own === announced : own?.stamp === announced.stamp;
-    if (isMeant) claims?.ownerships.onRejected(announced.id, code);
+    const appliesToCurrent = code === 'STALE_SEQ' ? own === announced : own?.stamp === announced.stamp;
+    if (appliesToCurrent) claims?.ownerships.onRejected(announced.id, code);
   }
 
-  /** Reports each code once, unless the registration was replaced or has lost. Ignores rate limits, which pass. */
+  /**
+   * Emits `registrationRefused` once per registration and code, unless the registration was replaced or
+   * superseded. Rate limits are temporary, so they are not reported.
+   */
   #reportRefusal(own: EncodedContact, holder: EncodedContact, code: FaultCode): void {
     const { contacts, reports } = this.#deps;
-    const reported = this.#refusals.get(own) ?? new Set();
+    const reported = this.#reportedRefusals.get(own) ?? new Set();
     if (code === 'ID_KEY_MISMATCH') contacts.disowned(own);
     if (code === 'RATE_LIMITED' || reported.has(code)) return;
     if (contacts.registrations.own(own.id) !== own || this.#winners.winnerOver(own.id)) return;
-    this.#refusals.set(own, reported.add(code));
+    this.#reportedRefusals.set(own, reported.add(code));
     reports.registrationRefused({ id: own.id, holder: holder.id, code });
   }
 
-  /** Renews an outdated contact. It first announces the old version, to learn if the entity has moved. */
+  /**
+   * Builds a new version of a client-only node's contact if needed, for example after its relays have
+   * changed. The old version is announced first, so that the responses reveal whether another host has taken
+   * the id.
+   */
   async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
     const { contacts, reports, alarms } = this.#deps;
     await this.#relays.ready();
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
-    // After a partition, the holders that know of a move may be reached only by redelivery, so wait for that.
-    // The owner of a claim cannot wait, because it looks dead until it announces its new relays. It does not
-    // need to: holders refuse every version of a claim that was taken over.
+    // If too few holders respond, as after a partition, the missing ones may know that another host has taken
+    // the id. So wait until the announce to them was retried. The owner of a claim skips the wait, because it
+    // looks dead until it announces its new relays. That is safe: holders refuse every version of a claim
+    // that was taken over.
     const ackLevel = await announce(own, this.#sendDeps, { signal, mayBeEcho: true });
     if (ackLevel !== 'enough' && !this.#deps.claims?.ownerships.has(id))
       await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(own) / 8));
-    await this.#askBeyond([id]);
+    await this.#findRivalsViaBridges([id]);
     if (signal.aborted || !this.#relayed.isOutdated(id)) return;
     try {
       this.#relayed.renew(id);
@@ -249,11 +268,11 @@ export class Publisher {
   }
 
   async #sendToRelays(query: NodesQuery, signal: Abortable): Promise<void> {
-    await Promise.all(this.#relays.contacts.map((relay) => this.#send(relay, query, signal)));
+    await Promise.all(this.#relays.contacts.map((relay) => this.#sendToRelay(relay, query, signal)));
   }
 
   /** Never rejects. */
-  #send(relay: EncodedContact, query: NodesQuery, signal?: Abortable): Promise<unknown> {
+  #sendToRelay(relay: EncodedContact, query: NodesQuery, signal?: Abortable): Promise<unknown> {
     return this.#deps.client.findNode(relay, query, { signal }).catch(() => {});
   }
 
@@ -277,7 +296,8 @@ export class Publisher {
         void this.#redelivery.flush();
         return receiptOf(nodes) !== 'deferred';
       }
-      // Read only the host's chosen value. Its conflicts include its own contact, which would trigger another notice.
+      // The receiver is a host whose contact ours supersedes. Ignore the `conflicts` in its response: they
+      // include its own contact, which would make us queue yet another announce to it.
       return await this.#deps.client.findNode(to, query, {}, (nodes, { peer }) => {
         answers.handleExact(announced[0] as EncodedContact, nodes, peer as EncodedContact);
         return receiptOf(nodes) !== 'deferred';

@@ -29,13 +29,13 @@ interface Delivery {
   until: number;
   /** Bounded by the registrations. */
   readonly ids: Set<ContactId>;
-  /** Absent until the first attempt. */
+  /** The running attempt, or the timer of the next one. Absent until an attempt is started or scheduled. */
   next?: Alarm | Promise<void>;
 }
 
 export class Redelivery {
   readonly #deps: RedeliveryDeps;
-  // By node or by address. Bounded by limits.sweepHosts.
+  // Keyed by the receiver: a holder's id or a host's addresses. Bounded by limits.sweepHosts.
   readonly #deliveries = new LazyMap<string, Delivery>();
 
   constructor(deps: RedeliveryDeps) {
@@ -52,7 +52,10 @@ export class Redelivery {
     if (delivery !== undefined) delivery.next ??= this.#retryLater(holder.id, delivery);
   }
 
-  /** Queues our registration for a losing host, which must learn of it before republishing. `flush` sends it. */
+  /**
+   * Queues an announce to the host of `contact`, which our registration has superseded. That host must learn
+   * that it has lost before it republishes. `flush` sends the announce.
+   */
   toHost(contact: EncodedContact): void {
     const addresses = addressesOf(contact);
     if (addresses.length > 0) this.#add(hostKeyOf(contact), addresses, contact.id, limits.republishMs);
@@ -98,7 +101,8 @@ export class Redelivery {
       for (const { id } of announced) delivery.ids.add(id);
       break;
     }
-    await undefined; // the caller stores this promise first
+    // Yield, so that the caller stores this promise in `delivery.next` before the next line overwrites it.
+    await undefined;
     if (delivery.ids.size > 0 && now() < delivery.until) delivery.next = this.#retryLater(key, delivery);
     else this.#deliveries.delete(key);
   }

@@ -9,7 +9,10 @@ import { LatestMap } from '../../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { positionsIn, type Region, regionAround, shareOf } from './region.js';
 
-/** If this fraction of a region's expected nodes is known, their responses will name the rest. */
+/**
+ * A region needs no lookup if this fraction of its estimated nodes is known, because their responses will
+ * list the rest.
+ */
 const ENOUGH = 0.6;
 
 interface Sorted {

@@ -11,8 +11,8 @@ import type { NodesQuery } from '../../../net/rpc/client.js';
 import { Sweep, type SweepDeps, type SweepTask } from './sweep.js';
 
 /**
- * The sample size per node. A holder that the sample misses keeps our copies, which delays the next claim of
- * each.
+ * How many ids the sample contains for each node in the network. The sample should reach every holder: one
+ * that is missed keeps our replicas, which delays the next claim of those ids.
  */
 const IDS_PER_NODE = 64;
 
@@ -20,6 +20,7 @@ export class LastSweep {
   readonly #deps: SweepDeps;
   // Whether each node has removed all our copies. Bounded by the nodes that the sweep reaches.
   readonly #withdrewAll = new LazyMap<ContactId, Promise<boolean>>();
+  // The distinct `withdrewAll` results so far. Contains false if any node does not support the request.
   readonly #answers = new Set<boolean>();
 
   constructor(deps: SweepDeps) {
@@ -39,7 +40,10 @@ export class LastSweep {
     await (areWithdrawn ? task.onSwept(rest, 'enough') : sweep(rest));
   }
 
-  /** Sends `withdrawsAll` once per node. If that succeeds, further requests only discover more nodes. */
+  /**
+   * Replaces the sweep's FIND-NODE. First asks the node, once, to drop all our replicas. If the node has done
+   * so, the query is sent without its withdrawals, and only serves to discover more nodes.
+   */
   async #request(node: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes> {
     const { findNode } = this.#deps;
     const { target } = query;

@@ -40,7 +40,7 @@ export interface SweepDeps {
 
 export interface SweepTask {
   readonly how: 'announced' | 'withdrawn';
-  /** Skips late nodes, because the host may be closing or the copies would expire during the wait. */
+  /** If set, the sweep does not wait for slow nodes: this node may be closing, or its replicas would expire. */
   readonly isUrgent?: boolean;
   /** At most `KeyOrder.maxItems`. */
   readonly ids: readonly ContactId[];
@@ -55,14 +55,20 @@ export interface SweepTask {
   readonly onSwept: (ids: readonly ContactId[], ackLevel: AckLevel) => Promise<void>;
 }
 
-/** A large sweep splits the key space into arcs that run in parallel: a region waits for its slowest node. */
+/**
+ * A large sweep splits the key space into up to this many ranges, called arcs. They are swept in parallel, so
+ * that one slow node does not hold up the whole sweep.
+ */
 const ARCS = 4;
 const IDS_IN_ARC = 256;
 
 /** Ids that are hashed in one turn of the event loop. */
 const HASHED_AT_ONCE = 4_096;
 
-/** Failed or newly discovered nodes cause another round. The limit stops nodes that keep naming new ones. */
+/**
+ * The maximum rounds of requests for one region. A round is added whenever nodes fail or are discovered, so a
+ * peer that keeps listing new nodes could otherwise prolong the sweep for ever.
+ */
 const MAX_ROUNDS = 8;
 
 /** The pause before a rate-limited request is sent again, and the number of attempts. */
@@ -165,7 +171,10 @@ export class Sweep {
     return known.size > 0;
   }
 
-  /** `next`: the first key after the region. */
+  /**
+   * Sends the ids of one region to their holders. `next` is the first key after the region. Half of the first
+   * round's requests target that key, to discover the nodes of the next region.
+   */
   async #sweepRegion(
     ids: readonly ContactId[],
     region: Region,
@@ -182,13 +191,13 @@ export class Sweep {
       const contacts = await this.#contactsOf(ids);
       const open = new Set(assignments.map(({ node }) => node));
       const sends = assignments.map(async ({ node, due }, i) => {
-        const isForNext = next !== undefined && round === 0 && i % 2 === 1;
+        const targetsNextRegion = next !== undefined && round === 0 && i % 2 === 1;
         const own = keys[Math.floor(((i + 0.5) / assignments.length) * keys.length)] as Key;
         const toSend = due.map((index) => contacts[index]).filter((contact) => contact !== undefined);
-        await this.#sendAll(node, toSend, isForNext ? next : own, state);
+        await this.#sendAll(node, toSend, targetsNextRegion ? next : own, state);
         open.delete(node);
       });
-      await (this.#task.isUrgent ? this.#mostOf(sends) : Promise.all(sends));
+      await (this.#task.isUrgent ? this.#waitForMost(sends) : Promise.all(sends));
       for (const node of open) known.fail(node);
     }
     const { onSwept } = this.#task;
@@ -200,7 +209,7 @@ export class Sweep {
   }
 
   /** Waits for all sends, but gives up on those that take much longer than the median. */
-  async #mostOf(sends: readonly Promise<void>[]): Promise<void> {
+  async #waitForMost(sends: readonly Promise<void>[]): Promise<void> {
     const { runtime } = this.#deps;
     const startMs = runtime.now();
     const half = withResolvers();
