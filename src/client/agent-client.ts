@@ -225,6 +225,12 @@ export class AgentClient {
     await this.#connection.json('maintenance', { ...call, method: 'DELETE' });
   }
 
+  /** The registrations of this agent, also failing ones and standbys that no list shows. */
+  async hosted(call: CallOptions = {}): Promise<readonly Entry[]> {
+    return (await this.#connection.json<{ contacts: Entry[] }>('hosted', { ...call, field: 'contacts' }))
+      .contacts;
+  }
+
   /** Makes the agent read its configuration again. Needs the scope `admin`. @throws AgentError `ERR_RELOAD_FAILED`. */
   async reload(call: CallOptions = {}): Promise<Reloaded> {
     return this.#connection.json<Reloaded>('reload', { ...call, method: 'POST', field: 'needsRestart' });

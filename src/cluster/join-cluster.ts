@@ -205,7 +205,7 @@ export class Cluster {
       vet,
       hasCompared: () => antiEntropy.hasCompared,
       compareWithSeveral: () => antiEntropy.withSeveral(node.snapshot().nodes),
-      isInGrace: () => this.#list.runs.graces.running(contact.id) !== undefined,
+      isInGrace: () => [contact.id, formerId].some((id) => id && this.#list.runs.graces.running(id)),
       setGrace: (ms) => {
         this.#exchange.graceMs = ms;
       },

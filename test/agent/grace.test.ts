@@ -300,6 +300,36 @@ describe('an agent with a grace period', () => {
   );
 
   it(
+    'trusts no probe from before a crash, even after a further restart',
+    withGrace(async ({ world, a, b, sleep }) => {
+      await put(a, 'web', { check: { tcp: '127.0.0.1:80' } });
+      await sleep(1_000);
+      await a.stop('kill');
+      world.probeMs = 60_000;
+      await sleep(20_000);
+      await a.start();
+      await a.stop('close');
+      await a.start();
+      await sleep(1_000);
+      expect(lists(b, 'web')).to.equal(false);
+    }),
+  );
+
+  it(
+    'keeps an instance with a slow probe listed when it returns with a new key',
+    withGrace(async ({ world, a, b, sleep }) => {
+      await put(a, 'web', { check: { tcp: '127.0.0.1:80' } });
+      await sleep(1_000);
+      await a.stop('close');
+      world.probeMs = 60_000;
+      a.key++;
+      await a.start();
+      await sleep(3_000);
+      expect(lists(b, 'web')).to.equal(true);
+    }),
+  );
+
+  it(
     'does not revive an expired TTL check after a crash',
     withGrace(async ({ a, b, sleep }) => {
       await put(a, 'heartbeat', { check: { ttl: 10 } });

@@ -113,6 +113,23 @@ describe('names on the command line', () => {
     for (const id of ids) await consul(`deregister/${id}`);
   });
 
+  it('switches the maintenance of a service whose instance is a waiting standby', async () => {
+    const other = await startBeside(agent);
+    try {
+      const primary = new AgentClient({ url: other.http });
+      await primary.put({ name: 'sql-1', service: 'sql' });
+      await until(() => agent.cluster.services.find('sql').length === 1);
+      await client.put({ name: 'sql-1', service: 'sql' }, { standby: true });
+      for (const state of ['on', 'off'])
+        expect(await run('maintenance', state, '--service', 'sql', '--agent', client.url)).to.include({
+          exitCode: 0,
+        });
+      await client.deregister({ name: 'sql-1' });
+    } finally {
+      await other.close();
+    }
+  });
+
   it('says that a service has the name which deregister or trace misses', async () => {
     expect((await run('trace', '--name', 'site', '--seed', seedOf(agent.node))).message).to.include(
       'a service has',

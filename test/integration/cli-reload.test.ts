@@ -81,7 +81,7 @@ describe('an agent with a folder of configuration files', () => {
       await write('http.toml', '');
       await expectCode(reloadAs('admin'), 'ERR_RELOAD_FAILED');
       await write('http.toml', '# no tokens');
-      await reloadAs('admin');
+      expect((await reloadAs('admin')).notes.join()).to.include('http.token_file is no longer set');
       expect((await fetch(`http://${host}/v1/members`)).status).to.equal(200);
     }),
   );

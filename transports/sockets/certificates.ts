@@ -74,7 +74,7 @@ export function checkPairs(
 }
 
 // biome-ignore lint/style/noRestrictedGlobals: TLS itself compares certificates with this clock.
-const msUntil = (time: string) => Date.parse(time) - Date.now();
+export const msUntil = (time: string): number => Date.parse(time) - Date.now();
 
 /** @throws DisgoverError `ERR_TLS_EXPIRED`. */
 export function checkValidity(option: string, certificate: X509Certificate): void {

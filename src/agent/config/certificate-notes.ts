@@ -3,7 +3,7 @@
 
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { pems, readCertificates } from '../../../transports/sockets/certificates.js';
+import { msUntil, pems, readCertificates } from '../../../transports/sockets/certificates.js';
 import type { Pem, TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { quote } from '../../base/errors.js';
 import type { KeyName } from './keys.js';
@@ -24,6 +24,8 @@ export function certificateNotes(listening: Listening, nameOf: (key: KeyName) =>
     notes.push(
       `${certFile} is from no authority in ${caFile}: agents with that file will refuse new sessions`,
     );
+  if (chain.some(({ validTo }) => msUntil(validTo) < 0))
+    notes.push(`${certFile} has an expired intermediate certificate: other agents may refuse new sessions`);
   if (ca !== undefined && boundariesIn(ca) > 2 * certificatesIn(ca).length)
     notes.push(`${caFile} has an incomplete certificate, which is ignored`);
   return notes;

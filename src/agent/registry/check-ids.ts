@@ -14,11 +14,13 @@ const MATCHES: readonly ((a: Check, b: Check) => boolean)[] = [
 /**
  * A default id depends on the number and order of the checks. But clients report to it, so a check that is among
  * `before` keeps its id when others are added or removed. A new check gets the id of its position, or the next free one.
+ * `ofClients` are the checks that clients have added to the service.
  */
 export function withCheckIds(
   serviceId: string,
   given: readonly Check[],
   before: readonly Check[],
+  ofClients: readonly Check[],
 ): readonly Check[] {
   const base = defaultCheckId(serviceId);
   const numbered = before.filter(({ id }) => id === base || id?.replace(/:\d+$/, '') === base);
@@ -30,8 +32,8 @@ export function withCheckIds(
       )?.id;
   return given.map((check, index) => {
     for (let at = index; ids[index] === undefined; at++) {
-      const id = defaultCheckId(serviceId, at, given.length);
-      if (!ids.includes(id)) ids[index] = id;
+      const id = defaultCheckId(serviceId, at, Math.max(given.length, at + 1));
+      if (!ids.includes(id) && !ofClients.some((other) => other.id === id)) ids[index] = id;
     }
     return { ...check, id: ids[index] as string };
   });

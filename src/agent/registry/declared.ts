@@ -112,7 +112,9 @@ export class Declared {
     const { node, registry } = this.#deps;
     const last = this.#lastChecks;
     const checksBefore = (id: ContactId) => last?.get(id) ?? this.#checksOf(id);
-    const wanted = services.map((service) => registrationOf(service, node.id, checksBefore));
+    const wanted = services.map((service) =>
+      registrationOf(service, node.id, checksBefore, (id) => this.#addedChecksOf(id)),
+    );
     const checksById = new Map(wanted.map(({ contact, checks }) => [contact.id, checks]));
     const ended = [...registry.records()].filter((one) => one.isDeclared && !checksById.has(one.contact.id));
     const changed = wanted.filter(({ contact, checks }) => {
@@ -143,6 +145,14 @@ export class Declared {
     return checks.map(({ check }) => check).filter((check) => declaredChecks.includes(check.id));
   }
 
+  /** The checks that clients have added to a declared service. */
+  #addedChecksOf(id: ContactId): readonly Check[] {
+    const { checks = [], declaredChecks = [], isDeclared } = this.#deps.registry.record(id) ?? {};
+    return checks
+      .map(({ check }) => check)
+      .filter((check) => isDeclared && !declaredChecks.includes(check.id));
+  }
+
   /** A repeated write gives way to what a client has written since the first attempt. */
   #yielding({ id, data }: Contact, write: (options: WriteOptions) => Promise<unknown>): Write {
     const stampNow = () => this.#deps.registry.record(id)?.stamp;
@@ -159,6 +169,7 @@ function registrationOf(
   { name, id = name, data, checks: given = [] }: DeclaredService,
   node: string,
   checksOf: (id: ContactId) => readonly Check[] = () => [],
+  addedChecksOf: (id: ContactId) => readonly Check[] = () => [],
 ) {
   const contact = { id: consulId(node, id), service: name, data: { ...data, ...addressIn(data), id } };
   const checks = readChecks(undefined, given).map((check) => ({
@@ -167,7 +178,7 @@ function registrationOf(
     ...(check.ttl !== undefined && { status: 'critical' as const }),
     ...check,
   }));
-  return { contact, checks: withCheckIds(id, checks, checksOf(contact.id)) };
+  return { contact, checks: withCheckIds(id, checks, checksOf(contact.id), addedChecksOf(contact.id)) };
 }
 
 /** Consul's routes read only a plain `address` and `port`. */

@@ -10,6 +10,7 @@ import {
   extended,
   isCritical,
   isSameHealth,
+  NOT_PROBED,
   overdue,
   postponed,
   probed,
@@ -177,6 +178,10 @@ export function transition(
     case 'restored':
       return restored(event.excusedMs ? excused(record, event, now) : record, event, now);
   }
+}
+
+export function awaitsProbe(record: RegistrationRecord | undefined): boolean {
+  return record?.checks?.some(({ result }) => result?.reason === NOT_PROBED) ?? false;
 }
 
 /** `ofAgent`: the maintenance of the whole agent. */

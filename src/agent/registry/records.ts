@@ -15,6 +15,7 @@ import { isSameHealth, NOT_PROBED } from './check-state.js';
 import { Outages } from './outages.js';
 import type { Prober } from './probes/prober.js';
 import {
+  awaitsProbe,
   describeHealth,
   healthOf,
   maintenanceOf,
@@ -237,6 +238,8 @@ export class Records {
     this.#timers.stop();
     this.#deps.prober.stop();
     await Promise.allSettled([this.#lastSave]);
+    // The store may still have their results from before an outage, which a restart in a grace period would trust.
+    for (const [id, record] of this.#records) if (awaitsProbe(record)) this.#unsaved.add(id);
     await Promise.allSettled(Array.from(this.#unsaved, (id) => this.#save(id, this.get(id))));
   }
 

@@ -9,10 +9,9 @@ import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import type { Contact, ContactId, DisgoverError, Logger } from '../../index.js';
 import { defined } from '../defined.js';
 import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
-import { NOT_PROBED } from './check-state.js';
 import { consulId, hasConsulId } from './consul-id.js';
 import { digestOf, filledFields, type Given, nextVersion, versionAfter } from './contact-versions.js';
-import type { RegistrationRecord, Terms } from './record.js';
+import { awaitsProbe, type RegistrationRecord, type Terms } from './record.js';
 import type { Records } from './records.js';
 import type { Rivals } from './rivals.js';
 import { type SingleCheck, withCheckList } from './single-check.js';
@@ -22,9 +21,6 @@ const LOST = 'has lost to the registration of another host';
 
 /** The longest time that the start waits for the first probes. */
 const FIRST_PROBES_MS = 1_500;
-
-const awaitsProbe = (record: RegistrationRecord | undefined) =>
-  record?.checks?.some(({ result }) => result?.reason === NOT_PROBED);
 
 export interface RestoreDeps {
   readonly host: NodeExtensionHost;

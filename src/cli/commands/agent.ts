@@ -6,7 +6,7 @@ import { type Configuration, configure, type Sources } from '../../agent/config/
 import { exampleOfConfiguration } from '../../agent/config/example.js';
 import { settingsInEffect, textOfSetting } from '../../agent/config/in-effect.js';
 import { keyNames } from '../../agent/config/keys.js';
-import { changesForLater, checkProtectionStays } from '../../agent/config/reload.js';
+import { changesForLater, checkProtection } from '../../agent/config/reload.js';
 import { type Agent, startAgent } from '../../agent/index.js';
 import { warningsOf } from '../../agent/warnings.js';
 import { endpoint } from '../../base/address/host.js';
@@ -140,13 +140,13 @@ function reloader(
   let inEffect = first;
   return async (agent) => {
     const after = await configure(sources, { isRunning: true });
-    checkProtectionStays(inEffect, after);
+    const opened = checkProtection(inEffect, after);
     await agent.reload(after.options);
     inEffect = after;
     await log.setLevel(after.settings['log.level']);
     const needsRestart = changesForLater(first, after);
     const expiring = warningsOf(agent).filter(({ kind }) => kind === 'certificate');
-    const notes = [...after.notes, ...expiring.map(({ message }) => message)];
+    const notes = [...after.notes, ...opened, ...expiring.map(({ message }) => message)];
     for (const note of notes) log.warn(note);
     if (needsRestart.length > 0) log.warn(`these changes need a restart: ${needsRestart.join(', ')}`);
     log.info('the configuration was reloaded');

@@ -4,16 +4,14 @@ import { Argument, type Command } from 'commander';
 import { DisgoverError, quote, Refusal } from '../../base/errors.js';
 import { checkContactId } from '../../base/id/contact-id.js';
 import { nameMeantBy } from '../../base/id/name.js';
-import type { AgentClient, ContactId, Entry } from '../../client/index.js';
+import type { Contact, ContactId } from '../../client/index.js';
 import type { Context } from '../context.js';
 import { type AgentFlags, addAgentFlags } from '../input/agent-flags.js';
 import { flag, nameFlag } from '../input/flags.js';
-import { listed } from '../output/cluster-table.js';
-import { idText, transportText } from '../output/contact-text.js';
+import { idText } from '../output/contact-text.js';
 import { NegativeAnswer } from '../output/failure.js';
 import { missAtAgent, notFound } from '../output/miss.js';
 import { askOnlyAgent } from '../requests/question.js';
-import type { Call } from '../requests/temporary-node.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
@@ -65,12 +63,7 @@ export function define(command: Command, context: Context): void {
         if (!(entity instanceof Refusal) && (await set(entity)))
           return print({ id: entity }, [idText(entity)]);
         const text = service ?? id ?? nameMeantBy(name as ContactId) ?? '';
-        const instances = await ownInstances(
-          agent,
-          service === undefined ? ['data.id', 'service'] : ['service'],
-          text,
-          call,
-        );
+        const instances = instancesNamed(await agent.hosted(call), text, service === undefined);
         if (instances.length === 0) {
           if (!(entity instanceof Refusal)) throw notFound(entity, await missAtAgent(agent, entity, call));
           throw new NegativeAnswer(
@@ -87,21 +80,8 @@ export function define(command: Command, context: Context): void {
     });
 }
 
-/** The instances at this agent that have the text in the first of these fields in which any has it. */
-async function ownInstances(
-  agent: AgentClient,
-  fields: readonly string[],
-  text: string,
-  call: Call,
-): Promise<readonly Entry[]> {
-  const [{ id }, { members }] = await Promise.all([agent.health(call), agent.members(call)]);
-  const address = transportText(members.find((member) => member.id === id)?.transport);
-  for (const field of fields) {
-    const all = await listed(agent.list({ ...call, health: 'any', where: { [field]: text } }));
-    const own = all.filter(
-      ({ service, transport }) => service !== undefined && transportText(transport) === address,
-    );
-    if (own.length > 0) return own;
-  }
-  return [];
+/** The instance with this id if `mayBeId`, or else all instances of the service with this name. */
+function instancesNamed(hosted: readonly Contact[], text: string, mayBeId: boolean): readonly Contact[] {
+  const withId = hosted.filter(({ service, data }) => service !== undefined && Object(data).id === text);
+  return mayBeId && withId.length > 0 ? withId : hosted.filter(({ service }) => service === text);
 }

@@ -27,6 +27,7 @@ const samples: readonly [request: string, body?: object][] = [
   ['PUT /v1/maintenance?reason=kernel'],
   ['GET /v1/members?state=alive'],
   ['DELETE /v1/maintenance'],
+  ['GET /v1/hosted'],
   ['POST /v1/reload'],
   ['PUT /v1/names/plotter/maintenance'],
   ['GET /v1/contacts?health=any'],

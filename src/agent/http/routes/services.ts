@@ -33,6 +33,16 @@ export const serviceRoutes: readonly Route[] = [
       return json({ services });
     },
   }),
+  route('GET', '/v1/hosted', {
+    summary: 'The registrations of this agent, also failing ones and standbys that no list shows.',
+    answers: ok('In no particular order.', object({ contacts: listOf(contact) })),
+    run: (_call, { registry, runtime }) =>
+      longJson(
+        inTurns([...registry.records()], runtime),
+        (record) => JSON.stringify(shownContact(record.contact.contact)),
+        ['{"contacts":[', ']}'],
+      ),
+  }),
   route('GET', '/v1/services/:name', {
     summary:
       'The living instances of a service. With `after` and `wait`, the answer comes as soon as they change.',
