@@ -257,8 +257,13 @@ describe('the services of an agent’s configuration', () => {
   it(
     'give a new check no id that the check of a client has',
     story(async ({ a }) => {
-      await reload(a, [web]);
-      await a.ask('PUT', '/v1/agent/check/register', { Name: 'service:web', ServiceID: 'web', TTL: '10m' });
+      await reload(a, [{ ...web, checks: [] }]);
+      await a.ask('PUT', '/v1/agent/check/register', {
+        ID: 'service:web',
+        Name: 'added',
+        ServiceID: 'web',
+        TTL: '10m',
+      });
       await reload(a, [{ ...web, checks: [{ tcp: '127.0.0.1:80' }] }]);
       expect([...a.agent.registry.records()][0]?.checks).to.have.length(2);
     }),
