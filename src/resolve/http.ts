@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { runInThisContext } from 'node:vm';
 import { checkType } from '../base/call-options.js';
-import { DisgoverError, quote } from '../base/errors.js';
+import { DisgoverError, detailOf, quote } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import { Attempts } from './attempts.js';
@@ -87,10 +87,7 @@ export async function fetchByName(
     const { name, cause: wrapped } = Object(error);
     onFailed(wrapped);
     if (cause?.code === 'ERR_NO_ENDPOINT' && typeof input === 'string' && CAPITAL_IN_HOST.test(input))
-      throw new DisgoverError(
-        'NO_ENDPOINT',
-        `${Object(cause).detail} (a URL turns its host into lower case)`,
-      );
+      throw new DisgoverError('NO_ENDPOINT', `${detailOf(cause)} (a URL turns its host into lower case)`);
     throw name === 'TypeError' && cause !== undefined ? cause : error;
   }
 }

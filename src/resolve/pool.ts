@@ -92,7 +92,7 @@ export class Pool {
 /** Calls that were in flight together count as one failure. */
 export function markFailed(slot: Slot, now: number, keepsKeys = false, leastMs = FIRST_BACKOFF_MS): void {
   slot.keepsKeys = keepsKeys && (now < slot.failedUntil ? slot.keepsKeys : slot.backoffMs === 0);
-  if (now < slot.failedUntil) return;
+  if (now < slot.failedUntil && slot.backoffMs >= leastMs) return;
   slot.backoffMs = Math.min(Math.max(2 * slot.backoffMs, leastMs), MAX_BACKOFF_MS);
   slot.failedUntil = now + slot.backoffMs;
 }

@@ -4,7 +4,7 @@ import { sized } from '../support/size.js';
 import { historyOf, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
-/** A history takes about a second. `npm run bench -- histories --plain` runs thousands. */
+/** `npm run bench -- histories --plain` runs thousands. */
 const HISTORIES = sized(1, 30);
 /** Histories with rare cases: sweeps of sets, relays that host the id, bridges that know only one side, races. */
 const RARE = [38, 58, 253, 350, 400, 1070, 1950, 880275, 20260398];

@@ -4,7 +4,7 @@ import { sized } from '../support/size.js';
 import { historyOf, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
-/** A history takes about a second. `npm run bench -- histories --plain --family owners` runs thousands. */
+/** `npm run bench -- histories --plain --family owners` runs thousands. */
 const HISTORIES = sized(1, 20);
 /** In this one, a claim is won while its announce goes on for longer than a reservation lasts. */
 const SLOW_ANNOUNCE = 33;

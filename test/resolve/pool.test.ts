@@ -85,6 +85,13 @@ describe('the pool of a name', () => {
     expect(stays).to.deep.equal([true, true, false]);
   });
 
+  it('lengthens a running backoff if a further failure asks for a longer one', () => {
+    const slot = choose(poolOf({ a: 1 }));
+    markFailed(slot, 0, true);
+    for (const now of [100, 200]) markFailed(slot, now, false, 5_000);
+    expect(slot.failedUntil).to.equal(5_100);
+  });
+
   it('spreads keys by weight, and moves only the keys of an endpoint that ends', () => {
     const ownersIn = (pool: Pool) => hosts(4_000, (i) => choose(pool, 0, `key-${i}`));
     const before = ownersIn(poolOf({ a: 1, b: 1, c: 2 }));
