@@ -56,7 +56,11 @@ export interface LookupOptions extends CallOptions {
 }
 
 export interface FindOptions extends LookupOptions {
-  /** Asks the network even if the id is registered here, cached, or was recently not found. Default false. */
+  /**
+   * Asks the holders even if this node knows a result, including "not found". Also makes `maxAgeMs` default to
+   * 0, so that the host is asked to confirm the contact. On a cluster member, the arbiter decides between the
+   * holders' contact and the listed one. Default false.
+   */
   readonly fresh?: boolean;
   /**
    * How long ago the host may have last vouched for the result, in milliseconds. An older copy is confirmed
