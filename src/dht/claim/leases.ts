@@ -96,7 +96,7 @@ export class Leases {
     this.#alarm?.cancel();
     if (this.#groups.size === 0) return;
     const now = this.#deps.options.runtime.now();
-    this.#updateWitnessesAndReachedAt(now);
+    this.#updateWitnessesAndReachedAt();
     let nextAt = Number.POSITIVE_INFINITY;
     for (const [leaseMs, group] of this.#groups) {
       const lastsMs = GIVEN_UP_AFTER * leaseMs;
@@ -136,7 +136,7 @@ export class Leases {
     return Math.max(...registrar.relays.map((relay) => liveness.reachedAt(relay)));
   }
 
-  #updateWitnessesAndReachedAt(now: number): void {
+  #updateWitnessesAndReachedAt(): void {
     const { self, routing, liveness, options } = this.#deps;
     const { key } = self.contact;
     const count = Math.max(options.k, LEAST_NODES) - this.#selfCount;
@@ -148,7 +148,10 @@ export class Leases {
     // Most recently reached first. `|| 0` replaces the NaN from two nodes that were never reached.
     this.#witnesses = nodes.sort((a, b) => Math.sign(liveness.reachedAt(b) - liveness.reachedAt(a)) || 0);
     const deciding = this.#witnesses[this.#witnessesNeeded - 1];
-    const halfReachedAt = this.#witnessesNeeded === 0 ? now : deciding && liveness.reachedAt(deciding);
+    // An owner that needs no witness renews just by starting a round. A pause still ends its lease, because
+    // new nodes may have joined and taken over in the meantime.
+    const halfReachedAt =
+      this.#witnessesNeeded === 0 ? this.#askedAt : deciding && liveness.reachedAt(deciding);
     if (halfReachedAt !== undefined)
       this.#reachedAt = Math.max(this.#reachedAt, Math.min(halfReachedAt, this.#relayedAt));
   }

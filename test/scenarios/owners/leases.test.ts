@@ -78,6 +78,23 @@ describe('an owner that is cut off', () => {
       await nodes.runtime.sleep(1);
       expect(claim.lost.aborted).to.equal(true);
     }));
+
+  for (const count of [2, 5])
+    it(`gives up after a long pause in which the other ${count - 1} nodes have closed`, () =>
+      amongOwners(
+        async (nodes) => {
+          const claim = await nodes.claim('node-1', { leaseMs: 5_000 });
+          await nodes.runtime.sleep(3_000);
+          const resume = nodes.network.startProcess('node-1').pause();
+          const others = ['node-0', ...nodes.range(2, count)];
+          await Promise.all(others.map((host) => nodes.take(host).close()));
+          await nodes.runtime.sleep(6_000);
+          resume();
+          await nodes.runtime.sleep(1);
+          expect(claim.stillOwns()).to.equal(false);
+        },
+        { count },
+      ));
 });
 
 describe('a lease', () => {
