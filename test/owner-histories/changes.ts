@@ -3,7 +3,7 @@
 
 import type { Choose } from '../histories/history.js';
 import { AT_ONCE_MS, claim, passivate, stopActor, termsOf } from './calls.js';
-import { type Absence, absencesOf, BUSY_MS } from './facts.js';
+import { type Absence, absencesOf, BUSY_MS, RELEASE_MS } from './facts.js';
 import { type Change, lateNames, names } from './history.js';
 import { type Action, claimAll, findAt, slotsOf, some } from './operations.js';
 import type { Machine, Scene } from './scene.js';
@@ -13,7 +13,6 @@ const MAX_RUNNING = 44;
 const MAX_STARTS = 56;
 /** A close may take 8 s. */
 const CLOSE_MS = 8_500;
-const RELEASE_MS = 100;
 
 const listenersOf = (machines: readonly Machine[]) => machines.filter(({ isDialOnly }) => !isDialOnly);
 

@@ -50,6 +50,8 @@ export interface Claim {
 export const DEAD_AFTER_MS = 5_000;
 /** The longest pause of a busy host. */
 export const BUSY_MS = 4_000;
+/** The time that owners get to release their names before a split cuts the links. */
+export const RELEASE_MS = 100;
 
 /** The SHA-256 of an id's bytes, as a number. */
 export function positionOf(id: Uint8Array | string): bigint {

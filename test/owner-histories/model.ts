@@ -11,6 +11,7 @@ import {
   isOwner,
   isRunning,
   positionOf,
+  RELEASE_MS,
 } from './facts.js';
 
 /** This long after the last fault, no call rejects, and an owner that has returned knows of its successor. */
@@ -135,16 +136,26 @@ export class Model {
   judgeRunning(claim: Claim): string | undefined {
     const { host, wonAt, leaseMs, ttlMs, successor } = claim;
     const limitMs = leaseMs ?? ttlMs ?? Infinity;
-    for (const { type, from, to } of longAbsencesOf(host, wonAt)) {
+    for (const absence of longAbsencesOf(host, wonAt)) {
+      const { type, from, to } = absence;
       const dueAt = Math.max(from, wonAt) + limitMs + SLACK_MS;
       if (dueAt > Math.min(to, this.#now)) continue;
-      if (type === 'cut' && dueAt <= from + SILENT_COUNTS_MS) return 'a cut-off owner does not give up';
+      if (type === 'cut' && dueAt <= from + SILENT_COUNTS_MS && !this.#cutsOffHalf(absence))
+        return 'a cut-off owner does not give up';
       if (type === 'pause' && to + SLACK_MS <= this.#now) return 'a paused owner outlives its lease';
     }
     const isBack = absencesOf(host, this.#now - SETTLE_MS).length === 0;
     if (successor !== undefined && isBack && this.#name(claim.name).isJudged)
       return 'an owner is not told of its successor';
     return undefined;
+  }
+
+  /** Whether nodes that stopped as the cut began have left the cut-off side with half of the group, and its leases. */
+  #cutsOffHalf(cut: Absence): boolean {
+    const nodes = this.hosts.filter(
+      (host) => !host.isDialOnly && host.startedAt <= cut.from && host.stoppedAt > cut.from + RELEASE_MS,
+    );
+    return 2 * nodes.filter((host) => host.absences.includes(cut)).length >= nodes.length;
   }
 
   /** The owner that a find, which began at `from` and ends now, must not miss. */
