@@ -1,6 +1,7 @@
 import type { FaultCode } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Displacement } from '../contacts/conflict.js';
 import type { HostCopy } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import type { Bridges } from '../relay/bridges.js';
@@ -18,6 +19,8 @@ export interface RegistrarDeps extends NodeDeps {
       isEstablished(id: ContactId): boolean;
       holdersOf(id: ContactId): readonly EncodedContact[] | undefined;
       onReceipt(sent: readonly EncodedContact[], from: ContactId, receipt: Receipt): void;
+      onDisplaced(displacement: Displacement): void;
+      onRefused(id: ContactId, code: FaultCode): void;
       onRejected(id: ContactId, code: FaultCode): void;
     };
   };

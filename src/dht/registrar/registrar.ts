@@ -70,6 +70,10 @@ export class Registrar {
     const winners: Winners = new Winners({
       ...node,
       isRegistering: (id) => overlaps.has(id),
+      onDisplaced: (displacement) => {
+        node.claims?.ownerships.onDisplaced(displacement);
+        reports.happened('displaced', displacement);
+      },
       onSilentRival: (rival) =>
         isRelayedOnly(rival.contact) ? node.notices.tell(rival) : publisher.notifyLater(rival.contact),
     });

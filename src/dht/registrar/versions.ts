@@ -59,12 +59,11 @@ export class ExactVersions implements Versions, IdRules {
     const { contacts, winners } = this.#deps;
     const own = this.own(id);
     winners.onAsked(id, false);
-    return own && (withWithdrawals ? contacts.displacerOf(own) : contacts.rivalOf(id)?.contact)?.contact;
+    return own && (withWithdrawals ? contacts.displacerOf(own) : contacts.livingRival(id)?.contact)?.contact;
   }
 
   isOvertaken(id: ContactId): boolean {
-    const own = this.own(id);
-    return own !== undefined && this.#deps.contacts.registrations.overtaken.has(own);
+    return this.#deps.contacts.registrations.rivalry(id).isOvertaken;
   }
 
   publish(packed: PackedContact, onDone: () => void = ignore): void {

@@ -1,5 +1,5 @@
-// Tracks which contact wins each id that we have registered, and emits `displaced` when another host's does.
-// A rival reported by a holder may be stale, so a find confirms it first. That find is called a review.
+// Moves a registration from `challenged` to `displaced` (see `contacts/rivalry.ts`). A rival reported by a holder
+// may have been withdrawn since, so a find confirms it first. That find is called a review.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -7,14 +7,16 @@ import { AbortScope } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Displacement } from '../contacts/conflict.js';
 import { type Copy, type HostCopy, isConfirmedSince } from '../contacts/copy.js';
 import { reads } from '../lookup/reads.js';
 import type { RegistrarDeps } from './deps.js';
 
-export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitration' | 'finder' | 'reports'> {
+export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitration' | 'finder'> {
   readonly options: { readonly runtime: { now(): number } };
   /** Whether a `register` is running for the id. That call may still win, and runs its own review at the end. */
   readonly isRegistering: (id: ContactId) => boolean;
+  readonly onDisplaced: (displacement: Displacement) => void;
   /** Called when a better contact is ignored because its host is unresponsive. That host may come back. */
   readonly onSilentRival: (rival: HostCopy) => void;
 }
@@ -27,8 +29,6 @@ const NOTICED_MS = 5_000;
 
 export class Winners {
   readonly #deps: WinnersDeps;
-  // Maps each of our registrations to the winning contact in its last `displaced` event.
-  readonly #reported = new WeakMap<EncodedContact, EncodedContact>();
   // The reviews in progress, which concurrent callers share. Bounded by the registrations.
   readonly #reviews = new LazyMap<ContactId, Promise<boolean>>();
   readonly #slots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'reviews');
@@ -38,19 +38,18 @@ export class Winners {
   }
 
   /**
-   * Emits `displaced` if a new contact from another host now supersedes our registration. `isConfirmed` means
+   * Calls `onDisplaced` if a new contact from another host now supersedes our registration. `isConfirmed` means
    * that the other host has just confirmed its contact. Otherwise a find checks the contact first.
    */
   onRanked(id: ContactId, isConfirmed: boolean): void {
-    const { contacts, reports, isRegistering } = this.#deps;
+    const { contacts, onDisplaced, isRegistering } = this.#deps;
     const own = contacts.registrations.own(id);
     const winner = this.winnerOver(id);
-    if (own === undefined || isRegistering(id)) return;
-    if (winner === undefined) return void this.#reported.delete(own);
-    if (this.#reported.get(own)?.equals(winner.contact)) return;
+    if (own === undefined || winner === undefined || isRegistering(id)) return;
+    if (contacts.registrations.rivalry(id).state === 'displaced') return;
     if (!isConfirmed) return void this.review(id);
-    this.#reported.set(own, winner.contact);
-    reports.happened('displaced', { own: own.contact, standing: winner.contact.contact });
+    contacts.registrations.apply(id, { type: 'confirmed' });
+    onDisplaced({ own: own.contact, standing: winner.contact.contact });
   }
 
   /**
@@ -67,7 +66,7 @@ export class Winners {
 
   /** The last known contact from another host that supersedes our registration. */
   winnerOver(id: ContactId): HostCopy | undefined {
-    const rival = this.#deps.contacts.rivalOf(id);
+    const rival = this.#deps.contacts.livingRival(id);
     return rival?.isMerge ? undefined : rival;
   }
 
@@ -76,8 +75,9 @@ export class Winners {
    * confirmed, because it may have been withdrawn.
    */
   current(id: ContactId): EncodedContact | undefined {
-    const own = this.#deps.contacts.registrations.own(id);
-    return own && this.winnerOver(id) ? (this.#reported.get(own) ?? own) : this.#deps.contacts.hosted(id);
+    const { contacts } = this.#deps;
+    if (this.winnerOver(id) === undefined) return contacts.hosted(id);
+    return contacts.registrations.rivalry(id).confirmed ?? contacts.registrations.own(id);
   }
 
   /**

@@ -69,7 +69,7 @@ class Node {
 
   /** Whether another host's contact beats the registration. */
   get isDisplaced(): boolean {
-    const rival = this.contacts.rivalOf(id);
+    const rival = this.contacts.livingRival(id);
     return rival !== undefined && !rival.isMerge;
   }
 

@@ -25,7 +25,7 @@ describe('LocalRegistrations', () => {
   it('gives the contact of another node for as long as that node vouches for it', () => {
     const { registrations, clock } = setUp();
     registrations.set(own);
-    registrations.setRival(own.id, unconfirmedCopy(theirs, 5_000));
+    registrations.apply(own.id, { type: 'ranked', rival: unconfirmedCopy(theirs, 5_000) });
     expect(registrations.current(own.id)).to.equal(theirs);
     expect(registrations.own(own.id)).to.equal(own);
     clock.now = 4_999;
@@ -43,7 +43,7 @@ describe('LocalRegistrations', () => {
 
   it('ignores contacts of ids that are not registered', () => {
     const { registrations } = setUp();
-    registrations.setRival(own.id, unconfirmedCopy(theirs, 5_000));
+    registrations.apply(own.id, { type: 'ranked', rival: unconfirmedCopy(theirs, 5_000) });
     expect([registrations.size, registrations.current(own.id)]).to.deep.equal([0, undefined]);
   });
 
@@ -95,7 +95,7 @@ describe('LocalRegistrations', () => {
 
     it('gives no new number to an unchanged registration or to the contact of another node', () => {
       const registrations = register(a, b, encodedOf('a'));
-      registrations.setRival(a.id, unconfirmedCopy(theirs, 5_000));
+      registrations.apply(a.id, { type: 'ranked', rival: unconfirmedCopy(theirs, 5_000) });
       expect(changes(registrations)?.map(([number]) => number)).to.deep.equal([1, 2]);
     });
 

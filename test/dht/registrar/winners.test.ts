@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Displacement } from '../../../src/dht/contacts/conflict.js';
 import type { Copy } from '../../../src/dht/contacts/copy.js';
-import { Winners, type WinnersDeps } from '../../../src/dht/registrar/winners.js';
+import { Winners } from '../../../src/dht/registrar/winners.js';
 import { hostedAt } from '../../support/asked-hosts.js';
 import { Finding } from '../../support/finding.js';
 
@@ -17,9 +17,7 @@ class Host extends Finding {
     arbitration: this.hosts.arbitration,
     finder: this.finder,
     options: { runtime: this.hosts.runtime },
-    reports: {
-      happened: (_name: string, { standing }: Displacement) => this.displacedBy.push(standing),
-    } as unknown as WinnersDeps['reports'],
+    onDisplaced: ({ standing }: Displacement) => this.displacedBy.push(standing),
     isRegistering: () => this.isRegistering,
     onSilentRival: ({ contact }: Copy) => this.silentRivals.push(contact),
   });
@@ -31,7 +29,10 @@ class Host extends Finding {
 
   /** `isConfirmed`: the rival's host has said so itself. */
   async hear(copy: Partial<Copy> | undefined, isConfirmed: boolean): Promise<void> {
-    this.contacts.registrations.setRival(this.id, copy && this.hosts.copy(rival, 0, copy));
+    this.contacts.registrations.apply(this.id, {
+      type: 'ranked',
+      rival: copy && this.hosts.copy(rival, 0, copy),
+    });
     this.winners.onRanked(this.id, isConfirmed);
     await this.runtime.advance(10_000);
   }

@@ -49,7 +49,7 @@ export async function announce(
 ): Promise<AckLevel> {
   // If another host's contact has superseded ours, send that one too. Otherwise a new holder would know only
   // our losing contact, and return it to finds.
-  const rival = deps.contacts.rivalOf(own.id);
+  const rival = deps.contacts.livingRival(own.id);
   const ttlSeconds = rival && Math.floor(Math.min(rival.until - deps.now(), limits.registrationMs) / 1_000);
   const handedOver = rival && [{ contact: rival.contact, ttlSeconds: ttlSeconds as number, origin: rival }];
   const query = { ...announceQuery([own]), handedOver };

@@ -232,12 +232,13 @@ export class Publisher {
    * superseded. Rate limits are temporary, so they are not reported.
    */
   #reportRefusal(own: EncodedContact, holder: EncodedContact, code: FaultCode): void {
-    const { contacts, reports } = this.#deps;
+    const { contacts, claims, reports } = this.#deps;
     const reported = this.#reportedRefusals.get(own) ?? new Set();
     if (code === 'ID_KEY_MISMATCH') contacts.disowned(own);
     if (code === 'RATE_LIMITED' || reported.has(code)) return;
     if (contacts.registrations.own(own.id) !== own || this.#winners.winnerOver(own.id)) return;
     this.#reportedRefusals.set(own, reported.add(code));
+    claims?.ownerships.onRefused(own.id, code);
     reports.registrationRefused({ id: own.id, holder: holder.id, code });
   }
 
