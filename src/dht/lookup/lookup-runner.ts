@@ -13,18 +13,17 @@ import { Semaphore } from '../../base/runtime/semaphore.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
-import { isBridging, type Reach } from '../../base/wire/reach.js';
+import type { Reach } from '../../base/wire/reach.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 import type { ClientEvents } from '../../net/rpc/rpc-call.js';
 import type { RoundTrip } from '../../net/session/round-trip.js';
 import type { ResolvedOptions } from '../options.js';
-import type { Bridges } from '../relay/bridges.js';
 import type { Routing } from '../routing/routing.js';
 import { DisjointLookup } from './disjoint-lookup.js';
 import { type Holders, likelyHolders } from './holders.js';
 import { Lookup, type LookupEnd } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
-import { OnBehalf } from './on-behalf.js';
+import { type BridgeNeed, OnBehalf, type OnBehalfDeps } from './on-behalf.js';
 import { type DriverDeps, type QueryStep, runLookup, type Visit } from './run-lookup.js';
 import { stepsOf } from './steps.js';
 
@@ -55,15 +54,13 @@ export interface RunOptions {
    * `start`. After a failure, the reserve nodes become candidates, and responses are complete again.
    */
   readonly spare?: readonly EncodedContact[];
-  /** Whether to ask nodes with other transports to search for the target after the lookup. Default false. */
-  readonly onBehalf?: boolean;
-  /** With `onBehalf`: called after the lookup. True asks the bridges even if `visit` ended the lookup. */
-  readonly asksBridges?: () => boolean;
+  /** If set, the search continues on the transports that this node lacks, if any; see `on-behalf.ts`. */
+  readonly onBehalf?: BridgeNeed | undefined;
   /** Inspects each response before the lookup does. While its promise is pending, the node just seems slow. */
   readonly check?: (nodes: Nodes, from: EncodedContact) => Promise<void> | undefined;
 }
 
-export interface LookupRunnerDeps {
+export interface LookupRunnerDeps extends OnBehalfDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'alpha'> & {
     readonly replicas?: number;
     readonly runtime: Pick<Runtime, 'now'>;
@@ -78,7 +75,6 @@ export interface LookupRunnerDeps {
     start(signal: Abortable): Promise<void>;
     readonly tried: { readonly count: number; readonly fault: DisgoverError | undefined };
   };
-  readonly bridges: Pick<Bridges, 'contacts'>;
   readonly peers: { start(target: Key, count: number): readonly EncodedContact[] };
   readonly pool: {
     get(contact: EncodedContact): { readonly isOpen: boolean } | undefined;
@@ -99,8 +95,6 @@ export interface LookupRunnerDeps {
     options: { readonly signal: Abortable },
     toldBy: EncodedContact | undefined,
   ): Promise<Nodes>;
-  /** Asks the node to look for the target on our behalf. */
-  findThrough(bridge: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes>;
 }
 
 /** A new session needs one round trip to connect, and one more if the handshake must end first. */
@@ -236,7 +230,7 @@ export class LookupRunner {
     lookup: Lookup | DisjointLookup,
     query: NodesQuery,
     target: Key,
-    { onBehalf, asksBridges, check, start, spare }: RunOptions,
+    { onBehalf, check, start, spare }: RunOptions,
     stop: AbortScope,
     visit: Visit,
   ): Promise<LookupEnd | undefined> {
@@ -260,21 +254,15 @@ export class LookupRunner {
         }
         return visit(step);
       });
-    if (!onBehalf) return runLookup(lookup, deps, stop, visit);
-    const { self, bridges } = this.#deps;
-    const others = new OnBehalf(target, {
-      ...this.#driver,
-      isBridging: (contact) => isBridging(self.transportNames, contact),
-      bridges: () => bridges.contacts,
-      findThrough: (bridge, signal) => checked(this.#deps.findThrough(bridge, query, signal), bridge),
-    });
+    if (onBehalf === undefined) return runLookup(lookup, deps, stop, visit);
+    const otherSides = new OnBehalf(this.#deps, this.#driver, { target, query, need: onBehalf, checked });
     const end = await runLookup(lookup, deps, stop, (step) => {
-      others.note(step);
+      otherSides.recordStep(step);
       return visit(step);
     });
-    const mustAskBridges = asksBridges?.() === true;
-    if ((end === undefined && !mustAskBridges) || end === 'no-nodes') return end;
-    return (await others.ask(stop, visit, mustAskBridges)) ? undefined : end;
+    if (!otherSides.isNeededAfter(end)) return end;
+    const isEndedByVisit = await otherSides.search(stop, visit);
+    return isEndedByVisit ? undefined : end;
   }
 
   #createLookup(target: Key, run: RunOptions): Lookup | DisjointLookup {

@@ -1,5 +1,9 @@
 // Delegates a find to bridges: nodes with a transport that we lack. A lookup reaches only nodes that we can
 // dial, which may exclude all holders. So after the lookup, a few bridges are asked in turn to search for us.
+// If all nodes use the same transport, there are no bridges, and this file sends nothing.
+//
+// Invariant: a find is delegated at most one hop, and only after the lookup has ended. A bridge's own search
+// never asks another bridge (`relay-service/relay-service.ts`).
 
 import { asDisgoverError } from '../../base/errors.js';
 import { ClosestList } from '../../base/id/closest-list.js';
@@ -8,56 +12,92 @@ import { limits } from '../../base/limits.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
+import { isBridging, type Reach } from '../../base/wire/reach.js';
+import type { NodesQuery } from '../../net/rpc/client.js';
+import type { Bridges } from '../relay/bridges.js';
+import type { LookupEnd } from './lookup.js';
 import { LookupPeer } from './lookup-peer.js';
 import type { DriverDeps, QueryStep, Visit } from './run-lookup.js';
 
-export interface OnBehalfDeps extends Pick<DriverDeps, 'now' | 'alarms' | 'isEligible'> {
-  /** Asks the node to search for the target. Rejects if it refuses or does not answer. */
-  readonly findThrough: (contact: EncodedContact, signal: Abortable) => Promise<Nodes>;
-  /** Whether the node has a transport that we lack. */
-  readonly isBridging: (contact: EncodedContact) => boolean;
-  /** Known nodes with such a transport, most recently met first. */
-  readonly bridges: () => readonly EncodedContact[];
+export interface OnBehalfDeps {
+  readonly self: { readonly transportNames: Reach };
+  readonly bridges: Pick<Bridges, 'contacts'>;
+  /** Asks the bridge to search for the target. Rejects if it refuses or does not answer. */
+  findThrough(bridge: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes>;
 }
+
+export interface BridgeNeed {
+  /**
+   * Read after the lookup. If true, bridges are asked even if the lookup has found enough, and even if none of
+   * its responses reported nodes that we cannot dial.
+   */
+  readonly needsBridge: boolean;
+}
+
+/** Asks bridges only if the lookup has not found the target. */
+export const ONLY_IF_NOT_FOUND: BridgeNeed = { needsBridge: false };
+
+interface DelegatedFind {
+  readonly target: Key;
+  readonly query: NodesQuery;
+  readonly need: BridgeNeed;
+  /** Validates a bridge's response in the same way as the responses of the lookup. */
+  readonly checked: (response: Promise<Nodes>, from: EncodedContact) => Promise<Nodes>;
+}
+
+type Driver = Pick<DriverDeps, 'now' | 'alarms' | 'isEligible'>;
 
 /** The pause before each round. Busy bridges are retried, because no other node can see the other transport. */
 const PAUSES_MS = [0, 100, 200, 400, 800, 1_600];
 
 export class OnBehalf {
   readonly #deps: OnBehalfDeps;
+  readonly #driver: Driver;
+  readonly #find: DelegatedFind;
   /** The closest bridges that have reported nodes that we cannot dial. */
   readonly #reportingBridges: ClosestList<LookupPeer>;
   /** The nodes of each reply. Bounded by the requests of a lookup. */
   readonly #named: (readonly EncodedContact[])[] = [];
-  /** Set once a bridge has responded to the lookup. If it reports no nodes beyond our reach, we believe it. */
-  #skipsFallback = false;
+  /** Whether any bridge has responded during the lookup. */
+  #hasReachedBridge = false;
 
-  constructor(target: Key, deps: OnBehalfDeps) {
+  constructor(deps: OnBehalfDeps, driver: Driver, find: DelegatedFind) {
     this.#deps = deps;
-    this.#reportingBridges = new ClosestList(target, limits.onBehalfAsked);
+    this.#driver = driver;
+    this.#find = find;
+    this.#reportingBridges = new ClosestList(find.target, limits.onBehalfAsked);
   }
 
-  /** Collects the nodes to ask from a step of the lookup. */
-  note(step: QueryStep): void {
+  /** Collects the bridges to ask from a step of the lookup. */
+  recordStep(step: QueryStep): void {
     if (step.type !== 'answered') return;
     if (step.nodes.beyond) this.#reportingBridges.add(step.peer);
     this.#named.push(step.nodes.contacts);
-    this.#skipsFallback ||= this.#deps.isBridging(step.peer.contact);
+    this.#hasReachedBridge ||= this.#isBridge(step.peer.contact);
+  }
+
+  /** Whether to call `search` after a lookup. `end` is `undefined` if the lookup has found enough. */
+  isNeededAfter(end: LookupEnd | undefined): boolean {
+    return end === undefined ? this.#find.need.needsBridge : end !== 'no-nodes';
   }
 
   /**
-   * Asks the bridges one at a time, and resolves to true once `visit` returns true. With `mustAsk`, it asks
-   * even if no bridge in the lookup reported nodes beyond our reach. @throws the signal's reason.
+   * Asks the bridges one at a time, and resolves to true once `visit` returns true.
+   * @throws the signal's reason.
    */
-  async ask(signal: Abortable, visit: Visit, mustAsk = false): Promise<boolean> {
-    if (mustAsk) this.#skipsFallback = false;
+  async search(signal: Abortable, visit: Visit): Promise<boolean> {
+    const reporting = this.#reportingBridges.items;
+    // Bridges took part in the lookup, and none of them knows a node that we cannot dial.
+    const isOtherSideEmpty = this.#hasReachedBridge && reporting.length === 0;
+    if (isOtherSideEmpty && !this.#find.need.needsBridge) return false;
     for (const pauseMs of PAUSES_MS) {
-      if (pauseMs > 0) await abortable(this.#deps.alarms.sleep(pauseMs), signal);
+      if (pauseMs > 0) await abortable(this.#driver.alarms.sleep(pauseMs), signal);
       const steps: QueryStep[] = [];
-      for (const peer of this.#bridgesToAsk()) {
+      for (const peer of reporting.length > 0 ? reporting : this.#fallbackBridges()) {
         signal.throwIfAborted();
-        steps.unshift(await this.#ask(peer, signal));
-        if (visit(steps[0] as QueryStep)) return true;
+        const step = await this.#ask(peer, signal);
+        if (visit(step)) return true;
+        steps.push(step);
       }
       const isBusy = steps.some((step) => step.type === 'failed' && step.error.code === 'ERR_RATE_LIMITED');
       if (!isBusy || steps.some(({ type }) => type === 'answered')) break;
@@ -65,26 +105,26 @@ export class OnBehalf {
     return false;
   }
 
-  /**
-   * The bridges that reported nodes that we cannot dial. If the lookup reached no bridge, falls back on
-   * bridges that we met earlier, and then on those listed in responses.
-   */
-  #bridgesToAsk(): readonly LookupPeer[] {
-    if (this.#reportingBridges.items.length > 0) return this.#reportingBridges.items;
-    if (this.#skipsFallback) return [];
-    const { bridges, isBridging, isEligible } = this.#deps;
-    const met = bridges();
+  #isBridge(node: EncodedContact): boolean {
+    return isBridging(this.#deps.self.transportNames, node);
+  }
+
+  /** The bridges that this node met earlier or, if there are none, those listed in the lookup's responses. */
+  #fallbackBridges(): readonly LookupPeer[] {
+    const { isEligible } = this.#driver;
+    const met = this.#deps.bridges.contacts;
     const known =
-      met.length > 0 ? met : this.#named.flat().filter((node) => isBridging(node) && isEligible(node));
+      met.length > 0 ? met : this.#named.flat().filter((node) => this.#isBridge(node) && isEligible(node));
     const distinct = new Map(known.map((contact) => [contact.id, contact]));
     return [...distinct.values()].slice(0, limits.onBehalfAsked).map((contact) => new LookupPeer(contact));
   }
 
   async #ask(peer: LookupPeer, signal: Abortable): Promise<QueryStep> {
-    const { now, findThrough } = this.#deps;
+    const { now } = this.#driver;
+    const { query, checked } = this.#find;
     const sentAt = now();
     try {
-      const nodes = await findThrough(peer.contact, signal);
+      const nodes = await checked(this.#deps.findThrough(peer.contact, query, signal), peer.contact);
       return { type: 'answered', peer, nodes, ms: now() - sentAt, isOnBehalf: true };
     } catch (error) {
       signal.throwIfAborted();

@@ -11,7 +11,7 @@
 // A search without a value is `absent` (not found) only if all of the following are true as well. Otherwise
 // it is retried, or is `unknown`, which makes the find reject.
 // - The lookup completed, or was only waiting for unresponsive nodes, or this node is a group of one.
-// - If there are nodes that we cannot dial, a bridge has searched them.
+// - In a network with several transports, the nodes of each were searched (`sides.ts`).
 // - No holder has a handed-off copy that is still waiting for its host's confirmation. `alive` ignores those.
 // - At most half of the responding holders are joining or closing.
 //
@@ -53,8 +53,8 @@ export interface Collected {
   readonly ending: Ending;
   /** One entry per transport. Computed lazily, because most finds do not need it. */
   readonly holders: () => readonly Holders[];
-  /** There are nodes beyond our reach, and no bridge has searched them. */
-  readonly awaitsBridge: boolean;
+  /** Nodes on another transport were not searched (`sides.ts`). Never true if all nodes use the same one. */
+  readonly hasUnsearchedSide: boolean;
   /**
    * A holder returned a registration that has ended. A holder returns only its best copy, so it may still
    * have a valid one from another host.
@@ -143,11 +143,10 @@ function doubtOf(collected: Collected, asking: Asking): Verdict | undefined {
   }
 
   // 2. If there is nothing to return, or responses were still arriving, another node may have the real value.
-  // That includes the nodes that only a bridge can reach.
   const isHostSilent = value?.silent === 'host';
   const hasNothingToReturn = value === undefined || (isHostSilent && asking.alive);
   const mayBeElsewhere = hasNothingToReturn || ending === 'hurried';
-  if (mayBeElsewhere && collected.awaitsBridge)
+  if (mayBeElsewhere && collected.hasUnsearchedSide)
     return { type: 'unknown', why: 'no bridge has searched the nodes that this one cannot dial' };
 
   // 3. Anything less than a complete, confirmed value needs responses from enough holders. Only they know

@@ -13,7 +13,7 @@ function outcomeOf(given: Given): string {
   const holders = { count: 3, unheard: 0, replaced: 0, withSilentCopy: 0, changing: 0, young: 0, ...given };
   const flags = {
     isSet: false,
-    awaitsBridge: false,
+    hasUnsearchedSide: false,
     hasDropped: false,
     hasUnconfirmed: false,
     hasSilentCopy: false,
@@ -73,7 +73,7 @@ describe('the verdict of a find', () => {
     ['holders have confirmed all other copies', { hasDropped: true, isConfirming: true }, 'absent'],
     ['most holders are young nodes of 0.4.0', { young: 2 }, 'again: wide'],
     ['the k closest nodes have denied it, too', { young: 2, isWide: true }, 'absent'],
-    ['no bridge has searched', { awaitsBridge: true }, 'unknown'],
+    ['no bridge has searched', { hasUnsearchedSide: true }, 'unknown'],
     ['the requests are used up', { ending: 'outOfRequests' }, 'unknown'],
     ['answers still arrive when the time is up', { ending: 'hurried' }, 'unknown'],
     ['no node answers', { ending: 'unanswered' }, 'unknown'],

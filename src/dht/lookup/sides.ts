@@ -1,0 +1,73 @@
+// Tracks whether one search has covered every side of the network. If all nodes use the same transport, there
+// is only one side, and you can skip this file.
+//
+// A side is the set of nodes that one transport reaches, and a bridge is a node on several sides. A host
+// announces only to nodes that it can dial, so each side has its own holders, and may have different copies.
+// - The lookup covers the sides that this node is on (`own-transports.ts`).
+// - After the lookup, a bridge searches the other sides for this node (`on-behalf.ts`).
+//
+// Invariant: a side that is known to be unsearched never yields a cached "not found". If the read may ask
+// bridges, `hasUnsearched` stays true until one responds, and `verdict.ts` rejects an empty result. Otherwise
+// the read is itself a bridge's search for another node. It returns "not found", but `mayCacheMiss` is false.
+//
+// This does not hold for a side that no bridge has reported, because this node cannot know that it exists.
+
+import type { FindTally } from './find-tally.js';
+import type { BridgeNeed } from './on-behalf.js';
+import type { QueryStep } from './run-lookup.js';
+
+export class Sides implements BridgeNeed {
+  /** False if this node is on several sides. Its lookup must then go on to the holders of each side. */
+  readonly mayEndLookupEarly: boolean;
+  readonly #mayAskBridges: boolean;
+  readonly #tally: Pick<FindTally, 'isOutranked'>;
+  #hasUnsearched = false;
+  #mayCacheMiss = true;
+
+  constructor(
+    network: { readonly isDivided: boolean },
+    read: { readonly onBehalf: boolean },
+    tally: Pick<FindTally, 'isOutranked'>,
+  ) {
+    this.mayEndLookupEarly = !network.isDivided;
+    this.#mayAskBridges = read.onBehalf;
+    this.#tally = tally;
+  }
+
+  /** Whether there is a side that a bridge should search for this node, and none has done so yet. */
+  get hasUnsearched(): boolean {
+    return this.#hasUnsearched;
+  }
+
+  /** False if a request to a bridge has failed, or if the read had to leave a side out. */
+  get mayCacheMiss(): boolean {
+    return this.#mayCacheMiss;
+  }
+
+  /**
+   * Whether to ask a bridge even if a contact was found. That includes the case in which the holders know of a
+   * better contact, but cannot reach its host: the host may be on another side.
+   */
+  get needsBridge(): boolean {
+    return this.#hasUnsearched || this.#tally.isOutranked;
+  }
+
+  /** Whether this node's own replicas can settle the search, because nothing points to a better copy elsewhere. */
+  get maySkipLookup(): boolean {
+    return this.mayEndLookupEarly && !this.needsBridge;
+  }
+
+  /** Records that a bridge knows nodes that this node cannot dial. */
+  recordOtherSide(): void {
+    if (this.#mayAskBridges) this.#hasUnsearched = true;
+    else this.#mayCacheMiss = false;
+  }
+
+  /** Records a response or failure, from the lookup or from a bridge's search. */
+  recordStep(step: QueryStep): void {
+    if (step.isOnBehalf) {
+      if (step.type === 'answered') this.#hasUnsearched = false;
+      else this.#mayCacheMiss = false;
+    } else if (step.type === 'answered' && step.nodes.beyond) this.recordOtherSide();
+  }
+}
