@@ -5,7 +5,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { LookupPeer } from './lookup-peer.js';
 
 /** The transports by which this node can dial the contact. Empty if there is none. */
-export type KindsOf = (contact: EncodedContact) => readonly string[];
+export type TransportsOf = (contact: EncodedContact) => readonly string[];
 
 /**
  * Tells a lookup which of its peers are among the k closest. The lookup passes its peers to `take`, closest
@@ -13,33 +13,33 @@ export type KindsOf = (contact: EncodedContact) => readonly string[];
  */
 export class ClosestQuota {
   readonly #k: number;
-  readonly #kindsOf: KindsOf | undefined;
+  readonly #transportsOf: TransportsOf | undefined;
   #taken: Map<string, number> | undefined; // by transport
   #count = 0;
 
-  constructor(k: number, kindsOf: KindsOf | undefined) {
+  constructor(k: number, transportsOf: TransportsOf | undefined) {
     this.#k = k;
-    this.#kindsOf = kindsOf;
+    this.#transportsOf = transportsOf;
   }
 
   /** Whether all k places are taken. Always false when places are counted per transport. */
   get isFull(): boolean {
-    return this.#kindsOf === undefined && this.#count >= this.#k;
+    return this.#transportsOf === undefined && this.#count >= this.#k;
   }
 
   /**
-   * Returns whether the peer got a place. All peers share k places. With `kindsOf`, each transport has k, and
+   * Returns whether the peer got a place. All peers share k places. With `transportsOf`, each transport has k, and
    * the peer takes one in each of its transports that has room.
    */
   take(peer: LookupPeer): boolean {
-    if (this.#kindsOf === undefined) return this.#count++ < this.#k;
+    if (this.#transportsOf === undefined) return this.#count++ < this.#k;
     let isPlaced = false;
     this.#taken ??= new Map();
-    peer.kinds ??= this.#kindsOf(peer.contact);
-    for (const kind of peer.kinds) {
-      const taken = this.#taken.get(kind) ?? 0;
+    peer.transports ??= this.#transportsOf(peer.contact);
+    for (const transport of peer.transports) {
+      const taken = this.#taken.get(transport) ?? 0;
       if (taken >= this.#k) continue;
-      this.#taken.set(kind, taken + 1);
+      this.#taken.set(transport, taken + 1);
       isPlaced = true;
     }
     return isPlaced;

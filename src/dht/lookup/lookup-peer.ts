@@ -39,7 +39,7 @@ export class LookupPeer {
   isHolder = true;
   lateAt = 0;
   /** Those of our transports that can dial the peer. Set only if we have several. */
-  kinds: readonly string[] | undefined;
+  transports: readonly string[] | undefined;
   /** The entry for this peer at the address that was tried before. */
   #before: LookupPeer | undefined;
   // Other contacts that replies have given for the same node. Bounded by MAX_OTHERS.

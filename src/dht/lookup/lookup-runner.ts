@@ -10,7 +10,6 @@ import { limits } from '../../base/limits.js';
 import { type Abortable, type AbortScope, abortable, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
-import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import type { Reach } from '../../base/wire/reach.js';
@@ -24,6 +23,7 @@ import { type Holders, likelyHolders } from './holders.js';
 import { Lookup, type LookupEnd } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
 import { type BridgeNeed, OnBehalf, type OnBehalfDeps } from './on-behalf.js';
+import { type OwnTransports, ownTransports } from './own-transports.js';
 import { type DriverDeps, type QueryStep, runLookup, type Visit } from './run-lookup.js';
 import { stepsOf } from './steps.js';
 
@@ -113,8 +113,7 @@ export class LookupRunner {
   readonly replicas: number;
   readonly alpha: number;
   readonly #deps: LookupRunnerDeps;
-  /** The names of this node's transports. Absent if it has only one. */
-  readonly #kinds: readonly string[] | undefined;
+  readonly #transports: OwnTransports;
   readonly #driver: Omit<DriverDeps, 'findNode' | 'lateMs'>;
   readonly #slots = new Semaphore(limits.lookups, limits.lookupsQueued, 'lookups');
   // `close` aborts these. Bounded by limits.lookups plus limits.lookupsQueued.
@@ -127,7 +126,7 @@ export class LookupRunner {
     this.k = k;
     this.replicas = replicas;
     this.alpha = alpha;
-    this.#kinds = transports.length === 1 ? undefined : transports.map(({ name }) => name);
+    this.#transports = ownTransports(transports);
     this.#driver = {
       now: () => runtime.now(),
       alarms: deps.alarms,
@@ -150,7 +149,7 @@ export class LookupRunner {
     const isSettled = self.contact.addresses.length > 0 && handOver?.share.isSettled === true;
     return (
       isSettled &&
-      !this.#kinds &&
+      this.#transports.isSingle &&
       routing.networkSize > 0 &&
       routing.size >= KNOWN_FRACTION * routing.networkSize &&
       !routing.hasFullBucket
@@ -159,7 +158,7 @@ export class LookupRunner {
 
   /** Creates a list for the start nodes of a lookup, and fills it from the routing table. */
   nearest(target: Key, count: number): ClosestList<EncodedContact> {
-    const capacity = this.#kinds === undefined ? count : this.#kinds.length * limits.lookupCandidates;
+    const capacity = this.#transports.isSingle ? count : this.#transports.count * limits.lookupCandidates;
     const nearest = new ClosestList<EncodedContact>(target, capacity);
     for (const contact of this.#deps.peers.start(target, count)) nearest.add(contact);
     return nearest;
@@ -236,9 +235,9 @@ export class LookupRunner {
   ): Promise<LookupEnd | undefined> {
     const checked = (answer: Promise<Nodes>, from: EncodedContact) =>
       check === undefined ? answer : answer.then((nodes) => check(nodes, from)?.then(() => nodes) ?? nodes);
-    // Tell peers which nodes we already know, so that their responses can omit them. Skip this if we have
-    // several transports, because each transport has its own closest nodes.
-    let asked = spare && !this.#kinds ? { ...query, known: start?.map(({ key }) => prefixOf(key)) } : query;
+    // Tell peers which nodes we already know, so that their responses can omit them.
+    const listsKnown = spare !== undefined && this.#transports.isSingle;
+    let asked = listsKnown ? { ...query, known: start?.map(({ key }) => prefixOf(key)) } : query;
     const findNode: DriverDeps['findNode'] = ({ contact, toldBy, exactWillDo }, signal) => {
       const request = exactWillDo ? { ...asked, exactWillDo } : asked;
       return checked(this.#deps.findNode(contact, request, { signal }, toldBy?.contact), contact);
@@ -267,7 +266,7 @@ export class LookupRunner {
 
   #createLookup(target: Key, run: RunOptions): Lookup | DisjointLookup {
     const { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials, skipsLate } = run;
-    const kinds = this.#kinds?.length ?? 1;
+    const transports = this.#transports;
     const { contact: self } = this.#deps.self;
     const options = {
       k: count ?? this.k,
@@ -275,12 +274,12 @@ export class LookupRunner {
       burst,
       skipsLate,
       patienceMs: paths === 1 ? run.patienceMs : undefined,
-      maxCandidates: kinds * limits.lookupCandidates,
-      maxRequests: kinds * (paths === 1 ? limits.lookupRequests : limits.lookupPathsRequests),
-      kindsOf: this.#kinds && ((contact: EncodedContact) => this.#kindsOf(contact)),
+      maxCandidates: transports.count * limits.lookupCandidates,
+      maxRequests: transports.count * (paths === 1 ? limits.lookupRequests : limits.lookupPathsRequests),
+      transportsOf: transports.transportsOf,
       // A node without an address is never a holder.
       own: self.addresses.length > 0 ? self.key : undefined,
-      holders: oneWillDo && paths === 1 && kinds === 1 ? this.#holders(target, denials) : undefined,
+      holders: oneWillDo && paths === 1 && transports.isSingle ? this.#holders(target, denials) : undefined,
     };
     return paths === 1 ? new Lookup(target, options) : new DisjointLookup(target, paths, options);
   }
@@ -303,11 +302,6 @@ export class LookupRunner {
     // A peer that is asked alone holds up the whole lookup, just to save requests. So it becomes late after
     // the time that an average peer needs, even if it is known to be slower.
     return Math.min(lateMs + moreTrips * ms, isAskedAlone ? roundTrip.fewMs(2 + moreTrips) : Infinity);
-  }
-
-  #kindsOf(contact: EncodedContact): readonly string[] {
-    const addresses = addressesOf(contact);
-    return (this.#kinds ?? []).filter((name) => addresses.some(({ type }) => type === name));
   }
 
   async #awaitStartNodes(target: Key, signal: Abortable): Promise<readonly EncodedContact[]> {

@@ -14,7 +14,7 @@ import { compareDistance } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { ClosestQuota, type KindsOf } from './closest-quota.js';
+import { ClosestQuota, type TransportsOf } from './closest-quota.js';
 import type { Holders } from './holders.js';
 import { LookupPeer } from './lookup-peer.js';
 
@@ -36,8 +36,8 @@ export interface LookupOptions {
   readonly maxRequests: number;
   /** The most candidates to keep. The furthest are dropped first. */
   readonly maxCandidates: number;
-  /** If set, the k closest nodes of each transport must answer. */
-  readonly kindsOf?: KindsOf | undefined;
+  /** Set only on a node with several transports. "The k closest" then means k for each transport. */
+  readonly transportsOf?: TransportsOf | undefined;
 }
 
 export type LookupMove =
@@ -288,11 +288,13 @@ export class Lookup {
    * may include some that have left. Our own node takes one of the k places if it is closer than the peer.
    */
   #isHolder(peer: LookupPeer, named: readonly EncodedContact[]): boolean {
-    const { own, k, kindsOf } = this.#options;
+    const { own, k, transportsOf } = this.#options;
     const isCloser = (key: Key) => compareDistance(this.target, key, peer.key) < 0;
     const count = own !== undefined && isCloser(own) ? k - 1 : k;
-    const isFormer = kindsOf === undefined && named.filter(({ key }) => isCloser(key)).length >= count;
-    return !isFormer && this.#isAmongClosest(peer, count);
+    // With several transports, closer nodes prove nothing: they may be the holders of another transport.
+    const isCrowdedOut =
+      transportsOf === undefined && named.filter(({ key }) => isCloser(key)).length >= count;
+    return !isCrowdedOut && this.#isAmongClosest(peer, count);
   }
 
   #isAmongClosest(peer: LookupPeer, count: number): boolean {
@@ -305,8 +307,9 @@ export class Lookup {
     return false;
   }
 
+  /** A counter that admits the first `count` peers that it is offered. */
   #quota(count = this.#options.k): ClosestQuota {
-    return new ClosestQuota(count, this.#options.kindsOf);
+    return new ClosestQuota(count, this.#options.transportsOf);
   }
 
   /** Whether the lookup has reached its final phase, in which it asks the remaining closest nodes all at once. */

@@ -8,8 +8,8 @@ import { type Topology, topology } from '../../support/topology.js';
 
 const target = keyOfName('target');
 
-interface ManualOptions extends Omit<LookupOptions, 'kindsOf' | 'holders'> {
-  readonly kindsOf: (distance: number) => readonly string[];
+interface ManualOptions extends Omit<LookupOptions, 'transportsOf' | 'holders'> {
+  readonly transportsOf: (distance: number) => readonly string[];
   /** One holder is enough. A node at this distance or nearer is likely to be one. */
   readonly likelyUntil: number;
   /** Nodes with an open session. */
@@ -28,7 +28,7 @@ class ManualLookup {
   constructor(
     start: readonly number[],
     knows: Topology = {},
-    { kindsOf, likelyUntil, connected = [], denials, ...options }: Partial<ManualOptions> = {},
+    { transportsOf, likelyUntil, connected = [], denials, ...options }: Partial<ManualOptions> = {},
   ) {
     this.network = topology(target, knows);
     this.lookup = new Lookup(target, {
@@ -36,7 +36,7 @@ class ManualLookup {
       alpha: 2,
       maxRequests: 64,
       maxCandidates: 256,
-      kindsOf: kindsOf && ((contact) => kindsOf(this.network.distanceOf(contact))),
+      transportsOf: transportsOf && ((contact) => transportsOf(this.network.distanceOf(contact))),
       holders:
         likelyUntil === undefined
           ? undefined
@@ -633,12 +633,12 @@ describe('Lookup', () => {
 
   context('when peers are of two kinds', () => {
     // Odd ones speak one transport, even ones another, those above 100 both, those above 200 none of ours.
-    const kindsOf = (distance: number) => {
+    const transportsOf = (distance: number) => {
       if (distance > 200) return [];
       return distance > 100 ? ['odd', 'even'] : [distance % 2 === 0 ? 'even' : 'odd'];
     };
     const manualOf = (start: readonly number[], knows: Topology = {}) =>
-      new ManualLookup(start, knows, { k: 2, alpha: 20, kindsOf });
+      new ManualLookup(start, knows, { k: 2, alpha: 20, transportsOf });
 
     it('asks the k closest of each, though all of one kind are closer', () => {
       const manual = manualOf([1, 3, 5, 7, 10, 12, 14]);
