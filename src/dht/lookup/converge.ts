@@ -83,6 +83,7 @@ export async function approach(
     return false;
   });
   await lookup.catch((error) => {
+    // If the caller has set `approachMs`, a timeout is expected, and the nodes found so far are the result.
     if (approachMs === limits.lookupMs || error?.code !== 'ERR_LOOKUP_TIMEOUT') throw error;
   });
   return nearest;

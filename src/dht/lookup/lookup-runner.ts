@@ -194,15 +194,15 @@ export class LookupRunner {
       new DisgoverError('LOOKUP_TIMEOUT', `${ms} ms, ${lookup.requests} asked, ${lookup.answers} answered`);
     return await withTimeout({ timers: this.#deps.alarms, ms, signal, reason }, async (stop) => {
       this.#running.add(stop);
-      let leave = () => {};
+      let freeSlot = () => {};
       const release = () => {
-        leave();
+        freeSlot();
         this.#running.delete(stop);
       };
       // Free the lookup's slot as soon as it aborts, because the caller might never ask for the next step.
       stop.add({ onAbort: release });
       try {
-        leave = await this.#slots.acquire(stop);
+        freeSlot = await this.#slots.acquire(stop);
         lookup.hear(options.start ?? (await this.#awaitStartNodes(target, stop)));
         this.#deps.routing.lookedUp(target);
         let end = await this.#drive(lookup, query, target, options, stop, visit);
@@ -225,6 +225,7 @@ export class LookupRunner {
     for (const stop of this.#running) stop.abort(reason);
   }
 
+  /** Runs one attempt of a lookup that already has its start nodes. Resolves as `runLookup`. */
   async #drive(
     lookup: Lookup | DisjointLookup,
     query: NodesQuery,
@@ -304,6 +305,7 @@ export class LookupRunner {
     return Math.min(lateMs + moreTrips * ms, isAskedAlone ? roundTrip.fewMs(2 + moreTrips) : Infinity);
   }
 
+  /** The known nodes closest to the target. If there are none, tries the seeds first. @throws `ERR_NO_NODES`. */
   async #awaitStartNodes(target: Key, signal: Abortable): Promise<readonly EncodedContact[]> {
     const { peers, bootstrap, routing } = this.#deps;
     const known = peers.start(target, this.k);

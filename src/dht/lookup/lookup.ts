@@ -29,7 +29,7 @@ export interface LookupOptions {
   readonly skipsLate?: boolean | undefined;
   /** How long to wait for a late node once half of the k closest have responded. Default: until it fails. */
   readonly patienceMs?: number | undefined;
-  /** Set if one holder is enough. */
+  /** Set if one holder's response is enough. It tells the lookup which nodes probably hold the target. */
   readonly holders?: Holders | undefined;
   /** Our own key, if we can be a holder ourselves. */
   readonly own?: Key | undefined;
@@ -172,7 +172,9 @@ export class Lookup {
     peer.state = 'failed';
     const { contact } = peer;
     this.#failed.set(contact.id, [...(this.#failed.get(contact.id) ?? []), contact]);
-    if (this.#seen.get(contact.id) !== peer || this.#tryElsewhere(peer)) return true;
+    const isTriedElsewhere = this.#seen.get(contact.id) !== peer;
+    if (isTriedElsewhere || this.#tryElsewhere(peer)) return true;
+    // The node has no untried address. Keep it only if a late request to an earlier address is still in flight.
     const { lateBefore } = peer;
     if (lateBefore !== undefined) this.#setCurrent(lateBefore);
     else {

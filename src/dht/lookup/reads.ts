@@ -49,6 +49,7 @@ export interface Read extends Pick<ReadOptions, 'onAnswer'> {
   readonly keepsSilent: boolean;
   /** Whether to ask the k closest nodes, and not only the holders. */
   readonly isWide: boolean;
+  /** Whether the search has already been retried because holders have left. */
   readonly hasSeenReplaced?: boolean;
 }
 

@@ -49,6 +49,7 @@ export interface Holders {
 export interface Collected {
   /** The arbiter's result for the usable copies that the search has collected. */
   readonly value: Copy | undefined;
+  /** Whether `value` is a set to which several hosts contribute. Only computed if the lookup was cut short. */
   readonly isSet: boolean;
   readonly ending: Ending;
   /** One entry per transport. Computed lazily, because most finds do not need it. */
@@ -72,6 +73,7 @@ export interface Collected {
 
 /** What the read asks for, and what is left to try. */
 export interface Asking {
+  /** Whether the caller accepts only contacts whose hosts respond. */
   readonly alive: boolean;
   /** Whether this search already required a fresh confirmation of every copy. */
   readonly isConfirming: boolean;

@@ -71,14 +71,15 @@ export class RelayService {
     else this.hosts.add(contact, session);
   }
 
+  /** Removes the id's route to the session, and forwards the withdrawal if this node is a relay for the contact. */
   withdrawn(contact: EncodedContact, session: Session): void {
     if (this.hosts.remove(contact.id, session) || this.hosts.serves(contact, session))
       this.#forwarder.add('withdrawn', contact, session);
   }
 
-  /** Called when the session has ended. */
+  /** Drops the routes, queued announces and running finds of a session that has ended. */
   forget(session: Session): void {
-    for (const part of [this.hosts, this.#forwarder, this.finds]) part.forget(session);
+    for (const service of [this.hosts, this.#forwarder, this.finds]) service.forget(session);
   }
 
   /**

@@ -36,7 +36,7 @@ export class Bridges {
     return [...bridges, ...others.filter(({ id }) => !this.#met.has(id))];
   }
 
-  /** Called when a node has answered at its address. */
+  /** Remembers a node that has answered at its address if it is a bridge, and otherwise forgets it. */
   met(contact: EncodedContact): void {
     if (isBridging(this.#own, contact)) this.#met.set(contact.id, contact);
     else this.#met.delete(contact.id);

@@ -73,6 +73,7 @@ export class OutOfReach {
     return this.#yesUntil >= this.#noUntil;
   }
 
+  /** Asks whether the bridge knows nodes that this node cannot dial. Resolves to `undefined` if the request fails. */
   async #ask(bridge: EncodedContact): Promise<boolean | undefined> {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
     const { options } = this.#deps;
@@ -84,6 +85,7 @@ export class OutOfReach {
       return undefined;
     });
     this.#asking = undefined;
+    // This is safe even after a "yes": `heard` has recorded that, and it takes precedence over a "no".
     if (nodes !== undefined) this.#noUntil = options.runtime.now() + NO_MS;
     return nodes && nodes.beyond === true;
   }

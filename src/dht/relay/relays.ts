@@ -127,6 +127,7 @@ export class Relays {
       this.#former.size > 0 && Promise.race([this.#pingFormerRelays(), this.#deps.alarms.sleep(RECALL_MS)]);
     if (relay === undefined) this.#markFailed(id);
     else this.#drop(relay, true);
+    // A running check may have missed that the relay is closing, so wait for it and then run another.
     return Promise.resolve(recalled)
       .then(() => this.#check)
       .then(() => this.#checkNow())
@@ -148,6 +149,7 @@ export class Relays {
     this.rest();
   }
 
+  /** Checks the relays, or joins the running check, and then schedules the next check. */
   #checkNow(): Promise<void> {
     this.#check ??= this.#checkAll().finally(() => {
       this.#check = undefined;
