@@ -354,13 +354,13 @@ export const SAID_BY_PEER = 'said by the peer';
 const remedies: Partial<Record<FaultCode, string>> = {
   BAD_SECRET: 'its group has another secret, or this node gives none: see the option `secret`',
   GROUP_MISMATCH: 'it belongs to another group: see the option `group`',
-  KEY_REQUIRED: 'it wants a node with a key: leave out the option `id`, or give `identity`',
-  TLS_REQUIRED: 'it wants encrypted links: see the option `tls`',
+  KEY_REQUIRED: 'it requires a node with a key: leave out the option `id`, or give `identity`',
+  TLS_REQUIRED: 'it requires encrypted links: see the option `tls`',
   SELF_CONNECT: 'it is this node itself, or another with the same key',
   NOT_ADMITTED:
     'it admits only members of its cluster, or its hook `admit` says no: ask an agent, or give its controllers the option `readers`',
   CLUSTER_MISMATCH: 'it belongs to another control plane: give all controllers one store',
-  VERSION_MISMATCH: 'it speaks another version of the protocol: upgrade the older node',
+  VERSION_MISMATCH: 'it speaks a different version of the protocol: upgrade the older node',
   TOO_MANY_SESSIONS: 'it has too many sessions: try again later',
   RATE_LIMITED: 'it was asked too often: try again later',
 };
@@ -398,7 +398,7 @@ export function quoteThrown(thrown: unknown): string {
   try {
     return quote(String(thrown));
   } catch {
-    return `${typeof thrown} without a text`;
+    return `${typeof thrown} without a message`;
   }
 }
 

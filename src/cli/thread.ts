@@ -36,7 +36,7 @@ export async function askThread<Result>(url: URL, thread: ThreadOptions): Promis
     await worker.terminate();
   }
   const advice = 'it calls process.exit(), or awaits a promise that never settles';
-  throw new DisgoverError('ARBITER_LOAD_FAILED', `${quote(arbiter)} ends early: ${advice}`);
+  throw new DisgoverError('ARBITER_LOAD_FAILED', `${quote(arbiter)} exited early: ${advice}`);
 }
 
 /** The thread's side of `askThread`. */

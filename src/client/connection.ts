@@ -99,7 +99,7 @@ export class Connection {
     { timeoutMs = this.timeoutMs, signal, field, ...request }: Request = {},
   ): Promise<{ readonly body: Answer; readonly headers: FetchAnswer['headers'] }> {
     const deadline = new Deadline(signal);
-    deadline.set(timeoutMs, `no answer from ${this.address}`);
+    deadline.set(timeoutMs, `no response from ${this.address}`);
     try {
       const response = await this.open(path, request, deadline.signal);
       // Read even an empty body: an unread answer keeps its connection busy.
@@ -159,7 +159,7 @@ export class Connection {
 
   /** Reports an answer that no agent of this version gives. @throws DisgoverError `ERR_VERSION_MISMATCH`. */
   refuse({ status }: FetchAnswer): never {
-    const detail = `${this.address} answers with status ${status}, and not as an agent of this version does`;
+    const detail = `${this.address} responded with status ${status}, but not like an agent of this version`;
     throw new DisgoverError('VERSION_MISMATCH', detail);
   }
 }
@@ -192,7 +192,7 @@ async function jsonOf(response: FetchAnswer): Promise<unknown> {
 /** `fetch` rejects with a TypeError whose `cause` has the reason. Browsers give no cause. */
 function reasonOf(error: unknown): string {
   const { code, message } = Object(Object(error).cause) as Partial<Record<string, string>>;
-  return code ?? message ?? Object(error).code ?? 'no answer';
+  return code ?? message ?? Object(error).code ?? 'no response';
 }
 
 /** Exists in browsers only. */

@@ -106,7 +106,7 @@ export async function put(
 ): Promise<Registered> {
   const body = { ...input, ...(check && { check }), ...(checks && { checks }), ...(standby && { standby }) };
   const deadline = new Deadline(signal);
-  deadline.set(timeoutMs, `no answer from ${connection.address}`);
+  deadline.set(timeoutMs, `no response from ${connection.address}`);
   const call = { signal: deadline.signal, timeoutMs };
   try {
     // An older agent would take `standby` for a field and move the name. It also lacks this route.

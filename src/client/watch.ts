@@ -67,7 +67,7 @@ async function* changesOf(
   let pauseMs = FIRST_PAUSE_MS;
   while (!signal.aborted) {
     const deadline = new Deadline(signal);
-    deadline.set(timeoutMs ?? connection.timeoutMs, `no answer from ${connection.address}`);
+    deadline.set(timeoutMs ?? connection.timeoutMs, `no response from ${connection.address}`);
     let error: unknown;
     try {
       const headers = {
@@ -81,7 +81,7 @@ async function* changesOf(
       const reader = (response.body as NonNullable<typeof response.body>).getReader();
       const events = new EventStream();
       for (;;) {
-        deadline.set(SILENCE_MS, 'the agent is silent');
+        deadline.set(SILENCE_MS, 'the agent is unresponsive');
         const { value } = await reader.read();
         if (value === undefined) break;
         for (const data of events.read(value)) {

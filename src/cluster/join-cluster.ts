@@ -230,7 +230,7 @@ export class Cluster {
       await abortable(restore(this), signal);
       this.#ownRows.release();
     }
-    if (this.#serviceList.isEnded) throw new DisgoverError('CLOSED', 'the node has closed while it joined');
+    if (this.#serviceList.isEnded) throw new DisgoverError('CLOSED', 'the node was closed while joining');
   }
 
   /** The node that has joined. */

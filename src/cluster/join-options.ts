@@ -72,9 +72,9 @@ export function checkJoin(options: JoinOptions<never>): void {
   const { performs = [], requires = [], needs = [], tags = {}, store, restore } = options;
   const { automatic = true, requireControl = false, probeMs, compareMs } = options;
   for (const [name, roles] of Object.entries({ performs, requires, needs })) {
-    if (!Array.isArray(roles)) refuse(`${name} must be an array of texts`, roles);
+    if (!Array.isArray(roles)) refuse(`${name} must be an array of strings`, roles);
     for (const role of roles)
-      if (typeof role !== 'string' || role === '') refuse(`${name} must hold texts`, role);
+      if (typeof role !== 'string' || role === '') refuse(`${name} must hold strings`, role);
   }
   for (const [name, value] of Object.entries({ automatic, requireControl }))
     if (typeof value !== 'boolean') refuse(`${name} must be true or false`, value);

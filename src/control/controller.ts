@@ -450,7 +450,7 @@ function unfounded(cause: unknown): DisgoverError {
 
 const CONFLICTS: Readonly<Record<Conflict, string>> = {
   resolving:
-    'the store of a controller lacks decisions that members have; it begins a new epoch when no other controller works',
+    'the store of a controller lacks decisions that members have; it begins a new epoch when no other controller is running',
   unused:
     'the control plane of this cluster is in another store than that of a controller: give all controllers one store; if the other one is lost, run `disgover control epoch` at this controller',
 };

@@ -68,7 +68,7 @@ export class Verdicts {
     // A leader of an earlier release admits the node without recording the approval.
     if (verdict.type === 'approve' && memberOf(this.#log.decided, verdict.node) !== undefined) return;
     await this.#log.withdraw(verdict);
-    throw new DisgoverError('CONTROL_UNAVAILABLE', 'no controller leads that could decide it');
+    throw new DisgoverError('CONTROL_UNAVAILABLE', 'there is no leader to decide it');
   }
 
   /** Whether the decision would deny the leader, which may be the only controller that could readmit it. */

@@ -30,7 +30,7 @@ const processWarnings = new Set<string>();
 
 /** Advice for the refusals of a holder that the user can fix. */
 const adviceByCode: Partial<Record<FaultCode, string>> = {
-  DIAL_FAILED: 'this node does not answer at its advertised address; see the option `advertise`',
+  DIAL_FAILED: 'this node does not respond at its advertised address; see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
   TOO_MANY_CONTACTS: `most holders have no room: they need more heldBytes, or the id has ${limits.partsOfContact} hosts`,
   ID_KEY_MISMATCH: 'the id belongs to another key',

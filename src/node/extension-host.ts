@@ -67,7 +67,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     if (bytes !== undefined && bytes.length > limits.partsBytes)
       throw new DisgoverError('BAD_OPTION', `${bytes.length} B > ${limits.partsBytes} B for one message`);
     const { client, alarms } = this.#engine;
-    const reason = () => new DisgoverError('TIMEOUT', `no answer in ${timeoutMs} ms`);
+    const reason = () => new DisgoverError('TIMEOUT', `no response in ${timeoutMs} ms`);
     return withTimeout({ timers: alarms, ms: timeoutMs, signal, reason }, (scope) =>
       client.askExtension(EncodedContact.from(peer), tag, bytes, { signal: scope, anew, visit }),
     );

@@ -4,7 +4,7 @@ import { inFlags } from '../../src/cli/output/flag-names.js';
 describe('inFlags', () => {
   it('says that another service answers, if its first bytes were read as a frame length', () => {
     const message = 'FRAME_TOO_LARGE: 1213486160 B > 4096 B before the peer is proved';
-    expect(inFlags(message)).to.equal('FRAME_TOO_LARGE: another service answers at this address: "HTTP…"');
+    expect(inFlags(message)).to.equal('FRAME_TOO_LARGE: another service responds at this address: "HTTP…"');
     expect(inFlags('FRAME_TOO_LARGE: 5000 B > 4096 B')).to.equal('FRAME_TOO_LARGE: 5000 B > 4096 B');
   });
 

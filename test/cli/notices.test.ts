@@ -62,7 +62,7 @@ describe('Notices', () => {
     expect(lines).to.deep.equal([
       'seed tcp://10.0.0.7:6742: DIAL_FAILED: x',
       'joined',
-      'no node answers any more: trying the seeds again',
+      'no node responds any more: trying the seeds again',
       'seed tcp://10.0.0.7:6742: DIAL_FAILED: x',
     ]);
   });

@@ -65,7 +65,7 @@ const refused: [args: string[], code: number, message: string | RegExp][] = [
   [
     ['find', 'AAAA', '--name', 'a'],
     64,
-    'BAD_OPTION: give either an id or --name; a name with blanks needs quotes',
+    'BAD_OPTION: give either an id or --name; a name with spaces needs quotes',
   ],
   [['members'], 69, /^AGENT_NOT_RUNNING: /],
   [['members', '--seed', 'tcp://127.0.0.1:1'], 69, /^NO_NODES: .*ECONNREFUSED$/],
@@ -133,7 +133,7 @@ const refused: [args: string[], code: number, message: string | RegExp][] = [
     65,
     'BAD_JSON: --register: line:column 2:5: unexpected "}" (remove the comma before it)',
   ],
-  [['node', '--register', '{"name":'], 65, 'BAD_JSON: --register: line:column 1:9: the text ends too early'],
+  [['node', '--register', '{"name":'], 65, 'BAD_JSON: --register: line:column 1:9: unexpected end of input'],
   [
     ['node', '--register', '{name: a}'],
     65,

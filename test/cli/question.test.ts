@@ -89,7 +89,7 @@ describe('a command that asks an agent', () => {
     [
       'members --agent OTHER',
       76,
-      /^VERSION_MISMATCH: http:.* status 200, and not as an agent of this version/,
+      /^VERSION_MISMATCH: http:.* status 200, but not like an agent of this version/,
     ],
     ['watch --agent OTHER', 76, /^VERSION_MISMATCH: /],
     ['members --agent AGENT', 77, /^UNAUTHENTICATED: /],

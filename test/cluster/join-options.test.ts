@@ -14,7 +14,7 @@ describe('joinCluster', () => {
     [{ performs: 'printer' }, 'performs must be an array'],
     [{ performs: [7] }, 'got 7'],
     [{ requires: 'dns' }, 'requires must be an array'],
-    [{ needs: [''] }, 'needs must hold texts'],
+    [{ needs: [''] }, 'needs must hold strings'],
     [{ tags: ['north'] }, 'tags must be an object'],
     [{ tags: { zone: 7 } }, 'tags.zone must be a string'],
     [{ restore: [] }, 'restore must be a function'],

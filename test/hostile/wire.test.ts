@@ -566,7 +566,7 @@ describe('hostile bytes', () => {
         other.serve();
         await know(() => ({ contacts: [{ id: idOf('y'), transport: other.contact.transport }] }));
         expect(await victim.node.find(x)).to.equal(undefined);
-        await victim.refusal('ID_MISMATCH', `dialled ${idOf('y')}, got ${other.id}`);
+        await victim.refusal('ID_MISMATCH', `expected ${idOf('y')}, got ${other.id}`);
         await victim.runtime.advance(1_000);
         const ids = victim.node.snapshot().nodes.map(({ id }) => id);
         expect(ids).to.have.members([liar.id]);

@@ -83,7 +83,7 @@ describe('the bootstrap of node processes', () => {
   it('succeeds when all seeds were down and one comes back', async () => {
     const [back = 0, dead = 0, own = 0] = await freePorts(3);
     const node = start(own, '--seed', at(dead), '--seed', at(back));
-    await node.errorLine(/no seed has answered/);
+    await node.errorLine(/no seed has responded/);
     await start(back).line(/listens/);
     await node.errorLine(/^joined$/);
     await expectFound([own, back]);
@@ -93,7 +93,7 @@ describe('the bootstrap of node processes', () => {
     const [wrong = 0, own = 0] = await freePorts(2);
     await writeFile(file, at(wrong));
     const node = start(own, '--seed', seeds);
-    await node.errorLine(/no seed has answered/);
+    await node.errorLine(/no seed has responded/);
     await writeFile(file, `${at(wrong)}\n${at(livePort)}\n`);
     await node.errorLine(/^joined$/);
   });

@@ -72,7 +72,7 @@ describe('disgover beside an agent', () => {
     await ask('register', '--name', 'a', '--data', '2', '--detach');
     const { code, stderr } = await old.ended;
     expect(code).to.equal(77);
-    expect(stderr).to.match(/^SUPERSEDED: the registration of YQ== \("a"\) has ended: /);
+    expect(stderr).to.match(/^SUPERSEDED: the registration of YQ== \("a"\) was lost: /);
     expect(await json('find', '--name', 'a')).to.include({ data: 2 });
   });
 
@@ -165,10 +165,10 @@ describe('disgover beside an agent', () => {
     const watch = begin('watch');
     await watch.line(/ member +tcp:/);
     agent.signal('SIGTERM');
-    await watch.errorLine(/^the agent does not answer: trying again$/);
+    await watch.errorLine(/^the agent does not respond: trying again$/);
     await agent.ended;
     await startProcess();
-    await watch.errorLine(/^the agent answers again$/);
+    await watch.errorLine(/^the agent responds again$/);
     await ask('register', '--name', 'late', '--detach');
     await watch.line(/ \+ {2}contact .* bGF0ZQ== \("late"\)$/);
     watch.signal('SIGINT');

@@ -108,7 +108,7 @@ describe('disgover in a cluster', () => {
     const { code, stderr } = await runQuickly('members', '--seed', address);
     expect({ code, stderr }).to.deep.equal({
       code: 1,
-      stderr: 'NOT_FOUND: nodes answer, but none is a member of a cluster\n',
+      stderr: 'NOT_FOUND: nodes respond, but none is a member of a cluster\n',
     });
     expect((await runQuickly('find', '--name', 'one', '--seed', address)).code).to.equal(0);
   });

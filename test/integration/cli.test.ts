@@ -112,7 +112,7 @@ describe('disgover', () => {
     expect({ code, lines: stdout.split('\n').length - 1 }).to.deep.equal({ code: 0, lines: 2 });
     expect(stderr).to.equal(
       'seed tcp://127.0.0.1:1: DIAL_FAILED: 127.0.0.1:1: ECONNREFUSED\n' +
-        'no seed has answered: trying again\n',
+        'no seed has responded: trying again\n',
     );
   });
 
@@ -131,7 +131,7 @@ describe('disgover', () => {
     // 0.0.0.0 leads to this host, but is not a loopback address.
     const node = new Command(['node', '--seed', 'tcp://0.0.0.0:1']);
     expect(await node.errorLine()).to.equal(
-      'others cannot dial 127.0.0.1: give --listen tcp://OWN-ADDRESS:PORT',
+      'others cannot connect to 127.0.0.1: give --listen tcp://OWN-ADDRESS:PORT',
     );
   });
 
@@ -252,7 +252,7 @@ describe('disgover', () => {
     };
 
     it('gives up after --timeout', async () => {
-      const ended: Ended = { code: 75, stdout: '', stderr: 'TIMEOUT: 300 ms, no seed has answered\n' };
+      const ended: Ended = { code: 75, stdout: '', stderr: 'TIMEOUT: 300 ms, no seed has responded\n' };
       expect(await ask('--timeout', '300ms')).to.deep.equal(ended);
     });
 

@@ -92,7 +92,7 @@ describe('disgover demo', () => {
     for (const pid of others.filter(isAlive)) process.kill(pid, 'SIGKILL');
     const { code, stdout, stderr } = await demo.ended;
     expect(code).to.equal(1);
-    expect(stdout).to.match(/✗ oslo +registers +shop\.example +the process of oslo has ended\n/);
+    expect(stdout).to.match(/✗ oslo +registers +shop\.example +the process of oslo has exited\n/);
     expect(stdout).to.match(/✓ lima +registers +db\.example/);
     expect(stdout).to.match(/\n\d+ steps went wrong\.\n$/);
     expect(stderr).to.match(/^DEMO_FAILED: \d+ steps went wrong\n$/);

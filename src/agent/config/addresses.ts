@@ -80,7 +80,7 @@ export function checkSeeds(settings: Settings, findings: Findings): void {
   for (const seed of twice) findings.notes.push(`${name}: ${seed} is listed twice`);
   if (isUnreachable(settings, addresses))
     findings.notes.push(
-      `others cannot dial 127.0.0.1: ${findings.setting('listen', '"tcp://OWN-ADDRESS:PORT"')} lets them`,
+      `others cannot connect to 127.0.0.1: ${findings.setting('listen', '"tcp://OWN-ADDRESS:PORT"')} lets them`,
     );
   const own = [...listen, ...advertise];
   const isOwn = (seed: string) => {

@@ -22,7 +22,7 @@ export function certificateNotes(listening: Listening, nameOf: (key: KeyName) =>
     .map((host) => `${certFile} does not name ${quote(host)}: other agents will refuse new sessions`);
   if (authorities && !isTrusted(leaf, chain, authorities))
     notes.push(
-      `${certFile} is from no authority in ${caFile}: agents with that file will refuse new sessions`,
+      `${certFile} was not issued by a CA in ${caFile}: agents with that file will refuse new sessions`,
     );
   if (chain.some(({ validTo }) => msUntil(validTo) < 0))
     notes.push(`${certFile} has an expired intermediate certificate: other agents may refuse new sessions`);

@@ -43,13 +43,18 @@ export async function serveDns(deps: AgentDeps, options: DnsOptions): Promise<Dn
   const listeners: DnsServer[] = [];
   let isClosed = false;
 
-  metrics.counters('dns_answers_total', 'rcode', 'Answers of the DNS server.', () => responder.answers);
-  metrics.counters('dns_dropped_total', 'reason', 'DNS messages and connections without an answer.', () =>
+  metrics.counters(
+    'dns_answers_total',
+    'rcode',
+    'Responses sent by the DNS server.',
+    () => responder.answers,
+  );
+  metrics.counters('dns_dropped_total', 'reason', 'DNS messages and connections without a response.', () =>
     Object.entries(dropped),
   );
   metrics.counter(
     'dns_truncated_total',
-    'DNS answers that sent the client to TCP.',
+    'DNS responses that sent the client to TCP.',
     () => responder.truncated,
   );
   metrics.counter(

@@ -34,7 +34,7 @@ export function nodesCalled(text: string, nodes: readonly NamedNode[]): readonly
 }
 
 export function ambiguous(text: string, nodes: readonly NamedNode[]): DisgoverError {
-  const detail = `${quote(text)} fits ${nodes.length} nodes, so give an id: ${listOf(nodes)}`;
+  const detail = `${quote(text)} matches ${nodes.length} nodes, so give an id: ${listOf(nodes)}`;
   return new DisgoverError('AMBIGUOUS_NAME', detail);
 }
 

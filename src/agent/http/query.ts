@@ -77,14 +77,14 @@ export function duration(description: string, parse = parseDuration): Parameter<
 
 export const health: Parameter<HealthQuery> = {
   description:
-    '`any`: also entries that fail or are in maintenance, each with its `health`. `failing`: only these.',
+    '`any`: also registrations that fail or are in maintenance, each with its `health`. `failing`: only these.',
   schema: { type: 'string', enum: ['any', 'failing'] },
   read: once((given) => (given === 'any' || given === 'failing' ? given : undefined), 'any or failing'),
 };
 
 export const where: Parameter<readonly Condition[]> = {
   description:
-    'Only contacts with this value in a field: `service=printing`, `data.room=7`. Repeatable: all must hold.',
+    'Only contacts with this value in a field: `service=printing`, `data.room=7`. Repeatable: all must match.',
   schema: { type: 'array', items: { type: 'string', pattern: '^[^=]+=' } },
   read: (given, refuse) =>
     given.map((text) => {
@@ -107,7 +107,7 @@ export function choices<Name extends string>(
 }
 
 export const types = choices<ChangeType>(
-  `Only these types, with commas between them: ${changeTypes.join(',')}. Without \`all\`, the stream does not begin with the whole list, and the answer is 410 if changes were missed.`,
+  `Only these types, with commas between them: ${changeTypes.join(',')}. Without \`all\`, the stream does not begin with the whole list, and the response is 410 if changes were missed.`,
   changeTypes,
 );
 

@@ -44,7 +44,7 @@ export const contact: Schema = {
     'data?': { description: 'Any JSON value.' },
     'service?': text,
     'transport?': transport,
-    'health?': { description: 'On request, if the entry does not pass: `{ status, reason }`.' },
+    'health?': { description: 'On request, if the registration does not pass: `{ status, reason }`.' },
   }),
   description: 'All other fields belong to the arbiter.',
 };

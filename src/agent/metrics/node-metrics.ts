@@ -16,7 +16,7 @@ export function addNodeMetrics(deps: AgentDeps): void {
   metrics.gauges('members', 'state', 'Members of the cluster by state, this one included.', () =>
     countEach(memberStates, cluster.members(), ({ state }) => state),
   );
-  metrics.gauge('contacts', 'Entities that the living members have registered.', () => cluster.size);
+  metrics.gauge('contacts', 'Entities that the live members have registered.', () => cluster.size);
   metrics.gauges(
     'unhealthy_contacts',
     'status',

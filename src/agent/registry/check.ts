@@ -212,7 +212,7 @@ function clashOf(check: Check, earlier: readonly Check[]): string | undefined {
   if (id !== undefined)
     return earlier.some((other) => other.id === id) ? `another check has the id ${quote(id)}` : undefined;
   return earlier.some((other) => isSameCheck(other, check))
-    ? 'it repeats another check: give each an id'
+    ? 'it duplicates another check: give each an id'
     : undefined;
 }
 

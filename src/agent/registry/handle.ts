@@ -23,7 +23,7 @@ export function readHandle(text: string): Handle {
   if (handle === undefined || stamp === undefined)
     throw new DisgoverError(
       'BAD_REQUEST',
-      `X-Disgover-Handle must come from an earlier answer, got ${quote(text)}`,
+      `X-Disgover-Handle must come from an earlier response, got ${quote(text)}`,
     );
   return {
     handle: Number.parseInt(handle, 36),

@@ -62,6 +62,6 @@ export class Preconditions {
   checkAdmitted(): void {
     const cause = this.#deps.whyNotAdmitted();
     if (cause !== undefined)
-      throw new DisgoverError('NOT_READY', `${cause}, so it cannot end the registration of another host`);
+      throw new DisgoverError('NOT_READY', `${cause}, so it cannot remove the registration of another host`);
   }
 }

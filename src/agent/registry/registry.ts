@@ -228,7 +228,7 @@ export class Registry implements RowListener {
       if (report.status !== 'critical' || !this.#records.isUnsaved(id)) return true;
       throw new DisgoverError(
         'OUTCOME_UNKNOWN',
-        'the failure is not stored, so a restart may undo it: repeat it',
+        'the failure is not stored, so a restart may undo it: retry it',
       );
     });
   }

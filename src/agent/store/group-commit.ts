@@ -122,7 +122,7 @@ export class GroupCommit {
     } catch (cause) {
       const reason = reasons[String((cause as { code?: unknown }).code)] ?? 'it cannot be written';
       this.#error = new DisgoverError('STORAGE_UNAVAILABLE', `the data directory: ${reason}`, { cause });
-      const unknown = `the data directory: ${reason}, and the write may take effect at a restart: repeat it`;
+      const unknown = `the data directory: ${reason}, and the write may take effect at a restart: retry it`;
       const error = code === 'OUTCOME_UNKNOWN' ? new DisgoverError(code, unknown, { cause }) : this.#error;
       for (const { reject } of writes) reject(error);
       this.#warn(this.#error);

@@ -107,7 +107,7 @@ function suggestion(text: string): string {
   const padded = bare + '='.repeat((4 - (bare.length % 4)) % 4);
   const isBase64 = /^[A-Za-z0-9+/]+$/.test(bare) && bare.length % 4 !== 1 && isDecodable(padded);
   if (isBase64 && /[\s=]/.test(text)) return `did you mean ${quote(padded)}`;
-  if (text.length > MAX_SHOWN || LONE_SURROGATE.test(text)) return 'idOf(name) makes an id of a name';
+  if (text.length > MAX_SHOWN || LONE_SURROGATE.test(text)) return 'idOf(name) makes an id from a name';
   const asName = `did you mean ${quote(idOf(text))}, which is idOf(${quote(text)})`;
   return isBase64 ? `${asName}, or ${quote(padded)}` : asName;
 }

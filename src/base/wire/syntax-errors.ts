@@ -47,13 +47,13 @@ interface JsonError {
 
 /** `rest`: the text from the error on. */
 function causeOf(rest: string, { wanted, container }: JsonError): string {
-  if (rest === '') return 'the text ends too early';
+  if (rest === '') return 'unexpected end of input';
   if (/^\/[/*]|^#/.test(rest)) return 'JSON has no comments';
   const closing = container === '[' ? ']' : '}';
   if (wanted === 'colon') return 'expected ":" after the key';
   if (wanted === 'next')
     return container === undefined ? 'more text follows the value' : `expected "," or "${closing}"`;
-  if (rest[0] === '"') return 'a string has no end, a bad escape or a control character';
+  if (rest[0] === '"') return 'a string is unterminated, or has a bad escape or a control character';
   const isAfterComma = wanted === 'key' || (wanted === 'value' && container === '[');
   if (isAfterComma && rest[0] === closing) return `remove the comma before "${closing}"`;
   if (wanted === 'key' || wanted === 'property') return 'expected a key in double quotes';

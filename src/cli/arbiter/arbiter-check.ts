@@ -25,7 +25,7 @@ export async function checkFile(
     if (!tooLate.aborted) throw error;
     throw new NegativeAnswer(
       'ARBITER_UNLAWFUL',
-      `total: no answer for ${maxMs / 1_000} s, it may run for ever`,
+      `total: no response for ${maxMs / 1_000} s, it may run forever`,
     );
   }
 }

@@ -26,7 +26,7 @@ import { Interrupted } from '../output/failure.js';
 const NOTES = `
 Each flag is also a key of the configuration file and a variable DISGOVER_….
 disgover agent --example lists all keys, with the limits of the HTTP interface.
-When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM end it. Its
+When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM stop it. Its
 registrations are withdrawn then, or after --grace. SIGHUP and disgover reload
 read the configuration again, with its services, secrets, tokens and certificates.
 `;

@@ -62,7 +62,7 @@ export function define(command: Command, context: Context): void {
       ),
     )
     .addOption(flag('--timeout <duration>', 'longest wait for the name (default: no limit)', parseDuration))
-    .option('--no-wait', 'exit with 77 if a living host has the name');
+    .option('--no-wait', 'exit with 77 if a live host has the name');
   addGroupFlags(command)
     .addHelpText('after', NOTES)
     .action(async (name: string, [program, ...args]: [string, ...string[]], options: Flags) => {

@@ -20,14 +20,14 @@ export function define(command: Command, { output, interruption }: Context): voi
     .description(
       'Shows actors, names, arbiters and hops. Then it starts five agents, which you can try from a browser and another terminal.',
     )
-    .option('--once', 'end after the tour, with exit code 0 if every step succeeded')
+    .option('--once', 'exit after the tour, with exit code 0 if every step succeeded')
     .action(async ({ once = false }: { readonly once?: boolean }) => {
       // The agents need it, and their errors are not shown.
       await loadSqlite();
       const folder = await mkdtemp(join(tmpdir(), 'disgover-demo-'));
       const agents = names.map((name) => [name, new DemoProcess(name, folder)]);
       const cast: Cast = Object.fromEntries(agents);
-      const stage = new Stage(output, bounded(interruption, STORY_MS, 'the tour has not ended'));
+      const stage = new Stage(output, bounded(interruption, STORY_MS, 'the tour has not finished'));
       try {
         stage.say(output.colors.bold('disgover: find anything by its name, without a central server'));
         await runStory(cast, stage);

@@ -36,8 +36,8 @@ registers nothing, so it can run beside the node.
 It reads each source, asks each seed, and prints the results and what to do.
 Exits with 0 if a seed accepts the node; 77 if all seeds that fail refuse it, or
 if it waits for admission by a control plane, or for another process with its
-key; 76 if the seeds speak another protocol; 69 if none answers, or if the agent
-cannot store.
+key; 76 if the seeds speak another protocol; 69 if none responds, or if the agent
+cannot write its data.
 `;
 
 export function define(command: Command, context: Context): void {
@@ -90,7 +90,7 @@ async function reportOfAgent(agent: AgentClient, call: Call): Promise<Examinatio
 async function examine(node: Disgover, { signal, timeoutMs }: Call): Promise<Examination> {
   const passes = readPasses(node);
   try {
-    await node.bootstrap.retry({ signal: bounded(signal, timeoutMs, 'not all seeds have answered') });
+    await node.bootstrap.retry({ signal: bounded(signal, timeoutMs, 'not all seeds have responded') });
   } catch (error) {
     // At a time-out, the report shows the remaining seeds as `asked`.
     if (!(error instanceof DisgoverError) || error.code !== 'ERR_TIMEOUT') throw error;

@@ -33,12 +33,14 @@ export function define(command: Command, context: Context): void {
     )
     .argument('[id]', 'canonical base64; for a name see --name')
     .addOption(nameFlag())
-    .option('--alive', 'leave out the contacts of hosts that do not answer')
-    .addOption(flag('--max-age <duration>', 'confirm an older copy with its host (default: 30s)', parseAge))
+    .option('--alive', 'leave out the contacts of hosts that do not respond')
+    .addOption(
+      flag('--max-age <duration>', 'confirm an older replica with its host (default: 30s)', parseAge),
+    )
     .addOption(
       flag(
         '--agree <count>',
-        'ask until this many nodes have the contact, and merge their answers',
+        'ask until this many nodes have the contact, and merge their responses',
         parseCount('--agree'),
       ),
     )
@@ -81,7 +83,7 @@ async function printChanges(id: ContactId, flags: AskFlags, context: Context): P
   await askOnlyNetwork('--watch', flags, context, async (node, { signal }) => {
     for await (const contact of node.watch(id, { signal })) {
       if (contact !== undefined) output.result(shownContact(contact), contactLines);
-      else output.result(null, () => [`no living host has ${idText(id)}`]);
+      else output.result(null, () => [`no live host has ${idText(id)}`]);
     }
   });
   throwIfInterrupted(interruption);

@@ -34,7 +34,7 @@ const NOTES = `
 A <list> is one value, or several with commas between them. The command measures
 each combination, called a cell. The same flags give the same results.
 
-With an output file, each finished cell is saved in the folder FILE.partial.
+With an output file, each finished cell is saved in the directory FILE.partial.
 After an interruption, the same command resumes from there.
 
   disgover hops --nodes 100,300 --k 8,20 --csv hops.csv --report hops.html

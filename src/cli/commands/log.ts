@@ -52,7 +52,7 @@ export function define(command: Command, context: Context): void {
         return decisions;
       } catch (error) {
         if (state === 'starting' || !isTransient(error)) throw error;
-        if (state === 'following') output.notice('the agent does not answer: trying again');
+        if (state === 'following') output.notice('the agent does not respond: trying again');
         state = 'waiting';
         return [];
       }

@@ -26,7 +26,7 @@ const NOTHING = {
 export function define(command: Command, context: Context): void {
   command
     .description(
-      'Lists all contacts that living members of the cluster have registered. Exits with 1 if no contact matches --where.',
+      'Lists all contacts that live members of the cluster have registered. Exits with 1 if no contact matches --where.',
     )
     .addOption(whereFlag())
     .addOption(healthFlag());

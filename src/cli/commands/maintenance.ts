@@ -26,19 +26,17 @@ const NOTES = `
   disgover maintenance on --reason 'new kernel'       all entities of the agent
   disgover maintenance off
 
-Ask the agent that hosts the entity. Maintenance lasts through restarts.
+Ask the agent that hosts the entity. Maintenance mode survives restarts.
 `;
 
 export function define(command: Command, context: Context): void {
   command
-    .description(
-      'Begins or ends the maintenance of an entity or a service. Without one, that of the whole agent.',
-    )
+    .description('Turns maintenance mode on or off for an entity, a service or, by default, the whole agent.')
     .addArgument(new Argument('<state>').choices(['on', 'off']))
     .argument('[id]', 'the id or name of a service, or the base64 id of an entity')
     .addOption(nameFlag())
     .addOption(flag('--service <name>', 'all instances of this service at the agent', String))
-    .addOption(flag('--reason <text>', 'shown with the health of each entry', String));
+    .addOption(flag('--reason <text>', 'shown with the health of each registration', String));
   addAgentFlags(command)
     .addHelpText('after', NOTES)
     .action(async (state: string, id: string | undefined, { name, service, reason, ...flags }: Flags) => {

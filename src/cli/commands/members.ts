@@ -53,7 +53,7 @@ export function define(command: Command, context: Context): void {
   stateFlag.argChoices = [...STATES];
   command
     .description(
-      'Lists the members of the cluster: alive, suspect (not answering), and dead or left. Members that ended long ago are summed up. Also lists guests, which wait for admission.',
+      'Lists the members of the cluster: alive, suspect (unresponsive), and dead or left. Members that died or left long ago are only counted. Also lists guests, which wait for admission.',
     )
     .addOption(watchFlag())
     .addOption(stateFlag);
@@ -89,7 +89,7 @@ function defineForget(command: Command, context: Context): void {
     )
     .argument(
       '[names...]',
-      'names, ids, or starts of ids (default: all dead and left members, unless their grace period runs)',
+      'names, ids, or starts of ids (default: all dead and left members, except those in their grace period)',
     );
   addAgentFlags(command).action(async (names: readonly string[]) => {
     // `members` has read the flags that both commands accept, and also its own.

@@ -29,7 +29,7 @@ or an id, the id is random. Other properties belong to the arbiter.
 
 When the node is ready, it prints its address and the id of each entity. Notices
 on stderr report why seeds fail, when the node joins, and which nodes it refuses.
-Ctrl-C, SIGTERM and SIGHUP withdraw its registrations and end it.
+Ctrl-C, SIGTERM and SIGHUP withdraw its registrations and stop it.
 `;
 
 export function define(command: Command, context: Context): void {
@@ -40,7 +40,7 @@ export function define(command: Command, context: Context): void {
     LOG_LEVELS,
   );
   addNodeFlags(command.addOption(logLevel))
-    .description('Runs a node that answers other nodes and hosts the entities given with --register.')
+    .description('Runs a node that responds to other nodes and hosts the entities given with --register.')
     .addHelpText('after', NOTES)
     .action(async ({ logLevel, ...flags }: NodeFlags & { readonly logLevel?: LogLevel }) => {
       checkClusterFlags(flags);
@@ -49,7 +49,7 @@ export function define(command: Command, context: Context): void {
       if (flags.listen?.some(needsRoot)) notice(RUNNING_AS_ROOT);
       const seeds = seedTexts(flags.seed).filter((text) => !isSourceUrl(text));
       if (isUnreachable(flags, seeds))
-        notice('others cannot dial 127.0.0.1: give --listen tcp://OWN-ADDRESS:PORT');
+        notice('others cannot connect to 127.0.0.1: give --listen tcp://OWN-ADDRESS:PORT');
       const notices = new Notices(output);
       const node = await start(flags, context, log ?? notices.logger);
       if (log === undefined) notices.watch(node, flags.expect);
@@ -58,7 +58,7 @@ export function define(command: Command, context: Context): void {
           registerAll(node, flags, interruption),
           flags.cluster !== false && join(node, flags, interruption),
         ]);
-        if (node.state === 'isolated') notice('no seed has answered: trying again');
+        if (node.state === 'isolated') notice('no seed has responded: trying again');
         if (node.state === 'alone' && flags.expect !== 1) {
           notice(ALONE);
           for (const { name, hint } of node.bootstrap.explain().sources)

@@ -39,7 +39,7 @@ export function define(command: Command, context: Context): void {
     async (address: string, id: string | undefined, { name, ...flags }: Flags) => {
       const asked = id === undefined && name === undefined ? undefined : targetOf(id, name);
       const answer = await withTemporaryNode(flags, context, (node, { signal, timeoutMs }) =>
-        ask(node, address, asked, bounded(signal, timeoutMs, `no answer from ${address}`)),
+        ask(node, address, asked, bounded(signal, timeoutMs, `no response from ${address}`)),
       );
       output.result(answer, ({ node, ms, hosted }) => [
         `${node.id} at ${address} answers in ${milliseconds(ms)}`,

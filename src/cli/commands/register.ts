@@ -50,7 +50,7 @@ registration of the name takes its place, the command exits with 77.
 export function define(command: Command, context: Context): void {
   const { output, interruption } = context;
   command
-    .description('Registers an entity with the agent, and keeps it registered until the command ends.')
+    .description('Registers an entity with the agent, and keeps it registered until the command exits.')
     .argument('[id]', 'canonical base64; for a name see --name')
     .addOption(nameFlag())
     .addOption(flag('--service <name>', 'register an instance of this service', String))
@@ -64,9 +64,9 @@ export function define(command: Command, context: Context): void {
       ),
     )
     .option('--standby', 'be listed only while no registration at another agent is')
-    .addOption(new Option('--detach', 'register without expiry and end at once').conflicts('ttl'))
+    .addOption(new Option('--detach', 'register without expiry and exit immediately').conflicts('ttl'))
     .addOption(
-      new Option('--claim', 'register only if no living host has the id; needs --seed').conflicts([
+      new Option('--claim', 'register only if no live host has the id; needs --seed').conflicts([
         'service',
         'check',
         'standby',
@@ -116,10 +116,10 @@ export function define(command: Command, context: Context): void {
         await registration?.ended.catch((error) => {
           if (!(error instanceof DisgoverError) || error.fault !== 'SUPERSEDED') throw error;
 
-          throw new DisgoverError('SUPERSEDED', `the registration of ${what} has ended: ${detailOf(error)}`);
+          throw new DisgoverError('SUPERSEDED', `the registration of ${what} was lost: ${detailOf(error)}`);
         });
         if (registration?.isLeftToExpire)
-          output.notice(`the agent has not withdrawn ${what}: it stays until its lease ends`);
+          output.notice(`the agent has not withdrawn ${what}: it stays until its lease expires`);
       });
       throwIfInterrupted(interruption);
     });

@@ -7,7 +7,7 @@ import { askOnlyAgent } from '../requests/question.js';
 
 export function define(command: Command, context: Context): void {
   command.description(
-    'Makes the agent read its configuration again. Prints the mistakes and exits with 78 if the agent refuses it.',
+    'Makes the agent read its configuration again. Prints the errors and exits with 78 if the agent refuses it.',
   );
   addAgentFlags(command).action(async (flags: AgentFlags) => {
     const reloaded = await askOnlyAgent(flags, context, (agent, call) => agent.reload(call));

@@ -18,7 +18,7 @@ interface Flags extends AskFlags, HealthFilter {
 export function define(command: Command, context: Context): void {
   command
     .description(
-      'Lists the living instances of all services, or of one. Exits with 1 if that service has none.',
+      'Lists the live instances of all services, or of one. Exits with 1 if that service has none.',
     )
     .argument('[name]', 'name of a service, such as printing')
     .addOption(watchFlag())

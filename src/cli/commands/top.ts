@@ -70,7 +70,7 @@ async function showLive(flags: AskFlags, { output, interruption }: Context): Pro
       trouble = '';
     },
     onRetry: () => {
-      trouble = 'the agent does not answer';
+      trouble = 'the agent does not respond';
     },
   };
   const read = async (changes: AsyncIterable<ClusterChange>) => {

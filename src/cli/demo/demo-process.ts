@@ -48,7 +48,8 @@ export class DemoProcess {
 
   /** @throws Error if the process has ended. */
   get client(): AgentClient {
-    if (this.#client === undefined || !this.isAlive) throw new Error(`the process of ${this.name} has ended`);
+    if (this.#client === undefined || !this.isAlive)
+      throw new Error(`the process of ${this.name} has exited`);
     return this.#client;
   }
 
@@ -64,7 +65,7 @@ export class DemoProcess {
     this.#child = child;
     const lines = createInterface({ input: child.stdout as Readable });
     const [line] = await Promise.race([once(lines, 'line'), once(lines, 'close')]);
-    if (line === undefined) throw new Error(`the process of ${this.name} has ended`);
+    if (line === undefined) throw new Error(`the process of ${this.name} has exited`);
     const { id, listen, http, dns } = JSON.parse(line) as Ready;
     Object.assign(this, { id, address: listen, http, dns });
     this.#client = new AgentClient({ url: http });

@@ -50,7 +50,7 @@ export class Scene {
     return this.#stage.step({ who: agent.name, does: 'joins', what: `through ${seed.name}` }, async () => {
       await agent.start([seed.address]);
       const { members } = await agent.client.members();
-      if (members.length < 2) throw new Error(`no node answered at ${seed.address}`);
+      if (members.length < 2) throw new Error(`no node responded at ${seed.address}`);
       return { result: `${agent.endpoint}, process ${agent.pid}` };
     });
   }
@@ -101,7 +101,7 @@ export class Scene {
   /** Asks the DNS server of the agent, and no other, for the address and the port of the name. */
   resolves(agent: DemoProcess, name: string, expected: string): Promise<void> {
     return this.#stage.step({ who: agent.name, does: 'resolves', what: name }, async () => {
-      if (!agent.isAlive || agent.dns === '') throw new Error(`the process of ${agent.name} has ended`);
+      if (!agent.isAlive || agent.dns === '') throw new Error(`the process of ${agent.name} has exited`);
       const resolver = new Resolver({ timeout: SOON_MS, tries: 1 });
       resolver.setServers([agent.dns]);
       const domain = `${name}.disgover`;

@@ -87,7 +87,7 @@ export const seedFlag = () =>
 export const whereFlag = () =>
   listFlag(
     '--where <field=value>',
-    'only contacts with this value: service=printing, data.room=7 (repeatable: all must hold)',
+    'only contacts with this value: service=printing, data.room=7 (repeatable: all must match)',
     parsePair('--where', 'FIELD=VALUE, such as data.room=7'),
   );
 
@@ -100,12 +100,12 @@ export const pathsFlag = () =>
   flag('--paths <count>', 'look up over this many disjoint paths', parseCount('--paths'));
 
 export const timeoutFlag = () =>
-  flag('--timeout <duration>', 'longest time: 500ms, 10s, 2m, 1h (default: 10s)', parseDuration);
+  flag('--timeout <duration>', 'timeout: 500ms, 10s, 2m, 1h (default: 10s)', parseDuration);
 
 /** The id that a command is given, directly or as --name. */
 export function targetOf(id: string | undefined, name: ContactId | undefined): ContactId {
   if (id !== undefined && name !== undefined)
-    throw new DisgoverError('BAD_OPTION', 'give either an id or --name; a name with blanks needs quotes');
+    throw new DisgoverError('BAD_OPTION', 'give either an id or --name; a name with spaces needs quotes');
   if (name !== undefined) return name;
   if (id === undefined) throw new DisgoverError('MISSING_ARGUMENT', 'id, or --name');
   const parsed = checkContactId(id);
@@ -150,6 +150,6 @@ export function parseInteger(name: string, min: number, max?: number): (text: st
 export const healthFlag = () =>
   choiceFlag(
     '--health <which>',
-    'any: also entries that fail their check or are in maintenance, with the reason; failing: only these',
+    'any: also registrations that fail their check or are in maintenance, with the reason; failing: only these',
     ['any', 'failing'],
   );

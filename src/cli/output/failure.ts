@@ -104,7 +104,7 @@ export function failureOf(error: unknown): Failure {
   // The client keeps this code for all failed connections, since it tries them again.
   if (error instanceof DisgoverError && error.fault === 'AGENT_NOT_RUNNING' && hasCause(error, TLS_CODES)) {
     const variables =
-      'DISGOVER_AGENT_CA names the authority, and DISGOVER_AGENT_CERT and _KEY the certificate of this client';
+      'DISGOVER_AGENT_CA names the CA, and DISGOVER_AGENT_CERT and _KEY the certificate of this client';
     return failure(exitCodeOf('TLS_FAILED'), 'TLS_FAILED', `${detailOf(error)}; ${variables}`);
   }
   if (error instanceof AgentError) return { exitCode: exitCodeOf(error.fault), report: reportOf(error) };

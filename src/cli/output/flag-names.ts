@@ -22,5 +22,5 @@ function strangerIn(message: string, code: string, length: string): string {
   const first = Buffer.alloc(4);
   first.writeUInt32BE(Number(length));
   const text = first.toString('latin1');
-  return /^[ -~]+$/.test(text) ? `${code}another service answers at this address: "${text}…"` : message;
+  return /^[ -~]+$/.test(text) ? `${code}another service responds at this address: "${text}…"` : message;
 }

@@ -50,7 +50,7 @@ export class Notices {
     node.on('state', ({ state }) => {
       if (isOutside()) return;
       if (state === 'joined') this.#onJoined();
-      if (state === 'isolated') this.#output.notice('no node answers any more: trying the seeds again');
+      if (state === 'isolated') this.#output.notice('no node responds any more: trying the seeds again');
       if (state === 'alone' && expect !== 1) this.#output.notice(ALONE);
     });
     node.on('refused', (refused) => this.#onRefused(refused));

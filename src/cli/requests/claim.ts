@@ -47,6 +47,6 @@ export function claimAt(
 /** @throws DisgoverError `ERR_HOSTED_ELSEWHERE` if the claim has not won, `ERR_SUPERSEDED` if it was lost since. */
 export function throwUnlessOwned({ isMine, contact, lost }: ClaimResult): void {
   const what = idText(contact.id);
-  if (!isMine) throw new DisgoverError('HOSTED_ELSEWHERE', `a living host has ${what}`);
+  if (!isMine) throw new DisgoverError('HOSTED_ELSEWHERE', `a live host has ${what}`);
   if (lost.aborted) throw new DisgoverError('SUPERSEDED', `${what} is lost: ${detailOf(lost.reason)}`);
 }

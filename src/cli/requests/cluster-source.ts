@@ -33,13 +33,13 @@ export function connectionNotices({ output }: Context): Pick<WatchOptions, 'onCo
     isLost = isNowLost;
   };
   return {
-    onConnect: () => report(false, 'the agent answers again'),
-    onRetry: () => report(true, 'the agent does not answer: trying again'),
+    onConnect: () => report(false, 'the agent responds again'),
+    onRetry: () => report(true, 'the agent does not respond: trying again'),
   };
 }
 
 /** Ends a watching command. @throws Interrupted at Ctrl-C; DisgoverError `ERR_NO_NODES` without a signal. */
 export function checkEnd(interruption: AbortSignal): void {
-  if (!interruption.aborted) throw new DisgoverError('NO_NODES', 'no member answers any more');
+  if (!interruption.aborted) throw new DisgoverError('NO_NODES', 'no member responds any more');
   throwIfInterrupted(interruption);
 }

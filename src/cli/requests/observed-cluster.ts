@@ -29,7 +29,7 @@ export function observe<Result>(
       return read(withNames(observer.watch({ signal, health: health !== undefined })));
     // Throws a better error if no node answers at all.
     await node.trace(node.id, { signal, timeoutMs });
-    throw new NegativeAnswer('NOT_FOUND', 'nodes answer, but none is a member of a cluster');
+    throw new NegativeAnswer('NOT_FOUND', 'nodes respond, but none is a member of a cluster');
   });
 }
 

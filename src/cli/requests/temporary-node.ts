@@ -59,7 +59,7 @@ export async function withTemporaryNode<Answer>(
   );
   const node = await Disgover.start(
     { transport: [tcp(dialOnly), ws(dialOnly)], seeds: seedsOption(seed), logger, ...options },
-    { signal: bounded(interruption, timeout, 'no seed has answered') },
+    { signal: bounded(interruption, timeout, 'no seed has responded') },
   );
   try {
     const left = timeout - (performance.now() - startedAt);
@@ -72,7 +72,7 @@ export async function withTemporaryNode<Answer>(
       node.routing.contacts().length === 0 &&
       node.state !== 'joined'
     )
-      throw new DisgoverError('NO_NODES', 'no seed has answered', { cause: error });
+      throw new DisgoverError('NO_NODES', 'no seed has responded', { cause: error });
     if (error.code !== 'ERR_NO_NODES') throw error;
     // Without seeds, only the error of the source explains the failure.
     if (seedErrors.size === 0 && sourceError !== undefined)

@@ -68,7 +68,7 @@ export function viewOf(facts: ControlFacts): ControlView {
 
 function whyWaiting({ own, answer }: ControlFacts): string {
   if (answer === undefined)
-    return 'no member of a cluster with a control plane has answered: check the seeds, and start a controller';
+    return 'no member of a cluster with a control plane has responded: check the seeds, and start a controller';
   if (answer.standing === 'member') return 'this node is admitted, and fetches the lists';
   if (answer.leader !== undefined) return `this node waits for \`disgover control approve ${own}\``;
   return typeof answer.cause === 'string' ? answer.cause : NO_CONTROLLER;

@@ -163,7 +163,7 @@ export class JoinRequester {
     const answers = (chosen.length > 0 ? chosen : peers).map(async (peer) => {
       // A peer answers this question even to a guest, so the answer must not put it into the routing table.
       const answer = await askPeer(host, peer, ask, { visit: true });
-      if (answer === undefined) throw new Error('no answer');
+      if (answer === undefined) throw new Error('no response');
       onAnswer(peer.id as ContactId, answer);
       if (answer.standing !== 'member' && outranks(answer, this.#lastDenial)) this.#lastDenial = answer;
       if (answer.leader !== undefined) {

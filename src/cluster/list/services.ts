@@ -166,7 +166,10 @@ export class Services {
   async waitFor(names: readonly string[], options: WaitOptions = {}): Promise<void> {
     const { min = 1, signal, timeoutMs } = checkSignal('services.waitFor', options, WAIT);
     if (!Array.isArray(names))
-      throw new DisgoverError('BAD_OPTION', `services.waitFor wants an array of names, got ${shown(names)}`);
+      throw new DisgoverError(
+        'BAD_OPTION',
+        `services.waitFor expects an array of names, got ${shown(names)}`,
+      );
     for (const name of names) checkName(name);
     if (!Number.isInteger(min) || min < 1)
       throw new DisgoverError('BAD_OPTION', `min must be an integer from 1, got ${shown(min)}`);

@@ -237,8 +237,8 @@ export class Twins {
       if (isTaken !== undefined) lastAt = this.#now;
       const isFree = isTaken === false || this.#now - lastAt >= ALONE_MS;
       const hasLeft = this.#deps.members.predecessor?.state === 'left';
-      if (isFree && (hasEnded || hasLeft)) return this.#takeOver('has ended');
-      if (isFree && silentMs() >= GIVEN_UP_MS) return this.#takeOver('has been silent for 10 minutes');
+      if (isFree && (hasEnded || hasLeft)) return this.#takeOver('has exited');
+      if (isFree && silentMs() >= GIVEN_UP_MS) return this.#takeOver('has been unresponsive for 10 minutes');
     }
     if (!this.#isStopped) this.#deps.alarms.after(POLL_MS, () => void this.#wait(lastAt));
   }
@@ -286,6 +286,6 @@ export function twinText({ id, isFirst, transport, otherTransport }: Twin): stri
   );
   const outcome = isFirst
     ? 'This one keeps its place; give the other one a key of its own'
-    : 'This one gives way, and waits outside the cluster until the other one ends; give it a key of its own';
+    : 'This one gives way, and waits outside the cluster until the other one exits; give it a key of its own';
   return `two processes have the id ${id}: this one at ${own}, and another at ${other}. ${outcome}`;
 }

@@ -11,5 +11,5 @@ export function checkCommit({ puts = [], deletes = [] }: Commit): void {
   if (new Set(keys).size < keys.length) throw refuse('a key is written or deleted twice');
   // SQLite would cut the text at U+0000.
   if ([...keys, ...puts.map(({ value }) => value)].some((text) => text.includes('\0')))
-    throw refuse('keys and values are texts without U+0000');
+    throw refuse('keys and values are strings without U+0000');
 }

@@ -51,7 +51,7 @@ export function answerIn(status: number, text: string): unknown {
     throw new EtcdRefusal(Number(code), reason);
   // The gateway is a client of its own server, and shows the server's certificate.
   throw new Error(
-    `its JSON gateway cannot reach it (${reason}): with --client-cert-auth, the server's certificate needs the usage clientAuth and a trusted authority`,
+    `its JSON gateway cannot reach it (${reason}): with --client-cert-auth, the server's certificate needs the usage clientAuth and a trusted CA`,
   );
 }
 
@@ -80,7 +80,7 @@ function foreignAnswer(status: number, text: string): Error {
       'CONTROL_UNAVAILABLE',
       'it needs TLS: write https://, or etcds:// in a store URL',
     );
-  return new Error(`this is not etcd: it answers HTTP ${status}, ${quote(text)}`);
+  return new Error(`this is not etcd: it responded with HTTP ${status}, ${quote(text)}`);
 }
 
 /** Explains an error of Node's HTTP client. */
@@ -89,7 +89,7 @@ export function connectionError(cause: NodeJS.ErrnoException, isTls: boolean): E
   if (/alert (?:bad certificate|certificate|unknown ca)/.test(message))
     return new EtcdMismatch(
       'CONTROL_DENIED',
-      'it needs a valid client certificate of an authority that it trusts (--trusted-ca-file)',
+      'it needs a valid client certificate from a CA that it trusts (--trusted-ca-file)',
       { cause },
     );
   if (/CERT|UNABLE_TO_VERIFY/.test(code))

@@ -76,7 +76,7 @@ export class EtcdGateway {
     } finally {
       for (const { stop } of attempts) stop.abort(undefined);
     }
-    if (this.#isClosed) throw new DisgoverError('CLOSED', 'the back end of the control plane is closed');
+    if (this.#isClosed) throw new DisgoverError('CLOSED', 'the control plane backend is closed');
     throw this.#explain(errors, isHopeless());
   }
 
@@ -117,10 +117,10 @@ export class EtcdGateway {
     const endpoints = new Map<string, readonly string[]>();
     for (const server of this.servers) {
       const reason =
-        (errors.get(server) as Error | undefined)?.message ?? `no answer within ${GIVE_UP_MS} ms`;
+        (errors.get(server) as Error | undefined)?.message ?? `no response within ${GIVE_UP_MS} ms`;
       endpoints.set(reason, [...(endpoints.get(reason) ?? []), server.endpoint]);
     }
-    const [cause = new Error('no server has answered')] = errors.values();
+    const [cause = new Error('no server has responded')] = errors.values();
     return new DisgoverError(
       isHopeless && cause instanceof EtcdMismatch ? cause.code : 'CONTROL_UNAVAILABLE',
       Array.from(endpoints, ([reason, all]) => `${all.join()}: ${reason}`).join('; '),

@@ -74,7 +74,7 @@ export class EtcdServer {
   /** Reads an answer to its end. @throws like `send`. */
   async receive<Answer>(response: IncomingMessage): Promise<Answer> {
     const wait = () =>
-      this.#runtime.setTimer(SILENCE_MS, () => response.destroy(new Error('its answer has stalled')));
+      this.#runtime.setTimer(SILENCE_MS, () => response.destroy(new Error('its response has stalled')));
     let text = '';
     let timer = wait();
     try {
@@ -174,7 +174,7 @@ export class EtcdServer {
         }
         reject(connectionError(error, isTls));
       });
-      const end = () => sent.destroy(new Error('it has not answered in time'));
+      const end = () => sent.destroy(new Error('it has not responded in time'));
       for (const signal of [stop, this.#closed]) sent.on('close', onAbort(signal, end));
       sent.end(JSON.stringify(body));
     });

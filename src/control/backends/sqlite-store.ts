@@ -64,7 +64,7 @@ export class SqliteStore {
         if (this.#all<{ bytes: ArrayBuffer | null }>(texts).some(({ bytes }) => bytes && !isUtf8(bytes)))
           throw new DisgoverError(
             'CONTROL_FILE_UNREADABLE',
-            'a text in the file is damaged: restore a backup',
+            'a string in the file is damaged: restore a backup',
           );
       }
     });

@@ -176,7 +176,7 @@ class SqliteBackend implements ControlBackend {
       try {
         if (!this.#isClosed) opened = await this.#opened();
         if (opened === undefined || this.#isClosed)
-          throw new DisgoverError('CLOSED', 'the back end of the control plane is closed');
+          throw new DisgoverError('CLOSED', 'the control plane backend is closed');
         opened.file.checkIsInPlace();
         return await work(opened.store, opened.file);
       } catch (error) {

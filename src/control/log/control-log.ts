@@ -125,7 +125,7 @@ export class ControlLog {
   get cause(): string | undefined {
     if (this.state === 'normal') return undefined;
     if (this.#storeError !== undefined) return this.#storeError;
-    if (this.#runtime.now() - this.#reachedAt >= DEGRADED_MS) return `${this.#backend.name} does not answer`;
+    if (this.#runtime.now() - this.#reachedAt >= DEGRADED_MS) return `${this.#backend.name} does not respond`;
     if (this.#mayCampaign || this.cluster === '') return 'no controller leads';
     return `no controller leads, and this one is denied: run \`disgover control approve ${this.#node}\` at it`;
   }

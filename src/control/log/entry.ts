@@ -113,7 +113,7 @@ export function checkDraft(draft: Draft): void {
   if (draft.type === 'join') {
     const isRoles =
       Array.isArray(draft.roles) && draft.roles.every((role) => typeof role === 'string' && role !== '');
-    if (!isRoles) refuse('roles must be an array of texts');
+    if (!isRoles) refuse('roles must be an array of strings');
   } else if (draft.type === 'leave' || draft.type === 'remove') {
     const { member } = draft;
     if (!isCount(member)) refuse(`member must be an integer from 1 up, got ${shown(member)}`);

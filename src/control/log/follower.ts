@@ -95,7 +95,7 @@ export class Follower {
   /** Waits until this copy has an entry. @throws DisgoverError `ERR_CONTROL_UNAVAILABLE`. */
   async know(number: number): Promise<void> {
     if (await this.until(() => this.replica.state.last >= number, BEHIND_MS)) return;
-    throw new DisgoverError('CONTROL_UNAVAILABLE', `entry ${number} has not come to this controller in time`);
+    throw new DisgoverError('CONTROL_UNAVAILABLE', `entry ${number} has not reached this controller in time`);
   }
 
   /** Waits for the condition, which is checked after each change. Resolves to its last result. */

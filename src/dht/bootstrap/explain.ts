@@ -16,7 +16,7 @@ export interface ExplainInput {
   readonly clockShiftMs: number;
 }
 
-const SILENT = 'the seed accepts the connection but does not answer: check that it is a running node';
+const SILENT = 'the seed accepts the connection but does not respond: check that it is a running node';
 const OTHER_SERVICE = 'another service listens there: check the port';
 
 const hints: Partial<Record<FaultCode, string>> = {
@@ -114,9 +114,9 @@ function hintOf({ state, seeds }: Join, hasSources: boolean, expected = 1): stri
   if (state === 'joining' && named < expected)
     return `${expected} nodes are expected, and ${named} are named, this one included: add seeds, or expect fewer`;
   if (state === 'alone' && hasSources)
-    return 'this node is a group of its own: no source names another node. Check each source, unless other nodes will dial this one';
+    return 'this node is a group of its own: no source names another node. Check each source, unless other nodes will connect to this one';
   if (state === 'alone')
-    return 'this node is a group of its own: give it seeds or a source, unless other nodes will dial this one';
+    return 'this node is a group of its own: give it seeds or a source, unless other nodes will connect to this one';
   if (state === 'isolated')
     return named === 1
       ? 'no source names another node: see what each of them says'

@@ -349,7 +349,7 @@ export class Peers {
 
 function checkId({ id }: EncodedContact, pong: Pong): Pong {
   if (pong.contact?.id === id) return pong;
-  throw new DisgoverError('ID_MISMATCH', 'another node answers there');
+  throw new DisgoverError('ID_MISMATCH', 'another node responds there');
 }
 
 /** The contact in the PONG, if it is valid and has the id and addresses of `asked`. Otherwise `asked`. */

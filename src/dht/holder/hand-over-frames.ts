@@ -43,7 +43,7 @@ export async function sendCopies(copies: Iterable<HandedOver>, route: Route, ala
       if (!(await route.request({ ...query, handedOver })).deferred) return;
       await alarms.sleep(FULL_PAUSE_MS);
     }
-    throw new DisgoverError('BUSY', 'the receiver has no room for handed-over copies');
+    throw new DisgoverError('BUSY', 'the receiver has no room for the replicas of this handoff');
   };
   // The workers share one generator. A failure closes it, which stops the others.
   const batches = batchesOf(BATCH_BYTES, copies, bytesOf);

@@ -274,4 +274,4 @@ export class Watches {
 }
 
 /** The abort reason when the last reader leaves. It never reaches the application. */
-const ENDED = new DisgoverError('CLOSED', 'the watch has ended');
+const ENDED = new DisgoverError('CLOSED', 'the watch is closed');

@@ -34,7 +34,7 @@ export function tryJson(text: string): unknown {
 /** Describes the first invalid token. Shells often strip quotes, and word processors replace them. */
 function describeErrorAt(text: string, position: number): string {
   const rest = text.slice(position);
-  if (rest === '') return 'the text ends too early';
+  if (rest === '') return 'unexpected end of input';
   const unexpected = `unexpected ${quote(rest.length > SHOWN ? `${rest.slice(0, SHOWN)}…` : rest)}`;
   if (/^[\]}]/.test(rest) && /,\s*$/.test(text.slice(0, position)))
     return `${unexpected} (remove the comma before it)`;

@@ -178,7 +178,7 @@ export class DialPolicy {
     // Our own network and those of the seeds have no prefix limit, because each may hold a whole cluster.
     if (!this.#isHome(destination)) places.push([this.#prefixes, destination.prefix]);
     for (const [rate, place] of places)
-      if (rate.isSpent(place, now)) throw destination.denied(`too many dials to ${place}`);
+      if (rate.isSpent(place, now)) throw destination.denied(`too many connection attempts to ${place}`);
     for (const [rate, place] of places) rate.count(place, now);
   }
 }

@@ -136,7 +136,8 @@ export class Dialler {
 
   /** Waits for a permit. Resolves to its release function. @throws `ERR_BUSY`, or the scope's reason. */
   #queue(signal: AbortScope): Promise<() => void> {
-    const reason = () => new DisgoverError('BUSY', `${limits.dials} dials under way for ${MAX_QUEUED_MS} ms`);
+    const reason = () =>
+      new DisgoverError('BUSY', `${limits.dials} connection attempts in progress for ${MAX_QUEUED_MS} ms`);
     const timeout = { timers: this.#deps.alarms, ms: MAX_QUEUED_MS, signal, reason };
     return withTimeout(timeout, (scope) => this.#semaphore.acquire(scope));
   }

@@ -37,9 +37,9 @@ export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
   const parsed = contact.parse();
   if (parsed instanceof Refusal) return parsed.within('HELLO');
   if (dialledId !== undefined && contact.id !== dialledId)
-    return new Refusal('ID_MISMATCH', `dialled ${dialledId}, got ${contact.id}`);
+    return new Refusal('ID_MISMATCH', `expected ${dialledId}, got ${contact.id}`);
   if (hello.expectedId !== undefined && !equalBytes(hello.expectedId, own.idBytes))
-    return new Refusal('ID_MISMATCH', `the peer expected another id than ${own.id}`);
+    return new Refusal('ID_MISMATCH', `the peer expected an id other than ${own.id}`);
   if (key !== undefined && !contact.hasId(idBytesOfKey(key)))
     return new Refusal('ID_KEY_MISMATCH', `${contact.id} is not the id of the key`);
   if (side.requiresIdentity && key === undefined) return new Refusal('KEY_REQUIRED', 'the peer has no key');

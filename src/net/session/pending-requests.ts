@@ -317,7 +317,7 @@ export class PendingRequests {
   #timeoutError({ requestId, isCutShort, sentAt, deadline }: Pending): DisgoverError {
     if (requestId === UNSENT || isCutShort)
       return new DisgoverError('BUSY', `${this.size} requests to one peer: this one was queued too long`);
-    return new DisgoverError('TIMEOUT', `no answer in ${Math.round(deadline - sentAt)} ms`);
+    return new DisgoverError('TIMEOUT', `no response in ${Math.round(deadline - sentAt)} ms`);
   }
 
   #cancelAlarm(): void {

@@ -300,7 +300,7 @@ export class Session implements RequestChannel {
 
   /** Ends a link that died silently (a firewall dropped it, the peer lost power). Its requests time out. */
   endSilent(): void {
-    this.close('TIMEOUT', 'nothing came in while an answer was due', 'IDLE');
+    this.close('TIMEOUT', 'nothing arrived while a response was due', 'IDLE');
   }
 
   /** Ends a session that was opened for one request, unless either side has sent another. */
@@ -499,7 +499,7 @@ export class Session implements RequestChannel {
 
   #onClose(reason: LinkCloseReason | undefined): void {
     if (this.#endedBy !== undefined) return;
-    const { code, detail: linkDetail = 'the link ended' } = reason ?? { code: 'LINK_LOST' as const };
+    const { code, detail: linkDetail = 'the link closed' } = reason ?? { code: 'LINK_LOST' as const };
     const isOfStranger = code === 'FRAME_TOO_LARGE' && !this.isProved;
     const detail = isOfStranger ? `${linkDetail} before the peer is proved` : linkDetail;
     if (code !== 'LINK_LOST') this.#host.onRefused(this, new Refusal(code, detail));

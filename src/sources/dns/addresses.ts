@@ -73,7 +73,7 @@ export async function addressesOf(
   if (failed !== undefined) throw asDisgoverError(failed.reason);
   throw new DisgoverError(
     'DNS_NO_RECORDS',
-    `${quote(name)} has no A and no AAAA records; for SRV records take dnssrv://`,
+    `${quote(name)} has no A and no AAAA records; for SRV records use dnssrv://`,
   );
 }
 

@@ -109,14 +109,16 @@ function overTcp(question: Question, server: Server, context: ExchangeContext): 
       // Bounded by the two-byte length prefix.
       let bytes = Buffer.alloc(0);
       socket.on('error', reject);
-      socket.on('close', () => reject(badAnswer(server, 'the connection ended within the answer')));
+      socket.on('close', () =>
+        reject(badAnswer(server, 'the connection closed in the middle of the response')),
+      );
       socket.on('data', (chunk) => {
         bytes = Buffer.concat([bytes, chunk]);
         if (bytes.length < LENGTH_BYTES || bytes.length < LENGTH_BYTES + bytes.readUInt16BE(0)) return;
         const answer = decoded(bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + bytes.readUInt16BE(0)), server);
         if (answer instanceof DisgoverError) reject(answer);
         else if (answer.id === id && answersTo(answer, question)) resolve(answer);
-        else reject(badAnswer(server, 'an answer to another question'));
+        else reject(badAnswer(server, 'a response to a different question'));
       });
     },
   );

@@ -62,7 +62,7 @@ export function dnsSrv(source: string | DnsSrvOptions): BootstrapSource {
     if (targets.length === 0)
       throw new DisgoverError(
         'DNS_NO_RECORDS',
-        `${quote(name)} has no SRV records that name a target; for the addresses of a name take dns://NAME:PORT`,
+        `${quote(name)} has no SRV records that name a target; for the addresses of a name use dns://NAME:PORT`,
       );
     const readings = await Promise.allSettled(
       targets.slice(0, limits.seedsPerSource).map(async ({ target, port }) => {

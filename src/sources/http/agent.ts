@@ -50,7 +50,7 @@ function dialAllAddresses(agent: Agent): Agent {
     };
     const giveUp = connectAny(options.host ?? 'localhost', (to) => open({ ...options, ...to }) as Socket, {
       onConnect: (socket) => done(null, socket),
-      onFailure: (error) => done(error ?? new Error('the connection was given up')),
+      onFailure: (error) => done(error ?? new Error('the connection was abandoned')),
     });
     dials.add(giveUp);
     return undefined;

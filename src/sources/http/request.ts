@@ -67,7 +67,7 @@ export async function readText(
     for await (const chunk of response) {
       length += chunk.length;
       if (length > maxBytes)
-        throw new DisgoverError('SOURCE_BAD_ANSWER', `${url.host}: an answer of more than ${maxBytes} B`);
+        throw new DisgoverError('SOURCE_BAD_ANSWER', `${url.host}: a response of more than ${maxBytes} B`);
       chunks.push(chunk);
     }
   } catch (error) {
@@ -102,19 +102,19 @@ function tlsAdvice(code: string, message: string): string {
   if (code === 'CERT_HAS_EXPIRED')
     return 'its certificate has expired: renew it, and check the clock of this machine';
   if (/^(?:CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_)/.test(code))
-    return 'the authority of its certificate is not trusted: name that authority with caFile or NODE_EXTRA_CA_CERTS';
+    return 'the CA of its certificate is not trusted: specify that CA with caFile or NODE_EXTRA_CA_CERTS';
   return 'the TLS handshake failed: see the server log';
 }
 
 const reasons: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'nothing listens there: check host and port',
-  ECONNRESET: 'it ended the connection without an answer: check the port, and whether it wants https://',
+  ECONNRESET: 'it closed the connection without a response: check the port, and whether it wants https://',
   ENOTFOUND: 'there is no such name',
   EAI_AGAIN: 'the name cannot be looked up: check the resolver of this machine',
 };
 
 function late(url: URL, timeoutMs: number): DisgoverError {
-  return new DisgoverError('SOURCE_UNREACHABLE', `${url.host} did not answer within ${timeoutMs} ms`);
+  return new DisgoverError('SOURCE_UNREACHABLE', `${url.host} did not respond within ${timeoutMs} ms`);
 }
 
 function unreachable(url: URL, cause: unknown, isProxied = false): DisgoverError {

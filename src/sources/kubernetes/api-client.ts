@@ -109,7 +109,7 @@ export class ApiClient {
     if (statusCode === 404) return refusal('K8S_UNSUPPORTED', `has no ${url.pathname} (404)`);
     if (statusCode === 429 || statusCode >= 500)
       return refusal('SOURCE_UNREACHABLE', `is overloaded or failing (${statusCode}): ${said}`);
-    return refusal('SOURCE_BAD_ANSWER', `answers ${statusCode}: ${said}`);
+    return refusal('SOURCE_BAD_ANSWER', `responded with ${statusCode}: ${said}`);
   }
 }
 

@@ -83,5 +83,5 @@ async function versionOf(client: ApiClient): Promise<string> {
 function errorOf(status: unknown): Gone | DisgoverError {
   const { code, message = 'no message' } = Object(status) as Record<string, unknown>;
   if (code === 410) return new Gone();
-  return new DisgoverError('SOURCE_UNREACHABLE', `the API server ended the watch: ${String(message)}`);
+  return new DisgoverError('SOURCE_UNREACHABLE', `the API server closed the watch: ${String(message)}`);
 }

@@ -31,8 +31,7 @@ const OPTION_NAMES = ['url', 'intervalMs', 'timeoutMs', 'tokenFile', 'caFile'];
 /** Contacts for 64 seeds take 200 KB at most. */
 const MAX_BYTES = 1_048_576;
 const JITTER_SHARE = 0.1;
-const EMPTY_HINT =
-  'the registry answers with an empty list: check its path, and that nodes are registered there';
+const EMPTY_HINT = 'the registry returned an empty list: check its path, and that nodes are registered there';
 
 /**
  * Polls a URL for seeds, with `If-None-Match` if the server sends an ETag. The response is JSON: an array of
@@ -93,7 +92,7 @@ async function read(
 }
 
 function refusal(url: URL, status: number, location: string | undefined): DisgoverError {
-  const where = `${url.host}${url.pathname} answers ${status}`;
+  const where = `${url.host}${url.pathname} responded with ${status}`;
   if (status === 401 || status === 403)
     return new DisgoverError('SOURCE_DENIED', `${where}: give a token that it accepts, tokenFile`);
   if (status === 429 || status >= 500)

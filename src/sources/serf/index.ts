@@ -86,7 +86,7 @@ function badTags(tags: Readonly<Record<string, string>>, cause: unknown): Disgov
   const shown = Object.entries(tags).map(([name, value]) => quote(`${name}=${value}`));
   return new DisgoverError(
     'SOURCE_BAD_ANSWER',
-    `the Serf agent ended the connection when it was asked for tags: check the regular expression in ${shown.join(', ')}`,
+    `the Serf agent closed the connection when it was asked for tags: check the regular expression in ${shown.join(', ')}`,
     { cause },
   );
 }

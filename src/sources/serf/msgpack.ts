@@ -60,7 +60,7 @@ export function decodeStream(chunks: AsyncIterable<Uint8Array>): AsyncIterable<u
     for await (const chunk of chunks) {
       for (let at = 0; at < chunk.length; at += SLICE_BYTES) {
         yield chunk.subarray(at, at + SLICE_BYTES);
-        if (stack.length > MAX_DEPTH) throw new RangeError('nested too deep');
+        if (stack.length > MAX_DEPTH) throw new RangeError('nested too deeply');
       }
     }
   }

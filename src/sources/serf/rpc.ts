@@ -47,7 +47,7 @@ export class SerfRpc {
 
     this.#socket.on('error', (cause) => this.#fail('SOURCE_UNREACHABLE', reasonOf(cause), cause));
 
-    this.#socket.on('close', () => this.#fail('SOURCE_UNREACHABLE', 'the connection ended'));
+    this.#socket.on('close', () => this.#fail('SOURCE_UNREACHABLE', 'the connection closed'));
     void this.#read();
   }
 
@@ -112,7 +112,7 @@ export class SerfRpc {
     this.#pending.set(seq, { ...reply, hasBody });
     this.#socket.write(Buffer.concat([encode({ Command: command, Seq: seq }), encode(body)]));
     const timer = this.#runtime.setTimer(TIMEOUT_MS, () =>
-      this.#fail('SOURCE_UNREACHABLE', `no answer within ${TIMEOUT_MS} ms${this.#portHint}`),
+      this.#fail('SOURCE_UNREACHABLE', `no response within ${TIMEOUT_MS} ms${this.#portHint}`),
     );
     return reply.promise.finally(() => timer.cancel());
   }
@@ -126,7 +126,7 @@ export class SerfRpc {
         else this.#onMessage(this.#bodyOf, value);
       }
       this.#hasEnded = this.#fault === undefined;
-      this.#fail('SOURCE_UNREACHABLE', `the agent ended the connection${this.#portHint}`);
+      this.#fail('SOURCE_UNREACHABLE', `the agent closed the connection${this.#portHint}`);
     } catch (error) {
       this.#fail('SOURCE_BAD_ANSWER', `not Serf RPC (${quoteThrown(error)})${this.#portHint}`, error);
     }

@@ -201,7 +201,7 @@ const monotone = lawOfOrder(
 /** Applies only to an arbiter that comes with `arbiterParts`. */
 export const lawOfParts = (isPart: ArbiterParts): Law => ({
   name: 'parts',
-  rule: 'arbiterParts answers for any contact, does not throw, and is true of every merge with a part.',
+  rule: 'arbiterParts returns a result for any contact, does not throw, and is true of every merge with a part.',
   consequence: 'Finds take such a contact for that of one host: what other hosts have registered is lost.',
   size: 2,
   counterexample(arbiter, [a = '', b = '']) {
@@ -212,7 +212,11 @@ export const lawOfParts = (isPart: ArbiterParts): Law => ({
         const answer = isPart(JSON.parse(contact)) === true;
         if (hasPart && !answer && contact === merged)
           return [
-            { call: 'arbiter(a, b)', returned: merged, remark: 'which arbiterParts takes for no part' },
+            {
+              call: 'arbiter(a, b)',
+              returned: merged,
+              remark: 'which arbiterParts does not treat as a part',
+            },
           ];
         hasPart ||= answer;
       } catch (thrown) {

@@ -167,7 +167,7 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
     needs: ['a lookup without rounds', ({ rounds }) => !rounds],
   },
   denials: {
-    about: 'a lookup ends when this many of the k closest deny',
+    about: 'a lookup ends when this many of the k closest do not have the contact',
     values: integer(0, MAX_K),
     usual: 0,
     mode: 'model',

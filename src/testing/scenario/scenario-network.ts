@@ -309,7 +309,7 @@ export class ScenarioNetwork {
   /** Releases the node, and keeps only the state that a restart needs. */
   async #end(state: NodeState, options: CloseOptions = {}): Promise<void> {
     const { node, starting } = state;
-    starting?.controller.abort(new Error('the node went while it started'));
+    starting?.controller.abort(new Error('the node stopped while it was starting'));
     state.starting = undefined;
     state.node = undefined;
     if (state.isUp) {

@@ -37,7 +37,7 @@ describe('the notes about a certificate', () => {
   });
 
   it('say that no trusted authority has signed it', async () => {
-    expect(await notesOf('other', ca)).to.include('is from no authority in');
+    expect(await notesOf('other', ca)).to.include('was not issued by a CA in');
   });
 
   it('name the address or the name that it lacks', async () => {

@@ -422,7 +422,7 @@ describe('configure', () => {
   it('warns that a seed on another host cannot dial a loopback address', async () => {
     const { notes } = await read('seeds = ["tcp://192.0.2.1:6742"]');
     expect(notes).to.deep.equal([
-      'others cannot dial 127.0.0.1: listen = "tcp://OWN-ADDRESS:PORT" lets them',
+      'others cannot connect to 127.0.0.1: listen = "tcp://OWN-ADDRESS:PORT" lets them',
     ]);
   });
 

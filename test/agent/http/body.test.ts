@@ -4,9 +4,9 @@ import { expectThrowsCode } from '../../support/expect-code.js';
 
 describe('readObject', () => {
   const causes: Readonly<Record<string, string>> = {
-    '{"a":"hunter2"': 'position 14: the text ends too early',
-    '{"a":"hunter2': 'position 5: a string has no end, a bad escape or a control character',
-    '{"a":"hunter2\n"}': 'position 5: a string has no end, a bad escape or a control character',
+    '{"a":"hunter2"': 'position 14: unexpected end of input',
+    '{"a":"hunter2': 'position 5: a string is unterminated, or has a bad escape or a control character',
+    '{"a":"hunter2\n"}': 'position 5: a string is unterminated, or has a bad escape or a control character',
     '{"a":hunter2}': 'position 5: expected a value (strings need double quotes)',
     '{"a":}': 'position 5: expected a value',
     "{'hunter2':1}": 'position 1: expected a key in double quotes',

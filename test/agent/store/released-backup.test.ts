@@ -38,7 +38,7 @@ describe('a backup of commit 28ddf97', () => {
       const text = bytes.toString('latin1').replaceAll('"join"', '"j\xffin"');
       writeFileSync(join(options.dataDir, 'control.db'), text, 'latin1');
       return withAgents(1, options, async ([{ cluster }]) => {
-        await until(() => cluster.control.cause?.includes('a text in the file is damaged') === true);
+        await until(() => cluster.control.cause?.includes('a string in the file is damaged') === true);
         expect(cluster.services.names).to.include('sql');
       });
     }));

@@ -216,7 +216,7 @@ describe('the dial policy', () => {
     it('a seed is dialled twelve times a minute when peers name it', () => {
       const node = new Node({ seeds: [at('1.1.1.1')] });
       for (let i = 0; i < limits.dialsPerAddressPerMinute; i++) node.dial(at('1.1.1.1'));
-      expect(node.refusal(at('1.1.1.1'))).to.contain('too many dials to 1.1.1.1');
+      expect(node.refusal(at('1.1.1.1'))).to.contain('too many connection attempts to 1.1.1.1');
     });
   });
 
@@ -288,7 +288,8 @@ describe('the dial policy', () => {
         at('2002:101:101::'),
       ];
       for (let i = 0; i < perAddress; i++) node.dial(infos[i % infos.length] as TransportInfo);
-      for (const info of infos) expect(node.refusal(info)).to.contain('too many dials to 1.1.1.1');
+      for (const info of infos)
+        expect(node.refusal(info)).to.contain('too many connection attempts to 1.1.1.1');
     });
 
     for (const [name, host, next, beyond] of [
@@ -303,7 +304,7 @@ describe('the dial policy', () => {
       it(`dials ${perPrefix} addresses of ${name} in ten seconds, two a second`, async () => {
         const node = new Node();
         for (let i = 0; i < perPrefix; i++) node.dial(at(host(i)));
-        expect(node.refusal(at(next))).to.contain(`too many dials to ${name}`);
+        expect(node.refusal(at(next))).to.contain(`too many connection attempts to ${name}`);
         expect(node.refusal(at(beyond))).to.equal(undefined);
         await node.runtime.advance(10_000);
         expect(node.refusal(at(next))).to.equal(undefined);
@@ -317,7 +318,7 @@ describe('the dial policy', () => {
       for (const network of ['8.8.8', '9.9.9']) {
         for (let i = 20; i < 200; i++) node.dial(at(`${network}.${i}`));
         for (let i = 1; i < perAddress; i++) node.dial(at(`${network}.20`));
-        expect(node.refusal(at(`${network}.20`))).to.contain(`too many dials to ${network}.20`);
+        expect(node.refusal(at(`${network}.20`))).to.contain(`too many connection attempts to ${network}.20`);
       }
     });
 

@@ -20,7 +20,7 @@ export function refusalOfBody({ headers, url = '' }: IncomingMessage, max: numbe
   const { 'content-type': type, 'content-encoding': encoding, 'content-length': length } = headers;
   if (Number(length) > max) return tooLarge(max);
   if (encoding !== undefined && encoding.toLowerCase() !== 'identity')
-    return new Refusal('CONTENT_ENCODING_NOT_SUPPORTED', `${quote(encoding)}: send the body as it is`);
+    return new Refusal('CONTENT_ENCODING_NOT_SUPPORTED', `${quote(encoding)}: send the body uncompressed`);
   if (headers['content-range'] !== undefined)
     return new Refusal('CONTENT_ENCODING_NOT_SUPPORTED', 'Content-Range: send the whole body');
   // A form of a web page always has a type. A body without one is taken for JSON.

@@ -71,7 +71,7 @@ export class Guard {
         : undefined) ??
       this.#refusalOfCaller(incoming, isWrite) ??
       (headers.range !== undefined && !PUBLIC.test(url)
-        ? new Refusal('CONTENT_ENCODING_NOT_SUPPORTED', 'Range: ask for the whole answer')
+        ? new Refusal('CONTENT_ENCODING_NOT_SUPPORTED', 'Range: ask for the whole response')
         : undefined) ??
       (isWrite ? this.#refusalOfState() : undefined)
     );

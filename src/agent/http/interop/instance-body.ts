@@ -37,7 +37,7 @@ function textOf(fields: Fields, name: keyof Instance): string {
   const text = fields[name];
   if (typeof text !== 'string' || text === '') refuse(`${name} must be a string, got ${got(text)}`);
   if (/^\s|\s$|\p{Cc}/u.test(text))
-    refuse(`${name} must have no blanks around it and no control characters, got ${quote(text)}`);
+    refuse(`${name} must have no whitespace around it and no control characters, got ${quote(text)}`);
   return text;
 }
 

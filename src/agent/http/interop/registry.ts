@@ -35,7 +35,7 @@ const registering = {
 const updating = {
   summary: 'One step of gossip: compares the list with that of one other agent.',
   answers: ok(
-    '`with`: the id of the other agent, null if none has answered. `sent`, `received`: entries that were new to the other agent, and to this one. `changed`: the changed entries of this list, null for removed ones.',
+    '`with`: the id of the other agent, null if none has responded. `sent`, `received`: entries that were new to the other agent, and to this one. `changed`: the changed entries of this list, null for removed ones.',
     object({
       with: { anyOf: [id, { type: 'null' }] },
       sent: count,

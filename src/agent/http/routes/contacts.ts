@@ -134,7 +134,7 @@ const changes: readonly Route[] = [
   route('POST', '/v1/contacts/:id/renew', {
     summary: 'Renews the lease of an entity, and passes its TTL checks. Takes `X-Disgover-Handle`.',
     answers: ok(
-      'Length of the lease in seconds, and its end as Unix time in seconds.',
+      'Length of the lease in seconds, and its expiry as Unix time in seconds.',
       object({ ttl: count, expires: count }),
     ),
     run: async (call, { registry }) => {
@@ -150,7 +150,7 @@ const changes: readonly Route[] = [
 
 export const contactRoutes: readonly Route[] = [
   route('GET', '/v1/contacts', {
-    summary: 'Contacts of all living members, sorted by id.',
+    summary: 'Contacts of all live members, sorted by id.',
     query: {
       service: text('Only instances of this service.'),
       where,

@@ -35,7 +35,7 @@ export const controlRoutes: readonly Route[] = [
     summary: 'The decisions of the control plane. Only at controllers.',
     query: {
       after: integer('Entries after this number.', 0, Number.MAX_SAFE_INTEGER, 0),
-      limit: integer('Most entries.', 1, controlLimits.entries, 100),
+      limit: integer('Maximum number of entries.', 1, controlLimits.entries, 100),
       latest: yes('The latest entries instead of the first ones.'),
     },
     answers: ok('In the order of their numbers.', object({ entries: listOf(entry) })),
@@ -62,7 +62,7 @@ function decision(verb: Verb, summary: string): Route {
   return route('POST', `/v1/control/${verb}/:id`, {
     summary: `${summary} Only at controllers. Needs the scope \`admin\`.`,
     parameter: nodeParameter,
-    query: { known: yes('Refuse also a whole id that this agent has never heard of.') },
+    query: { known: yes('Also refuse a full id that this agent has never heard of.') },
     answers: ok('The decision is in the log.', object({ node: id, 'member?': count })),
     run: async (call, deps) => {
       call.checkScope('admin');

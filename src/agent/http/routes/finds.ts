@@ -13,9 +13,12 @@ import { contact, count, id, listOf, object, text } from '../schemas.js';
 const query = {
   health,
   fresh: yes('Ask the network even if this agent knows the contact.'),
-  alive: yes('Outside the cluster list: leave out the contacts of hosts that do not answer.'),
-  maxAge: duration('Outside the cluster list: confirm an older copy with its host; default 30s.', parseAge),
-  timeout: duration('Longest time; default 10s.'),
+  alive: yes('Outside the cluster list: leave out the contacts of hosts that do not respond.'),
+  maxAge: duration(
+    'Outside the cluster list: confirm an older replica with its host; default 30s.',
+    parseAge,
+  ),
+  timeout: duration('Timeout; default 10s.'),
 };
 type Query = typeof query;
 const answers = ok('The contact.', contact);

@@ -13,7 +13,7 @@ import { alsoForNames, noContent, optionsOf } from './contacts.js';
 
 const NO_REASON = 'no reason given';
 const REPORT = ['check', 'status', 'output'];
-const reason = textParameter('Shown with the health of each entry.');
+const reason = textParameter('Shown with the health of each registration.');
 const status = { enum: STATUSES };
 const checkSchema = object({
   'id?': text,
@@ -80,9 +80,9 @@ const ofEntities: readonly Route[] = [
     },
   }),
   route('PUT', '/v1/contacts/:id/maintenance', {
-    summary: 'Takes an entity of this agent out of the lists until its maintenance ends.',
+    summary: 'Puts an entity of this agent into maintenance mode, which hides it from the lists.',
     query: { reason },
-    answers: { 204: { description: 'The entity is in maintenance.' } },
+    answers: { 204: { description: 'The entity is in maintenance mode.' } },
     run: (call, { registry, cluster }) =>
       noContent(
         call,
@@ -91,7 +91,7 @@ const ofEntities: readonly Route[] = [
       ),
   }),
   route('DELETE', '/v1/contacts/:id/maintenance', {
-    summary: 'Ends the maintenance of an entity.',
+    summary: 'Takes an entity out of maintenance mode.',
     answers: { 204: { description: 'The checks of the entity decide again whether it is listed.' } },
     run: (call, { registry, cluster }) =>
       noContent(call, cluster, registry.setMaintenance(call.id, undefined, optionsOf(call))),
@@ -103,15 +103,17 @@ export const healthRoutes: readonly Route[] = [
   route('PUT', '/v1/maintenance', {
     summary: 'Takes all present and later entities of this agent out of the lists. Needs the scope `write`.',
     query: { reason },
-    answers: { 204: { description: 'The agent is in maintenance.' } },
+    answers: { 204: { description: 'The agent is in maintenance mode.' } },
     run: async ({ query }, { registry }) => {
       await registry.setAgentMaintenance(query.reason ?? NO_REASON);
       return reply(null, {}, 204);
     },
   }),
   route('DELETE', '/v1/maintenance', {
-    summary: 'Ends the maintenance of this agent. Needs the scope `write`.',
-    answers: { 204: { description: 'Entities with a maintenance of their own stay in it.' } },
+    summary: 'Takes this agent out of maintenance mode. Needs the scope `write`.',
+    answers: {
+      204: { description: 'Entities that were put into maintenance mode individually stay in it.' },
+    },
     run: async (_call, { registry }) => {
       await registry.setAgentMaintenance(undefined);
       return reply(null, {}, 204);

@@ -20,7 +20,7 @@ export const memberRoutes: readonly Route[] = [
     summary: 'The members of the cluster.',
     query: { state: choices('Only members in these states, with commas between them.', memberStates) },
     answers: ok(
-      'Current members, and members that ended within the last day. `me`: the id of this agent.',
+      'Current members, and members that died or left within the last day. `me`: the id of this agent.',
       object({ members: listOf(member), me: id }),
     ),
     run: ({ query: { state: wanted = memberStates } }, { cluster, node }) =>

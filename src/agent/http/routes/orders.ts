@@ -36,7 +36,7 @@ export const orderRoutes: readonly Route[] = [
   route('GET', '/v1/orders', {
     summary: 'The replica groups (orders): the members of each, its herald, and its part of the key space.',
     answers: ok(
-      '`established`: each order has a living herald. `degraded`: the control plane cannot change the orders at the moment. `none`: there is no control plane. `office`: present if this agent is the herald of an order.',
+      '`established`: each order has a live herald. `degraded`: the control plane cannot change the orders at the moment. `none`: there is no control plane. `office`: present if this agent is the herald of an order.',
       object({
         state: { enum: ['none', 'forming', 'established', 'degraded'] },
         orders: listOf(order),

@@ -11,7 +11,7 @@ import { instancesOf, shownContact } from '../shown.js';
 
 export const serviceRoutes: readonly Route[] = [
   route('GET', '/v1/services', {
-    summary: 'All services with living instances. With `health`, failing instances are counted, too.',
+    summary: 'All services with live instances. With `health`, failing instances are counted, too.',
     query: { health },
     answers: ok(
       'In the order of their names.',
@@ -45,13 +45,13 @@ export const serviceRoutes: readonly Route[] = [
   }),
   route('GET', '/v1/services/:name', {
     summary:
-      'The living instances of a service. With `after` and `wait`, the answer comes as soon as they change.',
+      'The live instances of a service. With `after` and `wait`, the response comes as soon as they change.',
     query: {
       health,
       prefer: textParameter(
         "Tag names with commas between them, for `nearness`. Default: the agent's setting.",
       ),
-      after: integer('`X-Disgover-Index` of the previous answer.', 0, Number.MAX_SAFE_INTEGER),
+      after: integer('`X-Disgover-Index` of the previous response.', 0, Number.MAX_SAFE_INTEGER),
       wait: duration('How long to wait for a change; default not at all.'),
     },
     answers: {

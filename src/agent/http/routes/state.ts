@@ -25,7 +25,7 @@ const health = object({
   id,
   name: text,
   state: joinState,
-  members: { ...count, description: 'Living members, this agent included.' },
+  members: { ...count, description: 'Live members, this agent included.' },
   contacts: count,
   control: controlState,
   'cause?': controlFields['cause?'],
@@ -68,7 +68,7 @@ export const stateRoutes: readonly Route[] = [
     answers: {
       200: { description: 'The agent is ready.', schema: health },
       503: {
-        description: 'The agent starts or ends, does not know the list, or cannot store.',
+        description: 'The agent is starting or stopping, does not know the list, or cannot write its data.',
         schema: health,
       },
     },
@@ -109,7 +109,7 @@ export const stateRoutes: readonly Route[] = [
     },
   }),
   route('GET', '/v1/live', {
-    summary: 'Whether the process answers, ready or not. Needs no token.',
+    summary: 'Whether the process responds, ready or not. Needs no token.',
     answers: ok('It does.', object({ status: { const: 'ok' } })),
     run: () => json({ status: 'ok' }, { 'Cache-Control': 'no-store' }),
   }),

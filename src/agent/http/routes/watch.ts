@@ -13,14 +13,14 @@ import { stream } from '../watch/stream.js';
 export const watchRoutes: readonly Route[] = [
   route('GET', '/v1/watch', {
     summary:
-      'The whole list, then each change: a stream of events, which `Last-Event-ID` resumes. With `wait`, one answer as soon as there are changes.',
+      'The whole list, then each change: a stream of events, which `Last-Event-ID` resumes. With `wait`, one response as soon as there are changes.',
     query: {
       service: text('Of contacts, only instances of this service.'),
       where,
       types,
       health: { ...health, description: 'Adds events of the type `health`, and `unhealthy` to `all`.' },
       after: integer('The number of the last change that the client knows.', 0, Number.MAX_SAFE_INTEGER),
-      wait: duration('Answer once, after at most this time. Default: a stream.'),
+      wait: duration('Respond once, after at most this time. Default: a stream.'),
     },
     answers: {
       200: {
