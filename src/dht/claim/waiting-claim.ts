@@ -9,6 +9,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { quoteId } from '../../base/id/name.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, onAbort, withTimeout } from '../../base/runtime/abort.js';
+import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../deps.js';
@@ -26,6 +27,11 @@ export type WaitingDeps = AskingDeps &
 /** The backoff after losing to an owner that watches do not show, such as an agent's entry in maintenance mode. */
 const FIRST_PAUSE_MS = 50;
 const LAST_PAUSE_MS = 2_000;
+/**
+ * All waiters learn at the same moment that the owner is gone, and simultaneous ballots would split the vote.
+ * So each waiter delays its claim by a random time of up to this long.
+ */
+const SPREAD_MS = 300;
 
 /** Resolves when this node owns the id. `closed` aborts with the node. @throws as `Disgover.claim`. */
 export function claimWhenFree(
@@ -48,6 +54,7 @@ async function claimUntilWon(
   terms: ClaimOptions,
   signal: AbortSignal,
 ): Promise<ClaimResult> {
+  const { runtime } = deps.options;
   for (let pauseMs = 0; ; signal.throwIfAborted()) {
     const result = await deps.claims.claim(given, { ...terms, signal }).catch((error) => {
       if (signal.aborted || error?.code !== 'ERR_CLAIM_UNDECIDED') throw error;
@@ -55,7 +62,7 @@ async function claimUntilWon(
     if (result?.isMine && !result.lost.aborted) return result;
     const hadOwner = result !== undefined && (await outlastOwners(deps, given.id, signal));
     pauseMs = hadOwner ? 0 : Math.min(Math.max(2 * pauseMs, FIRST_PAUSE_MS), LAST_PAUSE_MS);
-    if (pauseMs > 0) await sleep(deps.options.runtime, pauseMs, signal);
+    await sleep(runtime, hadOwner ? SPREAD_MS * randomFraction(runtime) : pauseMs, signal);
   }
 }
 
