@@ -10,13 +10,15 @@ const HISTORIES = sized(1, 20);
 const SLOW_ANNOUNCE = 33;
 /** In this one, a new host claims names while no holder can verify its address. */
 const UNVERIFIED_HOST = 133;
+/** In this one, all other nodes are replaced while an owner with a lease is paused. */
+const REPLACED_DURING_PAUSE = 459;
 
 describe('owners through deploys, scaling and stalls', function () {
   this.timeout(600_000);
 
   const seeds = new Set([
     ...Array.from({ length: HISTORIES }, (_, i) => first + i),
-    ...sized([], [SLOW_ANNOUNCE, UNVERIFIED_HOST]),
+    ...sized([], [SLOW_ANNOUNCE, UNVERIFIED_HOST, REPLACED_DURING_PAUSE]),
   ]);
   for (const history of Array.from(seeds, (seed) => historyOf(seed))) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {

@@ -80,7 +80,7 @@ describe('an owner that is cut off', () => {
     }));
 
   for (const count of [2, 5])
-    it(`gives up after a long pause in which the other ${count - 1} nodes have closed`, () =>
+    it(`gives up after a long pause in which the rest of ${count} nodes have closed`, () =>
       amongOwners(
         async (nodes) => {
           const claim = await nodes.claim('node-1', { leaseMs: 5_000 });
