@@ -11,7 +11,7 @@ const states: Readonly<Record<BootstrapReport['state'], readonly [title: string,
   joined: ['Joined', 'Other nodes know this agent, and it finds what they host.'],
   joining: ['Joining', 'The seeds are being asked.'],
   alone: ['Alone', 'This agent knows no other node.'],
-  isolated: ['Isolated', 'No seed answers. The agent keeps trying.'],
+  isolated: ['Isolated', 'No seed responds. The agent keeps trying.'],
 };
 
 const notAdmitted = ['Not admitted', 'This agent joins when the control plane admits it.'] as const;
@@ -116,7 +116,7 @@ function Table({ routing: { health } }: { readonly routing: Routing }) {
             <tr>
               <th scope="col">Share of keys</th>
               <th scope="col">Nodes</th>
-              <th scope="col">Last answer</th>
+              <th scope="col">Last response</th>
             </tr>
           </thead>
           <tbody>

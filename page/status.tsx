@@ -45,6 +45,6 @@ function wordFor(connection: Connection): string {
     return { connecting: '…', live: 'live', refused: 'needs a token' }[connection.type];
   const since = clock(connection.since);
   return connection.reason === undefined
-    ? `has not answered since ${since}.`
+    ? `has not responded since ${since}.`
     : `has sent no changes since ${since}.`;
 }

@@ -190,7 +190,7 @@ function NodeLabel({ id = '', lists }: { readonly id?: string | undefined; reado
 }
 
 function answerOf({ code, found, named = 0, onBehalf }: Step): string {
-  if (code !== undefined) return `no answer: ${code.replace('ERR_', '')}`;
+  if (code !== undefined) return `no response: ${code.replace('ERR_', '')}`;
   if (onBehalf) return found === undefined ? 'asked others without success' : 'asked others and found it';
   return found === undefined ? `named ${counted(named, 'node')}` : 'has it';
 }

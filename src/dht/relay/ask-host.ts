@@ -61,7 +61,7 @@ export async function askRelays(
 ): Promise<HostAnswer> {
   const { signal } = options;
   let hasRelayAnswered = false;
-  let lastError: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can dial');
+  let lastError: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can connect to');
   const passed = withResolvers<HostAnswer>();
   const askOne = async (ask: () => Promise<HostAnswer>) => {
     try {

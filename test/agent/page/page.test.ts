@@ -208,7 +208,7 @@ describe('the page of an agent', () => {
       const live = page.getByText('live', { exact: true });
       await live.waitFor();
       await lone.close();
-      await page.getByText('has not answered since').waitFor();
+      await page.getByText('has not responded since').waitFor();
       lone = await start({ http: { port: Number(new URL(lone.http).port) } });
       await live.waitFor();
     } finally {
