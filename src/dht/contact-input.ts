@@ -65,6 +65,10 @@ const { __lookupGetter__: getterOf } = Object.prototype as unknown as {
   readonly __lookupGetter__: (this: object, key: string) => unknown;
 };
 
+/**
+ * A deep copy, or `undefined` if the value is nested deeper than `depth` or contains a class instance, an
+ * accessor, an `undefined` or a sparse array.
+ */
 function copyOf(value: object, depth: number): object | undefined {
   const isArray = Array.isArray(value);
   const prototype = isArray ? Array.prototype : Object.prototype;

@@ -56,7 +56,7 @@ type Listener<Name extends keyof DisgoverEvents> = (event: DisgoverEvents[Name])
 
 export class Events {
   readonly #onThrow: (event: keyof DisgoverEvents, cause: unknown) => void;
-  // The listeners of each event. Bounded by how many the application adds.
+  // The listeners of each event. Only the application can make this grow.
   readonly #listeners = new LazyMap<keyof DisgoverEvents, Set<Listener<never>>>();
 
   /** `onThrow` is called for every listener that throws or rejects. */

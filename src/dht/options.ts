@@ -117,8 +117,9 @@ export interface DisgoverOptions {
   readonly arbiterAdmission?: ArbiterAdmission;
 
   /**
-   * Returns true for a contact that is one host's part of a set. Parts are stored separately and merged for
-   * each find, so each can end on its own. `...gSet({ path, leases: true })` sets this. Default: no parts.
+   * Returns true for a contact that is a part: the elements that one host adds to a set shared by several
+   * hosts. Parts are stored separately and merged for each find, so each can end on its own.
+   * `...gSet({ path, leases: true })` sets this. Default: no parts.
    */
   readonly arbiterParts?: ArbiterParts;
 
@@ -171,7 +172,7 @@ export interface DisgoverOptions {
 
   /**
    * How long an unused session stays open, in milliseconds from 60000 (the default) to a day. A longer time saves
-   * dials, and costs memory and sockets. Either end closes a session, so give all nodes the same.
+   * dials, and costs memory and sockets. Use one value in the whole group, since either end can close a session.
    */
   readonly sessionIdleMs?: number;
 
@@ -344,6 +345,7 @@ function isSource(seed: Seed | BootstrapSource): seed is BootstrapSource {
   return typeof Object(seed).seeds === 'function';
 }
 
+/** Determines the node's id and key pair. Generates a key pair if the options give neither. */
 function resolveIdentity({ id, identity, requireIdentity = false }: DisgoverOptions, runtime: Runtime) {
   checkType('requireIdentity', requireIdentity, 'boolean');
   if (identity !== undefined && !(identity instanceof Identity))
@@ -399,7 +401,9 @@ function isArbiterName(name: unknown): boolean {
   return typeof name === 'string' && name !== '' && name.length <= ARBITER_NAME_LENGTH;
 }
 
-/** Rejects an async function: it returns no contact, and its rejection would end the process. */
+/**
+ * Wraps `arbiterDefaults` to throw if it returns a promise, whose rejection would otherwise end the process.
+ */
 function synchronous(arbiterDefaults: ArbiterDefaults): ArbiterDefaults {
   return (contact, context) => {
     const filled: unknown = arbiterDefaults(contact, context);

@@ -35,6 +35,7 @@ export class OwnNode {
     return this.#contact.contact.transport === undefined;
   }
 
+  /** Records the addresses at which the node listens, and adds them to its contact. */
   listensAt(infos: readonly TransportInfo[]): void {
     if (infos.length > 0) this.#contact = this.#buildOwnContact(infos.length === 1 ? infos[0] : infos);
     this.#addressKeys = new Set(addressesOf(this.#contact).map(addressKey));

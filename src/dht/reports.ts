@@ -37,7 +37,7 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };
 
-const TAKEN: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ']);
+const ID_TAKEN_CODES: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ']);
 
 export class Reports {
   readonly events = new Events((event, cause) => this.#listenerThrew(event, cause));
@@ -76,6 +76,7 @@ export class Reports {
     this.events.emit(name, event);
   }
 
+  /** Emits the event for a change of the routing table. */
   table(name: 'nodeAdded' | 'nodeRemoved', { contact }: EncodedContact): void {
     this.events.emit(name, { contact });
   }
@@ -105,7 +106,7 @@ export class Reports {
     const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${why}`;
     const fields = { ...event, detail };
     // An id that another owner has taken is not a fault of this node, so it is only logged.
-    if (TAKEN.has(code)) this.#logger.warn(fields, 'registration refused');
+    if (ID_TAKEN_CODES.has(code)) this.#logger.warn(fields, 'registration refused');
     else this.#warn(new DisgoverError(code, detail), fields, 'registration refused');
     this.events.emit('registrationRefused', event);
   }
@@ -150,9 +151,9 @@ export class Reports {
 
   /** Reports a bug, or a plugin or hook that breaks its contract. */
   fault(cause: unknown): void {
-    const isOfHook = cause instanceof DisgoverError && cause.code === 'ERR_NOT_ADMITTED';
-    this.count('fault', isOfHook ? cause.fault : undefined);
-    this.#logger.error({ cause }, isOfHook ? 'the admit hook failed' : 'internal error');
+    const isFromAdmitHook = cause instanceof DisgoverError && cause.code === 'ERR_NOT_ADMITTED';
+    this.count('fault', isFromAdmitHook ? cause.fault : undefined);
+    this.#logger.error({ cause }, isFromAdmitHook ? 'the admit hook failed' : 'internal error');
     const warning = asDisgoverError(cause);
     if (this.warnings.add(warning) && !this.#hasLogger) warnProcess(warning);
   }

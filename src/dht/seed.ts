@@ -61,6 +61,10 @@ function checkDialable<Target extends DialTarget>(target: Target): Target {
   throw fault;
 }
 
+/**
+ * Converts a seed to a contact if it has an id, and to bare addresses otherwise. `type`: the default
+ * transport.
+ */
 function targetOf(seed: Seed, type: string): DialTarget {
   if (typeof seed === 'string') return parseDialled(seed, type);
   if (typeof seed !== 'object' || seed === null) {
@@ -71,13 +75,13 @@ function targetOf(seed: Seed, type: string): DialTarget {
   if (typeof first !== 'object' || first === null)
     throw new DisgoverError('BAD_SEED', 'a seed needs a transport: { transport: { host, port } }');
   const typed = addresses.map((address) => ({ type, ...address }) as TransportInfo);
-  const read = seed.id === undefined ? typed.map(withReadHost) : typed;
-  const transport = read.length === 1 ? (read[0] as TransportInfo) : read;
+  const normalised = seed.id === undefined ? typed.map(withNormalisedHost) : typed;
+  const transport = normalised.length === 1 ? (normalised[0] as TransportInfo) : normalised;
   return seed.id === undefined ? transport : EncodedContact.from({ ...seed, transport });
 }
 
 /** Normalises the host. An invalid host stays as it is, and `checkDialable` rejects it later. */
-function withReadHost(address: TransportInfo): TransportInfo {
+function withNormalisedHost(address: TransportInfo): TransportInfo {
   if (!overSockets.has(address.type)) return address;
   try {
     return { ...address, host: readHost(address.host) };
@@ -86,6 +90,7 @@ function withReadHost(address: TransportInfo): TransportInfo {
   }
 }
 
+/** Like `parseAddress`, but also requires a port that can be dialled. */
 function parseDialled(text: string, type: string): TransportInfo {
   const address = parseAddress(text, type);
   const { port = 0 } = address;
@@ -124,10 +129,12 @@ function parseUrl(text: string, scheme: string, rest: string): TransportInfo {
   };
 }
 
+/** Parses `rest` as `host:port` or `[IPv6]:port`. `text` is the whole address, for error messages. */
 function parseEndpoint(text: string, type: string, rest: string): TransportInfo {
   if (/[,;\s]/.test(rest)) throw badSeed(text, 'expected one host:port: give each address by itself');
   if (rest.startsWith('[') !== rest.includes(']')) throw badSeed(text, 'unbalanced bracket');
-  if (/^[\da-f:.]*:[\da-f:.]*:\d*$/i.test(rest)) {
+  const isIpv6WithoutBrackets = /^[\da-f:.]*:[\da-f:.]*:\d*$/i.test(rest);
+  if (isIpv6WithoutBrackets) {
     const at = rest.lastIndexOf(':');
     throw badSeed(text, `write [${rest.slice(0, at)}]:${rest.slice(at + 1)}`);
   }

@@ -28,7 +28,9 @@ export const times = Object.freeze({
   // Hosts
   /** How long a holder remembers that a host is unresponsive. Must not exceed a claim's wait for that host. */
   silentHostMs: limits.claimDeadMs,
-  /** Replaces `silentHostMs` for fresh reads. Must not exceed the minimum `deadAfterMs`. */
+  /**
+   * Replaces `silentHostMs` when a find asks for a fresh result. Must not exceed the minimum `deadAfterMs`.
+   */
   silentHostLeastMs: 1_000,
   /** The grace period in which a restarted host can register its ids again. A claim's deadline allows for it. */
   startingMs: 10_000,
@@ -40,8 +42,10 @@ export const times = Object.freeze({
   /** The pause before a host retries an announce that a holder missed. Several retries fit into `maxAgeMs`. */
   redeliveryMs: 5_000,
 
-  // Claims
-  /** The pause between probes of an unresponsive host. No probe times out sooner, so one is always in flight. */
+  /**
+   * The interval between probes of an unresponsive host. It equals the shortest request timeout, so each probe
+   * is still in flight when the next one starts.
+   */
   probeMs: limits.requestFloorMs,
   /**
    * A holder's reservation of an id lapses if the claimant is unresponsive for this long. So a claim cannot

@@ -13,7 +13,7 @@ export interface Warning {
 }
 
 export class Warnings {
-  // Bounded by limits.warningsOfACode for each code. Further causes appear only in events and metrics.
+  // At most limits.warningsOfACode entries per code. Further causes appear only in events and metrics.
   readonly #byMessage = new LazyMap<string, Warning>();
 
   get all(): readonly Warning[] {

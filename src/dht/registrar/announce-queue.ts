@@ -53,11 +53,11 @@ export class AnnounceQueue {
   readonly #deps: AnnounceQueueDeps;
   /** Ends the running sweeps and the batches of `add`. */
   #stop = new AbortScope();
-  // Bounded by the registrations and withdrawals.
+  /** Ids whose send has not started. At most one entry per registration or withdrawal. */
   #waiting: Waiting = new LazyMap();
-  // Ids that are being sent one by one. Bounded by limits.announcesAtOnce.
+  // Ids that are being sent one by one. At most limits.announcesAtOnce entries.
   readonly #running = new LazyMap<ContactId, Sending>();
-  // Ids of the running sweep. Bounded by KeyOrder.maxItems.
+  // Ids of the running sweep. At most KeyOrder.maxItems entries.
   #swept: Waiting = new LazyMap();
   #gathering: Alarm | undefined;
   #isContinuePending = false;
@@ -102,7 +102,7 @@ export class AnnounceQueue {
     return this.#waiting.has(id) || this.#running.has(id) || this.#swept.has(id);
   }
 
-  /** Dequeues the id, aborts its requests, and settles its callers. `onDone` is not called for it. */
+  /** Dequeues the id, aborts its requests, and settles its callers. Does not call `deps.onDone`. */
   cancel(id: ContactId): void {
     const running = this.#running.get(id);
     for (const callers of [this.#waiting.get(id), this.#swept.get(id), running?.callers]) settle(callers);
@@ -160,12 +160,13 @@ export class AnnounceQueue {
       abort(callers);
       stop.abort(closed);
     }
-    const dropped = [this.#waiting, this.#swept] as const;
+    const wereWaiting = this.#waiting;
+    const dropped = [wereWaiting, this.#swept] as const;
     this.#waiting = new LazyMap();
     this.#swept = new LazyMap();
     for (const id of kept.keys()) {
       const callers = dropped.flatMap((ids) => ids.get(id)?.splice(0) ?? []);
-      if (dropped[0].has(id) || !this.#running.has(id)) this.#waiting.set(id, callers);
+      if (wereWaiting.has(id) || !this.#running.has(id)) this.#waiting.set(id, callers);
     }
     void forEachInSlices(callersIn(...dropped), this.#deps.runtime, abort);
   }
@@ -173,16 +174,18 @@ export class AnnounceQueue {
   /** Starts a sweep after a short wait for more ids. Does nothing while another sweep runs. */
   #scheduleSweep(): void {
     if (this.#swept.size > 0) return;
-    const { size } = this.#waiting;
+    const sizeBefore = this.#waiting.size;
     this.#gathering ??= this.#deps.alarms.after(GATHER_MS, () => {
       this.#gathering = undefined;
-      const { size: sizeNow } = this.#waiting;
+      const sizeNow = this.#waiting.size;
+      const isGrowingFast = sizeNow >= sizeBefore + GATHER_GROWTH;
       if (!this.#deps.publisher.hasNodes()) this.#releaseCallers();
-      else if (sizeNow >= size + GATHER_GROWTH && sizeNow < KeyOrder.maxItems) this.#scheduleSweep();
+      else if (isGrowingFast && sizeNow < KeyOrder.maxItems) this.#scheduleSweep();
       else void this.#sweep();
     });
   }
 
+  /** Sends the waiting ids in one sweep. Ids that the sweep gives up count as unacknowledged. */
   async #sweep(): Promise<void> {
     const swept = this.#takeWaiting();
     const stop = this.#stop;

@@ -47,11 +47,11 @@ export class Announcer {
   readonly #deps: AnnouncerDeps;
   readonly #queue: AnnounceQueue;
   readonly #schedule: RepublishSchedule;
-  // Withdrawals that are queued, or scheduled for a retry. Bounded by the former registrations.
+  // Withdrawals that are queued, or scheduled for a retry. Its size is bounded by the former registrations.
   readonly #withdrawals = new LazyMap<ContactId, EncodedContact>();
-  // Ids that were never announced because the routing table was empty. Bounded by the registrations.
+  // Ids that were never announced because the routing table was empty. At most one id per registration.
   readonly #unannounced = new Set<ContactId>();
-  // The last republish by `republishThrottled`, and the deferred next one. Bounded by the registrations.
+  // The last republish by `republishThrottled`, and the deferred next one. At most one id per registration.
   readonly #throttled = new LazyMap<ContactId, { readonly at: number; next?: Alarm }>();
   #republishAllAlarm: Alarm | undefined;
   #shutdown: Shutdown | undefined;
@@ -80,11 +80,13 @@ export class Announcer {
   announce(id: ContactId, caller: Caller): void {
     if (this.#isClosing) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
     if (!this.#deps.publisher.hasNodes() && !this.#schedule.has(id) && !this.#queue.has(id)) {
+      // No holder has the id yet. `onNodes` announces it once another node is known.
       this.#unannounced.add(id);
       return caller.onDone();
     }
     this.#unannounced.delete(id);
-    if (this.#withdrawals.delete(id)) this.#queue.cancel(id);
+    const wasBeingWithdrawn = this.#withdrawals.delete(id);
+    if (wasBeingWithdrawn) this.#queue.cancel(id);
     this.#schedule.delete(id);
     this.#queue.join(id, caller);
   }
@@ -96,10 +98,12 @@ export class Announcer {
   withdraw(id: ContactId, withdrawal: EncodedContact | undefined, caller: Caller): void {
     this.#throttled.get(id)?.next?.cancel();
     this.#throttled.delete(id);
-    if (withdrawal === undefined && this.#withdrawals.has(id)) return caller.onDone();
-    if (!this.#withdrawals.has(id)) this.#queue.cancel(id);
+    const isBeingWithdrawn = this.#withdrawals.has(id);
+    if (withdrawal === undefined && isBeingWithdrawn) return caller.onDone();
+    if (!isBeingWithdrawn) this.#queue.cancel(id);
     this.#schedule.delete(id);
-    if (this.#unannounced.delete(id) || withdrawal === undefined) return caller.onDone();
+    const wasNeverAnnounced = this.#unannounced.delete(id);
+    if (wasNeverAnnounced || withdrawal === undefined) return caller.onDone();
     this.#withdrawals.set(id, withdrawal);
     this.#queue.join(id, caller);
   }
@@ -166,7 +170,7 @@ export class Announcer {
   ): Promise<void> | undefined {
     if (!this.#deps.publisher.hasNodes() || registered.size + this.#withdrawals.size === 0)
       return void this.close();
-    this.#stopTimers();
+    this.#beginClosing();
     this.#queue.abortAllBut(this.#withdrawals);
     return new Promise((end) => {
       this.#shutdown = { registered, withdrawalOf, hasAck: false, onProgress, end };
@@ -175,19 +179,20 @@ export class Announcer {
   }
 
   close(): void {
-    this.#stopTimers();
+    this.#beginClosing();
     this.#queue.close();
     this.#withdrawals.clear();
     this.#shutdown = undefined;
   }
 
-  #stopTimers(): void {
+  #beginClosing(): void {
     this.#isClosing = true;
     this.#schedule.close();
     this.#republishAllAlarm?.cancel();
     for (const { next } of this.#throttled.values()) next?.cancel();
   }
 
+  /** Whether the id's next send is a withdrawal rather than an announce. */
   #isWithdrawn(id: ContactId): boolean {
     return this.#isClosing || this.#withdrawals.has(id);
   }
@@ -199,7 +204,7 @@ export class Announcer {
     return withdrawal === undefined ? 'none' : publisher.withdraw(withdrawal, signal);
   }
 
-  /** Withdrawals go to more nodes than announces, so each kind has a sweep of its own. */
+  /** Sends many ids. Announces and withdrawals get separate sweeps, because withdrawals go to more nodes. */
   #sweep(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<unknown> {
     const { publisher } = this.#deps;
     const announced = ids.filter((id) => !this.#isWithdrawn(id));
@@ -211,6 +216,7 @@ export class Announcer {
     ]);
   }
 
+  /** Called after the id was sent. Schedules its next send, if it needs one. */
   #onDone(id: ContactId, ackLevel: AckLevel): void {
     const { registrations } = this.#deps;
     if (this.#isWithdrawn(id)) this.#onWithdrawn(id, ackLevel);

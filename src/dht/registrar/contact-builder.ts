@@ -62,8 +62,8 @@ export class ContactBuilder {
   }
 
   /**
-   * Adds the address of this node or of its relays, and the arbiter's fields for a version after `known`. May
-   * modify `given`. @throws if the arbiter's defaults throw.
+   * Adds the address of this node or of its relays, and the arbiter's fields for a version after `known`. This
+   * can change `given`. @throws if the arbiter's defaults throw.
    */
   fill(given: Contact, known: EncodedContact | undefined): EncodedContact {
     const { self } = this.#deps;
@@ -81,7 +81,7 @@ export class ContactBuilder {
     if (known === undefined) return filled;
     const { id, data, ...fields } = given.contact;
     const names = Object.keys(fields);
-    if (names.length === 0 || !haveSame(names, given, known) || filled.equals(known)) return filled;
+    if (names.length === 0 || !haveSameFields(names, given, known) || filled.equals(known)) return filled;
     const defaults = this.fill({ id }, known).contact;
     const kept = Object.entries(fields).filter(([name]) => !Object.hasOwn(defaults, name));
     const next = EncodedContact.from({
@@ -100,7 +100,9 @@ export class ContactBuilder {
    * arbiter decides between them. @throws as `fill`.
    */
   nextAgainst(rival: EncodedContact, given: EncodedContact): EncodedContact {
-    return haveSame(['data'], given, rival) ? this.nextOf(rival, given) : this.fill(given.draft(), rival);
+    return haveSameFields(['data'], given, rival)
+      ? this.nextOf(rival, given)
+      : this.fill(given.draft(), rival);
   }
 
   /** The contact to send as withdrawal. `undefined` if the arbiter's defaults throw; replicas then expire. */
@@ -165,7 +167,7 @@ export class ContactBuilder {
   }
 }
 
-function haveSame(
+function haveSameFields(
   fields: readonly string[],
   { contact: a }: EncodedContact,
   { contact: b }: EncodedContact,

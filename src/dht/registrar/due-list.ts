@@ -3,14 +3,16 @@
 
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 
-/** Due times are counted in ticks of this length: V8 stores small integers in place (bench: `memory`). */
+/**
+ * Due times are counted in ticks of this length, because small integers take less memory (bench: `memory`).
+ */
 const TICK_MS = 100;
 
 export class DueList<Item> {
   readonly #startMs: number;
-  // Each item's due time, in ticks since `#startMs`. Bounded by the registrations.
+  // Each item's due time, in ticks since `#startMs`. At most one id per registration.
   readonly #dueAt = new LazyMap<Item, number>();
-  // Cached, because finding the first entry of a Map is slow after many deletions.
+  // The tick of the first item. Cached, because finding the first entry of a Map is slow after many deletions.
   #soonest = Number.POSITIVE_INFINITY;
 
   /** `startMs`: the current time, on the same clock as the due times. */
@@ -57,7 +59,8 @@ export class DueList<Item> {
       due.push(item);
       this.#dueAt.delete(item);
     }
-    [this.#soonest = Number.POSITIVE_INFINITY] = this.#dueAt.values();
+    const [firstTick] = this.#dueAt.values();
+    this.#soonest = firstTick ?? Number.POSITIVE_INFINITY;
     return due;
   }
 

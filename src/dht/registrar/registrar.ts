@@ -110,7 +110,7 @@ export class Registrar {
   withdrawAll(notifiesHolders: boolean, patience: Patience): Promise<void> | undefined {
     const { contacts } = this.#node;
     const { calls, announcer, builder } = this.#deps;
-    calls.closedBy = new DisgoverError('CLOSED', 'the node is closed');
+    calls.closeError = new DisgoverError('CLOSED', 'the node is closed');
     const registered = contacts.releaseAll();
     if (!notifiesHolders) registered.clear();
     else this.#publisher.withdrawsAll = true;
@@ -147,8 +147,8 @@ export class Registrar {
     const better = this.winners.winnerOver(id);
     if (contact !== undefined && isOutranked && better === undefined) this.triggers.onChallenged(id);
     this.winners.onAsked(id, isOutranked);
-    const isYoung = options.runtime.now() - this.#startedAt < times.startingMs;
-    const isStarting = isYoung && contact === undefined && !registrations.hasEnded(id);
+    const hasJustStarted = options.runtime.now() - this.#startedAt < times.startingMs;
+    const isStarting = hasJustStarted && contact === undefined && !registrations.hasEnded(id);
     const confirmation = {
       stamp: contact?.stamp ?? 0,
       host: self.contact.id,

@@ -17,7 +17,7 @@ export class RelayedEntities {
   readonly #deps: RegistrarDeps;
   readonly #builder: ContactBuilder;
   readonly #relays: Pick<Relays, 'addresses'>;
-  // Each contact as the application passed it to `register`. Bounded by the registrations.
+  // Each contact as the application passed it to `register`. At most one id per registration.
   readonly #given = new LazyMap<ContactId, EncodedContact>();
   readonly #announced = new WeakSet<EncodedContact>();
 
@@ -61,7 +61,8 @@ export class RelayedEntities {
     const transport = this.#relays.addresses;
     if (own === undefined || current === undefined || transport.length === 0) return false;
     const isStale =
-      !isSameJson(own.contact.transport, transport) || (this.#announced.has(own) && this.#isEcho(own));
+      !isSameJson(own.contact.transport, transport) ||
+      (this.#announced.has(own) && this.#looksLikeReplay(own));
     const isOutdated = isStale && (!this.#deps.admission?.screens(id) || current === own);
     own.forgetParsed(); // saves memory with many registrations
     return isOutdated;
@@ -78,9 +79,9 @@ export class RelayedEntities {
     // Try the application's contact first. If it has fixed version fields, the result is no newer than
     // before, so try again with only its id and data.
     const { data } = given.contact;
-    for (const fields of current === own
-      ? [given.contact, { id, ...(data !== undefined && { data }) }]
-      : []) {
+    const isOursCurrent = current === own;
+    const attempts = isOursCurrent ? [given.contact, { id, ...(data !== undefined && { data }) }] : [];
+    for (const fields of attempts) {
       const renewed = this.#builder.fill(copyOfJson(fields), current);
       const winner = arbitration.decide(own, renewed);
       if (winner.equals(own) || !isSameJson(winner.contact.transport, this.#relays.addresses)) continue;
@@ -113,7 +114,7 @@ export class RelayedEntities {
   }
 
   /** Whether a holder would treat another announce of this version as a replay by a third party. */
-  #isEcho(own: EncodedContact): boolean {
+  #looksLikeReplay(own: EncodedContact): boolean {
     const { admission, self } = this.#deps;
     const { id } = self.contact;
     const how = { known: own, isWithdrawal: false, isAnnounced: true, isFromHost: false, from: id };

@@ -35,13 +35,13 @@ export interface RepublishScheduleDeps {
 
 export class RepublishSchedule {
   readonly #deps: RepublishScheduleDeps;
-  // One list per period. The index says how often limits.republishMs is halved. Bounded by the registrations.
+  // One list per period. The index says how often limits.republishMs is halved. At most one id per registration.
   readonly #lists: (DueList<ContactId> | undefined)[] = [];
-  // Ids that no holder has acknowledged. Bounded by the registrations.
+  // Ids that no holder has acknowledged. At most one id per registration.
   readonly #retries: DueList<ContactId>;
   // All of the lists above.
   readonly #all: DueList<ContactId>[];
-  // Ids in backoff, each with the index of its current period in `#lists`. Bounded by the registrations.
+  // Ids in backoff, each with the index of its current period in `#lists`. At most one id per registration.
   readonly #backoffs = new LazyMap<ContactId, number>();
   /** Whether the last batch was full, so that more ids may be due. */
   #wasBatchFull = false;
@@ -70,6 +70,7 @@ export class RepublishSchedule {
   /** Schedules the next announce of an id that was just sent. `lifetimeMs`: how long holders keep it. */
   set(id: ContactId, ackLevel: AckLevel, lifetimeMs: number): void {
     this.#remove(id);
+    // A shorter lifetime needs a shorter period, so halve the period as often as the lifetime is halved.
     const normal = Math.ceil(Math.log2(limits.registrationMs / lifetimeMs));
     const halvings = ackLevel === 'none' ? normal : this.#advanceBackoff(id, ackLevel, normal);
     const periodMs = limits.republishMs / 2 ** halvings;
@@ -125,12 +126,12 @@ export class RepublishSchedule {
   #takeDue(): ContactId[] {
     const now = this.#deps.runtime.now();
     const soon = (halvings: number) => now + (EARLY_SHARE * limits.republishMs) / 2 ** halvings;
-    const count = () =>
+    const countDueSoon = () =>
       this.#lists.reduce((sum, list, halvings) => sum + (list?.count(soon(halvings)) ?? 0), 0);
-    const isSwept =
-      this.#wasBatchFull || this.#deps.publisher.isWorthSweeping(this.#retries.count(now) + count());
+    const willSweep =
+      this.#wasBatchFull || this.#deps.publisher.isWorthSweeping(this.#retries.count(now) + countDueSoon());
     const due = this.#take(BATCH_SIZE, (halvings) =>
-      isSwept && halvings !== undefined ? soon(halvings) : now,
+      willSweep && halvings !== undefined ? soon(halvings) : now,
     );
     this.#wasBatchFull = due.length === BATCH_SIZE;
     return due;
@@ -145,7 +146,10 @@ export class RepublishSchedule {
       yield* this.#take(Math.min(left, BATCH_SIZE), () => Number.POSITIVE_INFINITY);
   }
 
-  /** `until` returns the latest due time to take from a list. It gets no argument for the retries. */
+  /**
+   * Removes and returns up to `max` ids, retries first. `until` gives the latest due time to take from each
+   * list. It is called without `halvings` for the list of retries.
+   */
   #take(max: number, until: (halvings?: number) => number): ContactId[] {
     const taken = this.#retries.take(until(), max);
     for (const [halvings, list] of this.#lists.entries())
@@ -153,6 +157,7 @@ export class RepublishSchedule {
     return taken;
   }
 
+  /** The list whose period is limits.republishMs halved `halvings` times. Created on first use. */
   #listOf(halvings: number): DueList<ContactId> {
     const known = this.#lists[halvings];
     if (known !== undefined) return known;

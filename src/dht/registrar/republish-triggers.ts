@@ -24,7 +24,8 @@ interface RepublishTriggersDeps {
 }
 
 /**
- * All contacts are republished once this fraction of the routing table is new or gone, since as many holders
+ * All contacts are republished once this fraction of the routing table is new or gone, since the same share
+ * of holders
  * have probably changed. Handoff alone loses some replicas when k is small or nodes crash.
  */
 const CHURN_SHARE = 0.5;
@@ -49,6 +50,7 @@ export class RepublishTriggers {
     if (ms >= times.outageMs && nodes >= Math.min(OUTAGE_NODES, routing.size)) announcer.republishAll();
   }
 
+  /** Counts a change of the routing table, and republishes everything once CHURN_SHARE of it has changed. */
   onTableChanged(change: 'added' | 'removed'): void {
     const { runtime, routing, announcer } = this.#deps;
     // The periodic republish has already made up for older changes.

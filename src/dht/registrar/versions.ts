@@ -37,6 +37,10 @@ export class ExactVersions implements Versions, IdRules {
     return this.#node.self.proofOf(statement, about).contact;
   }
 
+  /**
+   * Whether the arbiter's admission check, if there is one, accepts `proof` as a statement about the id
+   * `about`.
+   */
   isProof(proof: Contact, about: string): boolean {
     const how = { about, known: undefined, isWithdrawal: false, isAnnounced: false, isFromHost: false };
     return !(this.#node.admission?.ask(EncodedContact.from(proof), how) instanceof Refusal);
@@ -59,7 +63,9 @@ export class ExactVersions implements Versions, IdRules {
     const { contacts, winners } = this.#deps;
     const own = this.own(id);
     winners.onAsked(id, false);
-    return own && (withWithdrawals ? contacts.displacerOf(own) : contacts.livingRival(id)?.contact)?.contact;
+    if (own === undefined) return undefined;
+    const rival = withWithdrawals ? contacts.displacerOf(own) : contacts.livingRival(id)?.contact;
+    return rival?.contact;
   }
 
   isOvertaken(id: ContactId): boolean {

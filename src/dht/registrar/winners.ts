@@ -29,7 +29,7 @@ const NOTICED_MS = 5_000;
 
 export class Winners {
   readonly #deps: WinnersDeps;
-  // The reviews in progress, which concurrent callers share. Bounded by the registrations.
+  // The reviews in progress, which concurrent callers share. At most one id per registration.
   readonly #reviews = new LazyMap<ContactId, Promise<boolean>>();
   readonly #slots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'reviews');
 
@@ -81,8 +81,8 @@ export class Winners {
   }
 
   /**
-   * Whether we know of another host's winning contact for the id, or of its part of a set. Either may have
-   * been withdrawn since, which takes a find to check.
+   * Whether we know of another host's contact for the id that supersedes ours, or is merged with ours into a
+   * set. That contact could have been withdrawn since, and only a find can tell.
    */
   needsReview(id: ContactId): boolean {
     const { contacts, arbitration } = this.#deps;
@@ -103,8 +103,8 @@ export class Winners {
   }
 
   /**
-   * The review at the end of a `register`, or `undefined` if none is needed. `replaced` is the version that the
-   * call has replaced.
+   * Runs `review` at the end of a `register` call. Returns `undefined` if no review is needed. `replaced` is
+   * the version that the call has replaced.
    */
   reviewChange(id: ContactId, replaced: EncodedContact | undefined): Promise<boolean> | undefined {
     const isStale = () => replaced !== undefined && this.#hasOldPart(replaced);
@@ -117,7 +117,9 @@ export class Winners {
     });
   }
 
-  /** Whether the cached set still has members from our old part that our current registration has dropped. */
+  /**
+   * Whether the cached set still has elements that our `old` contact added and our current one has dropped.
+   */
   #hasOldPart(old: EncodedContact): boolean {
     const { contacts, arbitration } = this.#deps;
     const includesOld = (set: EncodedContact | undefined) =>
@@ -129,21 +131,22 @@ export class Winners {
     );
   }
 
-  /** Fetches the holders' best contact without confirming it, as an announce would. Never rejects. */
+  /** Learns the holders' best contact for the id, without asking its host to confirm it. Never rejects. */
   async survey(id: ContactId): Promise<void> {
     const release = await this.#slots.acquire(new AbortScope());
     await this.#deps.finder.valueOf(id, reads.held).catch(() => {});
     release();
   }
 
+  /** Runs the find for `review`. Reports a displacement if the find returns a contact that supersedes ours. */
   async #review(id: ContactId): Promise<boolean> {
     const { contacts, arbitration, finder, onSilentRival } = this.#deps;
     const release = await this.#slots.acquire(new AbortScope());
     const own = contacts.registrations.own(id);
     const stamp = own?.stamp;
     const previousWinner = this.winnerOver(id);
-    const asked = own !== undefined && arbitration.isPart(own) ? reads.set : reads.living;
-    const value = own && (await finder.valueOf(id, asked).catch(() => undefined));
+    const read = own !== undefined && arbitration.isPart(own) ? reads.set : reads.living;
+    const value = own && (await finder.valueOf(id, read).catch(() => undefined));
     release();
     this.#reviews.delete(id);
     const isSameRegistration = contacts.registrations.own(id)?.stamp === stamp;

@@ -36,18 +36,22 @@ type QueuedCall = Pick<Call<unknown>, 'begin' | 'resume' | 'onAbort'>;
  */
 export class CallQueue {
   /** Once set, each call that has not yet begun or not yet registered its contact rejects with this error. */
-  closedBy: DisgoverError | undefined;
+  closeError: DisgoverError | undefined;
   readonly #beginning: TimeSlicer<QueuedCall>;
-  // A separate queue, so that an aborted call does not wait until all others have begun.
+  /**
+   * Calls whose wait is over. Kept apart from `#beginning`, so that an aborted call can reject without waiting
+   * for all queued calls to begin.
+   */
   readonly #resuming: TimeSlicer<QueuedCall>;
 
   constructor(runtime: Runtime) {
     this.#resuming = new TimeSlicer(runtime, (call) => call.resume());
     this.#beginning = new TimeSlicer(runtime, (call) =>
-      this.closedBy === undefined ? call.begin() : call.onAbort(this.closedBy),
+      this.closeError === undefined ? call.begin() : call.onAbort(this.closeError),
     );
   }
 
+  /** Begins the call at once if possible, and queues it otherwise. */
   start<Result>(call: Call<Result>): Promise<Result> {
     if (this.#beginning.tryNow(call)) return call.result;
     try {
@@ -117,6 +121,7 @@ export abstract class Call<Result> implements Caller {
     this.deps.calls.resumeLater(this);
   }
 
+  /** Runs one step, and settles the call if the step returns a result or throws. */
   #run(step: () => Result | undefined): void {
     this.#state = 'waiting';
     let result: Result | undefined;

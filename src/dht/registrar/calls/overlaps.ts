@@ -16,7 +16,7 @@ export interface Overlap {
 }
 
 export class Overlaps {
-  // Bounded by the application's running calls.
+  // Its size is bounded by the application's running calls.
   readonly #open = new LazyMap<ContactId, Overlap>();
 
   /** The number of ids with a running `register`. */

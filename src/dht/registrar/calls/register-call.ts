@@ -56,14 +56,14 @@ export class RegisterCall extends Call<Contact> implements Registering {
   #given: unknown;
   /** The running calls for this call's id, and its sequence number among them. Set by the first step. */
   #overlap: Overlap | undefined;
-  #number = 0;
+  #sequenceNumber = 0;
   /** The version that was announced last. */
   #announced: EncodedContact | undefined;
   #attempts = 0;
   /** The registration before this call, if there was one. */
   #replaced: EncodedContact | undefined;
   /** Set once the call has started a find to check whether a conflicting contact is still registered. */
-  #isReviewed = false;
+  #hasStartedReview = false;
   #isRivalConfirmed = false;
 
   constructor(deps: CallDeps, contact: unknown, { signal, ttlMs }: RegisterOptions, terms?: Terms) {
@@ -87,7 +87,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
 
   protected firstStep(): Contact | undefined {
     this.#overlap = this.deps.overlaps.begin(this.given.id);
-    this.#number = this.#overlap.last;
+    this.#sequenceNumber = this.#overlap.last;
     if (!this.deps.self.isDialOnly) return this.#announceFirst();
     // A client-only node needs relays first, because the contact contains their addresses.
     this.deps.relays.ready().then(
@@ -111,9 +111,9 @@ export class RegisterCall extends Call<Contact> implements Registering {
       this.terms?.check?.();
       return this.#announce(next);
     }
-    const review = this.#isReviewed ? undefined : winners.reviewChange(announced.id, this.#replaced);
+    const review = this.#hasStartedReview ? undefined : winners.reviewChange(announced.id, this.#replaced);
     if (review === undefined) return this.#currentContact(announced);
-    this.#isReviewed = true;
+    this.#hasStartedReview = true;
     void review.then((isConfirmed) => {
       this.#isRivalConfirmed = isConfirmed;
       this.onDone();
@@ -133,33 +133,41 @@ export class RegisterCall extends Call<Contact> implements Registering {
     return next?.equals(announced) && !contacts.wouldWinLater(announced) ? undefined : next;
   }
 
+  /**
+   * Rolls back a new registration that has failed, and checks whether another host's contact has displaced
+   * ours.
+   */
   protected override cleanUp(hasFailed: boolean): void {
     const overlap = this.#overlap;
     if (overlap === undefined) return;
     overlap.isTentative &&= hasFailed;
     const haveAllFailed = overlap.isTentative && overlap.calls === 1;
-    if (haveAllFailed || (hasFailed && this.#replaced === undefined && this.#isLatest))
-      this.#rollBack(overlap.id);
+    const hasFailedToCreate = hasFailed && this.#replaced === undefined && this.#isLatest;
+    if (haveAllFailed || hasFailedToCreate) this.#rollBack(overlap.id);
     this.deps.overlaps.end(overlap);
-    this.deps.winners.onRanked(overlap.id, this.#isReviewed && this.#isRivalConfirmed && !hasFailed);
+    this.deps.winners.onRanked(overlap.id, this.#hasStartedReview && this.#isRivalConfirmed && !hasFailed);
   }
 
   /** True until a later call changes the registration. */
   get #isLatest(): boolean {
-    return this.#overlap?.decidedBy === this.#number;
+    return this.#overlap?.decidedBy === this.#sequenceNumber;
   }
 
+  /**
+   * Builds and announces the first version. If a later call has overruled this one, returns the result
+   * instead.
+   */
   #announceFirst(): Contact | undefined {
     const { contacts, builder } = this.deps;
     const overlap = this.#overlap as Overlap;
     const { id } = overlap;
     this.terms?.check?.();
     const first = builder.nextOf(this.#predecessor(id), this.given);
-    const isOverruledByLaterCall = overlap.decidedBy > this.#number;
+    const isOverruledByLaterCall = overlap.decidedBy > this.#sequenceNumber;
     if (isOverruledByLaterCall) return this.#currentContact(first);
     this.#replaced = contacts.registrations.own(id);
     overlap.isTentative ||= this.#replaced === undefined;
-    overlap.decidedBy = this.#number;
+    overlap.decidedBy = this.#sequenceNumber;
     return this.#announce(first);
   }
 
@@ -170,14 +178,15 @@ export class RegisterCall extends Call<Contact> implements Registering {
     return contacts.latest(id, this.terms?.follows);
   }
 
+  /** Stores and announces the version, or fails the call if the node has closed. */
   #announce(version: EncodedContact): undefined {
     this.signal?.throwIfAborted();
     this.#announced = version;
     this.#attempts++;
-    this.#isReviewed = false;
-    const { closedBy } = this.deps.calls;
-    if (closedBy === undefined) registerVersion(this.deps, version, this);
-    else this.onAbort(closedBy);
+    this.#hasStartedReview = false; // this announce can reveal new conflicts, which need their own check
+    const { closeError } = this.deps.calls;
+    if (closeError === undefined) registerVersion(this.deps, version, this);
+    else this.onAbort(closeError);
   }
 
   #rollBack(id: ContactId): void {

@@ -49,6 +49,7 @@ export class UnregisterCall extends Call<boolean> {
     else this.#given = copyOfPlain(given) ?? this.deps.builder.readWithdrawal(given);
   }
 
+  /** Ends the registration. A bare id always ends it; for a whole contact, the arbiter decides. */
   protected firstStep(): boolean | undefined {
     const { contacts, builder, overlaps } = this.deps;
     const given = this.#given;
@@ -61,12 +62,14 @@ export class UnregisterCall extends Call<boolean> {
     return true;
   }
 
+  /** Runs once the withdrawal is sent. A node without registrations no longer needs its relays. */
   protected nextStep(): boolean {
     const { contacts, overlaps, relays } = this.deps;
     if (contacts.registrations.size + overlaps.size === 0) relays.rest();
     return true;
   }
 
+  /** Returns false if the registration stays, or `undefined` to wait until the withdrawal is sent. */
   #withdraw(contact: EncodedContact, how: Ending): false | undefined {
     if (!endRegistration(this.deps, contact, how, this)) return false;
     this.deps.overlaps.overrule(contact.id);

@@ -31,9 +31,9 @@ const ENOUGH = 0.75;
 export class AckCounter {
   readonly #closest: ClosestList<EncodedContact>;
   readonly #isOwn: (id: ContactId) => boolean;
-  // Bounded by the requests of a lookup.
+  // At most one per request of the lookup.
   readonly #acked = new Set<ContactId>();
-  // Nodes that we are not allowed to dial, so no ack is expected. Bounded by the requests of a lookup.
+  // Nodes that we are not allowed to dial, so no ack is expected. At most one per request of the lookup.
   readonly #excluded = new Set<ContactId>();
 
   /** `count`: the number of intended holders. `isOwn`: whether an id belongs to this node. */

@@ -112,10 +112,14 @@ export function withdraw(
 interface Listeners {
   readonly onNodes?: (nodes: Nodes, from: EncodedContact) => void;
   readonly onRefused?: (holder: EncodedContact, refusal: RequestRefused) => void;
-  /** One of the k closest has not acknowledged, and may be running. */
+  /** Called for each holder that has not acknowledged, unless it is known to be down. */
   readonly onMissed?: (holder: EncodedContact) => void;
 }
 
+/**
+ * Looks up the holders of the query's target and sends them the query. Resolves to whether enough
+ * acknowledged.
+ */
 async function sendToHolders(
   query: NodesQuery & { readonly target: { readonly id: Uint8Array } },
   { lookupRunner, contacts }: Deps,
@@ -124,8 +128,9 @@ async function sendToHolders(
 ): Promise<AckLevel> {
   const isOwn = (id: ContactId) => contacts.hosted(id) !== undefined;
   const acks = new AckCounter(keyOf(query.target.id), lookupRunner.replicas, isOwn);
-  const gone = new Set<ContactId>(); // bounded by the requests of a lookup
+  const gone = new Set<ContactId>(); // at most one entry per request of the lookup
   const onNamed = (nodes: readonly EncodedContact[]) => acks.add(nodes);
+  // Counts the acks. Always returns false, because true would end the lookup early.
   const visit = (step: QueryStep) => {
     const { contact } = step.peer;
     if (step.type === 'answered') {

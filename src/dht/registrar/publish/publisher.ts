@@ -96,7 +96,9 @@ export class Publisher {
     return count * options.replicas >= MIN_IDS_PER_REGION * routing.networkSize;
   }
 
-  /** @throws as the function `announce`. */
+  /**
+   * Announces our registration of the id to its holders and our relays. @throws as the function `announce`.
+   */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
     const { contacts, self, arbitration, options } = this.#deps;
     if (self.isDialOnly) await this.#renewRelayed(id, signal);
@@ -109,26 +111,26 @@ export class Publisher {
     const start = self.transportNames.size === 1 ? this.#deps.claims?.ownerships.holdersOf(id) : undefined;
     const [ackLevel] = await Promise.all([announce(own, this.#sendDeps, { signal, start }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
-    const hasNodesBeyond = await this.#findRivalsViaBridges([id]);
-    const isUnrivalled = !hasNodesBeyond && ackLevel === 'enough' && !this.#winners.needsReview(id);
+    const hasUndiallableNodes = await this.#findRivalsViaBridges([id]);
+    const isUnrivalled = !hasUndiallableNodes && ackLevel === 'enough' && !this.#winners.needsReview(id);
     if (isUnrivalled && contacts.registrations.own(id) === own && !arbitration.isPart(own))
       contacts.announced(id, sentAt);
     return ackLevel;
   }
 
-  /** @throws as the function `withdraw`. */
+  /** Sends the withdrawal to its holders and our relays. @throws as the function `withdraw`. */
   async withdraw(contact: EncodedContact, signal: Abortable): Promise<AckLevel> {
     const toRelays = this.#sendToRelays({ target: { id: contact.idBytes }, withdrawn: [contact] }, signal);
     const [ackLevel] = await Promise.all([withdraw(contact, this.#deps, { signal }), toRelays]);
     return ackLevel;
   }
 
-  /** @throws the signal's reason. */
+  /** Announces the ids in one sweep. @throws the signal's reason. */
   async announceMany(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<void> {
     const { contacts } = this.#deps;
     const answers = new Answers(this.#sendDeps);
     // Contacts that a holder refused. A refusal omits the conflicting contact, so each is announced again on
-    // its own, which looks up the conflict. Bounded by the ids of a region.
+    // its own, which looks up the conflict. At most one entry per id of a region.
     const refused: EncodedContact[] = [];
     const task: SweepTask = {
       how: 'announced',
@@ -149,7 +151,7 @@ export class Publisher {
     await new Sweep(task, this.#sendDeps, signal).run();
   }
 
-  /** @throws the signal's reason. */
+  /** Withdraws the ids from their holders and our relays, in one sweep. @throws the signal's reason. */
   withdrawMany(
     contactOf: SweepTask['contactOf'],
     ids: readonly ContactId[],
@@ -200,7 +202,10 @@ export class Publisher {
     this.#redelivery.close();
   }
 
-  /** Has a bridge look for rivals on holders that we cannot dial. Resolves to whether such nodes exist. */
+  /**
+   * Looks for conflicting contacts on nodes that share no transport with us, through a bridge: a node that has
+   * both transports. Resolves to false if there are no nodes beyond our transports.
+   */
   async #findRivalsViaBridges(ids: readonly ContactId[]): Promise<boolean> {
     const { outOfReach, contacts, arbitration } = this.#deps;
     if (!(await outOfReach.hasNodes())) return false;
@@ -286,7 +291,10 @@ export class Publisher {
     await Promise.all(Array.from({ length: Math.min(contacts.length, limits.announcesAtOnce) }, worker));
   }
 
-  /** Resolves to false if another attempt may help: the node is unresponsive, or has not verified our address. */
+  /**
+   * Announces the contacts to one node. Resolves to false if that should be retried: the node is unresponsive,
+   * or has not verified our address.
+   */
   async #redeliver(to: Receiver, announced: readonly EncodedContact[]): Promise<boolean> {
     const answers = new Answers(this.#sendDeps);
     const query = { ...announceQuery(announced), exactWillDo: true };

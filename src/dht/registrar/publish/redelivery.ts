@@ -18,7 +18,7 @@ export type Receiver = EncodedContact | readonly TransportInfo[];
 export interface RedeliveryDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
-  /** Resolves to false if another attempt may help. Never rejects. */
+  /** Resolves to false if the announce should be retried. Never rejects. */
   readonly send: (to: Receiver, announced: readonly EncodedContact[]) => Promise<boolean>;
   readonly own: (id: ContactId) => EncodedContact | undefined;
 }
@@ -27,7 +27,7 @@ interface Delivery {
   readonly to: Receiver;
   /** When the attempts end. */
   until: number;
-  /** Bounded by the registrations. */
+  /** The ids still to be announced to the receiver. At most one entry per registration. */
   readonly ids: Set<ContactId>;
   /** The running attempt, or the timer of the next one. Absent until an attempt is started or scheduled. */
   next?: Alarm | Promise<void>;
@@ -35,7 +35,7 @@ interface Delivery {
 
 export class Redelivery {
   readonly #deps: RedeliveryDeps;
-  // Keyed by the receiver: a holder's id or a host's addresses. Bounded by limits.sweepHosts.
+  // Keyed by the receiver: a holder's id or a host's addresses. At most limits.sweepHosts entries.
   readonly #deliveries = new LazyMap<string, Delivery>();
 
   constructor(deps: RedeliveryDeps) {
@@ -77,6 +77,10 @@ export class Redelivery {
     this.#deliveries.clear();
   }
 
+  /**
+   * Adds the id to the receiver's delivery, to be retried for `ms`. Returns `undefined` if there are too many
+   * receivers.
+   */
   #add(key: string, to: Receiver, id: ContactId, ms: number): Delivery | undefined {
     const delivery = this.#deliveries.get(key) ?? { to, until: 0, ids: new Set() };
     if (delivery.ids.size === 0 && this.#deliveries.size >= limits.sweepHosts) return undefined;
@@ -92,6 +96,9 @@ export class Redelivery {
     });
   }
 
+  /**
+   * Sends the delivery's contacts until a frame fails. Schedules a retry for the rest, if there is time left.
+   */
   async #attempt(key: string, delivery: Delivery): Promise<void> {
     const { send, now } = this.#deps;
     for (const announced of framesOf(this.#take(delivery.ids))) {

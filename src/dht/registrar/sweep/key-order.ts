@@ -3,7 +3,9 @@
 
 import { lowerBound } from './region.js';
 
-/** A double holds a 32-bit key prefix and a 20-bit index. */
+/**
+ * An item's 32-bit key prefix and its index are packed into one double, which leaves 20 bits for the index.
+ */
 const MAX_ITEMS = 2 ** 20;
 /** One bucket for each value of a key's first byte. */
 const BUCKETS = 256;
@@ -17,7 +19,9 @@ export class KeyOrder {
   readonly #starts = new Uint32Array(BUCKETS + 1);
   readonly #isSorted = new Uint8Array(BUCKETS);
 
-  /** `prefixes`: the key prefix of each item. */
+  /**
+   * Distributes the items into their buckets with a counting sort. `prefixes`: the key prefix of each item.
+   */
   constructor(prefixes: Uint32Array) {
     if (prefixes.length > MAX_ITEMS) throw new RangeError(`${prefixes.length} > ${MAX_ITEMS} items`);
     this.#order = new Float64Array(prefixes.length);
@@ -39,7 +43,7 @@ export class KeyOrder {
 
   /** The index of the item at a position of the sorted order. */
   indexAt(position: number): number {
-    return this.#at(position) % MAX_ITEMS;
+    return this.#packedAt(position) % MAX_ITEMS;
   }
 
   /** The first position whose prefix is at least `prefix`. */
@@ -50,7 +54,7 @@ export class KeyOrder {
     return lowerBound(this.#order, prefix * MAX_ITEMS, this.#starts[bucket], this.#starts[bucket + 1]);
   }
 
-  #at(position: number): number {
+  #packedAt(position: number): number {
     // An unsorted bucket already has the right items, so any of them identifies the bucket.
     this.#sort(bucketOf((this.#order[position] as number) / MAX_ITEMS));
     return this.#order[position] as number;

@@ -21,7 +21,9 @@ interface Sorted {
 }
 
 export class KnownNodes {
-  // `leaveBehind` trims it to limits.sweepNodes. The responses of one region add to that.
+  /**
+   * The usable nodes. Each region's responses add to them, and `leaveBehind` trims them to limits.sweepNodes.
+   */
   readonly #byId = new Map<ContactId, EncodedContact>();
   // The contact at which each node has failed. The node may still answer at another address.
   readonly #failed = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
@@ -44,12 +46,14 @@ export class KnownNodes {
     }
   }
 
+  /** Drops a node whose request has failed, and keeps `add` from accepting the same contact again. */
   fail(contact: EncodedContact): void {
     if (this.#byId.delete(contact.id)) this.#sorted = undefined;
     this.#failed.set(contact.id, contact);
     this.miss(contact);
   }
 
+  /** Counts the node as unavailable, for `missingIn`. */
   miss(contact: EncodedContact): void {
     this.#missing.set(contact.id, contact);
   }

@@ -18,7 +18,7 @@ const IDS_PER_NODE = 64;
 
 export class LastSweep {
   readonly #deps: SweepDeps;
-  // Whether each node has removed all our copies. Bounded by the nodes that the sweep reaches.
+  // Whether each node has removed all our copies. Its size is bounded by the nodes that the sweep reaches.
   readonly #withdrewAll = new LazyMap<ContactId, Promise<boolean>>();
   // The distinct `withdrewAll` results so far. Contains false if any node does not support the request.
   readonly #answers = new Set<boolean>();
@@ -27,14 +27,17 @@ export class LastSweep {
     this.#deps = deps;
   }
 
-  /** @throws the signal's reason. */
+  /**
+   * Sweeps a sample of the ids, and then the rest unless the holders have dropped all our replicas. @throws
+   * the signal's reason.
+   */
   async run(task: SweepTask, networkSize: number, signal: Abortable): Promise<void> {
     const findNode: SweepDeps['findNode'] = (...request) => this.#request(...request);
     const sweep = (ids: readonly ContactId[]) =>
       new Sweep({ ...task, ids }, { ...this.#deps, findNode }, signal).run();
-    const count = IDS_PER_NODE * Math.ceil(networkSize);
-    const rest = task.ids.slice(count);
-    await sweep(task.ids.slice(0, count));
+    const sampleSize = IDS_PER_NODE * Math.ceil(networkSize);
+    const rest = task.ids.slice(sampleSize);
+    await sweep(task.ids.slice(0, sampleSize));
     if (rest.length === 0) return;
     const areWithdrawn = this.#answers.has(true) && !this.#answers.has(false);
     await (areWithdrawn ? task.onSwept(rest, 'enough') : sweep(rest));

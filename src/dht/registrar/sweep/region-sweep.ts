@@ -19,7 +19,8 @@ export class RegionSweep {
   readonly #region: Region;
   readonly #known: KnownNodes;
   readonly #k: number;
-  // For each node, a 1 at the index of each key sent to it. Bounded by the region's nodes times its keys.
+  // For each node, a 1 at the index of each key sent to it. Its size is bounded by the region's nodes times
+  // its keys.
   readonly #sent = new Map<ContactId, Uint8Array>();
   /** The nodes of the previous round. If they are unchanged, nothing is left to send. */
   #nodes: readonly EncodedContact[] = [];

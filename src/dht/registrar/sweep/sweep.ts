@@ -60,7 +60,7 @@ export interface SweepTask {
  * that one slow node does not hold up the whole sweep.
  */
 const ARCS = 4;
-const IDS_IN_ARC = 256;
+const MIN_IDS_PER_ARC = 256;
 
 /** Ids that are hashed in one turn of the event loop. */
 const HASHED_AT_ONCE = 4_096;
@@ -104,13 +104,13 @@ export class Sweep {
 
   /** Sends all ids. Those that it gives up are not reported to `onSwept`. @throws the signal's reason. */
   async run(): Promise<void> {
-    const order = await this.#order();
-    const arcs = Math.max(1, Math.min(ARCS, Math.floor(order.size / IDS_IN_ARC)));
+    const order = await this.#sortByKey();
+    const arcs = Math.max(1, Math.min(ARCS, Math.floor(order.size / MIN_IDS_PER_ARC)));
     const bounds = Array.from({ length: arcs + 1 }, (_, arc) => order.positionOf((arc / arcs) * 2 ** 32));
     await Promise.all(bounds.slice(1).map((end, arc) => this.#sweepArc(order, bounds[arc] as number, end)));
   }
 
-  async #order(): Promise<KeyOrder> {
+  async #sortByKey(): Promise<KeyOrder> {
     const { ids } = this.#task;
     const prefixes = new Uint32Array(ids.length);
     for (const [index, id] of ids.entries()) {
@@ -124,6 +124,7 @@ export class Sweep {
     return abortable(this.#deps.alarms.sleep(ms), this.#signal);
   }
 
+  /** Sends the ids from position `start` of the order up to `end`, one region at a time. */
   async #sweepArc(order: KeyOrder, start: number, end: number): Promise<void> {
     const { ids, onSwept } = this.#task;
     const known = new KnownNodes();
@@ -166,6 +167,7 @@ export class Sweep {
       this.#signal.throwIfAborted();
       if (timeoutMs === limits.lookupMs || (error as DisgoverError).code !== 'ERR_LOOKUP_TIMEOUT')
         return false;
+      // An urgent lookup has run out of time, so make do with the nodes that we already know.
       this.#addNodes(lookupRunner.nearest(key, this.#holderCount).items, known);
     }
     return known.size > 0;
@@ -189,16 +191,17 @@ export class Sweep {
       const assignments = await this.#inSlice(() => sweep.next());
       if (assignments.length === 0) break;
       const contacts = await this.#contactsOf(ids);
-      const open = new Set(assignments.map(({ node }) => node));
+      const unfinished = new Set(assignments.map(({ node }) => node));
       const sends = assignments.map(async ({ node, due }, i) => {
         const targetsNextRegion = next !== undefined && round === 0 && i % 2 === 1;
-        const own = keys[Math.floor(((i + 0.5) / assignments.length) * keys.length)] as Key;
+        // The other requests spread their targets evenly over this region's keys.
+        const keyInRegion = keys[Math.floor(((i + 0.5) / assignments.length) * keys.length)] as Key;
         const toSend = due.map((index) => contacts[index]).filter((contact) => contact !== undefined);
-        await this.#sendAll(node, toSend, targetsNextRegion ? next : own, state);
-        open.delete(node);
+        await this.#sendAll(node, toSend, targetsNextRegion ? next : keyInRegion, state);
+        unfinished.delete(node);
       });
       await (this.#task.isUrgent ? this.#waitForMost(sends) : Promise.all(sends));
-      for (const node of open) known.fail(node);
+      for (const node of unfinished) known.fail(node);
     }
     const { onSwept } = this.#task;
     const nodes = known.in(region).length;
@@ -215,7 +218,10 @@ export class Sweep {
     const half = withResolvers();
     let left = Math.ceil(sends.length / 2);
     const all = Promise.all(sends.map((send) => send.then(() => --left === 0 && half.resolve())));
-    const late = half.promise.then(() => this.#pause(PATIENCE_MS / 2 + 2 * (runtime.now() - startMs)));
+    const late = half.promise.then(() => {
+      const medianMs = runtime.now() - startMs;
+      return this.#pause(PATIENCE_MS / 2 + 2 * medianMs);
+    });
     await Promise.race([all, late]);
   }
 
@@ -232,6 +238,7 @@ export class Sweep {
     return Promise.all(ids.map((id) => this.#inSlice(() => this.#task.contactOf(id))));
   }
 
+  /** Sends the contacts to one node, frame by frame. Gives up on the node when a frame fails. */
   async #sendAll(
     node: EncodedContact,
     contacts: readonly EncodedContact[],
@@ -272,7 +279,7 @@ export class Sweep {
     let contacts = frame;
     try {
       const nodes = await this.#retryIfRateLimited(() => {
-        // Skips contacts that were replaced since the frame was built. Their successors may be sent already.
+        // Skips contacts that were replaced since the frame was built. A newer version might be out already.
         contacts = contacts.filter((one) => !state.refused.has(one.id) && contactOf(one.id) === one);
         if (contacts.length === 0) return undefined;
         return this.#deps.findNode(node, { target, [how]: contacts }, this.#signal);
