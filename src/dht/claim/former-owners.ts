@@ -35,7 +35,10 @@ export interface FormerOwnersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 
 }
 
 interface FormerOwner {
-  /** How often the host has still reported each taken-over claim as its own. Bounded by limits.takenOver. */
+  /**
+   * The host's taken-over copies, each with how often the host was told and still kept the claim. Has at most
+   * limits.takenOver entries.
+   */
   readonly taken: Map<HostCopy, number>;
   /** When one of these registrations was last taken over, or announced again by the host. */
   activeAt: number;
@@ -48,13 +51,13 @@ const PAUSE_MS = 4_000;
  * How often a former owner is told of a takeover. If it still keeps its claim, it evidently reaches no holder
  * that knows of the takeover, and this node gives up.
  */
-const NOTICES = 5;
+const MAX_NOTICES = 5;
 /** The most ids to ask a host about at once. Confirmations for finds queue behind them. */
 const ASKED_AT_ONCE = 96;
 
 export class FormerOwners {
   readonly #deps: FormerOwnersDeps;
-  // By host. Bounded by limits.takenOver.
+  // Keyed by host. Has at most limits.takenOver entries.
   readonly #owners = new LazyMap<string, FormerOwner>();
 
   constructor(deps: FormerOwnersDeps) {
@@ -139,7 +142,10 @@ export class FormerOwners {
     if (owner.taken.size === 0) this.#owners.delete(key);
   }
 
-  /** Starts with a single id, to see whether the host is back before sending whole batches. */
+  /**
+   * Tells the host about all its takeovers, and stops if it does not respond. The first batch is a single id,
+   * to test whether the host is back.
+   */
   async #askAll(owner: FormerOwner): Promise<void> {
     const all = [...owner.taken.keys()];
     for (let start = 0, count = 1; start < all.length; start += count, count = ASKED_AT_ONCE) {
@@ -157,10 +163,12 @@ export class FormerOwners {
   async #askAbout(owner: FormerOwner, copy: HostCopy): Promise<boolean> {
     const { hostChecks, contacts } = this.#deps;
     const confirmation = await hostChecks.ask(copy, true);
-    if (confirmation.type === 'silent' && !(confirmation.isRefused && hasOwnAddress(copy.contact)))
-      return false;
+    if (confirmation.type === 'silent') {
+      const hasExited = confirmation.isRefused && hasOwnAddress(copy.contact);
+      if (!hasExited) return false;
+    }
     const notices = (owner.taken.get(copy) ?? 0) + 1;
-    if (isStillOwner(confirmation, copy) && notices < NOTICES) {
+    if (isStillOwner(confirmation, copy) && notices < MAX_NOTICES) {
       owner.taken.set(copy, notices);
       return true;
     }

@@ -35,7 +35,7 @@ export type EndClaims = (leaseMs: number, wonUntil: number) => number;
 /** All claims with the same `leaseMs`. */
 interface Group {
   count: number;
-  /** A lower bound on when these claims were won. */
+  /** None of these claims was won before this time. */
   wonAt: number;
 }
 
@@ -53,7 +53,7 @@ const LEAST_NODES = 3;
 export class Leases {
   readonly #deps: LeasesDeps;
   readonly #endClaims: EndClaims;
-  // By `leaseMs`. Bounded by the claims.
+  // Keyed by `leaseMs`. Has at most one entry for each owned id.
   readonly #groups = new LazyMap<number, Group>();
   #witnesses: readonly EncodedContact[] = [];
   /** When we sent the latest requests that half of the witnesses responded to. */
@@ -68,6 +68,7 @@ export class Leases {
     this.#endClaims = endClaims;
   }
 
+  /** Starts renewing the lease of a claim that was won at `wonAt`. */
   add(leaseMs: number, wonAt: number): void {
     const group = this.#groups.get(leaseMs);
     if (group !== undefined) {
@@ -103,12 +104,12 @@ export class Leases {
       if (Math.max(this.#reachedAt, group.wonAt) <= now - lastsMs)
         group.wonAt = this.#endClaims(leaseMs, now - lastsMs);
       if (group.count === 0) continue;
-      const from = Math.max(this.#reachedAt, group.wonAt);
-      const isRepeat = this.#askedAt > from;
+      const renewedAt = Math.max(this.#reachedAt, group.wonAt);
+      const isRepeat = this.#askedAt > renewedAt;
       const repeatMs = Math.min(REPEATED_AFTER * leaseMs, REPEAT_MS);
-      const dueAt = isRepeat ? this.#askedAt + repeatMs : from + RENEWED_AFTER * leaseMs;
+      const dueAt = isRepeat ? this.#askedAt + repeatMs : renewedAt + RENEWED_AFTER * leaseMs;
       if (dueAt <= now) this.#pingWitnesses(now, isRepeat);
-      nextAt = Math.min(nextAt, from + lastsMs, dueAt <= now ? now + repeatMs : dueAt);
+      nextAt = Math.min(nextAt, renewedAt + lastsMs, dueAt <= now ? now + repeatMs : dueAt);
     }
     this.#reviewAt = nextAt;
     if (this.#groups.size > 0) this.#alarm = this.#deps.alarms.at(nextAt, () => this.review());
@@ -124,7 +125,7 @@ export class Leases {
     return Number(!this.#deps.self.isDialOnly);
   }
 
-  /** How many witnesses must answer. */
+  /** How many witnesses must respond to renew a lease: half of the nodes, less this node if it counts as one. */
   get #witnessesNeeded(): number {
     return Math.max(Math.ceil((this.#witnesses.length + this.#selfCount) / 2), 1) - this.#selfCount;
   }
@@ -136,6 +137,7 @@ export class Leases {
     return Math.max(...registrar.relays.map((relay) => liveness.reachedAt(relay)));
   }
 
+  /** Chooses the current witnesses, and advances `#reachedAt` to when enough of them were last reached. */
   #updateWitnessesAndReachedAt(): void {
     const { self, routing, liveness, options } = this.#deps;
     const { key } = self.contact;
@@ -147,16 +149,19 @@ export class Leases {
     for (const node of nodes) liveness.follow(node);
     // Most recently reached first. `|| 0` replaces the NaN from two nodes that were never reached.
     this.#witnesses = nodes.sort((a, b) => Math.sign(liveness.reachedAt(b) - liveness.reachedAt(a)) || 0);
-    const deciding = this.#witnesses[this.#witnessesNeeded - 1];
+    const lastNeeded = this.#witnesses[this.#witnessesNeeded - 1];
     // An owner that needs no witness renews just by starting a round. A pause still ends its lease, because
     // new nodes may have joined and taken over in the meantime.
     const halfReachedAt =
-      this.#witnessesNeeded === 0 ? this.#askedAt : deciding && liveness.reachedAt(deciding);
+      this.#witnessesNeeded === 0 ? this.#askedAt : lastNeeded && liveness.reachedAt(lastNeeded);
     if (halfReachedAt !== undefined)
       this.#reachedAt = Math.max(this.#reachedAt, Math.min(halfReachedAt, this.#relayedAt));
   }
 
-  /** Pings the witnesses. Prefers those that responded most recently, because their sessions are still open. */
+  /**
+   * Pings our relays, and either all witnesses or the needed number plus a spare. Prefers the witnesses that
+   * responded most recently, because their sessions are still open.
+   */
   #pingWitnesses(now: number, asksAll: boolean): void {
     this.#askedAt = now;
     const witnesses = asksAll ? this.#witnesses : this.#witnesses.slice(0, this.#witnessesNeeded + 1);

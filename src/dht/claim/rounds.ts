@@ -21,7 +21,10 @@ export interface Timing {
   readonly met: { readonly stamp: number; readonly at: number };
 }
 
-/** The hosts of copies up to `stamp` count as dead. `owner`: the copy whose host was probed. */
+/**
+ * What a ballot asks the voters to ignore: all copies with stamps up to `stamp` (0 for none), because their
+ * hosts count as dead. `owner` is the copy whose host this node has probed.
+ */
 export interface Dead {
   readonly stamp: number;
   readonly owner?: HostCopy | undefined;
@@ -49,15 +52,25 @@ export function afterFind(sighting: Sighting, { askedAt, deadAfterMs, met }: Tim
       const { copy, since } = sighting;
       const until = since + waitMsOf(copy, deadAfterMs);
       if (askedAt < until) return { type: 'awaitHost', copy, until };
-      // A host that runs an older version of disgover sends no stamp. Voters report its copy as stamp 1.
-      const stamp = Math.max(copy.stamp, 1);
+      const stamp = ballotStampOf(copy);
       if (met.stamp > stamp && !isOverdue) return { type: 'findAgain' };
       return { type: 'ballot', dead: { stamp: Math.max(stamp, met.stamp), owner: copy } };
     }
   }
 }
 
-/** How long the copy's host must be unresponsive before a takeover. It may keep running until its lease expires. */
+/**
+ * The copy's stamp as voters report it. A host that runs an older version of disgover sends no stamp (0).
+ * Voters report 1 instead, because a `deadStamp` of 0 means that a claim is not a takeover.
+ */
+export function ballotStampOf(copy: HostCopy): number {
+  return Math.max(copy.stamp, 1);
+}
+
+/**
+ * How long the copy's host must be unresponsive before a takeover. The wait covers the host's lease, during
+ * which a host that is cut off still acts as the owner.
+ */
 export function waitMsOf({ leaseMs = 0 }: HostCopy, deadAfterMs: number): number {
   return Math.max(deadAfterMs, leaseMs);
 }
@@ -76,18 +89,18 @@ export type Voice = 'grants' | 'unsure' | 'abstains' | 'silent';
 export type Count = 'granted' | 'needsQuorum' | 'changing' | 'undecided';
 
 /**
- * Counts a ballot that nobody refused. `isTakeOver`: the claim replaces an unresponsive owner. `areAll`: all
+ * Counts a ballot that nobody refused. `isTakeOver`: the claim replaces an unresponsive owner. `doAllVote`: all
  * k closest nodes are voters, so the ballot doubles as the quorum check.
  */
-export function countVoices(voices: readonly Voice[], isTakeOver: boolean, areAll: boolean): Count {
+export function countVoices(voices: readonly Voice[], isTakeOver: boolean, doAllVote: boolean): Count {
   const countOf = (kind: Voice) => voices.filter((voice) => voice === kind).length;
   const sure = countOf('grants');
   const unsure = countOf('unsure');
   const silent = countOf('silent');
   if (sure + unsure <= countOf('abstains')) return 'undecided';
-  if (areAll && silent >= voices.length / 2) return 'undecided';
+  if (doAllVote && silent >= voices.length / 2) return 'undecided';
   if (sure < unsure) return 'changing';
-  return !areAll && (silent > 0 || isTakeOver) ? 'needsQuorum' : 'granted';
+  return !doAllVote && (silent > 0 || isTakeOver) ? 'needsQuorum' : 'granted';
 }
 
 const TRANSIENT: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT', 'ERR_BUSY']);

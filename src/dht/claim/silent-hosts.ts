@@ -54,11 +54,11 @@ interface SilentHost {
   heardBy?: EncodedContact | undefined;
   /** When a claim last needed the record. */
   usedAt: number;
-  /** False if this node may not or cannot dial the host. Claims then probe it indirectly, through their finds. */
+  /** False if this node is forbidden or unable to dial the host. Claims then probe it through their finds. */
   canProbe: boolean;
   /** The final check that the host is unresponsive while a majority responds. Cleared if the check fails. */
   finalCheck?: Promise<boolean> | undefined;
-  /** Wakes each waiting claim. Bounded by the running claims. */
+  /** One wake-up callback for each claim that is waiting for this host. */
   readonly waiting: Set<() => void>;
 }
 
@@ -67,7 +67,9 @@ interface SilentHost {
  * later claims should not have to wait again.
  */
 const LINGER_MS = 30_000;
-/** After this much silence, `finalCheck` starts. The claims are then still waiting, so it adds no delay. */
+/**
+ * After this much silence, `finalCheck` starts. It overlaps with the wait of the claims, and so adds no delay.
+ */
 const FINAL_CHECK_AFTER_MS = limits.claimDeadMs / 2;
 /** The usual pause between two checks that this node reaches most nodes. */
 const MAJORITY_MS = 3 * times.probeMs;
@@ -82,7 +84,7 @@ const SPREAD_MS = 200;
 
 export class SilentHosts {
   readonly #deps: SilentHostsDeps;
-  // Bounded by the claims of the last LINGER_MS.
+  // Holds only the hosts that a claim has needed within the last LINGER_MS.
   readonly #hosts = new LazyMap<string, SilentHost>();
 
   constructor(deps: SilentHostsDeps) {
@@ -129,7 +131,7 @@ export class SilentHosts {
   }
 
   /** Whether a restarted host's grace period for registering its ids is over. A crash loop does not extend it. */
-  hasHadItsStart(copy: HostCopy): boolean {
+  isRestartGraceOver(copy: HostCopy): boolean {
     const restartedAt = this.#hosts.get(keyOf(copy))?.restartedAt;
     return restartedAt !== undefined && this.#now >= restartedAt + times.startingMs;
   }
@@ -169,10 +171,15 @@ export class SilentHosts {
     const host = this.#hosts.get(key);
     if (host === undefined) return false;
     host.finalCheck ??= this.#runFinalCheck(key, host, copy);
-    if (!(await host.finalCheck)) host.finalCheck = undefined;
+    const hasPassed = await host.finalCheck;
+    if (!hasPassed) host.finalCheck = undefined;
     return host.finalCheck !== undefined && this.#hosts.get(key) === host && this.#now >= host.since + ms;
   }
 
+  /**
+   * Probes the host over a new dial. Resolves to whether a majority responded both before and after the probe.
+   * If the host itself responds, the probe deletes its record.
+   */
   async #runFinalCheck(key: string, host: SilentHost, copy: HostCopy): Promise<boolean> {
     const { quorum, alarms, liveness } = this.#deps;
     if (!(await this.#reachesMost(copy))) return false;
@@ -187,16 +194,16 @@ export class SilentHosts {
 
   /** Restarts the host's silence whenever this node fails to reach a majority, and once more when it recovers. */
   async #followMajority(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
-    for (let hadMost = true; this.#hosts.get(key) === host; ) {
+    for (let hadMajority = true; this.#hosts.get(key) === host; ) {
       const { heardBy } = host;
       host.heardBy = undefined;
-      if ((hadMost || heardBy) && this.#now < host.since + host.leaseMs)
+      if ((hadMajority || heardBy) && this.#now < host.since + host.leaseMs)
         this.#askWitnesses(host, copy, heardBy);
       // While a witness hears from the host, the silence restarts anyway, so skip the majority check.
-      const hasMost = heardBy === undefined && (await this.#reachesMost(copy));
-      if (!hasMost || !hadMost) this.#restartSilence(host);
-      hadMost = hasMost;
-      const isCutOff = !hasMost && heardBy === undefined;
+      const hasMajority = heardBy === undefined && (await this.#reachesMost(copy));
+      if (!hasMajority || !hadMajority) this.#restartSilence(host);
+      hadMajority = hasMajority;
+      const isCutOff = !hasMajority && heardBy === undefined;
       await this.#deps.alarms.sleep(this.#pauseBeforeCheck(isCutOff ? times.probeMs : MAJORITY_MS, host));
     }
   }
@@ -216,8 +223,8 @@ export class SilentHosts {
   }
 
   /**
-   * Asks the host's closest nodes when they last heard from it. Restarts its silence if one has heard from it
-   * since.
+   * Asks the host's closest nodes, or just the node `only`, when they last heard from the host. A time later
+   * than `host.since` restarts the silence.
    */
   #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy, only?: EncodedContact): void {
     const { routing, options, client } = this.#deps;
@@ -250,6 +257,7 @@ export class SilentHosts {
     for (const wake of host?.waiting ?? []) wake();
   }
 
+  /** Probes the host every times.probeMs, until it responds or no claim needs its record any more. */
   async #keepProbing(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
     while (this.#hosts.get(key) === host) {
       void this.#probe(key, host, copy);
@@ -268,6 +276,10 @@ export class SilentHosts {
     }
   }
 
+  /**
+   * Pings the host once, over a new dial if `anew` is set. A response ends the probing, unless the host is
+   * still starting, which only restarts its silence.
+   */
   async #probe(key: string, host: SilentHost, copy: HostCopy, anew = false): Promise<void> {
     try {
       const confirmation = await askAbout(copy, false, this.#deps, this.#now, {

@@ -41,17 +41,20 @@ export interface Win {
 const REPEATS_MS = [250, 250, 500, 1_000, 2_000];
 
 export class Taking {
-  /** `undefined` if the node claims its own registration, which needs no ballot. */
+  /** The ballot that was won. `undefined` if the node claims its own registration, which needs no ballot. */
   readonly win: Win | undefined;
   /**
    * Set if a running host's contact supersedes ours during the announce. The claim then loses to that
    * contact.
    */
   winner: Contact | undefined;
-  /** `CLAIM_LOST` means a takeover or an expired lease, and causes a retry. Any other refusal fails the claim. */
+  /**
+   * Why the contact was refused, if it was. `CLAIM_LOST` means a takeover or an expired lease, and causes a
+   * retry. Any other code fails the claim.
+   */
   refusal: FaultCode | undefined;
   readonly #deps: TakingDeps;
-  // The last receipt of each node. Bounded by the requests of the announces.
+  // The latest receipt from each node. Only nodes that were sent the announce have an entry.
   readonly #receipts = new Map<ContactId, Receipt>();
   readonly #storedByHalf = withResolvers<void>();
 
@@ -88,6 +91,7 @@ export class Taking {
     }
     if (this.#receipts.size === 0 || this.#isDeferredByMost) return false;
     if (this.win !== undefined && this.isOverdue) return this.win.voteAgain();
+    // A prompt announce after a ballot shows that this node is not cut off. Otherwise check for a majority.
     return (isPrompt && this.win?.holders !== undefined) || quorum.reachesMost(key, [], []);
   }
 
@@ -116,6 +120,7 @@ export class Taking {
     return isPrompt;
   }
 
+  /** Whether most of the responding holders are still verifying our address before they accept the contact. */
   get #isDeferredByMost(): boolean {
     return this.#count('deferred') > this.#receipts.size / 2;
   }

@@ -24,6 +24,7 @@ export interface Deadline {
   readonly timeoutMs: number | undefined;
   readonly deadAfterMs: number;
   readonly signal: Abortable | undefined;
+  /** Creates the error for a claim that has timed out after `ms`. */
   readonly reason: (ms: number) => unknown;
 }
 
@@ -68,6 +69,7 @@ export class Turn {
     return run().finally(release);
   }
 
+  /** Frees this claim's slot in the `ballots` queue. */
   leaveQueue(): void {
     this.#releaseBallotSlot?.();
   }

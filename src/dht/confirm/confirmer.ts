@@ -21,7 +21,7 @@ export interface Needs extends Wanted {
   readonly dropsRefused?: boolean;
 }
 
-/** Each host may refer us to a better contact. One call follows at most this many referrals. */
+/** A host can refer us to a better contact than its own. One call follows at most this many referrals. */
 const MAX_REFERRALS = 3;
 /** The burst size of the rate limit on following referrals. */
 const REFERRAL_BURST = 100;
@@ -46,24 +46,29 @@ export class Confirmer {
     return deciding.every((copy) => isYoung(copy, since)) ? value : this.#confirm(copies, since, needs);
   }
 
-  /** Asks all hosts in parallel, so that an unresponsive winner does not use up the runner-up's time. */
+  /**
+   * Confirms the copies that were last seen before `since`, and computes the value from those that remain.
+   * Asks all hosts in parallel, so that an unresponsive host of the best copy leaves time for the next best.
+   */
   async #confirm(copies: readonly Copy[], since: number, needs: Needs): Promise<Copy | undefined> {
     const { contacts, hostChecks, options } = this.#deps;
     const { values } = contacts;
     const deadline = options.runtime.now() + needs.waitMs;
-    const met = [...copies];
+    const seen = [...copies];
     const living = new Set(copies);
+    // Copies that were confirmed in the past, but whose hosts do not respond now.
     const silent: Copy[] = [];
+    // All copies that their hosts have neither confirmed nor denied.
     const unreached: Copy[] = [];
-    const open = new Map<Copy, Promise<void>>();
+    const pending = new Map<Copy, Promise<void>>();
     const maxAgeMs = needs.isWatched ? Infinity : needs.maxAgeMs;
     const ask = (copy: HostCopy) => {
       const confirmation = hostChecks.askWithin(copy, deadline - options.runtime.now(), maxAgeMs);
       const handled = confirmation.then((answer) => onConfirmation(copy, answer));
-      open.set(copy, handled);
+      pending.set(copy, handled);
     };
     const onConfirmation = (copy: Copy, confirmation: Confirmation) => {
-      open.delete(copy);
+      pending.delete(copy);
       living.delete(copy);
       if (confirmation.type === 'confirmed') living.add(confirmation.copy);
       else if (copy.status !== 'unconfirmed') {
@@ -74,22 +79,23 @@ export class Confirmer {
         }
       }
       if (confirmation.type !== 'confirmed' && confirmation.type !== 'denied') unreached.push(copy);
+      // If the host refers us to a better contact than its own, confirm that contact too.
       const better = 'better' in confirmation ? confirmation.better : undefined;
-      if (better === undefined || met.some(({ contact }) => contact.equals(better.contact))) return;
-      met.push(better);
-      if (met.length > copies.length + MAX_REFERRALS || !this.#referralLimit.take(options.runtime.now()))
+      if (better === undefined || seen.some(({ contact }) => contact.equals(better.contact))) return;
+      seen.push(better);
+      if (seen.length > copies.length + MAX_REFERRALS || !this.#referralLimit.take(options.runtime.now()))
         return;
       living.add(better);
       ask(better);
     };
     for (const copy of copies) if (!copy.isMerge && !isYoung(copy, since)) ask(copy);
     // Wait only until the best remaining copy needs no more confirmation. A merge needs all hosts' responses.
-    while (open.size > 0) {
+    while (pending.size > 0) {
       const value = values.of([...living]) as Copy;
-      if (!value.isMerge && !open.has(value)) break;
-      await (open.get(value) ?? Promise.all(open.values()));
+      if (!value.isMerge && !pending.has(value)) break;
+      await (pending.get(value) ?? Promise.all(pending.values()));
     }
-    const known = [...living].filter((copy) => !open.has(copy));
+    const known = [...living].filter((copy) => !pending.has(copy));
     // A stored merge has no host to confirm it. Return it only if some host's copy remains, even an
     // unresponsive host's.
     if (known.every(({ isMerge }) => isMerge))

@@ -21,7 +21,7 @@ const ATTEMPTS = times.awayMs / PAUSE_MS;
 
 export class Notices {
   readonly #deps: NoticesDeps;
-  // By id and host. Bounded by limits.noticesAtOnce.
+  // The id and host of each notice that is being sent. Has at most limits.noticesAtOnce entries.
   readonly #running = new Set<string>();
 
   constructor(deps: NoticesDeps) {
@@ -42,6 +42,10 @@ export class Notices {
     if ((await hostChecks.ask(earlier)).type === 'silent') contacts.replicas.denied(earlier, askedAt);
   }
 
+  /**
+   * Tells the host of `loser` that its contact is superseded. Retries until the host responds or refuses the
+   * connection, at most ATTEMPTS times.
+   */
   async tell(loser: HostCopy, afterMs = 0): Promise<void> {
     const key = `${loser.contact.id} ${hostKeyOf(loser.contact, loser.host)}`;
     if (this.#running.has(key) || this.#running.size >= limits.noticesAtOnce) return;

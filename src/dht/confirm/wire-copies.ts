@@ -48,6 +48,7 @@ export function copyOfAnswer(
   return isMerge ? asMerge(copy) : copy;
 }
 
+/** The age to send for the copy. It is inflated if the receiver has to confirm the copy with its host. */
 function ageOf(copy: Copy, now: number): number {
   if (copy.status === 'unconfirmed') return Number.POSITIVE_INFINITY;
   const ageMs = Math.ceil(Math.max(0, now - copy.seenAt));

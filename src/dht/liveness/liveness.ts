@@ -56,7 +56,10 @@ const UNANSWERED: ReadonlySet<string> = new Set([
   'ERR_RATE_LIMITED',
 ]);
 
-/** Whether the node may be running, although the request has failed. */
+/**
+ * Whether the error leaves it open that the node is running, as a timeout does and a refused connection does
+ * not.
+ */
 export function isSilence(error: DisgoverError): boolean {
   return UNANSWERED.has(error.code) && !isRefused(error);
 }
@@ -65,7 +68,7 @@ export class Liveness {
   readonly #runtime: Pick<Runtime, 'now'>;
   // To save memory, only nodes that have been unresponsive or were passed to `follow` have a record.
   readonly #records = new LatestMap<ContactId, NodeRecord>(limits.silentHosts);
-  // The nodes that have failed since the last response of any node. Bounded by OUTAGE_NODES.
+  // The nodes that have failed since the last response of any node. Holds at most OUTAGE_NODES ids.
   #outage: { readonly since: number; readonly ids: Set<ContactId> } | undefined;
   #answeredAt = Number.NEGATIVE_INFINITY;
 
@@ -106,12 +109,12 @@ export class Liveness {
   failed(node: EncodedContact, error: DisgoverError, isKnown: boolean): void {
     const now = this.#runtime.now();
     const last = this.#silenceOf(node);
-    const before = last !== undefined && now - last.at < UNTESTED_MS ? last : undefined;
+    const ongoing = last !== undefined && now - last.at < UNTESTED_MS ? last : undefined;
     if (isSilence(error))
       this.#setState(node, {
-        since: before?.since ?? now,
+        since: ongoing?.since ?? now,
         at: now,
-        isKnown: isKnown || before?.isKnown === true,
+        isKnown: isKnown || ongoing?.isKnown === true,
       });
     else if (!this.isGone(node)) this.gone(node, now);
     if (wasNotDialled(error)) return;
@@ -125,6 +128,10 @@ export class Liveness {
     this.#setState(node, { since: now, at: now, isKnown: true });
   }
 
+  /**
+   * Marks a tracked node as gone. `refusedAt` is when a request failed, and is absent if the node said
+   * goodbye.
+   */
   gone({ id }: EncodedContact, refusedAt?: number): void {
     const record = this.#records.get(id);
     if (record === undefined) return;

@@ -42,7 +42,7 @@ export interface QuorumDeps {
 }
 
 /** A check that a holder is still unresponsive. Concurrent calls share it. */
-interface Test {
+interface SilenceCheck {
   readonly at: number;
   /** Whether a majority still responded at the end of the check. */
   readonly hadMajority: Promise<boolean>;
@@ -61,9 +61,9 @@ const PING_REQUESTS = 3;
 
 export class Quorum {
   readonly #deps: QuorumDeps;
-  // The PINGs in flight. Bounded by the routing table and the unresponsive nodes.
+  // The PINGs in flight. At most one for each node that is in the routing table or unresponsive.
   readonly #pings = new LazyMap<ContactId, Promise<void>>();
-  readonly #tests = new LatestMap<ContactId, Test>(limits.silentHosts);
+  readonly #silenceChecks = new LatestMap<ContactId, SilenceCheck>(limits.silentHosts);
 
   constructor(deps: QuorumDeps) {
     this.#deps = deps;
@@ -96,18 +96,23 @@ export class Quorum {
     return !areSilent.includes(false);
   }
 
+  /**
+   * Resolves to true if the holder ignores a new PING and a majority responds afterwards. Reuses a recent
+   * check, unless the holder has responded since that check.
+   */
   async #confirmSilence(holder: EncodedContact, hasMost: () => Promise<boolean>): Promise<boolean> {
     const { options, liveness } = this.#deps;
     const now = options.runtime.now();
-    const isValid = ({ at }: Test) => liveness.reachedAt(holder) < at && now - at < times.silentNodeMs;
-    let test = this.#tests.get(holder.id);
-    if (test === undefined || !isValid(test)) {
-      test = { at: now, hadMajority: this.#pingAnew(holder).then(hasMost) };
-      this.#tests.set(holder.id, test);
+    const isValid = ({ at }: SilenceCheck) =>
+      liveness.reachedAt(holder) < at && now - at < times.silentNodeMs;
+    let check = this.#silenceChecks.get(holder.id);
+    if (check === undefined || !isValid(check)) {
+      check = { at: now, hadMajority: this.#pingAnew(holder).then(hasMost) };
+      this.#silenceChecks.set(holder.id, check);
     }
-    const hadMajority = await test.hadMajority;
-    if (!hadMajority) this.#tests.delete(holder.id);
-    return hadMajority && liveness.reachedAt(holder) < test.at;
+    const hadMajority = await check.hadMajority;
+    if (!hadMajority) this.#silenceChecks.delete(holder.id);
+    return hadMajority && liveness.reachedAt(holder) < check.at;
   }
 
   /** Pings over a new dial, because a dial that started during a partition can fail after the partition heals. */
@@ -120,6 +125,10 @@ export class Quorum {
     );
   }
 
+  /**
+   * Resolves to whether more than half of the k closest nodes respond. Recently reached nodes count without a
+   * PING. The `unheard` holders are part of the total, but are not pinged.
+   */
   #pingForMajority(
     key: Key,
     named: readonly EncodedContact[],
@@ -135,17 +144,17 @@ export class Quorum {
     const since = options.runtime.now() - FRESH_MS;
     const isReached = (node: EncodedContact) => node === self.contact || liveness.reachedAt(node) >= since;
     const asked = nodes.filter((node) => !isReached(node) && !unheard.some(({ id }) => id === node.id));
-    const count = { reached: nodes.filter(isReached).length, all: nodes.length, open: asked.length };
-    if (count.reached > count.all / 2 || count.open === 0)
+    const count = { reached: nodes.filter(isReached).length, all: nodes.length, pending: asked.length };
+    if (count.reached > count.all / 2 || count.pending === 0)
       return Promise.resolve(count.reached > count.all / 2);
     return new Promise((resolve) => {
       const alarm = alarms.after(this.pingMs, () => resolve(false));
       const onPinged = (node: EncodedContact) => {
-        count.open--;
+        count.pending--;
         if (isReached(node)) count.reached++;
         else if (liveness.isGone(node)) count.all--;
         const hasMost = count.reached > count.all / 2;
-        if (!hasMost && count.open > 0) return;
+        if (!hasMost && count.pending > 0) return;
         alarm.cancel();
         resolve(hasMost);
       };

@@ -18,7 +18,7 @@ export interface ListenerDeps {
    * Whether a holder's notices cover every change. False if some hosts use another transport, which ends the
    * polling.
    */
-  readonly isEnough: () => Promise<boolean>;
+  readonly areHoldersEnough: () => Promise<boolean>;
   readonly onNotice: (id: ContactId, listener: Listener) => void;
   /** The listener has ended, and its ids get no more notices. */
   readonly onEnd: (listener: Listener) => void;
@@ -31,10 +31,11 @@ export class Listener {
   readonly node: EncodedContact;
   /** The holder's token for our subscriptions. If the holder no longer accepts it, the subscriptions are lost. */
   readonly lease: number;
-  // The ids that we watch at this holder. This set and `#ended` are bounded by the watches.
+  // The ids that we watch at this holder. This set and `#ended` have at most one entry for each watch.
   readonly ids = new Set<ContactId>();
   /** The ids to unsubscribe from in the next poll. */
   readonly #ended = new Set<ContactId>();
+  /** When the holder last responded. */
   heardAt: number;
 
   constructor(node: EncodedContact, lease: number, deps: ListenerDeps) {
@@ -54,11 +55,20 @@ export class Listener {
     this.#ended.add(id);
   }
 
-  async #run({ now, alarms, client, signal, isEnough, onNotice, onEnd }: ListenerDeps): Promise<void> {
+  /** Polls until no ids are left, a poll fails, or the notices can no longer be relied on. Then calls `onEnd`. */
+  async #run({
+    now,
+    alarms,
+    client,
+    signal,
+    areHoldersEnough,
+    onNotice,
+    onEnd,
+  }: ListenerDeps): Promise<void> {
     // Number the polls from the clock. An earlier listener may have used this lease, and the holder would
     // treat a reused number as a retry.
     let number = Math.floor(now()) >>> 0;
-    while ((await isEnough()) && this.ids.size > 0) {
+    while ((await areHoldersEnough()) && this.ids.size > 0) {
       const gap = alarms.sleep(GAP_MS);
       const poll = { lease: this.lease, number, ended: idsInPart(this.#ended) };
       const news = await client.poll(this.node, poll, times.pollMs, signal).catch(() => undefined);

@@ -39,22 +39,27 @@ interface Watcher {
 interface Watched {
   readonly key: Key;
   readonly watchers: Set<Watcher>;
-  /** The contents of the copies when the first watcher asked. */
+  /** A fingerprint of the id's copies, taken when the first watcher subscribed. */
   readonly copies: string;
-  /** `textOf` the contact that this node returned to the watchers. Absent until the first response is ready. */
+  /**
+   * The contact that this node returned to the watchers, encoded by `textOf`. Absent until the first response
+   * is ready.
+   */
   told?: string;
 }
 
-/** How long a host may take to answer. */
+/** How long to wait for a host to confirm a copy. */
 const WAIT_MS = 2_000;
+/** Lease tokens range from 1 to this. */
+const MAX_LEASE = 2 ** 32 - 1;
 
 export class Watchers {
   readonly #deps: WatchersDeps;
-  // Bounded by limits.watchers.
+  // Keyed by process. Has at most limits.watchers entries.
   readonly #watchers = new LazyMap<string, Watcher>();
-  // Bounded by `#size`.
+  // Has at most one entry for each subscription.
   readonly #watched = new LazyMap<ContactId, Watched>();
-  // The total number of subscriptions. Bounded by limits.watchedForOthers.
+  // The total number of subscriptions, at most limits.watchedForOthers.
   #size = 0;
   #isRunning = false;
 
@@ -78,7 +83,7 @@ export class Watchers {
         ? this.#watchers.size >= limits.watchers
         : known.ids.size + known.changed.size >= limits.watches;
     if (isFull || this.#size >= limits.watchedForOthers) return 0;
-    const lease = 1 + Math.floor(randomFraction(runtime) * (2 ** 32 - 1));
+    const lease = 1 + Math.floor(randomFraction(runtime) * MAX_LEASE);
     const watcher: Watcher = known ?? { lease, ids: new Set(), changed: new Set(), heardAt: 0 };
     watcher.heardAt = runtime.now();
     this.#watchers.set(processOf(node), watcher);
@@ -127,12 +132,16 @@ export class Watchers {
       this.#notifyAll(id, watched);
   }
 
+  /**
+   * While there are watchers, looks for changes to their ids, and drops the watchers that have stopped
+   * polling.
+   */
   async #monitorWhileWatched(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
     const { options, alarms, contacts } = this.#deps;
     contacts.held.onChange = (id) => this.#onChange(id);
-    const forget = contacts.registrations.onChange(({ id }) => this.#onChange(id));
+    const stopListening = contacts.registrations.onChange(({ id }) => this.#onChange(id));
     while (this.#watchers.size > 0) {
       await alarms.sleep(times.pollMs);
       for (const [node, watcher] of this.#watchers) {
@@ -142,7 +151,7 @@ export class Watchers {
       }
       void this.#checkAll();
     }
-    forget();
+    stopListening();
     this.#isRunning = false;
   }
 
@@ -153,7 +162,7 @@ export class Watchers {
   async #checkAll(): Promise<void> {
     const { options, contacts, hostChecks, confirmer, routing } = this.#deps;
     const hosts = new Map<string, Promise<boolean>>();
-    const isThere = (copy: HostCopy) => {
+    const doesHostConfirm = (copy: HostCopy) => {
       const key = hostKeyOf(copy.contact, copy.host);
       const answer =
         hosts.get(key) ??
@@ -167,7 +176,7 @@ export class Watchers {
       const hasNodeAppeared = watched.told === '' && routing.get(id) !== undefined;
       if (hasNodeAppeared || routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
       const held = contacts.held.of(id).filter(isHostCopy);
-      const haveAllHostsConfirmed = !(await Promise.all(held.map(isThere))).includes(false);
+      const haveAllHostsConfirmed = !(await Promise.all(held.map(doesHostConfirm))).includes(false);
       // Ask the hosts about copies that have not been confirmed recently, in case this node has missed a
       // withdrawal. There is no need to wait: `ask` removes a withdrawn copy, and that notifies the watchers.
       const since = options.runtime.now() - limits.cacheMs;
@@ -186,6 +195,7 @@ export class Watchers {
     await Promise.all([...this.#watched].map(check));
   }
 
+  /** Notifies the watchers if `value` differs from what they were told. The first call only records the value. */
   #notifyIfChanged(id: ContactId, watched: Watched, value: string): void {
     watched.told ??= value;
     if (watched.told !== value) this.#notifyAll(id, watched);

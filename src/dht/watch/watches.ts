@@ -56,6 +56,7 @@ interface Watch {
    * value.
    */
   state: 'due' | 'finding' | 'current';
+  /** Ends the wait between two finds. */
   wake?: () => void;
 }
 
@@ -68,9 +69,9 @@ const GAP_MS = 50;
 
 export class Watches {
   readonly #deps: WatchesDeps;
-  // Bounded by limits.watches.
+  // Has at most limits.watches entries.
   readonly #watches = new LazyMap<ContactId, Watch>();
-  // By node. Bounded by HOLDERS for each watch.
+  // Keyed by the holder's node id. Has at most HOLDERS entries for each watch.
   readonly #listeners = new LazyMap<ContactId, Listener>();
   readonly #findSlots = new Semaphore(limits.lookups / 2, limits.watches, 'watches');
   readonly #closed = new AbortScope();
@@ -156,6 +157,7 @@ export class Watches {
     watch.wake?.();
   }
 
+  /** Runs a find whenever one is due, until the watch ends. Retries failed finds with growing pauses. */
   async #run(watch: Watch): Promise<void> {
     const { alarms, reports, contacts } = this.#deps;
     for (let failures = 0; !watch.stop.aborted; ) {
@@ -165,7 +167,8 @@ export class Watches {
       } catch (error) {
         if (!(error instanceof DisgoverError)) reports.fault(error);
         watch.state = 'due';
-        // A node that is cut off still knows when its own registration has ended.
+        // If the last value was our own registration and that has ended, we can tell the readers without a
+        // find.
         if (watch.isOwn && !contacts.registrations.has(watch.id))
           this.#publishToReaders(watch, { contact: undefined, isAbsent: false });
         await alarms.sleep(Math.min(GAP_MS * 4 ** failures++, UNHEARD_MS));
@@ -182,6 +185,7 @@ export class Watches {
     }
   }
 
+  /** Finds the current value, passes it to the readers, and subscribes to its next change. */
   async #find(watch: Watch): Promise<void> {
     const { finder, contacts } = this.#deps;
     const { id, stop: signal } = watch;
@@ -196,8 +200,8 @@ export class Watches {
       return answers.filter(({ nodes }) => nodes.lease !== 0).length >= HOLDERS;
     };
     try {
-      const isEnough = await this.#areHoldersEnough();
-      const asked = { ...reads.living, agree: HOLDERS, signal, ...(isEnough && { onAnswer }) };
+      const areHoldersEnough = await this.#areHoldersEnough();
+      const asked = { ...reads.living, agree: HOLDERS, signal, ...(areHoldersEnough && { onAnswer }) };
       const contact = await finder.find(id, asked);
       signal.throwIfAborted();
       if (contact === undefined) contacts.doubt(id);
@@ -253,7 +257,7 @@ export class Watches {
       alarms,
       client,
       signal: this.#closed,
-      isEnough: () => this.#areHoldersEnough(),
+      areHoldersEnough: () => this.#areHoldersEnough(),
       onNotice: (id, { ids }) => {
         if (ids.has(id) || this.#watches.get(id)?.state === 'finding') this.#requestFind(id);
       },
