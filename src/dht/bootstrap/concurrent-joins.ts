@@ -30,34 +30,38 @@ const MAX_WAITS = 6;
 
 export class ConcurrentJoins {
   readonly #deps: ConcurrentJoinsDeps;
-  // Joiners in their handshake, each with a promise of its end. Bounded by limits.unprovedSessions.
+  // Joining peers whose handshake is running, each with a promise that resolves when the handshake ends.
+  // Holds at most limits.unprovedSessions.
   readonly #unproved = new LazyMap<Session, Resolvers<void>>();
 
   constructor(deps: ConcurrentJoinsDeps) {
     this.#deps = deps;
   }
 
-  /** Resolves when a self-lookup may be answered. `undefined` for any other request. */
+  /**
+   * Delays the reply to a peer that looks up its own key. Resolves when the peers that began to join before
+   * it are verified, or when the wait times out. Returns `undefined` for any other request.
+   */
   ready({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
     const asker = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, asker.key)) return undefined;
     const { alarms, routing, bootstrap } = this.#deps;
-    const earlier = Array.from(this.#unproved.values(), ({ promise }) => promise);
+    const earlierHandshakes = Array.from(this.#unproved.values(), ({ promise }) => promise);
     if (!session.isProved && !this.#unproved.has(session)) this.#unproved.set(session, withResolvers());
     return new Promise((resolve) => {
       let waits = 1;
-      const ring = () => {
+      const onTimeout = () => {
         if (isJoining || waits++ === MAX_WAITS || !bootstrap.awaitsSeed(asker)) resolve();
-        else alarm = alarms.after(MAX_WAIT_MS, ring);
+        else alarm = alarms.after(MAX_WAIT_MS, onTimeout);
       };
-      let alarm = alarms.after(MAX_WAIT_MS, ring);
+      let alarm = alarms.after(MAX_WAIT_MS, onTimeout);
       const done = () => {
         alarm.cancel();
         resolve();
       };
       // A request without `isJoining` uses us as a seed, so it also waits for our own join. Requests with the
       // flag do not, because two joining nodes would wait for each other.
-      void Promise.all([...earlier, isJoining || bootstrap.hurry()])
+      void Promise.all([...earlierHandshakes, isJoining || bootstrap.hurry()])
         .then(() => routing.settled())
         .then(done);
     });

@@ -103,22 +103,23 @@ function sourceFault({ code, message }: DisgoverError): BootstrapFault {
 
 function faultReport({ code, fault, message, cause }: DisgoverError): BootstrapFault {
   const { code: systemCode = '' } = (cause ?? {}) as { readonly code?: string };
-  // No hint is added to an HTTP status (the server is reachable) or a peer's refusal (it has a remedy).
-  const isPlain = message.includes('HTTP ') || message.includes(`${SAID_BY_PEER}: `);
-  const hint = isPlain ? undefined : (systemHints[systemCode] ?? hints[fault]);
+  // An HTTP status shows that the server is reachable, and a peer's refusal already says what to do.
+  const needsNoHint = message.includes('HTTP ') || message.includes(`${SAID_BY_PEER}: `);
+  const hint = needsNoHint ? undefined : (systemHints[systemCode] ?? hints[fault]);
   return { code, message, ...(hint !== undefined && { hint }) };
 }
 
+/** Advice for the operator on why the node has not joined, if there is any. */
 function hintOf({ state, seeds }: Join, hasSources: boolean, expected = 1): string | undefined {
-  const named = seeds.otherNodes + 1;
-  if (state === 'joining' && named < expected)
-    return `${expected} nodes are expected, and ${named} are named, this one included: add seeds, or expect fewer`;
+  const nodesWithSelf = seeds.otherNodes + 1;
+  if (state === 'joining' && nodesWithSelf < expected)
+    return `${expected} nodes are expected, and ${nodesWithSelf} are named, this one included: add seeds, or expect fewer`;
   if (state === 'alone' && hasSources)
     return 'this node is a group of its own: no source names another node. Check each source, unless other nodes will connect to this one';
   if (state === 'alone')
     return 'this node is a group of its own: give it seeds or a source, unless other nodes will connect to this one';
   if (state === 'isolated')
-    return named === 1
+    return nodesWithSelf === 1
       ? 'no source names another node: see what each of them says'
       : 'no seed lets this node in: see why each of them fails';
   return undefined;

@@ -34,6 +34,7 @@ export interface JoinStatus {
  */
 const MIN_WAIT_MS = 16;
 
+/** Decides the join state. Returns no `state` while the outcome of the current attempt is still open. */
 export function joinStatus(facts: JoinFacts): JoinStatus {
   const { now, seeds, round, sources } = facts;
   // A round waits only for the first attempt at each seed. Retries of unresponsive seeds overlap, so waiting
@@ -54,18 +55,20 @@ export function joinStatus(facts: JoinFacts): JoinStatus {
  */
 function withNodes(facts: JoinFacts, isTrying: boolean): JoinStatus {
   const { now, seeds, round, wasJoined, hasFewNodes, selfLookup } = facts;
-  if (!selfLookup.isRequested && (round !== undefined || seeds.others.some(({ isAsked }) => isAsked)))
-    return {};
+  const awaitsFirstReply =
+    !selfLookup.isRequested && (round !== undefined || seeds.others.some(({ isAsked }) => isAsked));
+  if (awaitsFirstReply) return {};
   // A seed that knows no other node may have just restarted. Another seed may know the network.
-  const mayBeIsland = isTrying && hasFewNodes && !seeds.others.some(({ hasNamed }) => hasNamed);
+  const mayBeCutOff = isTrying && hasFewNodes && !seeds.others.some(({ hasNamed }) => hasNamed);
   const firstTriedAt = Math.min(now, ...seeds.others.map(({ triedAt = now }) => triedAt));
-  const wakeAt = Math.max(selfLookup.findableAt, mayBeIsland ? firstTriedAt + limits.requestFirstMs : 0);
+  const wakeAt = Math.max(selfLookup.findableAt, mayBeCutOff ? firstTriedAt + limits.requestFirstMs : 0);
   return wasJoined || wakeAt <= now + MIN_WAIT_MS ? { state: 'joined' } : { wakeAt };
 }
 
 /**
- * Without `expect`, a node is `alone` if there are no other seeds. With `expect`, it is `alone` once the
- * seed list is long enough and stable, and every seed has failed.
+ * The status when the routing table is empty. Without the option `expect`, a node is `alone` if its sources
+ * work and list no other node. With `expect`, it is `alone` once the seed list has the expected length and is
+ * stable, and every seed has failed.
  */
 function withoutNodes({ now, seeds, wasJoined, expected, sources }: JoinFacts): JoinStatus {
   const { others, otherNodes, changedAt } = seeds;
@@ -73,7 +76,8 @@ function withoutNodes({ now, seeds, wasJoined, expected, sources }: JoinFacts): 
     return {
       state: otherNodes === 0 && sources.waitedFor === 0 && sources.areHealthy ? 'alone' : 'isolated',
     };
-  if (otherNodes + 1 < expected) return { state: 'joining' };
+  const nodesWithSelf = otherNodes + 1;
+  if (nodesWithSelf < expected) return { state: 'joining' };
   // A node that expects only itself and has no seeds need not wait for a stable list.
   const stableAt = expected === 1 && otherNodes === 0 ? now : changedAt + limits.seedsStableMs;
   if (stableAt > now) return { state: 'joining', wakeAt: stableAt };

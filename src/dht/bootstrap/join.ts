@@ -52,10 +52,11 @@ export interface JoinDeps {
 }
 
 /**
- * A node with several seeds probably starts together with many others, so it waits up to START_MS at random.
- * A client-only node does not wait. With the option `expect`, the window grows with the group.
+ * A node with several seeds probably starts together with many others, so it delays its first request by a
+ * random time of up to START_MS. A client-only node does not wait.
  */
 const START_MS = 300;
+/** With the option `expect`, the longest delay of the first request is this much per expected node. */
 const START_MS_PER_NODE = 120;
 const MAX_START_MS = 12_000;
 /** After the join, the remaining seeds are asked at random times within this window, to spread the load. */
@@ -113,13 +114,16 @@ export class Join {
     this.update();
   }
 
-  /** Starts or joins a round of asking the seeds. Resolves after the self-lookup, or when all have failed. */
+  /**
+   * Starts a round of asking the seeds, unless one is running. Resolves when this node has looked up its own
+   * key, or when all seeds have failed.
+   */
   async join(signal?: Abortable): Promise<void> {
     if (this.#isClosed) return;
     if (this.#round === undefined) {
       this.#round = { until: this.#now + limits.handshakeMs, tried: new Set(), ...withResolvers() };
       for (const seed of this.seeds.others) seed.nextAt = Math.min(seed.nextAt, this.#now);
-      if (!this.#isStarted) this.#headStartUntil = this.#randomTimeWithin(this.#startMs);
+      if (!this.#isStarted) this.#headStartUntil = this.#randomTimeWithin(this.#maxStartDelayMs);
       this.#isStarted = true;
       this.update();
     }
@@ -177,7 +181,10 @@ export class Join {
     onState(state);
   }
 
-  /** Called when a node leaves the routing table. */
+  /**
+   * Called when a node leaves the routing table. If it was a seed, asks it again soon. If the table is now
+   * empty, asks all seeds again soon.
+   */
   onNodeGone(id: ContactId): void {
     if (this.#isClosed) return;
     const isAlone = !this.#deps.hasNodes();
@@ -204,7 +211,8 @@ export class Join {
     return this.#round !== undefined && this.#now < this.#round.until && this.#deps.sources().waitedFor > 0;
   }
 
-  get #startMs(): number {
+  /** The upper limit of the random delay before the first request to a seed. */
+  get #maxStartDelayMs(): number {
     const { expected, isDialOnly } = this.#deps;
     if (expected !== undefined) return Math.min(expected * START_MS_PER_NODE, MAX_START_MS);
     return this.seeds.others.length > 1 && !isDialOnly() ? START_MS : 0;
@@ -238,10 +246,10 @@ export class Join {
       const at = Math.max(seed.nextAt, this.#headStartUntil);
       if (at > this.#now) return at;
       // A seed that its source has dropped is asked only while this node has no peers.
-      const isFormer = seed.namedBy.size === 0 && this.#deps.hasNodes();
+      const isDropped = seed.namedBy.size === 0 && this.#deps.hasNodes();
       const isWatched = seed.answers > 0 && this.#isWatched(seed);
-      if (isFormer || (!isWatched && this.#deps.isKnown(seed.target, seed.id)))
-        this.#countAnswerAndReschedule(seed);
+      const canSkip = isDropped || (!isWatched && this.#deps.isKnown(seed.target, seed.id));
+      if (canSkip) this.#countAnswerAndReschedule(seed);
       else {
         this.#headStartUntil = this.#now + limits.dialHeadStartMs;
         void this.#ask(seed, isWatched && seed.failures === 0);
@@ -250,6 +258,10 @@ export class Join {
     return NEVER;
   }
 
+  /**
+   * Asks one seed, records the outcome, and schedules the seed's next request. The nodes in its reply go to
+   * `selfLookup`. `isWatch`: this is a periodic check of a seed that responded last time.
+   */
   async #ask(seed: KnownSeed, isWatch = false): Promise<void> {
     seed.isAsked = true;
     seed.triedAt = this.#now;
@@ -281,16 +293,17 @@ export class Join {
     this.update();
   }
 
+  /** Records the seed's error and schedules a retry. While joined, a repeated error is not reported again. */
   #failed(seed: KnownSeed, fault: DisgoverError): void {
     if (this.#isClosed) return;
-    const isKnownFault = seed.fault?.code === fault.code && this.#state === 'joined';
+    const isRepeatedFault = seed.fault?.code === fault.code && this.#state === 'joined';
     this.lastFault = fault;
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
     this.#hasRegularSeedAnswered ||= NOT_YET_ADMITTED.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
     seed.nextAt = this.#advanceBackoff(seed);
-    if (!isKnownFault) this.#deps.onSeedFailed(seed.target, fault);
+    if (!isRepeatedFault) this.#deps.onSeedFailed(seed.target, fault);
   }
 
   #countAnswerAndReschedule(seed: KnownSeed): void {
@@ -306,6 +319,7 @@ export class Join {
     return !isDialOnly() || (hasFewNodes() && seed.answers <= DIAL_ONLY_WATCHES);
   }
 
+  /** The interval for polling a working seed. It grows with the network and with the number of seeds. */
   get #watchMs(): number {
     const ms = Math.max(WATCH_MS, this.#deps.networkSize() * WATCH_MS_PER_NODE);
     return ms * Math.max(1, this.seeds.others.length / WATCHED_SEEDS);

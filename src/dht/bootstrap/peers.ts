@@ -28,14 +28,17 @@ import type { Routing } from '../routing/routing.js';
 import { ConcurrentJoins, type ConcurrentJoinsDeps } from './concurrent-joins.js';
 import type { SeedAnswer } from './join.js';
 
-/** Table maintenance asks a node about once in 15 minutes, so its session closes after the reply. */
+/**
+ * Request options that close the session after the reply: maintenance asks a node only every 15 minutes or
+ * so.
+ */
 const MAINTENANCE = Object.freeze({ once: true });
 
 /**
  * A peer adds us to its routing table only after dialling us back. We assume that this takes at most this
  * many times as long as our request to the peer.
  */
-const DIAL_BACK = 1.5;
+const DIAL_BACK_FACTOR = 1.5;
 
 /** A node that knows fewer nodes than this may be in an isolated subgroup, so it keeps asking its seeds for more. */
 const ISLAND_NODES = 20;
@@ -60,7 +63,7 @@ export interface PeersDeps extends ConcurrentJoinsDeps {
 export class Peers {
   readonly #deps: PeersDeps;
   readonly #concurrentJoins: ConcurrentJoins;
-  // The sessions over which a peer has said that it is joining. Bounded by limits.sessions.
+  // The sessions over which a peer has said that it is joining: at most limits.sessions.
   readonly #joiners = new LazyMap<Session, ContactId>();
 
   constructor(deps: PeersDeps) {
@@ -77,7 +80,7 @@ export class Peers {
     this.#concurrentJoins.end(session);
   }
 
-  /** Resolves when the request may be answered. `undefined` means now. */
+  /** Records a joining peer, and returns a promise if our reply to it has to wait; see `ConcurrentJoins`. */
   ready(request: FindNode, session: Session): Promise<void> | undefined {
     const { routing, options } = this.#deps;
     if (request.isJoining && !session.endedBy)
@@ -105,6 +108,7 @@ export class Peers {
     return haveSameAddresses(latest, node) ? node : latest;
   }
 
+  /** Updates the routing table if the peer has said goodbye, or if the link to it broke. */
   onSessionClosed(session: Session): void {
     this.#joiners.delete(session);
     this.#concurrentJoins.end(session);
@@ -117,13 +121,14 @@ export class Peers {
     if (session.hasProvedKey && (session.isGoodbye || isLost)) void this.#refillTwinsOf(peer);
   }
 
+  /** Records a response in the routing table, and offers the peer to the table if it is new or missing. */
   onAnswered(target: DialTarget, session: Session): void {
     const { routing, bridges } = this.#deps;
-    const isFirst = session.isDialled && !session.hasAnswered;
+    const isFirstAnswer = session.isDialled && !session.hasAnswered;
     // A connected peer can be missing from the routing table, for example if one side was waiting for
     // admission.
     const isMissing = session.reachedAt.length > 0 && routing.couldAdd(session.peer as EncodedContact);
-    if (session.isProved && !session.isGuest && (isFirst || isMissing)) {
+    if (session.isProved && !session.isGuest && (isFirstAnswer || isMissing)) {
       session.hasAnswered = true;
       this.#offerToTable(session);
     }
@@ -152,7 +157,7 @@ export class Peers {
     for (const { peer } of this.#twinsOf(node)) this.#deps.routing.verify(peer as EncodedContact);
   }
 
-  /** The sessions of other processes with the node's key. */
+  /** The sessions of the node's twins: other processes that use its key pair at a different address. */
   #twinsOf(node: EncodedContact): readonly Session[] {
     return [...this.#deps.pool.open()].filter(
       ({ peer, isVisit, isGuest }) =>
@@ -161,12 +166,13 @@ export class Peers {
   }
 
   /**
-   * Called when a process has exited. Sends any other process with the same key pair the replicas that it
-   * should hold. It may lack some, because announces reach only one process per key pair, and such processes
-   * cannot dial each other for a handoff.
+   * Called when a process has exited. Resends replicas to its twins, the other processes with its key pair. A
+   * twin can lack replicas, because hosts send them to only one process per key pair, and twins cannot dial
+   * each other to hand them over.
    */
   async #refillTwinsOf(ended: EncodedContact): Promise<void> {
     const { routing, handOver } = this.#deps;
+    // If the table has a twin to which we have no session, ping it to open one.
     const entry = routing.isElsewhere(ended) ? routing.get(ended.id) : undefined;
     if (entry !== undefined && this.#twinsOf(ended).length === 0)
       await this.pingAddress(entry).catch(() => {});
@@ -184,6 +190,10 @@ export class Peers {
     else routing.doubt(contact);
   }
 
+  /**
+   * Adds the peer to the routing table if we have reached it at its address. Otherwise asks `routing` to
+   * verify that address first.
+   */
   #offerToTable(session: Session): void {
     if (session.isVisit) return;
     const { routing, dialPolicy, bridges, self } = this.#deps;
@@ -268,10 +278,10 @@ export class Peers {
     if (isWatch && routing.size >= ISLAND_NODES && this.idAt(seed) !== undefined)
       return client.ping(seed, self.contact.idBytes, {}, (_pong, { peer }) => ({ id: peer?.id, named: [] }));
     if (fallback !== undefined && seed instanceof EncodedContact) {
-      const isOurs = await fallback.accepts((tag, bytes) =>
+      const isInOurCluster = await fallback.accepts((tag, bytes) =>
         client.askExtension(seed, tag, bytes, { visit: true }),
       );
-      if (!isOurs) throw new DisgoverError('CLUSTER_MISMATCH', 'the node has joined another cluster');
+      if (!isInOurCluster) throw new DisgoverError('CLUSTER_MISMATCH', 'the node has joined another cluster');
     }
     const query = { target: { key: self.contact.key } };
     const read = ({ contacts }: Nodes, session: Session) => ({ named: contacts, session });
@@ -306,7 +316,7 @@ export class Peers {
     const { share } = this.#deps.handOver;
     const fetch = share.begin(isJoining);
     // The first contact seen for each id. The lookup asks each id only once, so a second process with the
-    // same id at another address is verified separately. Bounded by the requests.
+    // same id at another address is verified separately. The lookup's request limit caps the map's size.
     const firstNamed = new Map(start.map((node) => [node.id, node]));
     const visit = (step: QueryStep) => {
       fetch?.onStep(step);
@@ -317,7 +327,7 @@ export class Peers {
         if (first === undefined) firstNamed.set(node.id, node);
         else if (!haveSameAddresses(first, node) && lookupRunner.isEligible(node)) routing.verify(node);
       }
-      const knowsUsAt = options.runtime.now() + Math.min(DIAL_BACK * step.ms, limits.requestFirstMs);
+      const knowsUsAt = options.runtime.now() + Math.min(DIAL_BACK_FACTOR * step.ms, limits.requestFirstMs);
       if (nearest === undefined || compareDistance(key, step.peer.key, nearest.key) < 0)
         nearest = { key: step.peer.key, knowsUsAt };
       return false;
@@ -347,6 +357,7 @@ export class Peers {
   }
 }
 
+/** Returns the PONG if it has the contact's id. @throws DisgoverError `ERR_ID_MISMATCH` otherwise. */
 function checkId({ id }: EncodedContact, pong: Pong): Pong {
   if (pong.contact?.id === id) return pong;
   throw new DisgoverError('ID_MISMATCH', 'another node responds there');

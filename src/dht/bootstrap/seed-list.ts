@@ -45,22 +45,23 @@ export interface KnownSeed {
 export class SeedList {
   /** When a seed was last added or dropped. */
   changedAt = 0;
-  // Keyed by addresses. Bounded by limits.seedsPerSource for each source.
+  // The seeds, keyed by their addresses. Holds at most limits.seedsPerSource for each source.
   readonly #byKey = new Map<string, KnownSeed>();
   #addresses: ReadonlySet<string> = new Set();
-  readonly #holdsFallback: () => boolean;
+  readonly #mustFallbackWait: () => boolean;
 
-  /** `holdsFallback`: whether fallback seeds must wait although all regular seeds have failed. */
-  constructor(holdsFallback: () => boolean = () => false) {
-    this.#holdsFallback = holdsFallback;
+  /** `mustFallbackWait`: whether fallback seeds must wait although all regular seeds have failed. */
+  constructor(mustFallbackWait: () => boolean = () => false) {
+    this.#mustFallbackWait = mustFallbackWait;
   }
 
-  /** The seeds that may be asked. Excludes this node, and fallback seeds while a regular one may answer. */
+  /** The seeds to ask, without this node. Fallback seeds are left out until all regular seeds have failed. */
   get others(): readonly KnownSeed[] {
     const others = [...this.#byKey.values()].filter(({ isSelf }) => !isSelf);
-    const first = others.filter((seed) => fallbackOf(seed) === undefined);
-    if (first.length === others.length) return others;
-    return !this.#holdsFallback() && first.every(({ failures }) => failures > 0) ? others : first;
+    const regular = others.filter((seed) => fallbackOf(seed) === undefined);
+    if (regular.length === others.length) return others;
+    const usesFallback = !this.#mustFallbackWait() && regular.every(({ failures }) => failures > 0);
+    return usesFallback ? others : regular;
   }
 
   /**
@@ -72,7 +73,10 @@ export class SeedList {
     const named = this.all.filter(({ namedBy }) => namedBy.size > 0);
     const others = { 4: 0, 6: 0, names: 0 };
     const own = { 4: 0, 6: 0, names: 0 };
-    for (const { target, isSelf } of named) (isSelf ? own : others)[familyOf(target)]++;
+    for (const { target, isSelf } of named) {
+      const counts = isSelf ? own : others;
+      counts[familyOf(target)]++;
+    }
     const ipv4 = others[4] - (own[6] > 0 && own[4] === 0 ? 1 : 0);
     const ipv6 = others[6] - (own[4] > 0 && own[6] === 0 ? 1 : 0);
     return others.names + Math.max(ipv4, ipv6, 0);
@@ -96,7 +100,7 @@ export class SeedList {
     const before = new Set(this.#byKey.values());
     const named = new Set<KnownSeed>();
     for (const [rank, target] of targets.entries()) {
-      const seed = this.#seedOf(by, target, nextAt);
+      const seed = this.#addOrUpdate(by, target, nextAt);
       if (!named.has(seed)) seed.namedBy.set(by, rank);
       named.add(seed);
     }
@@ -116,11 +120,12 @@ export class SeedList {
   next(now: number): KnownSeed | undefined {
     let next: KnownSeed | undefined;
     for (const seed of this.others)
-      if (!seed.isAsked && (next === undefined || isBefore(seed, next, now))) next = seed;
+      if (!seed.isAsked && (next === undefined || isAskedBefore(seed, next, now))) next = seed;
     return next;
   }
 
-  #seedOf(by: SeedOrigin, target: DialTarget, nextAt: number): KnownSeed {
+  /** Returns the seed at the target's addresses, after adding it or updating its `target` as needed. */
+  #addOrUpdate(by: SeedOrigin, target: DialTarget, nextAt: number): KnownSeed {
     const key = addressesOf(target).map(seedKey).sort().join();
     let seed = this.#byKey.get(key);
     if (seed === undefined) {
@@ -154,18 +159,20 @@ function seedKey(address: TransportInfo): string {
   return addressKey(isName ? { ...address, host: host.toLowerCase() } : address);
 }
 
+/** The IP version of a target that is a single IP address. Any other target counts under `names`. */
 function familyOf(target: DialTarget): 4 | 6 | 'names' {
   const [{ host } = {}, ...others] = addressesOf(target);
   if (others.length > 0 || typeof host !== 'string' || !isLiteral(host)) return 'names';
   return host.includes(':') ? 6 : 4;
 }
 
-function isBefore(a: KnownSeed, b: KnownSeed, now: number): boolean {
+function isAskedBefore(a: KnownSeed, b: KnownSeed, now: number): boolean {
   const atA = Math.max(a.nextAt, now);
   const atB = Math.max(b.nextAt, now);
   return atA === atB ? rankOf(a) < rankOf(b) : atA < atB;
 }
 
+/** The seed's earliest position in any of the lists that contain it. */
 function rankOf({ namedBy }: KnownSeed): number {
   return Math.min(...namedBy.values());
 }

@@ -24,16 +24,16 @@ const DEFER_MS = 3_000;
  * its second request to a seed.
  */
 const JOINER_MS = 500;
+/** One lookup can run while one more waits for its turn. */
+const MAX_PENDING = 2;
 
 export class SelfLookup {
-  /**
-   * The nodes that seeds have listed, from which the next lookup starts. Bounded by limits.lookupCandidates.
-   */
+  /** Up to limits.lookupCandidates nodes that seeds have listed. The next lookup starts from them. */
   named: readonly EncodedContact[] = [];
   /** Whether a lookup was requested since the routing table was last empty. */
   isRequested = false;
   readonly #deps: SelfLookupDeps;
-  /** The lookups that run or wait for their turn: two at most. */
+  /** The number of lookups that are running or waiting for their turn. */
   #pending = 0;
   #done = Promise.resolve();
   #knownAt = 0;
@@ -56,14 +56,17 @@ export class SelfLookup {
     return this.#pending > 0 ? Number.POSITIVE_INFINITY : this.#knownAt;
   }
 
-  /** Resolves when the lookup has ended, or at once if it is deferred. Never rejects. */
+  /**
+   * Starts or queues a lookup of our own key, beginning at the nodes in `named`. Resolves when the lookup has
+   * ended, or at once if a client-only node defers it. Never rejects.
+   */
   request(named: readonly EncodedContact[] = []): Promise<void> {
     this.#needsReplicas ||= !this.isRequested || named.length > 0;
     this.isRequested = true;
     this.named = [...named, ...this.named].slice(0, limits.lookupCandidates);
     if (this.#deps.self.isDialOnly && !this.#isHurried)
       this.#deferral ??= this.#deps.alarms.after(DEFER_MS, () => this.hurry());
-    else if (this.#pending < 2)
+    else if (this.#pending < MAX_PENDING)
       this.#done = this.#pending++ === 0 ? this.#run() : this.#done.then(() => this.#run());
     return this.#done;
   }
@@ -78,30 +81,32 @@ export class SelfLookup {
   }
 
   /**
-   * Handles the nodes that a seed has listed. The first response starts a lookup. Later, only a new or
-   * recovered seed (`isNew`) that lists unknown neighbours does, since routine responses may list dead nodes.
-   * `wasCutOff`: the seed was unreachable until now. It may then belong to a separate network, so any listed
-   * node is a reason for a lookup.
+   * Handles the nodes that a seed has listed. The first response always starts a lookup. A later response
+   * starts one only if the seed is new or has recovered (`isNew`) and lists unknown neighbours, since routine
+   * responses may list dead nodes. A seed that was unreachable until now (`wasCutOff`) may belong to a
+   * separate network, so any node that it lists is reason enough.
    */
   async onSeed(named: readonly EncodedContact[], isNew: boolean, wasCutOff: boolean): Promise<void> {
     const { routing } = this.#deps;
     if (this.#pending > 0) await this.#done;
     if (routing.size === 0) return;
     const unknown = routing.newNeighbours(named);
-    if (!this.isRequested || (isNew && (wasCutOff ? named : unknown).length > 0)) return this.request(named);
+    const hasNews = wasCutOff ? named.length > 0 : unknown.length > 0;
+    if (!this.isRequested || (isNew && hasNews)) return this.request(named);
     for (const node of unknown) routing.verify(node);
   }
 
   /**
    * Called when a node enters the routing table. A new neighbour that is not joining comes from a part of the
-   * network that we have missed, so we ask it for its neighbours. They do the same, until the two parts have
-   * merged.
+   * network that we have missed, so we ask it for more neighbours. Every node does this, until the two parts
+   * have merged. If we have missed most of our neighbours, we look up our own key again.
    */
   onNode(node: EncodedContact): void {
     const { options, alarms, routing, peers } = this.#deps;
     if (!this.isRequested || this.#pending > 0 || this.#deferral || peers.isJoiner(node)) return;
     alarms.after(JOINER_MS, () => {
       if (peers.isJoiner(node) || !routing.isNeighbour(node)) return;
+      // The liveness check of a neighbour also asks it for the nodes near us.
       routing.doubt(node);
       this.#missedNeighbours++;
       const hasMissedMost = 2 * this.#missedNeighbours > Math.min(routing.size, options.k);

@@ -26,12 +26,14 @@ export class SourceWatch {
   /** The number of seeds in the last update. Absent before the first update. */
   seeds: number | undefined;
   updatedAt: number | undefined;
-  /** What to check if the source names no seeds. */
+  /** Advice for the operator, if the source lists no seeds. */
   hint: string | undefined;
   /** Why the last read failed, and when the next one starts. */
   fault: DisgoverError | undefined;
   nextTryAt: number | undefined;
-  /** The unusable parts of the last update. Bounded by limits.seedsPerSource. */
+  /**
+   * An error for each unusable part of the last update. limits.seedsPerSource caps how many parts are read.
+   */
   faults: readonly DisgoverError[] = [];
   readonly #deps: SourceWatchDeps;
   readonly #abort = new AbortController();
@@ -65,6 +67,7 @@ export class SourceWatch {
     return this.#ended;
   }
 
+  /** Reads updates until the source ends or the watch closes. Restarts a failed source after a backoff. */
   async #run(): Promise<void> {
     const { source, context } = this.#deps;
     const { signal } = this.#abort;
@@ -83,11 +86,12 @@ export class SourceWatch {
         if (signal.aborted) return;
         // Reset the backoff of a source that has worked for a while.
         if (context.runtime.now() - startedAt > MAX_BACKOFF_MS) this.#failures = 0;
-        await this.#failed(asDisgoverError(error));
+        await this.#reportAndBackOff(asDisgoverError(error));
       }
     }
   }
 
+  /** Passes on the valid seeds of an update, and reports the others. @throws if `seeds` is not an array. */
   #accept(update: SeedUpdate): void {
     const { source, context, transports, onSeeds, onFault } = this.#deps;
     const seeds = update?.seeds;
@@ -111,7 +115,7 @@ export class SourceWatch {
     onSeeds(this, targets);
   }
 
-  async #failed(fault: DisgoverError): Promise<void> {
+  async #reportAndBackOff(fault: DisgoverError): Promise<void> {
     const { context, onFault } = this.#deps;
     const ms = backoffMs(context.runtime, ++this.#failures);
     this.fault = fault;

@@ -31,7 +31,7 @@ interface SubRange {
   readonly index: number;
   /** The table entries in the sub-range, plus its candidates that are being asked. */
   taken: number;
-  /** Nodes from replies that have not been asked yet. Bounded by MAX_CANDIDATES. */
+  /** Up to MAX_CANDIDATES nodes that replies have listed, and that we have not asked yet. */
   candidates: EncodedContact[];
   /** How thoroughly the sub-range has been searched. At FULL_SEARCH it is not searched again. */
   searches: number;
@@ -51,14 +51,15 @@ const SPARE_REQUESTS = 4;
 export class BucketFill {
   readonly #options: BucketFillOptions;
   readonly #bucket: number;
-  /** Indexed by the key bits that follow the bucket's bit. */
+  /** The equal parts of the bucket's key range, in the order of `#indexOf`. */
   readonly #ranges: readonly SubRange[];
   /** The number of key bits that select a sub-range. */
   readonly #bits: number;
-  // Nodes that are not asked again. Bounded by the requests.
+  // The nodes that we have asked, so that none is asked twice. Grows by at most one per request.
   readonly #asked = new Set<ContactId>();
   // Each request in flight, with the sub-range that its peer would fill.
   readonly #inFlight = new Map<FillRequest, SubRange | undefined>();
+  /** The entries of the bucket, plus the candidates that are being asked. */
   #taken: number;
   #requestsLeft: number;
 
@@ -90,6 +91,8 @@ export class BucketFill {
       this.#asked.add(peer.id);
       range.taken++;
       this.#taken++;
+      // The peer fills its own sub-range just by answering, so ask it about a sub-range that lacks
+      // candidates.
       searched = this.#emptiest(isEmptyAndUnsearched) ?? this.#emptiest(isUnsearched) ?? range;
     }
     searched.searches += FULL_SEARCH;
@@ -99,7 +102,7 @@ export class BucketFill {
     return request;
   }
 
-  /** Records the reply of the node with the key `by`. */
+  /** Takes candidates from a reply, and records which sub-ranges it covers. `by`: the key of its sender. */
   answered(request: FillRequest, by: Key, contacts: readonly EncodedContact[]): void {
     if (!this.#inFlight.delete(request)) return;
     for (const contact of contacts) this.hear(contact);
@@ -111,6 +114,7 @@ export class BucketFill {
     else this.#markSearched(this.#indexOf(request.target), this.#indexOf(furthest.key));
   }
 
+  /** Takes back the place and the search that `next` counted for a request that has now failed. */
   failed(request: FillRequest): void {
     const range = this.#inFlight.get(request);
     if (!this.#inFlight.delete(request)) return;
@@ -138,23 +142,24 @@ export class BucketFill {
   }
 
   get #hasMore(): boolean {
-    return this.#taken < this.#options.k && this.#requestsLeft > 0 && this.#ranges.some(isOpen);
+    return this.#taken < this.#options.k && this.#requestsLeft > 0 && this.#ranges.some(isWorthARequest);
   }
 
   /** Finds a matching sub-range by descending into the emptier half each time. Ties are broken at random. */
-  #emptiest(isFit: (range: SubRange) => boolean): SubRange | undefined {
-    if (!this.#ranges.some(isFit)) return undefined;
-    const chance = this.#options.randomBytes(1)[0] as number;
+  #emptiest(matches: (range: SubRange) => boolean): SubRange | undefined {
+    if (!this.#ranges.some(matches)) return undefined;
+    const randomBits = this.#options.randomBytes(1)[0] as number;
     let begin = 0;
     let length = this.#ranges.length;
     for (let level = 0; length > 1; level++) {
       length /= 2;
       const middle = begin + length;
-      const isLowEmptier =
-        // Comparing with a random bit (0 or 1) only affects the result if both halves are equally full.
-        this.#takenIn(begin, length) - this.#takenIn(middle, length) < ((chance >> level) & 1);
+      const takenInLow = this.#takenIn(begin, length);
+      const takenInHigh = this.#takenIn(middle, length);
+      const lowWinsTie = ((randomBits >> level) & 1) === 1;
+      const isLowEmptier = takenInLow === takenInHigh ? lowWinsTie : takenInLow < takenInHigh;
       const isLow =
-        !this.#hasFit(isFit, middle, length) || (isLowEmptier && this.#hasFit(isFit, begin, length));
+        !this.#hasMatch(matches, middle, length) || (isLowEmptier && this.#hasMatch(matches, begin, length));
       if (!isLow) begin = middle;
     }
     return this.#ranges[begin];
@@ -166,9 +171,9 @@ export class BucketFill {
     return taken;
   }
 
-  #hasFit(isFit: (range: SubRange) => boolean, begin: number, length: number): boolean {
+  #hasMatch(matches: (range: SubRange) => boolean, begin: number, length: number): boolean {
     for (let index = begin; index < begin + length; index++)
-      if (isFit(this.#ranges[index] as SubRange)) return true;
+      if (matches(this.#ranges[index] as SubRange)) return true;
     return false;
   }
 
@@ -180,26 +185,36 @@ export class BucketFill {
     return this.#ranges[this.#indexOf(key)] as SubRange;
   }
 
+  /**
+   * The index of the key's sub-range: the `#bits` bits after the first bit in which the key differs from
+   * ours.
+   */
   #indexOf(key: Key): number {
     let index = 0;
     for (let bit = 1; bit <= this.#bits; bit++) index = 2 * index + bitAt(key, this.#bucket - bit);
     return index;
   }
 
+  /** A random key in the sub-range with this index. */
   #targetIn(index: number): Key {
     const target = keyInBucket(this.#options.own, this.#bucket, this.#options.randomBytes(keyBytes));
     for (let bit = 1; bit <= this.#bits; bit++) {
       const position = this.#bucket - bit;
       const byte = keyBytes - 1 - (position >> 3);
-      if (bitAt(target, position) !== ((index >> (this.#bits - bit)) & 1))
+      const wantedBit = (index >> (this.#bits - bit)) & 1;
+      if (bitAt(target, position) !== wantedBit)
         target[byte] = (target[byte] as number) ^ (1 << (position & 7));
     }
     return target;
   }
 
-  /** Counts a search for each sub-range whose XOR distance from `from` is less than that of `to`. */
-  #markSearched(from: number, to: number): void {
-    for (const range of this.#ranges) if ((range.index ^ from) < (to ^ from)) range.searches++;
+  /**
+   * Counts a search for each sub-range that is closer to the target's sub-range than the furthest contact's
+   * is.
+   */
+  #markSearched(targetIndex: number, furthestIndex: number): void {
+    for (const range of this.#ranges)
+      if ((range.index ^ targetIndex) < (furthestIndex ^ targetIndex)) range.searches++;
   }
 }
 
@@ -207,4 +222,4 @@ const hasCandidate = ({ candidates }: SubRange) => candidates.length > 0;
 const isUnsearched = (range: SubRange) => !hasCandidate(range) && range.searches < FULL_SEARCH;
 const isEmptyWithCandidate = (range: SubRange) => range.taken === 0 && hasCandidate(range);
 const isEmptyAndUnsearched = (range: SubRange) => range.taken === 0 && isUnsearched(range);
-const isOpen = (range: SubRange) => hasCandidate(range) || isUnsearched(range);
+const isWorthARequest = (range: SubRange) => hasCandidate(range) || isUnsearched(range);

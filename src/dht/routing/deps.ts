@@ -11,7 +11,7 @@ export interface RoutingDeps extends RoutingTableOptions {
   readonly replicas?: number;
   readonly runtime: Runtime;
   readonly alarms: Alarms;
-  /** The memory budget for hints. */
+  /** The memory budget for caching nodes that are not in the routing table. */
   readonly hintBytes: number;
   /** Whether the node sends extra requests to fill buckets that have room. */
   readonly fillsBuckets: boolean;

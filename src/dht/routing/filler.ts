@@ -21,8 +21,9 @@ export interface FillerDeps extends Pick<RoutingDeps, 'own' | 'k' | 'runtime' | 
   readonly peers: Pick<RoutingPeers, 'findNode'>;
 }
 
-/** The time between two requests: for the first fill of a bucket, and for later fills. */
+/** The time between two requests while any bucket is being filled for the first time. */
 const STEP_MS = 1_000 / limits.fillsPerSecond;
+/** The time between two requests when buckets are only being refilled. */
 const LATER_STEP_MS = 30_000;
 /**
  * If the timer fires this late, the process is busy. The filler then skips a request and doubles its
@@ -38,7 +39,7 @@ const RECOVERY = 0.95;
 
 export class Filler {
   readonly #deps: FillerDeps;
-  // Bounded by the buckets that are due: about 20 in the largest networks.
+  // One entry for each bucket that is being filled: about 20 in the largest networks.
   readonly #fills = new LazyMap<number, BucketFill>();
   #inFlight = 0;
   #stepMs = STEP_MS;
@@ -50,7 +51,7 @@ export class Filler {
 
   /** Starts the filler, unless it is running already. */
   start(): void {
-    this.#alarm ??= this.#stepLater();
+    this.#alarm ??= this.#scheduleStep();
   }
 
   /** Removes a node that has left the network from the candidates. */
@@ -64,7 +65,8 @@ export class Filler {
     this.#fills.clear();
   }
 
-  #stepLater(): Alarm {
+  /** Schedules the next request. The alarm adapts the pace to the load, and repeats until no work is left. */
+  #scheduleStep(): Alarm {
     const { alarms, runtime, due, state } = this.#deps;
     const minMs = due().every((bucket) => state.wasFilled(bucket)) ? LATER_STEP_MS : STEP_MS;
     const ms = jittered(runtime, Math.max(this.#stepMs, minMs), 0.5);
@@ -75,8 +77,9 @@ export class Filler {
       this.#stepMs = isLate
         ? Math.min(2 * this.#stepMs, MAX_STEP_MS)
         : Math.max(STEP_MS, RECOVERY * this.#stepMs);
-      const mayHaveMore = isLate || this.#inFlight >= limits.fillsAtOnce || this.#askNext();
-      if (mayHaveMore || this.#inFlight > 0) this.#alarm = this.#stepLater();
+      const mustWait = isLate || this.#inFlight >= limits.fillsAtOnce;
+      const hasAsked = !mustWait && this.#askNext();
+      if (mustWait || hasAsked || this.#inFlight > 0) this.#alarm = this.#scheduleStep();
       else this.#fills.clear();
     });
   }
@@ -106,6 +109,7 @@ export class Filler {
     this.#deps.state.filled(bucket, this.#deps.runtime.now());
   }
 
+  /** Sends the request, and offers the nodes in the reply to every bucket that is being filled. */
   async #ask(fill: BucketFill, request: FillRequest, peer: EncodedContact): Promise<void> {
     this.#inFlight++;
     try {
@@ -119,6 +123,7 @@ export class Filler {
     }
   }
 
+  /** Returns the running fill of the bucket, or creates one. */
   #fillOf(bucket: number): BucketFill {
     const known = this.#fills.get(bucket);
     if (known !== undefined) return known;

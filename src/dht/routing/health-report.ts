@@ -3,6 +3,8 @@
 import type { RefreshState } from './refresh-state.js';
 import type { RoutingTable, TableEntry } from './routing-table.js';
 
+const FURTHEST_BUCKET = 255;
+
 export interface BucketHealth {
   /** The highest bit in which the bucket's keys differ from ours. Bucket 255 covers half of the key space. */
   readonly index: number;
@@ -20,7 +22,7 @@ export interface RoutingHealth {
   readonly doubtful: number;
   /** The non-empty buckets, furthest first. */
   readonly buckets: readonly BucketHealth[];
-  /** The empty buckets beyond the closest entry. Lookups into their ranges need a detour. */
+  /** The empty buckets that are further from us than our closest entry. Lookups into them need a detour. */
   readonly gaps: readonly number[];
 }
 
@@ -28,7 +30,8 @@ export function healthReport(table: RoutingTable, refresh: RefreshState, now: nu
   const all = [...table.entries()];
   const indexes = [...new Set(all.map(({ bucket }) => bucket))].sort((a, b) => b - a);
   const gaps: number[] = [];
-  for (let index = 255; index > (indexes.at(-1) ?? 256); index--)
+  const nearestBucket = indexes.at(-1) ?? FURTHEST_BUCKET;
+  for (let index = FURTHEST_BUCKET; index > nearestBucket; index--)
     if (!indexes.includes(index)) gaps.push(index);
   const buckets = indexes.map((index) => {
     const entries = all.filter(({ bucket }) => bucket === index);

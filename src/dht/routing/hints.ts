@@ -11,9 +11,10 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { contactIn } from '../../base/wire/contact-interner.js';
 
 const CONTACT_BYTES = limits.hintContactBytes;
-/** The size of a hint: its contact plus one element in each array. */
+/** The size of a hint: its contact, plus one element in each of four 32-bit and three 8-bit arrays. */
 const HINT_BYTES = CONTACT_BYTES + 4 + 4 + 4 + 4 + 1 + 1 + 1;
 const CELL_BYTES = 4;
+const MIN_CELLS = 2;
 /** A full cache has at least this many hints per cell, on average. */
 const CELL_MEAN = 4;
 /** The most hints in one cell. An attacker could otherwise choose keys that all fall into one cell. */
@@ -27,9 +28,12 @@ const CELLS_COMPARED = 4;
  * hints.
  */
 const REFERRER_GROUPS = 256;
-/** A group's quota is the maximum number of hints divided by this, but at least MIN_QUOTA. */
+/** Each group of referrers can supply `maxSize` / QUOTA_DIVISOR unverified hints, but at least MIN_QUOTA. */
 const QUOTA_DIVISOR = 16;
 const MIN_QUOTA = 64;
+
+/** How many leading bits of two keys `distance` compares. */
+const DISTANCE_BITS = 53;
 
 const NONE = -1;
 /** Shared placeholders until the first hint arrives. Many nodes never get one. */
@@ -65,7 +69,7 @@ export class Hints {
 
   /** `bytes` is the total budget. If it is too small for one hint, none is kept. */
   constructor(bytes: number) {
-    const forHints = bytes - 4 * REFERRER_GROUPS - 2 * CELL_BYTES;
+    const forHints = bytes - Uint32Array.BYTES_PER_ELEMENT * REFERRER_GROUPS - MIN_CELLS * CELL_BYTES;
     this.maxSize = Math.max(0, Math.floor(forHints / (HINT_BYTES + CELL_BYTES / CELL_MEAN)));
   }
 
@@ -95,43 +99,53 @@ export class Hints {
     if (at !== NONE) this.#remove(at);
   }
 
-  /** The `count` closest hints, closest first. With `bar`, only hints that are closer than that key. */
-  closest(target: Key, count: number, now: number, bar?: Key): readonly EncodedContact[] {
+  /**
+   * The `count` hints closest to the target, closest first. Removes the stale hints that it comes across.
+   * With `closerThan`, returns only hints that are closer to the target than that key is.
+   */
+  closest(target: Key, count: number, now: number, closerThan?: Key): readonly EncodedContact[] {
     if (this.#size === 0) return [];
     const high = prefixOf(target);
     const low = lowOf(target);
     const limit =
-      bar === undefined ? Number.POSITIVE_INFINITY : distance(high, low, prefixOf(bar), lowOf(bar));
+      closerThan === undefined
+        ? Number.POSITIVE_INFINITY
+        : distance(high, low, prefixOf(closerThan), lowOf(closerThan));
     const seconds = Math.floor(now / 1_000);
-    const own = this.#cellOf(high);
-    const places: number[] = [];
+    const targetCell = this.#cellOf(high);
+    const slots: number[] = [];
     const distances: number[] = [];
-    for (let cell = 0; cell < this.#cells.length && places.length < count; cell++) {
+    for (let rank = 0; rank < this.#cells.length && slots.length < count; rank++) {
       // This cell and all later ones are entirely beyond the limit.
-      if (cell * 2 ** (53 - this.#bits) >= limit) break;
-      const begin = places.length;
-      for (let at = this.#cells[own ^ cell] as number, next = at; at !== NONE; at = next) {
+      if (rank * 2 ** (DISTANCE_BITS - this.#bits) >= limit) break;
+      const begin = slots.length;
+      for (let at = this.#cells[targetCell ^ rank] as number, next = at; at !== NONE; at = next) {
         next = this.#next[at] as number;
-        const far = distance(high, low, this.#high[at] as number, this.#low[at] as number);
-        if (far >= limit) continue;
+        const toHint = distance(high, low, this.#high[at] as number, this.#low[at] as number);
+        if (toHint >= limit) continue;
         if (this.#isStale(at, seconds)) {
           this.#remove(at);
           continue;
         }
-        let place = places.length;
-        if (place === count && far >= (distances[place - 1] as number)) continue;
+        // Insert the hint in order of distance. If the result is full, its furthest hint drops out.
+        let place = slots.length;
+        if (place === count && toHint >= (distances[place - 1] as number)) continue;
         if (place === count) place--;
-        for (; place > begin && (distances[place - 1] as number) > far; place--) {
+        for (; place > begin && (distances[place - 1] as number) > toHint; place--) {
           distances[place] = distances[place - 1] as number;
-          places[place] = places[place - 1] as number;
+          slots[place] = slots[place - 1] as number;
         }
-        distances[place] = far;
-        places[place] = at;
+        distances[place] = toHint;
+        slots[place] = at;
       }
     }
-    return places.map((at) => this.#contactAt(at));
+    return slots.map((at) => this.#contactAt(at));
   }
 
+  /**
+   * Stores or renews a hint, if the quota and the space allow. `referrer` is the key of the peer that listed
+   * the contact, or `undefined` if the node itself has answered us.
+   */
   #put(contact: EncodedContact, referrer: Key | undefined, now: number): void {
     const { bytes, key } = contact;
     if (bytes.length > CONTACT_BYTES || this.maxSize === 0) return;
@@ -140,8 +154,8 @@ export class Hints {
     const seconds = Math.floor(now / 1_000);
     const known = this.#size === 0 ? NONE : this.#slotOf(high, low);
     if (known !== NONE) {
-      const isNewer = referrer === undefined || this.#isStale(known, seconds);
-      if (!isNewer) {
+      const replacesKnown = referrer === undefined || this.#isStale(known, seconds);
+      if (!replacesKnown) {
         // A repeated mention renews an unverified hint. Only a response renews a verified one.
         if (this.#isVerified[known] === 0) this.#seenAt[known] = seconds;
         return;
@@ -190,7 +204,10 @@ export class Hints {
     return fullest;
   }
 
-  /** Evicts the oldest hint, unverified ones first. An unverified hint never evicts a fresh verified one. */
+  /**
+   * Evicts the cell's oldest hint, unverified ones first, and returns whether there was one to evict. If the
+   * room is for an unverified hint (`isUnverified`), fresh verified hints are spared.
+   */
   #evictFrom(cell: number, isUnverified: boolean, seconds: number): boolean {
     let victim = NONE;
     for (let at = this.#cells[cell] as number; at !== NONE; at = this.#next[at] as number) {
@@ -213,6 +230,7 @@ export class Hints {
     return (seconds - (this.#seenAt[at] as number)) * 1_000 > ms;
   }
 
+  /** The slot of the hint whose key starts with these 64 bits, or NONE. */
   #slotOf(high: number, low: number): number {
     let at = this.#cells[this.#cellOf(high)] as number;
     while (at !== NONE && (this.#high[at] !== high || this.#low[at] !== low)) at = this.#next[at] as number;
@@ -225,12 +243,14 @@ export class Hints {
     return count;
   }
 
+  /** Puts the slot at the head of its cell's list. */
   #link(at: number): void {
     const cell = this.#cellOf(this.#high[at] as number);
     this.#next[at] = this.#cells[cell] as number;
     this.#cells[cell] = at;
   }
 
+  /** Moves the slot from its cell's list to the free list, and releases its part of the referrers' quota. */
   #remove(at: number): void {
     const cell = this.#cellOf(this.#high[at] as number);
     const next = this.#next[at] as number;
@@ -257,13 +277,13 @@ export class Hints {
   #grow(): void {
     const before = this.#capacity;
     this.#capacity = Math.min(this.maxSize, Math.max(FIRST_CAPACITY, 2 * before));
-    this.#high = grown(this.#high, new Uint32Array(this.#capacity));
-    this.#low = grown(this.#low, new Uint32Array(this.#capacity));
-    this.#seenAt = grown(this.#seenAt, new Uint32Array(this.#capacity));
-    this.#isVerified = grown(this.#isVerified, new Uint8Array(this.#capacity));
-    this.#referrerGroup = grown(this.#referrerGroup, new Uint8Array(this.#capacity));
-    this.#length = grown(this.#length, new Uint8Array(this.#capacity));
-    this.#contacts = grown(this.#contacts, new Uint8Array(this.#capacity * CONTACT_BYTES));
+    this.#high = copyInto(this.#high, new Uint32Array(this.#capacity));
+    this.#low = copyInto(this.#low, new Uint32Array(this.#capacity));
+    this.#seenAt = copyInto(this.#seenAt, new Uint32Array(this.#capacity));
+    this.#isVerified = copyInto(this.#isVerified, new Uint8Array(this.#capacity));
+    this.#referrerGroup = copyInto(this.#referrerGroup, new Uint8Array(this.#capacity));
+    this.#length = copyInto(this.#length, new Uint8Array(this.#capacity));
+    this.#contacts = copyInto(this.#contacts, new Uint8Array(this.#capacity * CONTACT_BYTES));
     if (before === 0) this.#groupCounts = new Uint32Array(REFERRER_GROUPS);
     this.#next = new Int32Array(this.#capacity);
     this.#bits = Math.max(1, Math.floor(Math.log2(this.#capacity / CELL_MEAN)));
@@ -282,12 +302,15 @@ export class Hints {
   }
 }
 
-/** The XOR distance of the first 53 bits. A double holds them exactly, and they tell hints apart. */
+/**
+ * The XOR distance between the first 53 bits of two keys: all 32 of `high`, and the top 21 of `low`. A double
+ * holds 53 bits exactly, and they are enough to tell hints apart.
+ */
 function distance(highA: number, lowA: number, highB: number, lowB: number): number {
   return ((highA ^ highB) >>> 0) * 2 ** 21 + ((lowA ^ lowB) >>> 11);
 }
 
-function grown<Of extends Uint8Array | Uint32Array>(from: Of, to: Of): Of {
+function copyInto<Of extends Uint8Array | Uint32Array>(from: Of, to: Of): Of {
   to.set(from);
   return to;
 }

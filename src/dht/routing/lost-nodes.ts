@@ -16,7 +16,9 @@ export interface LostNodesDeps extends Pick<RoutingDeps, 'runtime' | 'alarms'> {
   readonly onBack: (contact: EncodedContact) => void;
 }
 
-/** The time between two rounds of probes. It stays below limits.dialsPerAddressPerMinute. */
+/**
+ * The time between two rounds of probes. It is long enough to stay within limits.dialsPerAddressPerMinute.
+ */
 const ROUND_MS = 8_000;
 /** A round probes up to RECENT_PROBES nodes that were lost within RECENT_MS, and one older node. */
 const RECENT_MS = 180_000;
@@ -28,7 +30,7 @@ export class LostNodes {
     limits.lostNodes,
   );
   #alarm: Alarm | undefined;
-  /** Limits `answered` to probing all lost nodes once per round. */
+  /** Whether `answered` has probed all lost nodes in this round. It does so at most once per round. */
   #hasProbedAll = false;
 
   constructor(deps: LostNodesDeps) {
@@ -69,16 +71,18 @@ export class LostNodes {
     this.#alarm?.cancel();
   }
 
+  /** Schedules a round that probes a few lost nodes, and forgets those lost for longer than limits.lostMs. */
   #probeLater(): Alarm {
     const { runtime, alarms, isWanted, probe } = this.#deps;
     return alarms.after(jittered(runtime, ROUND_MS, 0.2), () => {
-      const left = { recent: RECENT_PROBES, older: 1 };
-      for (const lost of [...this.#lost.values()].reverse().sort((a, b) => a.probes - b.probes)) {
+      const probesLeft = { recent: RECENT_PROBES, older: 1 };
+      const leastProbedFirst = [...this.#lost.values()].reverse().sort((a, b) => a.probes - b.probes);
+      for (const lost of leastProbedFirst) {
         const ageMs = runtime.now() - lost.at;
         const kind = ageMs < RECENT_MS ? 'recent' : 'older';
         if (ageMs > limits.lostMs) this.forget(lost.contact);
-        else if (left[kind] > 0 && isWanted(lost.contact, kind === 'recent')) {
-          left[kind]--;
+        else if (probesLeft[kind] > 0 && isWanted(lost.contact, kind === 'recent')) {
+          probesLeft[kind]--;
           lost.probes++;
           probe(lost.contact);
         }

@@ -25,11 +25,11 @@ const NOT_ASKED: ReadonlySet<string> = new Set(['ERR_BUSY', 'ERR_CLOSED']);
 export class NodeChecks {
   readonly #deps: RoutingDeps;
   readonly #table: CheckedTable;
-  /** Checks of table entries and their replacements. */
+  /** Checks of table entries, and of nodes that wait to enter the table. */
   readonly #entries: Verifier;
   /** Checks of unverified addresses. A separate queue keeps them from delaying the other checks. */
   readonly #unverified: Verifier;
-  // The nodes whose old address `contest` is pinging. Bounded by limits.verifications.
+  // The nodes whose old address `contest` is pinging: at most limits.verifications.
   readonly #contested = new Set<ContactId>();
   #isClosed = false;
 
@@ -54,7 +54,7 @@ export class NodeChecks {
     return !this.#unverified.isIdle;
   }
 
-  /** Queues a check of a table entry or a replacement. */
+  /** Queues a check of a table entry, or of a node that waits to enter the table. */
   add(contact: EncodedContact): void {
     this.#entries.add(contact);
   }
@@ -107,6 +107,7 @@ export class NodeChecks {
     for (const node of this.#table.newNeighbours(named)) this.#table.verify(node);
   }
 
+  /** Checks that a node is alive. Unless the table has exactly this contact, its address is verified too. */
   async #check(contact: EncodedContact): Promise<unknown> {
     if (!this.#table.known(contact)?.equals(contact)) return this.#checkAddress(contact);
     // Check a neighbour with FIND-NODE instead of PING. The reply also reveals new nodes near us, which
@@ -120,17 +121,15 @@ export class NodeChecks {
     return undefined;
   }
 
-  /** Resolves to the error if the node does not answer at the address in the contact. */
+  /** Adds the node to the table if it answers at the contact's address. Otherwise resolves to the error. */
   async #checkAddress(contact: EncodedContact): Promise<unknown> {
     try {
       this.#table.add(await this.#deps.peers.pingAddress(contact));
       return undefined;
     } catch (error) {
-      this.#table.addressCheckFailed(
-        contact,
-        !wasNotAsked(error),
-        asDisgoverError(error).fault === 'ID_MISMATCH',
-      );
+      const wasAsked = !wasNotAsked(error);
+      const isReplaced = asDisgoverError(error).fault === 'ID_MISMATCH';
+      this.#table.addressCheckFailed(contact, wasAsked, isReplaced);
       return error;
     }
   }

@@ -16,15 +16,18 @@ interface Failed {
 export class Quarantine {
   readonly #failed = new LatestMap<ContactId, Failed>(limits.quarantined);
   readonly #decayMs: number;
-  readonly #lastMs: number;
+  readonly #maxMs: number;
 
-  /** Each `decayMs` without a failure halves the next backoff. `lastMs`: the longest backoff. */
-  constructor(decayMs = Number.POSITIVE_INFINITY, lastMs: number = limits.quarantineLastMs) {
-    this.#lastMs = lastMs;
+  /** Each `decayMs` without a failure halves the next backoff. `maxMs`: the longest backoff. */
+  constructor(decayMs = Number.POSITIVE_INFINITY, maxMs: number = limits.quarantineLastMs) {
+    this.#maxMs = maxMs;
     this.#decayMs = decayMs;
   }
 
-  /** Records a failure of the id, or of one `contact`. The backoff doubles from `firstMs` on. */
+  /**
+   * Quarantines the id after a failure: for `firstMs` at first, and twice as long after each further failure
+   * in a row. `contact` is the contact that failed, if it is known.
+   */
   strike(
     id: ContactId,
     now: number,
@@ -33,16 +36,16 @@ export class Quarantine {
   ): void {
     const before = this.#failed.get(id);
     // Requests that were in flight together count as one failure.
-    const isHeld = before !== undefined && now < before.until;
-    if (isHeld && (contact === undefined || before.contact?.equals(contact))) return;
+    const isQuarantined = before !== undefined && now < before.until;
+    if (isQuarantined && (contact === undefined || before.contact?.equals(contact))) return;
     // The backoff starts over if the last quarantine ended long ago, or was for another contact of the id.
     const isInARow =
       before !== undefined &&
       now < before.until + limits.quarantineLastMs &&
       (contact === undefined || before.contact === undefined || before.contact.equals(contact));
-    const forgiven = isInARow ? Math.floor(Math.max(now - before.until, 0) / this.#decayMs) : 0;
-    const strikes = isInARow ? Math.max(before.strikes - forgiven, 0) + 1 : 1;
-    const ms = Math.min(firstMs * 2 ** (strikes - 1), Math.max(firstMs, this.#lastMs));
+    const forgivenStrikes = isInARow ? Math.floor(Math.max(now - before.until, 0) / this.#decayMs) : 0;
+    const strikes = isInARow ? Math.max(before.strikes - forgivenStrikes, 0) + 1 : 1;
+    const ms = Math.min(firstMs * 2 ** (strikes - 1), Math.max(firstMs, this.#maxMs));
     this.#failed.set(id, { strikes, at: now, until: now + ms, contact });
   }
 
@@ -60,17 +63,18 @@ export class Quarantine {
     this.#failed.delete(id);
   }
 
+  /** Whether the id is in quarantine. */
   holds(id: ContactId, now: number): boolean {
     const failed = this.#failed.get(id);
     return failed !== undefined && now < failed.until;
   }
 
-  /** Whether the id's quarantine has begun at that time or later. */
+  /** Whether the id's last quarantine began at or after `time`. */
   beganSince(id: ContactId, time: number): boolean {
     return (this.#failed.get(id)?.at ?? Number.NEGATIVE_INFINITY) >= time;
   }
 
-  /** Whether exactly this contact is quarantined. Another contact of the same id may be tried. */
+  /** Whether exactly this contact is quarantined. False if a different contact of the same id has failed. */
   holdsContact(contact: EncodedContact, now: number): boolean {
     return this.holds(contact.id, now) && this.#failed.get(contact.id)?.contact?.equals(contact) === true;
   }

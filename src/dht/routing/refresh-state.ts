@@ -16,6 +16,7 @@ export class RefreshState {
     this.#own = own;
   }
 
+  /** Records a lookup of `target`, which postpones the next refresh of its bucket. */
   lookedUp(target: Key, now: number): void {
     const bucket = bucketIndex(this.#own, target);
     if (bucket !== undefined) this.#lookedUpAt.set(bucket, now);
@@ -43,8 +44,9 @@ export class RefreshState {
   }
 
   /**
-   * The buckets that are unfilled or have seen no lookup within `msOf(bucket)`, furthest first. `nearest` is
-   * the bucket of our kth closest neighbour. The self-lookup covers the buckets below it.
+   * The buckets that are unfilled or have seen no lookup within `msOf(bucket)`, furthest first. Stops at
+   * `nearest`, the bucket of our kth closest neighbour, because the lookup of our own key fills closer
+   * buckets.
    */
   stale(nearest: number, now: number, msOf: (bucket: number) => number): readonly number[] {
     const stale: number[] = [];

@@ -6,9 +6,12 @@ import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
+/** Stands in for the bucket of our own key, which has none. */
+const NO_BUCKET = -1;
+
 export class ReplacementCache {
   readonly #own: Key;
-  // Oldest first. Bounded by limits.replacementsPerBucket in each of 256 buckets.
+  // The waiting nodes, oldest first: at most limits.replacementsPerBucket for each of 256 buckets.
   readonly #byBucket = new Map<number, EncodedContact[]>();
 
   constructor(own: Key) {
@@ -25,24 +28,24 @@ export class ReplacementCache {
   }
 
   remove({ id, key }: EncodedContact): void {
-    const bucket = bucketIndex(this.#own, key) ?? -1;
+    const bucket = bucketIndex(this.#own, key) ?? NO_BUCKET;
     const others = this.#byBucket.get(bucket)?.filter((other) => other.id !== id);
     if (others?.length) this.#byBucket.set(bucket, others);
     else this.#byBucket.delete(bucket);
   }
 
   has(contact: EncodedContact): boolean {
-    return this.#at(contact.key).some((other) => other.equals(contact));
+    return this.#waitingAt(contact.key).some((other) => other.equals(contact));
   }
 
   /** The number of replacements for the bucket of the key. */
   countAt(key: Key): number {
-    return this.#at(key).length;
+    return this.#waitingAt(key).length;
   }
 
   /** Removes and returns the most recently seen replacement for the bucket of the key. */
   take(key: Key): EncodedContact | undefined {
-    const newest = this.#at(key).at(-1);
+    const newest = this.#waitingAt(key).at(-1);
     if (newest !== undefined) this.remove(newest);
     return newest;
   }
@@ -58,7 +61,7 @@ export class ReplacementCache {
     return size;
   }
 
-  #at(key: Key): readonly EncodedContact[] {
-    return this.#byBucket.get(bucketIndex(this.#own, key) ?? -1) ?? [];
+  #waitingAt(key: Key): readonly EncodedContact[] {
+    return this.#byBucket.get(bucketIndex(this.#own, key) ?? NO_BUCKET) ?? [];
   }
 }

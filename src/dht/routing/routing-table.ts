@@ -41,7 +41,7 @@ export interface RoutingTableOptions {
 export interface ClosestOptions {
   /** Includes entries that did not answer their last request. Default false. */
   readonly doubtful?: boolean;
-  /** Includes only entries that a node with this reach can dial. Default all. */
+  /** Includes only entries that can be dialled with these transports. Default all. */
   readonly reach?: Reach | undefined;
 }
 
@@ -102,7 +102,7 @@ export class RoutingTable {
     const incumbent = this.at(key)?.contact;
     const accepted =
       incumbent === undefined
-        ? this.#dialable(this.#options.arbitrate(undefined, contact), contact)
+        ? this.#dialableOr(this.#options.arbitrate(undefined, contact), contact)
         : contact;
     this.#outcome = undefined;
     this.#buckets.add({
@@ -123,10 +123,10 @@ export class RoutingTable {
   touch(contact: EncodedContact, now: number): void {
     const entry = this.at(contact.key);
     if (!entry?.contact.equals(contact)) return;
-    const isMoved = now - entry.verifiedAt >= REORDER_MS;
+    const shouldMoveToEnd = now - entry.verifiedAt >= REORDER_MS;
     entry.verifiedAt = now;
     entry.failures = 0;
-    if (isMoved) this.#buckets.add(entry);
+    if (shouldMoveToEnd) this.#buckets.add(entry);
   }
 
   get(id: ContactId): TableEntry | undefined {
@@ -155,17 +155,18 @@ export class RoutingTable {
     return closest.items;
   }
 
-  /** Whether at least `count` healthy entries are closer to `target` than the key `than`. */
-  areCloser(count: number, target: Key, than: Key, reach?: Reach): boolean {
+  /** Whether at least `count` healthy entries are closer to `target` than `reference` is. */
+  areCloser(count: number, target: Key, reference: Key, reach?: Reach): boolean {
     if (this.size < count) return false;
     const filter = this.#filterOf(reach);
     const prefix = prefixOf(target);
-    const distance = (prefixOf(than) ^ prefix) >>> 0;
+    const toReference = (prefixOf(reference) ^ prefix) >>> 0;
     let closer = 0;
     for (const entry of this.#entries) {
+      // Compare 32-bit prefixes, and the whole keys only on a tie.
       const toEntry = (entry.prefix ^ prefix) >>> 0;
-      if (toEntry > distance || entry.failures > 0) continue;
-      if (toEntry === distance && compareDistance(target, entry.key, than) >= 0) continue;
+      if (toEntry > toReference || entry.failures > 0) continue;
+      if (toEntry === toReference && compareDistance(target, entry.key, reference) >= 0) continue;
       if (filter !== undefined && !isWithin(filter, entry.contact)) continue;
       if (++closer === count) return true;
     }
@@ -220,11 +221,14 @@ export class RoutingTable {
     if (stored.equals(latest)) return { ...candidate, contact: stored };
     // If the address is unchanged, the node's latest contact wins. Otherwise the arbiter chooses.
     const winner = haveSameAddresses(stored, latest) ? latest : this.#options.arbitrate(stored, latest);
-    return winner === stored ? incumbent : { ...candidate, contact: this.#dialable(winner, latest) };
+    return winner === stored ? incumbent : { ...candidate, contact: this.#dialableOr(winner, latest) };
   }
 
-  /** Returns `winner`, or the verified contact `proved` if `winner` is a merge without a dialable address. */
-  #dialable(winner: EncodedContact, proved: EncodedContact): EncodedContact {
+  /**
+   * Returns the arbiter's `winner` if we can dial it, or else `proved`. A merge can lose the dialable
+   * address.
+   */
+  #dialableOr(winner: EncodedContact, proved: EncodedContact): EncodedContact {
     return this.#options.isDialable(winner) ? winner : proved;
   }
 
@@ -245,6 +249,7 @@ export class RoutingTable {
   }
 
   #removed(entry: TableEntry): void {
+    // The list is unordered, so its last entry can fill the gap.
     const last = this.#entries.pop() as TableEntry;
     if (last !== entry) this.#entries[this.#entries.indexOf(entry)] = last;
     this.#kinds.remove(entry.contact);

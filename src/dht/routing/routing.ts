@@ -34,13 +34,17 @@ import { checkIntervalMs, nextToCheck, refreshIntervalMs, TICK_MS } from './sche
 const FIRST_ASKED = 3;
 /** An entry is removed after this many consecutive failures. */
 const MAX_FAILURES = 2;
-/** For a full bucket, nodes that dial us are verified only until it has this many replacements. */
+/**
+ * If a node dials us and its bucket is full, we verify it only if fewer nodes than this wait for room there.
+ */
 const REPLACEMENTS_WANTED = 2;
 /**
  * A node that dials us is verified at once if its bucket has fewer entries than this. Otherwise it waits for
  * the maintenance that runs once a minute.
  */
 const FEW_ENTRIES = 4;
+/** A bucket with fewer entries than this counts as nearly empty. */
+const NEARLY_EMPTY = 2;
 /** A node that has answered within this time is not checked again. */
 const FRESH_MS = 60_000;
 
@@ -61,7 +65,7 @@ export class Routing implements CheckedTable {
   readonly #lost: LostNodes;
   readonly #refreshState: RefreshState;
   readonly #filler: Filler;
-  /** Cached until the set of healthy entries changes. */
+  /** The cached value of `networkSize`. Reset when a table entry is added, removed, fails or recovers. */
   #networkSize: number | undefined;
   #tick: Alarm | undefined;
   #nextCheck: Alarm | undefined;
@@ -147,7 +151,8 @@ export class Routing implements CheckedTable {
   /**
    * Checks the contact's address, and adds the node if it responds. Skips a table entry that has responded
    * recently, and a node that is already waiting for room in a full bucket. Each check dials the other node,
-   * so two nodes would otherwise verify each other for ever. See `Verifier.add` for `isAtAsker`.
+   * so two nodes would otherwise verify each other for ever. `isAtAsker`: the address is on the machine that
+   * dialled us, so the check is not rate-limited.
    */
   verify(contact: EncodedContact, isAtAsker = false): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
@@ -158,9 +163,8 @@ export class Routing implements CheckedTable {
 
   /**
    * Handles a node that has dialled us. Its address is verified if its table entry needs an update, if its
-   * bucket has room, or if the full bucket has too few replacements. For a bucket with room and at least
-   * FEW_ENTRIES, the check is left to the periodic maintenance: joining nodes are busy, and short-lived ones
-   * are gone by then. The check is also deferred if `isBeingAsked`: our own request to the node is in flight.
+   * bucket has room, or if too few nodes are waiting for room in its full bucket. `isAtAsker`: as in
+   * `verify`. `isBeingAsked`: our own request to the node is in flight.
    */
   called(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
     const bucket = bucketIndex(this.#deps.own, contact.key);
@@ -168,6 +172,8 @@ export class Routing implements CheckedTable {
     const entry = this.#table.at(contact.key);
     const size = this.#table.sizeOf(bucket);
     const isFull = size >= this.#deps.k;
+    // Where possible, leave the check of a new node to the periodic maintenance: joining nodes are busy, and
+    // short-lived ones are gone by then.
     const canWait = size >= FEW_ENTRIES && !this.#lost.has(contact);
     if (entry === undefined && !isFull && (canWait || isBeingAsked)) return this.#replacements.add(contact);
     const isWanted =
@@ -207,7 +213,7 @@ export class Routing implements CheckedTable {
     return known !== undefined && !haveSameAddresses(known, contact);
   }
 
-  /** Stores the contacts of a reply as hints. */
+  /** Caches the contacts that the node `referrer` has listed in a reply, as start nodes for later lookups. */
   heard(contacts: readonly EncodedContact[], { key: referrer }: EncodedContact): void {
     const { own, runtime, hintBytes } = this.#deps;
     if (hintBytes === 0 || this.#isClosed) return;
@@ -217,6 +223,7 @@ export class Routing implements CheckedTable {
         this.#hints.heard(contact, referrer, now);
   }
 
+  /** Records a response, which resets the failure count of the node's table entry. */
   answered(contact: EncodedContact): void {
     if (this.#table.at(contact.key)?.failures) this.#networkSize = undefined;
     if (!this.#isClosed) this.#table.touch(contact, this.#deps.runtime.now());
@@ -235,7 +242,8 @@ export class Routing implements CheckedTable {
     this.#hints.forget(asked.key);
     const entry = this.#table.at(asked.key);
     if (entry === undefined || this.isElsewhere(asked)) return;
-    if (entry.failures > 0 && askedAt < entry.failedAt) return;
+    const isAlreadyCounted = entry.failures > 0 && askedAt < entry.failedAt;
+    if (isAlreadyCounted) return;
     entry.failedAt = now;
     entry.failures++;
     this.#networkSize = undefined;
@@ -247,7 +255,9 @@ export class Routing implements CheckedTable {
     }
   }
 
-  /** After a removal, checks the bucket's least recently seen entry if more replacements are waiting. */
+  /**
+   * Checks the least recently seen node in the bucket of a removed entry, if other nodes wait for room there.
+   */
   #checkOldest({ key, bucket }: TableEntry): void {
     const [oldest] = this.#replacements.countAt(key) > 0 ? this.#table.entriesOf(bucket) : [];
     if (oldest !== undefined && !this.#isFresh(oldest.contact)) this.#checks.add(oldest.contact);
@@ -267,7 +277,7 @@ export class Routing implements CheckedTable {
     );
   }
 
-  /** Removes the node from the table and checks a replacement. */
+  /** Removes the node from the table, and verifies a waiting node that could take its place. */
   remove(id: ContactId): void {
     const entry = this.#table.get(id);
     if (entry === undefined) return;
@@ -283,7 +293,7 @@ export class Routing implements CheckedTable {
     const { id, key } = contact;
     this.#checks.drop(contact);
     if (this.isElsewhere(contact)) return;
-    // Requests that ended with the session may have started a shorter quarantine. Replace it.
+    // Requests that failed when the node hung up may have started a shorter quarantine than a goodbye does.
     this.#quarantine.clear(id);
     this.#quarantine.strike(id, this.#deps.runtime.now(), contact, limits.goodbyeMs);
     this.#hints.forget(key);
@@ -291,7 +301,7 @@ export class Routing implements CheckedTable {
     this.#lost.forget(contact);
     this.#replacements.remove(contact);
     this.remove(id);
-    // The table is nearly empty. Checking the remaining neighbours brings new nodes.
+    // If the table is nearly empty, check the remaining neighbours, because their replies list new nodes.
     if (this.size < FEW_ENTRIES)
       for (const entry of this.closest(this.#deps.own, FEW_ENTRIES)) this.#checks.add(entry);
     this.#deps.events.onReplaced(contact);
@@ -319,7 +329,7 @@ export class Routing implements CheckedTable {
     this.#quarantine.prolong(id, at, now, now + ms);
   }
 
-  /** Whether the node has failed or said goodbye at that time or later. */
+  /** Whether the node has failed or said goodbye at or after `time`. */
   isLostSince({ id }: EncodedContact, time: number): boolean {
     return this.#quarantine.beganSince(id, time);
   }
@@ -333,15 +343,15 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Whether at least `times` × `replicas` nodes are closer to the key than we are, counting only those in
-   * `reach`.
+   * Whether we are too far from the key to be one of its holders: at least `times` × `replicas` nodes are
+   * closer to it than we are. With `reach`, only nodes that can be dialled with those transports count.
    */
   isTooFarToHold(key: Key, reach?: Reach, times = 1): boolean {
     const { own, k, replicas = k } = this.#deps;
     return this.#table.areCloser(times * replicas, key, own, reach);
   }
 
-  /** Whether fewer than `count` known nodes are closer to the target than we are, or than `key` is. */
+  /** Whether `key`, by default our own, would be among the `count` known nodes closest to the target. */
   isAmongClosest(target: Key, count: number, key = this.#deps.own): boolean {
     return !this.#table.areCloser(count, target, key);
   }
@@ -356,7 +366,10 @@ export class Routing implements CheckedTable {
     return this.#table.isBeyond(reach);
   }
 
-  /** The start nodes of a lookup: the closest healthy entries and a few hints, or else failed entries. */
+  /**
+   * The nodes that a lookup starts from: the closest healthy entries, plus a few cached nodes from outside
+   * the table. If no entry is healthy, entries that failed their last request are used instead.
+   */
   start(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
     const verified = this.closest(target, count, reach);
     if (verified.length === 0)
@@ -366,14 +379,14 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Cached nodes from outside the table that are closer to the target than the last entry that a lookup asks
-   * first. A cached node may be dead, so it is worth asking only if it is closer.
+   * Cached nodes from outside the table that are worth asking. They may be dead, so they must be closer to
+   * the target than at least one of the FIRST_ASKED closest entries in `verified`.
    */
   #hintsFor(target: Key, verified: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
     const now = this.#deps.runtime.now();
-    const bar = verified[FIRST_ASKED - 1]?.key;
+    const closerThan = verified[FIRST_ASKED - 1]?.key;
     return this.#hints
-      .closest(target, limits.hintsAWalk, now, bar)
+      .closest(target, limits.hintsAWalk, now, closerThan)
       .filter((contact) => !this.#quarantine.holdsContact(contact, now))
       .filter((contact) => reach === undefined || isWithin(reach, contact));
   }
@@ -383,7 +396,7 @@ export class Routing implements CheckedTable {
     this.#refreshState.lookedUp(target, this.#deps.runtime.now());
   }
 
-  /** Fills all buckets again, after a self-lookup. */
+  /** Starts to fill all buckets again. Called after this node has looked up its own key. */
   refill(): void {
     this.#refreshState.forgetFilled();
     this.refresh();
@@ -398,12 +411,14 @@ export class Routing implements CheckedTable {
     return healthReport(this.#table, this.#refreshState, this.#deps.runtime.now());
   }
 
-  /** Whether the node is one of the k closest healthy entries. */
+  /** Whether the node is one of the k healthy entries closest to our own key. */
   isNeighbour({ id }: EncodedContact): boolean {
     return this.closest(this.#deps.own, this.#deps.k).some((other) => other.id === id);
   }
 
-  /** The nodes of a reply that may be asked and would be among our k closest. */
+  /**
+   * Selects from a reply the nodes that are new to us, can be asked, and would be among the k closest to us.
+   */
   newNeighbours(named: readonly EncodedContact[]): readonly EncodedContact[] {
     const { own, k } = this.#deps;
     const furthest = this.closest(own, k)[k - 1];
@@ -420,7 +435,10 @@ export class Routing implements CheckedTable {
     );
   }
 
-  /** Records a failed address check. `wasAsked` is false if the request was never sent. */
+  /**
+   * Records a failed address check, and tries the next node that waits for the same bucket. `wasAsked`: the
+   * request was really sent. `isReplaced`: a node with another id answered at the address.
+   */
   addressCheckFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void {
     if (isReplaced) this.#lost.forget(contact);
     if (wasAsked) this.#quarantine.strike(contact.id, this.#deps.runtime.now(), contact);
@@ -464,8 +482,8 @@ export class Routing implements CheckedTable {
     this.#lastNodeAt.set(key, { contact, answeredAt: this.#deps.runtime.now() });
     if (former === undefined || former.id === contact.id) return;
     const entry = this.#table.at(former.key)?.contact ?? former;
-    // The previous owner has moved, and the table already has its new address.
-    if (!addressesOf(entry).some((other) => addressKey(other) === key)) return;
+    const hasFormerMoved = !addressesOf(entry).some((other) => addressKey(other) === key);
+    if (hasFormerMoved) return;
     this.#hints.forget(former.key);
     this.#replacements.remove(former);
     this.#lost.forget(former);
@@ -489,7 +507,7 @@ export class Routing implements CheckedTable {
   #shouldProbeLost({ key }: EncodedContact, isRecent: boolean): boolean {
     if (isRecent) return this.#hasRoomFor(key);
     if (this.#deps.isDialOnly()) return this.size === 0;
-    return this.#table.sizeOf(bucketIndex(this.#deps.own, key) as number) < 2;
+    return this.#table.sizeOf(bucketIndex(this.#deps.own, key) as number) < NEARLY_EMPTY;
   }
 
   /** Whether the node has just answered. This saves repeated checks while many nodes join at once. */
@@ -498,7 +516,10 @@ export class Routing implements CheckedTable {
     return entry !== undefined && entry.verifiedAt > this.#deps.runtime.now() - FRESH_MS;
   }
 
-  /** If the bucket of `key` has room, checks its newest replacement. */
+  /**
+   * If the bucket of `key` has room, verifies the newest node that waits for it. If none waits, marks the
+   * bucket for a refresh.
+   */
   #checkReplacement(key: Key): void {
     const bucket = bucketIndex(this.#deps.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
@@ -512,7 +533,7 @@ export class Routing implements CheckedTable {
     return bucket !== undefined && this.#table.sizeOf(bucket) < this.#deps.k;
   }
 
-  /** Once a minute: refreshes the buckets and promotes replacements. */
+  /** Once a minute, refreshes the buckets and verifies waiting nodes whose bucket has room. */
   #scheduleTick(): Alarm {
     return this.#deps.alarms.after(jittered(this.#deps.runtime, TICK_MS, 0.2), () => {
       this.#tick = this.#isClosed ? undefined : this.#scheduleTick();

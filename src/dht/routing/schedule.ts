@@ -12,11 +12,11 @@ const RECENT_MS = (ROUND_MS * 2) / 3;
 
 /** The refresh interval of a bucket: 10 to 20 minutes. The bytes of the node's key serve as jitter. */
 export function refreshIntervalMs(own: Key, bucket: number): number {
-  const share = (own[bucket % own.length] as number) / 255;
-  return (ROUND_MS * 2 * (1 + share)) / 3;
+  const jitter = (own[bucket % own.length] as number) / 255;
+  return (ROUND_MS * 2 * (1 + jitter)) / 3;
 }
 
-/** The time between two liveness checks, so that each entry is checked once per round. */
+/** The time between two liveness checks, so that all `size` entries get their turn within ROUND_MS. */
 export function checkIntervalMs(size: number): number {
   return Math.min(TICK_MS, ROUND_MS / size);
 }

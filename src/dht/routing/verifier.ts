@@ -13,7 +13,7 @@ export interface VerifierDeps {
   readonly alarms: Alarms;
   /** The maximum number of parallel checks. Each may occupy a dial until it times out. */
   readonly atOnce: number;
-  /** Does not reject. */
+  /** Checks one contact, and resolves to the outcome. It must not reject. */
   readonly check: (contact: EncodedContact) => Promise<unknown>;
 }
 
@@ -26,9 +26,9 @@ interface Check extends Resolvers<unknown> {
 
 export class Verifier {
   readonly #deps: VerifierDeps;
-  // Bounded by limits.verifications. Further contacts are not checked.
+  // Holds at most limits.verifications checks. Further contacts are not checked.
   readonly #queue = new LazyMap<string, Check>();
-  // Bounded by `atOnce`.
+  // Holds at most `atOnce` checks.
   readonly #inFlight = new Set<Check>();
   readonly #rate = new RateLimit(limits.verificationsPerSecond, limits.verificationsPerSecond);
   #alarm: Alarm | undefined;
@@ -64,7 +64,7 @@ export class Verifier {
     if (this.#queue.size >= limits.verifications) return undefined;
     const check = { key, contact, isAtAsker, ...withResolvers<unknown>() };
     this.#queue.set(key, check);
-    this.#run();
+    this.#startQueued();
     return check.promise;
   }
 
@@ -91,10 +91,11 @@ export class Verifier {
     const outcome = await this.#deps.check(check.contact);
     this.#inFlight.delete(check);
     check.resolve(outcome);
-    this.#run();
+    this.#startQueued();
   }
 
-  #run(): void {
+  /** Starts as many queued checks as the limits allow, and sets an alarm for the rest. */
+  #startQueued(): void {
     const { now, alarms } = this.#deps;
     for (const [key, check] of this.#queue) {
       if (this.#inFlight.size >= this.#deps.atOnce) break;
@@ -104,7 +105,7 @@ export class Verifier {
     }
     this.#alarm?.cancel();
     if (this.#queue.size > 0)
-      this.#alarm = alarms.after(1_000 / limits.verificationsPerSecond, () => this.#run());
+      this.#alarm = alarms.after(1_000 / limits.verificationsPerSecond, () => this.#startQueued());
   }
 }
 
