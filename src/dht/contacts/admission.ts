@@ -11,8 +11,8 @@ export interface Circumstances extends Omit<AdmissionContext, 'now' | 'known'> {
 }
 
 export class Admission {
-  // The admission functions that have vouched for a contact, which means that they check signatures. Bounded by
-  // the number of `byPrefix` rules.
+  // The admission functions that are known to check signatures, because they have returned `isVouched`. At most one
+  // per `byPrefix` rule.
   readonly #vouching = new Set<ArbiterAdmission | undefined>();
   readonly #admit: ArbiterAdmission;
   readonly #now: () => number;

@@ -45,7 +45,7 @@ export class Arbitration {
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
   readonly #parts: ArbiterParts | undefined;
-  // One entry per arbiter function. Bounded by the number of `byPrefix` rules.
+  // One entry per arbiter function, so at most one per `byPrefix` rule.
   readonly #rules: Rule[] = [];
 
   constructor(
@@ -108,8 +108,8 @@ export class Arbitration {
   }
 
   /**
-   * Whether the contact, which must parse, could be a real merge: its arbiter declares it a set, or has merged
-   * any two contacts before.
+   * Whether the contact's arbiter is known to merge: it declares the contact a set, or has returned a merge before.
+   * The contact must parse.
    */
   merges(contact: EncodedContact): boolean {
     return this.#ruleOf(contact.id).hasMerged || this.isSet(contact);
@@ -121,7 +121,10 @@ export class Arbitration {
     return this.isPart(contact) || (mayMerge && isSetOf(arbiter, contact.contact));
   }
 
-  /** Whether the contact is one host's part of a set. It must parse. */
+  /**
+   * Whether the contact belongs to a set with leases, in which each host registers its own members (its "part").
+   * The contact must parse.
+   */
   isPart(contact: EncodedContact): boolean {
     try {
       return this.#parts?.(contact.contact) === true;
@@ -133,6 +136,7 @@ export class Arbitration {
     }
   }
 
+  /** The state of the arbiter function that applies to the id. It is created on first use. */
   #ruleOf(id: string): Rule {
     const arbiter = arbiterFor(this.#arbiter, id);
     for (const rule of this.#rules) if (rule.arbiter === arbiter) return rule;

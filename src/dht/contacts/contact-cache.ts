@@ -9,9 +9,9 @@ import type { Copy } from './copy.js';
 
 export class ContactCache {
   readonly #clock: { readonly perf: { readonly now: () => number }; readonly ttlResolution: 0 };
-  // Bounded by limits.cacheEntries. Created on first use (bench: `memory`).
+  // Holds at most limits.cacheEntries results. Created on first use, to save memory (bench: `memory`).
   #cache: LRUCache<ContactId, Copy> | undefined;
-  // The negative cache: ids that were not found. Bounded by limits.misses, and created on first use.
+  // The negative cache: ids that were not found, at most limits.misses. Created on first use.
   #misses: LRUCache<ContactId, true> | undefined;
 
   constructor(now: () => number) {
@@ -31,6 +31,7 @@ export class ContactCache {
     return this.#cache?.get(id);
   }
 
+  /** Replaces the id's entry. The new one lasts for `maxMs`, or until the copy expires if that is sooner. */
   set(value: Copy, maxMs: number): void {
     const { id } = value.contact;
     this.delete(id);
@@ -52,6 +53,7 @@ export class ContactCache {
       if (haveSameAddresses(contact, host)) this.#cache?.delete(id);
   }
 
+  /** Caches a "not found" for the id. */
   missed(id: ContactId): void {
     this.#misses ??= new LRUCache({ ...this.#clock, max: limits.misses, ttl: limits.missMs });
     this.#misses.set(id, true);
@@ -59,6 +61,8 @@ export class ContactCache {
 
   /** Whether the cache has a "not found" for the id that is younger than `maxAgeMs`. */
   isMissing(id: ContactId, maxAgeMs = Number.POSITIVE_INFINITY): boolean {
-    return this.#misses?.has(id) === true && limits.missMs - this.#misses.getRemainingTTL(id) < maxAgeMs;
+    if (!this.#misses?.has(id)) return false;
+    const ageMs = limits.missMs - this.#misses.getRemainingTTL(id);
+    return ageMs < maxAgeMs;
   }
 }

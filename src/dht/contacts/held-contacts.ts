@@ -31,6 +31,10 @@ interface Held extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
 /** A full store evicts this fraction at once, furthest keys first, because each eviction scans all entries. */
 const EVICTED_FRACTION = 0.05;
 
+/** The time within which a host republishes an evicted copy: one interval, plus a 10% margin. */
+const REPUBLISHED_WITHIN_MS = 1.1 * limits.republishMs;
+const ALMOST_FULL = 1 - 2 * EVICTED_FRACTION;
+
 const ignore = () => {};
 
 export class HeldContacts {
@@ -42,7 +46,7 @@ export class HeldContacts {
   /** The first bits of our own key. */
   readonly #ownPrefix: number;
   readonly #now: () => number;
-  // Bounded by `maxSize` and `#maxBytes`.
+  // Each id's copies, as a linked list. Holds at most `maxSize` copies and `#maxBytes` bytes.
   readonly #held = new Map<ContactId, Held>();
   // The parsed contacts of the merged set that was read last. One write to a set reads its copies many times.
   #parsed: { readonly id: ContactId; readonly contacts: WeakMap<Uint8Array, EncodedContact> } | undefined;
@@ -77,7 +81,7 @@ export class HeldContacts {
     return this.#held.keys();
   }
 
-  /** The copies that have not expired. */
+  /** The id's unexpired copies. A merge is returned only while some host's copy remains. */
   of(id: ContactId): readonly Copy[] {
     const now = this.#now();
     const copies: Copy[] = [];
@@ -99,7 +103,8 @@ export class HeldContacts {
 
   /** Whether the contact was turned away because the store is full, or because its id has too many hosts. */
   isDeclined(contact: EncodedContact): boolean {
-    if (this.#held.get(contact.id)?.next === undefined) return this.#wouldBeEvicted(contact);
+    const hasSeveralCopies = this.#held.get(contact.id)?.next !== undefined;
+    if (!hasSeveralCopies) return this.#wouldBeEvicted(contact);
     return this.of(contact.id).length >= limits.partsOfContact && !this.has(contact);
   }
 
@@ -115,12 +120,13 @@ export class HeldContacts {
     if (this.#wouldBeEvicted(hosted.contact)) return;
     const first = this.#held.get(id);
     const distance = first?.distance ?? this.#distanceOf(hosted.contact);
-    const kept: Uint8Array[] = [];
-    for (let held = first; held !== undefined; held = held.next) kept.push(held.bytes);
+    const storedBytes: Uint8Array[] = [];
+    for (let held = first; held !== undefined; held = held.next) storedBytes.push(held.bytes);
     this.#updateTotals(first, -1);
+    // Build the linked list from its end, reusing the byte arrays that are already stored.
     let next: Held | undefined;
     for (const { contact, until, status, seenAt, stamp, host, leaseMs, isMerge } of copies.toReversed()) {
-      const bytes = kept.includes(contact.bytes) ? contact.bytes : keptCopyOf(contact.bytes);
+      const bytes = storedBytes.includes(contact.bytes) ? contact.bytes : keptCopyOf(contact.bytes);
       const { lifetimeSeconds } = contact;
       next = { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge, distance, next };
     }
@@ -198,9 +204,9 @@ export class HeldContacts {
     return this.#size > fraction * this.maxSize || this.#bytes > fraction * this.#maxBytes;
   }
 
-  /** Whether to skip a new id: the store is almost full and has already evicted nearer keys. */
+  /** Whether to skip a new id: the store is almost full, and last evicted a key no further away than this id's. */
   #wouldBeEvicted(contact: EncodedContact): boolean {
-    if (!this.#isFullerThan(1 - 2 * EVICTED_FRACTION) || this.#held.has(contact.id)) return false;
+    if (!this.#isFullerThan(ALMOST_FULL) || this.#held.has(contact.id)) return false;
     return this.#distanceOf(contact) >= this.#lastEvictionEdge;
   }
 
@@ -214,7 +220,7 @@ export class HeldContacts {
     this.#lastEvictionEdge = edge;
     const now = this.#now();
     const before = now < this.#evicted.until ? this.#evicted.edge : edge;
-    this.#evicted = { edge: Math.min(edge, before), until: now + 1.1 * limits.republishMs };
+    this.#evicted = { edge: Math.min(edge, before), until: now + REPUBLISHED_WITHIN_MS };
   }
 
   /** The first 31 bits of the XOR distance. V8 stores larger numbers as heap objects. */

@@ -23,8 +23,8 @@ export interface Rivalry {
   /** The rival of the last `displaced` event. It is kept while a different rival awaits confirmation. */
   readonly confirmed?: EncodedContact | undefined;
   /**
-   * Whether our contact was winning when a better one arrived, which makes the better one the later write. It
-   * stays set after that rival is gone.
+   * True if this node's contact was winning until another host announced a better one. That shows that the other
+   * host wrote last. It stays true after the other contact is gone.
    */
   readonly isOvertaken: boolean;
 }
@@ -55,6 +55,7 @@ export function transition(before: Rivalry, event: RivalryEvent): Rivalry {
   }
 }
 
+/** The state in which `rival` is the winner. It is `displaced` only if that very contact has been confirmed. */
 function withRival({ confirmed, isOvertaken }: Rivalry, rival: Copy | undefined): Rivalry {
   if (rival === undefined) return isOvertaken ? { state: 'unrivalled', isOvertaken } : UNRIVALLED;
   if (rival.isMerge) return { state: 'challenged', rival, isOvertaken };

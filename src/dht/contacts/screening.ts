@@ -15,7 +15,7 @@ import type { ContactStores, ContactsDeps } from './deps.js';
 /** How a contact has arrived. `known` is a version to compare it with, used only if this node stores none. */
 type How = Partial<Omit<Circumstances, 'from'>> & { readonly from?: EncodedContact | undefined };
 
-/** How long a host's part of a set needs, after its announce, to reach the cluster list of every member. */
+/** After a host announces its entries in a set, gossip brings them to every cluster member within this time. */
 const LISTED_MS = 5_000;
 const NOT_VOUCHED: Verdict = Object.freeze({ isVouched: false });
 
@@ -28,7 +28,10 @@ export class Screening {
     this.#stores = stores;
   }
 
-  /** A Refusal if the contact does not parse, or the arbiter's admission keeps it out. */
+  /**
+   * Asks the arbiter's admission function about the contact, and reports conflicting signatures. Returns a Refusal
+   * if the contact does not parse or is not admitted.
+   */
   verdictOn(contact: EncodedContact, how: How): Verdict | Refusal {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
@@ -65,6 +68,7 @@ export class Screening {
     const staleness = extensions?.isEmpty === false ? extensions.vet(contact) : undefined;
     if (staleness === undefined || arbitration.isPart(contact)) return undefined;
     if (staleness === 'ended' || !haveSameAddresses(contact, self.contact)) return staleness;
+    // The doubtful copy has this node's address, so this node's own registrations settle the doubt.
     return this.#stores.registrations.own(contact.id)?.equals(contact) ? undefined : 'ended';
   }
 
@@ -77,7 +81,8 @@ export class Screening {
     const { deadHosts, takenOver } = this.#stores;
     if (extensions?.isEmpty !== false && deadHosts.size + takenOver.size === 0) return copies;
     const now = options.runtime.now();
-    // Once a cluster member's part of a set has had time to reach the cluster list, the list replaces the copy.
+    // Whether the copy has entries that a cluster member added to a set at least LISTED_MS ago. The cluster list
+    // has those entries by now, and is used instead of the copy.
     const isListed = ({ contact, host, until }: Copy) =>
       host &&
       now >= until - lifetimeMsOf(contact) + LISTED_MS &&

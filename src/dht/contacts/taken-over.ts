@@ -9,7 +9,7 @@ import { type Copy, type HostCopy, isSameHost } from './copy.js';
 export class TakenOver {
   /** The number of registrations. */
   size = 0;
-  // Bounded by limits.takenOver.
+  // Holds at most limits.takenOver copies in all.
   readonly #copies = new LazyMap<ContactId, readonly HostCopy[]>();
 
   /** Returns false if there is no room, or if the registration is here already. */

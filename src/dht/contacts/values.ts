@@ -34,16 +34,16 @@ export class Values {
     if (copies.length <= 1) return copies[0];
     const ordered = copies.toSorted(inOrder);
     const contact = this.#decide(ordered.map((copy) => copy.contact));
-    const isPart = this.#deps.arbitration.isPart(contact);
+    const isLeasedSet = this.#deps.arbitration.isPart(contact);
     const winner = ordered.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
     // If one host's set happens to contain all the others, the result is still a merge and not a winner.
     const canWinAlone = (one: Copy) => !this.isSet(one) || copies.every((copy) => isSameHost(copy, one));
     if (winner !== undefined && canWinAlone(winner)) return winner;
-    const untils = copies.map(({ until }) => until);
+    const expiries = copies.map(({ until }) => until);
     return {
       contact,
       // A set with leases is valid until its first part expires. Any other merge lasts as long as its last copy.
-      until: isPart ? Math.min(...untils) : Math.max(...untils),
+      until: isLeasedSet ? Math.min(...expiries) : Math.max(...expiries),
       ...weakestOf(copies),
       stamp: 0,
       isMerge: true,
@@ -52,16 +52,16 @@ export class Values {
   }
 
   /**
-   * Like `of`, when the hosts of the `silent` copies are unresponsive. The `living` copies take precedence. A set
-   * with leases still includes the silent parts, unless `alive` is true.
+   * Applies the arbiter to copies whose hosts respond (`living`) and copies whose hosts do not (`silent`). The
+   * living copies take precedence, but a set with leases includes the silent ones too, unless `alive` is true.
    */
   among(living: readonly Copy[], silent: readonly Copy[], alive: boolean): Copy | undefined {
     const all = this.of([...living, ...silent]);
     if (all === undefined || silent.length === 0) return all;
     // For a signed id, the owner's latest version wins even if its host is unresponsive.
-    const isOwned = this.#deps.admission?.hasOwner(all.contact.id) === true;
+    const isSigned = this.#deps.admission?.hasOwner(all.contact.id) === true;
     const isLatestSilent =
-      isOwned && !living.some(({ contact }) => contact.equals(all.contact)) && silent.includes(all);
+      isSigned && !living.some(({ contact }) => contact.equals(all.contact)) && silent.includes(all);
     if (living.length === 0 || isLatestSilent) return { ...all, silent: 'host' };
     if (alive || !this.#deps.arbitration.isPart(all.contact)) return this.of(living);
     // An unresponsive host's part stays in the set until its lease expires. The status comes from the living
@@ -77,7 +77,7 @@ export class Values {
     );
   }
 
-  /** Whether several hosts may contribute to the value. */
+  /** Whether the copy is a merge or a set, and so can combine several hosts' data. */
   isSet({ contact, isMerge }: Copy): boolean {
     return isMerge === true || this.#deps.arbitration.isSet(contact);
   }
@@ -94,6 +94,7 @@ export class Values {
     if (copies[0]?.isMerge) this.#contained.set(copies[0].contact.bytes, all);
   }
 
+  /** The arbiter's result for the sorted contacts. It is cached if there are more than two. */
   #decide(contacts: readonly EncodedContact[]): EncodedContact {
     const inputs = contacts.map(({ bytes }) => bytes);
     const [first] = inputs as [Uint8Array];
@@ -137,6 +138,7 @@ function inOrder(a: Copy, b: Copy): number {
   return a.stamp - b.stamp || compareBytes(a.contact.bytes, b.contact.bytes);
 }
 
+/** Lexicographic order. A missing byte counts as -1, so a prefix sorts first. */
 function compareBytes(a: Uint8Array, b: Uint8Array): number {
   let at = 0;
   while (at < a.length && a[at] === b[at]) at++;

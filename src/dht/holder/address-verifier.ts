@@ -85,6 +85,7 @@ export class AddressVerifier {
     this.#results.set(session, { status, until: this.#deps.options.runtime.now() + RESULT_MS });
   }
 
+  /** Makes one attempt to reach the peer at each address that it has stated. */
   async #dialBack({ peer, isAddressProved }: Session): Promise<AddressStatus> {
     const { routing, self } = this.#deps;
     const contact = peer as EncodedContact;

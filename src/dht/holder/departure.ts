@@ -35,8 +35,8 @@ interface Neighbour {
   readonly node: EncodedContact;
   readonly key: EncodedContact['key'];
   /**
-   * Whether the neighbour had finished joining before this node began to close. If so, it already has the ids for
-   * which it was a holder then, and needs only the others.
+   * True if the neighbour was fully joined when `close` began. Such a neighbour is sent only the ids for which it
+   * becomes a new holder.
    */
   wasSettled: boolean;
   /**
@@ -44,7 +44,7 @@ interface Neighbour {
    * copies, but another node gets them too.
    */
   state: 'stays' | 'late' | 'leaves';
-  /** The ids already sent to the neighbour. Bounded by the holdings. */
+  /** The ids already sent to the neighbour: at most all ids in `Holdings`. */
   readonly given: Set<ContactId>;
 }
 
@@ -69,7 +69,7 @@ export class Departure {
   readonly #holdings: Holdings;
   readonly #newcomers: () => readonly EncodedContact[];
   readonly #patience: Patience;
-  // Bounded by CANDIDATES, the newcomers, and the nodes in the responses to the greetings.
+  // Holds at most CANDIDATES table entries, plus joining nodes and the nodes that `#greet` learns of.
   readonly #neighbours = new Map<ContactId, Neighbour>();
   /** This node and its closest table entries, as of the start of `close`. */
   readonly #nodesBeforeClose: readonly EncodedContact[];
@@ -96,25 +96,25 @@ export class Departure {
   }
 
   /**
-   * Hands off all copies, including those that arrive until `others` (the rest of `close`) resolves. Never
+   * Hands off all copies, including those that arrive until `restOfClose` resolves. Never
    * rejects.
    */
-  async run(others: Promise<unknown>): Promise<void> {
+  async run(restOfClose: Promise<unknown>): Promise<void> {
     const closest = closestOf(this.#deps.self.contact.key, this.#neighbours.values(), NEIGHBOURS);
     if (this.#holdings.size > 0)
       await this.#awaitOrMarkLate(closest.map((neighbour) => [neighbour, this.#greet(neighbour)]));
-    let haveOthersEnded = false;
-    const othersEnded = others.then(() => {
-      haveOthersEnded = true;
+    let isRestDone = false;
+    const restDone = restOfClose.then(() => {
+      isRestDone = true;
     });
-    // MAX_PASSES limits only the passes after `others` has resolved. Until then, the time limit on `others`
-    // bounds the loop.
-    for (let passes = 0; passes < MAX_PASSES; passes += Number(haveOthersEnded)) {
+    // Passes count towards MAX_PASSES only after `restOfClose` has resolved. Until then, its own time limit bounds
+    // the loop.
+    for (let passes = 0; passes < MAX_PASSES; passes += isRestDone ? 1 : 0) {
       await this.#pass();
-      if (!haveOthersEnded && !this.#hasIdsToSend)
-        await Promise.race([othersEnded, this.#deps.alarms.sleep(PAUSE_MS)]);
+      if (!isRestDone && !this.#hasIdsToSend)
+        await Promise.race([restDone, this.#deps.alarms.sleep(PAUSE_MS)]);
       for (const node of this.#newcomers()) this.#addNeighbour(node, false);
-      if (this.#patience.isSpent || (haveOthersEnded && !this.#hasIdsToSend)) return;
+      if (this.#patience.isSpent || (isRestDone && !this.#hasIdsToSend)) return;
     }
   }
 
@@ -173,26 +173,27 @@ export class Departure {
     const [copy, another] = this.#holdings.of(id);
     if (copy === undefined) return [];
     const key = keyOfId(id);
-    // Leave out the host, which is not a holder of its own contact.
+    // A host is not a holder of its own contact, so leave it out unless the id has other copies too.
     const host = another === undefined ? copy.host : undefined;
     const others = staying.filter(({ node }) => node.id !== host);
-    const counting = closestOf(
+    const futureHolders = closestOf(
       key,
       others.filter(({ state }) => state === 'stays'),
       replicas,
     );
-    const furthest = counting[replicas - 1];
+    const furthest = futureHolders[replicas - 1];
+    // Slow neighbours that are close enough to be holders get the id too, in case they stay.
     const late = others.filter(
       (other) => other.state === 'late' && (!furthest || compareDistance(key, other.key, furthest.key) < 0),
     );
-    const former = closestOf(
+    const formerHolders = closestOf(
       key,
       this.#nodesBeforeClose.filter((node) => node.id !== host),
       replicas,
     );
     const hasIt = ({ node, wasSettled, given }: Neighbour) =>
-      given.has(id) || (wasSettled && former.includes(node));
-    return [...counting, ...late].filter((neighbour) => !hasIt(neighbour));
+      given.has(id) || (wasSettled && formerHolders.includes(node));
+    return [...futureHolders, ...late].filter((neighbour) => !hasIt(neighbour));
   }
 
   /** Waits as long as any neighbour makes progress, then marks the unfinished neighbours as late. */
@@ -233,7 +234,10 @@ export class Departure {
     return nodes;
   }
 
-  /** `leaves` is final. If a neighbour leaves or is late, the receivers of all ids must be chosen again. */
+  /**
+   * Sets the neighbour's state, unless it is already leaving. When a neighbour leaves or is late, the next pass
+   * chooses the receivers of all ids again.
+   */
   #setState(neighbour: Neighbour, state: Neighbour['state']): void {
     if (neighbour.state === 'leaves') return;
     neighbour.state = state;

@@ -23,7 +23,10 @@ const ROUND_MS = 20_000;
  * the other. The pings also keep the session open.
  */
 const QUIET_MS = 30_000;
-/** A small sample is enough, because the ids on one node have only a few distinct sets of holders. */
+/**
+ * How many ids have their holders checked in each round. A few are enough, because most ids on one node have the
+ * same holders.
+ */
 const SAMPLED_IDS = 16;
 
 export class FellowHolders {
@@ -37,24 +40,31 @@ export class FellowHolders {
 
   /** Starts the checks. They go on for as long as this node holds a copy. */
   onHeld(): void {
-    const { alarms, options } = this.#deps;
-    if (options.replicas > FEW_REPLICAS || options.replicas >= options.k) return;
-    this.#alarm ??= alarms.after(ROUND_MS, () => this.#check());
+    this.#scheduleRound();
   }
 
-  #check(): void {
+  #scheduleRound(): void {
+    const { alarms, options } = this.#deps;
+    if (options.replicas > FEW_REPLICAS || options.replicas >= options.k) return;
+    this.#alarm ??= alarms.after(ROUND_MS, () => this.#runRound());
+  }
+
+  /** Schedules the next round, and pings the sampled holders that have sent nothing for QUIET_MS. */
+  #runRound(): void {
     const { contacts, pool, client } = this.#deps;
     this.#alarm = undefined;
     if (contacts.held.size === 0) return;
-    this.onHeld();
-    // A failed ping needs no handling here, because `client` reports it to the routing table.
-    for (const node of this.#sample())
-      if ((pool.msSinceFrameOf(node) ?? QUIET_MS) >= QUIET_MS)
-        client.ping(node, node.idBytes).catch(() => {});
+    this.#scheduleRound();
+    for (const node of this.#sampleHolders()) {
+      const quietMs = pool.msSinceFrameOf(node);
+      const isQuiet = quietMs === undefined || quietMs >= QUIET_MS;
+      // A failed ping needs no handling here, because `client` reports it to the routing table.
+      if (isQuiet) client.ping(node, node.idBytes).catch(() => {});
+    }
   }
 
   /** The other holders of a sample of our ids. The sample changes each round. */
-  #sample(): ReadonlySet<EncodedContact> {
+  #sampleHolders(): ReadonlySet<EncodedContact> {
     const { contacts, routing, options } = this.#deps;
     const fellows = new Set<EncodedContact>();
     const stride = Math.ceil(contacts.held.size / SAMPLED_IDS);

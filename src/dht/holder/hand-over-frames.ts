@@ -16,7 +16,7 @@ export interface Route {
 
 /** The overhead per copy, apart from the contact and its host's id: lifetime, length, stamp and lease. */
 const HEAD_BYTES = 15;
-/** Leaves room for the other parts of the request. */
+/** The most bytes of copies in one request. It leaves room for the request's other fields. */
 const BATCH_BYTES = limits.partsBytes - limits.envelopeBytes;
 const REQUESTS_AT_ONCE = 4;
 /**
@@ -26,6 +26,7 @@ const REQUESTS_AT_ONCE = 4;
 const FULL_PAUSE_MS = 100;
 const FULL_ATTEMPTS = 50;
 
+/** Converts a copy to the form in which it is sent to another holder. */
 export function handedOverOf({ contact, until, stamp, host, leaseMs }: Copy, now: number): HandedOver {
   const ttlSeconds = Math.ceil(Math.min(until - now, limits.registrationMs) / 1_000);
   return { contact, ttlSeconds, origin: { stamp, host, leaseMs } };

@@ -32,6 +32,7 @@ export class Holdings {
     return held.size + registrations.size + this.#receiver.size;
   }
 
+  /** The id's stored replicas, those that await confirmation, and this node's own registration. */
   of(id: ContactId): readonly Copy[] {
     const { contacts } = this.#deps;
     const own = contacts.registrations.has(id) ? contacts.ownCopy(id) : undefined;

@@ -19,7 +19,7 @@ export interface Changes {
 
 /**
  * The new holders to which our node, `own`, must send the contact. A new holder is among the k closest nodes
- * now and was not before. `servers` is how many earlier holders send to a new one: those closest to it.
+ * now and was not before. `senderCount` is how many earlier holders send to a new one: those closest to it.
  * The contact's host never sends, since it does not scan its registrations for handoff.
  * `others`: up to k other nodes closest to the contact, closest first.
  */
@@ -29,7 +29,7 @@ export function newHoldersOf(
   others: readonly EncodedContact[],
   k: number,
   { joined, settling, gone }: Changes,
-  servers = 1,
+  senderCount = 1,
 ): readonly EncodedContact[] {
   const { key } = contact;
   const furthest = others[k - 1];
@@ -39,19 +39,20 @@ export function newHoldersOf(
   if (!isAffected) return [];
   const former: EncodedContact[] = [];
   const added: EncodedContact[] = [];
-  // How many of the nodes visited so far, all closer to the key than `holder`, were there before the changes.
-  let before = 0;
+  // Counts the nodes that are closer to the key than `holder`, except those that have just joined.
+  let survivorsCloser = 0;
   for (const [place, holder] of closestOf(key, [own, ...others], k + 1).entries()) {
     const goneCloser = gone.filter((other) => compareDistance(key, other, holder.key) < 0).length;
     const hasJoined = joined.has(holder.id);
-    const isNew = hasJoined || before + goneCloser >= k;
+    const wasTooFar = survivorsCloser + goneCloser >= k;
+    const isNew = hasJoined || wasTooFar;
     if (isNew && place < k) added.push(holder);
     // If a newcomer has pushed this node out of the k closest, this node still sends, since it may be the only
     // holder near the newcomer. But it does not rely on another pushed-out node to send.
     else if (!isNew && !settling.has(holder.id) && (place < k || holder === own)) former.push(holder);
-    if (!hasJoined) before++;
+    if (!hasJoined) survivorsCloser++;
   }
   if (added.length === 0) return [];
-  const serving = former.filter((node) => !haveSameAddresses(node, contact));
-  return added.filter((node) => closestOf(node.key, serving, servers).includes(own));
+  const possibleSenders = former.filter((node) => !haveSameAddresses(node, contact));
+  return added.filter((node) => closestOf(node.key, possibleSenders, senderCount).includes(own));
 }

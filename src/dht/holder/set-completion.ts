@@ -13,8 +13,8 @@ export type SetCompletionDeps = Pick<NodeDeps, 'arbitration' | 'contacts' | 'fin
 
 export class SetCompletion {
   readonly #deps: SetCompletionDeps;
-  // The ids of handed-off sets. An id maps to true once a host has confirmed a part, so that the set can be
-  // fetched.
+  // The ids of the sets that other holders have handed off. The value is true once one of the set's hosts has
+  // confirmed its contact. Only then is the whole set fetched.
   readonly #offered = new LatestMap<ContactId, boolean>(limits.setsToComplete);
   #isRunning = false;
 
@@ -30,7 +30,7 @@ export class SetCompletion {
     if (contacts.held.of(contact.id).length > 0) this.onHeld(contact.id);
   }
 
-  /** Called when a host has confirmed a contact of the id. */
+  /** Called when a host has confirmed a contact. If its id is that of a handed-off set, fetches the whole set. */
   onHeld(id: ContactId): void {
     if (!this.#offered.has(id)) return;
     this.#offered.set(id, true);

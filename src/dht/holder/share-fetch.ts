@@ -33,10 +33,11 @@ const MAX_SOURCES = 4 * limits.lookupCandidates;
 const MAX_ASKED = 2 * limits.lookupRequests;
 const MAX_AHEAD = 4_096;
 
-/** A node that may have replicas for this joining node. In the states `unasked` and `silent`, it has yet to say. */
+/** A node that might have replicas for this joining node. */
 interface Source {
   node: EncodedContact;
   readonly key: Key;
+  /** `silent`: asked, but not responding. `joining` and `settled` (fully joined) come from the node's response. */
   state: 'unasked' | 'silent' | 'gone' | 'joining' | 'settled';
   /** The start of the fetch, or when the node last sent copies. Unresponsiveness is measured from this time. */
   since: number;
@@ -52,13 +53,13 @@ export class ShareFetch {
    */
   readonly part: Share;
   readonly #deps: ShareFetchDeps;
-  // Bounded by MAX_SOURCES and the responses in flight.
+  // Holds at most MAX_SOURCES nodes, plus those that the responses in flight add.
   readonly #sources = new Map<ContactId, Source>();
-  // The nodes that are still sending, each with a promise that resolves when it is done. Bounded by `#sources`.
+  // Those of `#sources` that are still sending, each with a promise that resolves when it is done.
   readonly #senders = new Map<Source, Promise<void>>();
   // The results of `fetchAhead` by id. They are kept so that a requester that timed out gets them on its retry.
   readonly #ahead = new LatestMap<ContactId, Promise<boolean>>(MAX_AHEAD);
-  // The ids that are waiting for the next round of `fetchAhead`. Bounded by MAX_AHEAD.
+  // The ids that are waiting for the next round of `fetchAhead`: at most MAX_AHEAD.
   readonly #queued = new Set<ContactId>();
   #lastRound = Promise.resolve(true);
   readonly #startedAt: number;
@@ -88,14 +89,17 @@ export class ShareFetch {
     this.#isCancelled = true;
   }
 
-  /** Records a response or failure from the self-lookup. */
+  /** Records a response or failure from the lookup of this node's own id. */
   onStep(step: QueryStep): void {
     const source = this.#getOrAddSource(step.peer.contact);
     if (step.type === 'answered') this.#onAnswer(step.peer.contact, step.nodes);
-    else if (!hasAnswered(source)) source.state = stateAfter(step.error);
+    else if (!hasAnswered(source)) source.state = stateAfterFailure(step.error);
   }
 
-  /** Runs after the self-lookup. Resolves to whether the share has arrived, or to false if no node has answered. */
+  /**
+   * Called after the lookup of this node's own id. Asks further nodes if some neighbours are joining too, and waits
+   * for the replicas. Resolves to false if no node has answered.
+   */
   async finish(seeds: readonly EncodedContact[]): Promise<boolean> {
     const { self, options } = this.#deps;
     const answered = closestOf(self.contact.key, [...this.#sources.values()].filter(hasAnswered), options.k);
@@ -173,10 +177,11 @@ export class ShareFetch {
     return this.#lastRound;
   }
 
+  /** Asks every node that is still sending for the queued ids. Resolves to whether all their copies arrived. */
   async #fetchQueued(): Promise<boolean> {
     const ids = [...this.#queued];
     // Check again that enough former holders respond, because some may have failed while the ids were queued.
-    const asksEnough = !this.#isCancelled && !this.#lacksHolders(ids);
+    const hasEnoughHolders = !this.#isCancelled && !this.#lacksHolders(ids);
     const requests: Promise<Nodes>[] = [];
     while (this.#queued.size > 0) {
       const share = { ...this.part, ids: idsInPart(this.#queued) };
@@ -184,7 +189,7 @@ export class ShareFetch {
     }
     const answers = await Promise.allSettled(requests);
     const hasAll =
-      asksEnough && answers.every((answer) => answer.status === 'fulfilled' && !answer.value.hasMore);
+      hasEnoughHolders && answers.every((answer) => answer.status === 'fulfilled' && !answer.value.hasMore);
     if (!hasAll) for (const id of ids) this.#ahead.delete(id);
     return hasAll;
   }
@@ -218,7 +223,7 @@ export class ShareFetch {
       this.#onAnswer(node, nodes);
       return nodes.contacts;
     } catch (error) {
-      if (!hasAnswered(source)) source.state = stateAfter(error);
+      if (!hasAnswered(source)) source.state = stateAfterFailure(error);
       return [];
     }
   }
@@ -234,6 +239,7 @@ export class ShareFetch {
     return source;
   }
 
+  /** Records a node's response and the nodes that it lists. Starts polling the node if it has more to send. */
   #onAnswer(node: EncodedContact, { unsure, hasMore, contacts }: Nodes): void {
     const source = this.#getOrAddSource(node);
     // Keep the contact at which the node has responded. The one that other nodes listed may have an old address.
@@ -244,13 +250,14 @@ export class ShareFetch {
     for (const other of contacts) if (other.id !== this.#deps.self.contact.id) this.#getOrAddSource(other);
   }
 
+  /** Polls the sender until it has sent everything, has failed, or has used up MAX_POLLS. */
   async #pollUntilSent(sender: Source): Promise<void> {
     for (let polls = 0, failures = 0; polls < MAX_POLLS && hasAnswered(sender); polls++) {
       try {
         if (!(await this.#request(sender.node, this.part)).hasMore) break;
         failures = 0;
       } catch (error) {
-        const state = stateAfter(error);
+        const state = stateAfterFailure(error);
         if (state === 'gone' || ++failures === MAX_FAILURES) sender.state = state;
       }
     }
@@ -274,7 +281,7 @@ export class ShareFetch {
   }
 }
 
-function stateAfter(error: unknown): 'silent' | 'gone' {
-  const isRunning = error instanceof DisgoverError && isSilence(error) && !wasNotDialled(error);
-  return isRunning ? 'silent' : 'gone';
+function stateAfterFailure(error: unknown): 'silent' | 'gone' {
+  const mightBeRunning = error instanceof DisgoverError && isSilence(error) && !wasNotDialled(error);
+  return mightBeRunning ? 'silent' : 'gone';
 }

@@ -25,21 +25,22 @@ export type ShareSenderDeps = Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'ro
 interface Newcomer {
   readonly node: EncodedContact;
   readonly session: Session;
+  /** Identifies the newcomer's attempt to fetch. A request with another number restarts the transfer. */
   readonly number: number;
   /** The progress of the scan that selects this newcomer's ids. `due` means waiting for the next scan. */
   scan: 'due' | 'running' | 'done';
-  /** The ids to send. Bounded by the holdings. */
+  /** The ids to send: at most all ids in `Holdings`. */
   readonly ids: Set<ContactId>;
   isSending: boolean;
   /** When the newcomer last sent a request or received a copy. */
   activeAt: number;
   /** Responds to the newcomer's pending poll. */
-  wake?: (() => void) | undefined;
+  answerPoll?: (() => void) | undefined;
 }
 
 /**
- * This node does not send a copy if this many established holders are closer to the joining node, because they
- * send it. It is two in case one of them is dead.
+ * This node leaves the sending of a copy to other holders if this many of them are fully joined and closer to the
+ * newcomer than this node is. It is two in case one of them is dead.
  */
 const SENDERS = 2;
 /**
@@ -52,7 +53,7 @@ const GATHER_MS = 250;
  * After scanning its ids for joining nodes, this node pauses for this multiple of the scan's duration. Peers
  * therefore cannot keep it busy with scans.
  */
-const SCAN_PAUSE = 3;
+const SCAN_PAUSE_FACTOR = 3;
 /**
  * The most time per id that counts as a scan's duration when the pause between scans is computed. A busy node
  * also does other work during a scan, which must not lengthen the pause.
@@ -77,7 +78,7 @@ const PROOF_POLL_MS = 16;
 export class ShareSender {
   readonly #deps: ShareSenderDeps;
   readonly #holdings: Holdings;
-  // Bounded by limits.sessions.
+  // One entry per session, so at most limits.sessions.
   readonly #newcomers = new LazyMap<Session, Newcomer>();
   readonly #askedAt = new LatestMap<ContactId, number>(limits.changesRemembered);
   #isScanning = false;
@@ -110,9 +111,9 @@ export class ShareSender {
       return this.#send(newcomer, ids).then((hasArrived) => !hasArrived);
     if (!isTransferPending(newcomer) || waitMs === 0) return ids.length > 0 || isTransferPending(newcomer);
     return new Promise((resolve) => {
-      newcomer.wake?.();
+      newcomer.answerPoll?.();
       const alarm = this.#deps.alarms.after(waitMs, () => resolve(true));
-      newcomer.wake = () => {
+      newcomer.answerPoll = () => {
         alarm.cancel();
         resolve(isTransferPending(newcomer));
       };
@@ -140,10 +141,12 @@ export class ShareSender {
     if (this.#newcomers.size === 0) return;
     const { routing, options } = this.#deps;
     const newcomers = this.#pruneAndListNewcomers();
-    // Return early if this node is a holder even if every newcomer outside the routing table is closer to the id.
-    // This shortcut matters because every announce gets here while a group is starting.
-    const room = options.replicas - newcomers.filter(({ node }) => routing.known(node) === undefined).length;
-    if (room > 0 && routing.isAmongClosest(keyOfId(id), room)) return;
+    // Assume the worst: each newcomer that the routing table lacks is closer to the id than this node. If this node
+    // is still a holder, stop here. The shortcut matters because every announce gets here while a group is
+    // starting.
+    const notInTable = newcomers.filter(({ node }) => routing.known(node) === undefined).length;
+    const placesLeft = options.replicas - notInTable;
+    if (placesLeft > 0 && routing.isAmongClosest(keyOfId(id), placesLeft)) return;
     const holders = this.#holdersOf(id, newcomers);
     if (holders.includes(this.#deps.self.contact)) return;
     for (const newcomer of newcomers)
@@ -170,6 +173,7 @@ export class ShareSender {
     return [...this.#newcomers.values()];
   }
 
+  /** Records the session's peer as a newcomer, and schedules a scan for the ids that it should hold. */
   #beginTransfer(number: number, session: Session): Newcomer {
     const node = session.peer as EncodedContact;
     const activeAt = this.#now;
@@ -210,9 +214,10 @@ export class ShareSender {
       if (scanning !== undefined) await scanning;
       for (const newcomer of due) {
         newcomer.scan = 'done';
-        if (!isTransferPending(newcomer)) newcomer.wake?.();
+        if (!isTransferPending(newcomer)) newcomer.answerPoll?.();
       }
-      const pauseMs = SCAN_PAUSE * Math.min(this.#now - startedAt, SCAN_MS_PER_ID * this.#holdings.size);
+      const pauseMs =
+        SCAN_PAUSE_FACTOR * Math.min(this.#now - startedAt, SCAN_MS_PER_ID * this.#holdings.size);
       if (pauseMs > 0) await this.#deps.alarms.sleep(pauseMs);
     }
     this.#isScanning = false;
@@ -250,10 +255,10 @@ export class ShareSender {
     if (self.transportNames.size === 1) return closestOf(key, others, options.replicas);
     return [...self.transportNames].flatMap((name) => {
       const reach = new Set([name]);
-      const able = [...others, ...routing.closest(key, options.replicas, reach)].filter((node) =>
+      const reachable = [...others, ...routing.closest(key, options.replicas, reach)].filter((node) =>
         isWithin(reach, node),
       );
-      return closestOf(key, able, options.replicas);
+      return closestOf(key, reachable, options.replicas);
     });
   }
 
@@ -262,6 +267,7 @@ export class ShareSender {
     if (!newcomer.isSending) void this.#sendQueued(newcomer);
   }
 
+  /** Waits for the newcomer's handshake to finish, then sends its queued ids until none is left. */
   async #sendQueued(newcomer: Newcomer): Promise<void> {
     const { session, ids, node } = newcomer;
     newcomer.isSending = true;
@@ -274,7 +280,7 @@ export class ShareSender {
       if (!(await this.#send(newcomer, drained(ids)))) return this.forget(session);
     }
     newcomer.isSending = false;
-    if (!isTransferPending(newcomer)) newcomer.wake?.();
+    if (!isTransferPending(newcomer)) newcomer.answerPoll?.();
   }
 
   /** Resolves to whether the copies of the ids have arrived. */
@@ -298,6 +304,7 @@ function isTransferPending({ scan, isSending }: Newcomer): boolean {
   return scan !== 'done' || isSending;
 }
 
+/** Removes and yields each id of the set, including ids that are added meanwhile. */
 function* drained(ids: Set<ContactId>): Iterable<ContactId> {
   for (const id of ids) if (ids.delete(id)) yield id;
 }

@@ -26,8 +26,8 @@ const GONE_MS = limits.closeMs / 2;
 export class StandIn {
   readonly #deps: StandInDeps;
   readonly #holdings: Holdings;
-  // The ids that closing nodes have handed off. Bounded by limits.heldEntries; further ids wait for their
-  // republish.
+  // The ids that closing nodes have handed off: at most limits.heldEntries. Further ids reach their holders when
+  // the hosts republish.
   readonly #ids: ContactId[] = [];
   #alarm: Alarm | undefined;
 
@@ -56,7 +56,8 @@ export class StandIn {
       const host = this.#holdings.of(id)[0]?.host;
       const closest = routing.closest(key, options.replicas);
       // A host is not a holder of its own contact, so the next closest node takes its place.
-      const count = options.replicas + Number(closest.some((node) => node.id === host));
+      const includesHost = closest.some((node) => node.id === host);
+      const count = includesHost ? options.replicas + 1 : options.replicas;
       if (routing.isAmongClosest(key, count)) return;
       for (const holder of closest) {
         const ids = lists.get(holder) ?? [];
@@ -67,6 +68,7 @@ export class StandIn {
     for (const [holder, ids] of lists) void this.#deliver(holder, ids);
   }
 
+  /** Sends the ids' copies to one holder. While it does not respond, retries for up to times.silentNodeMs. */
   async #deliver(to: EncodedContact, ids: readonly ContactId[]): Promise<void> {
     const { options, client, alarms } = this.#deps;
     const request = (query: NodesQuery) => client.findNode(to, query);
