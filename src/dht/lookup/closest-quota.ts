@@ -28,8 +28,8 @@ export class ClosestQuota {
   }
 
   /**
-   * Returns whether the peer got a place. All peers share k places. With `transportsOf`, each transport has k, and
-   * the peer takes one in each of its transports that has room.
+   * Gives the peer one of the k places, and returns false if none is left. If this node has several transports,
+   * each has k places, and the peer takes one in each of its transports that has room.
    */
   take(peer: LookupPeer): boolean {
     if (this.#transportsOf === undefined) return this.#count++ < this.#k;

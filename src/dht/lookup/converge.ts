@@ -20,14 +20,15 @@ import type { Visit } from './run-lookup.js';
 export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | 'timeoutMs'> {
   /** Receives the start nodes and all nodes in replies, whether they are alive or not. */
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
-  /** If given, the burst begins after this time at the latest. */
+  /** The time limit for finding the closest nodes. After it, the query goes to the closest ones found so far. */
   readonly approachMs?: number;
-  /** The closest nodes, if the caller has just heard from them. The approach is then skipped. */
+  /** The closest nodes, if the caller has just heard from them. No lookup is then needed to find them. */
   readonly start?: readonly EncodedContact[] | undefined;
 }
 
 /**
- * Passes the burst's responses and failures to `visit`. `count` defaults to `replicas`.
+ * Finds the `count` nodes closest to the target, and sends `query` to all of them at once. Passes their
+ * responses and failures to `visit`. `count` defaults to `replicas`.
  * @throws as `LookupRunner.run`.
  */
 export async function converge(
@@ -84,7 +85,8 @@ export async function approach(
   });
   await lookup.catch((error) => {
     // If the caller has set `approachMs`, a timeout is expected, and the nodes found so far are the result.
-    if (approachMs === limits.lookupMs || error?.code !== 'ERR_LOOKUP_TIMEOUT') throw error;
+    const isExpected = approachMs !== limits.lookupMs && error?.code === 'ERR_LOOKUP_TIMEOUT';
+    if (!isExpected) throw error;
   });
   return nearest;
 }

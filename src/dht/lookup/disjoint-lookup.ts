@@ -17,11 +17,12 @@ export class DisjointLookup implements LookupMachine {
   readonly #paths: readonly Lookup[];
   readonly #options: LookupOptions;
   readonly #target: Key;
-  // The requests of all paths, by node. A node may be asked at several addresses. Bounded by maxRequests.
+  // The requests of all paths, by node. A node has one per address tried. At most maxRequests in total.
   readonly #used = new Map<ContactId, LookupPeer[]>();
-  // Bounded by the requests in flight: one per path.
+  // The path that sent each request in flight. At most one entry per request.
   readonly #pathOf = new Map<LookupPeer, Lookup>();
-  // The number of contacts that counted as answered because another path had asked them.
+  // How often a path skipped a node that another path had asked. Paths count each skip as an answered request,
+  // so the totals subtract this number.
   #skipped = 0;
   #turn = 0;
 
@@ -46,6 +47,7 @@ export class DisjointLookup implements LookupMachine {
     return this.#paths.reduce((sum, { answers }) => sum + answers, 0) - this.#skipped;
   }
 
+  /** The k closest nodes that have answered on any path. */
   get closest(): readonly LookupPeer[] {
     const all = new ClosestList<LookupPeer>(this.#target, this.#options.k);
     for (const path of this.#paths)
@@ -53,6 +55,7 @@ export class DisjointLookup implements LookupMachine {
     return all.items;
   }
 
+  /** Offers each path a turn, and returns the first request. If no path can send one, waits or ends. */
   next(now: number): LookupMove {
     let until: number | undefined;
     let waiting = false;

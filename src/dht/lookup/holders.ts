@@ -17,10 +17,11 @@ export interface Holders {
 }
 
 /**
- * Returns a test for likely holders: nodes within half the expected distance of the kth closest. With k = 20,
- * 1 in 300 nodes at that distance is not a holder; 1 in 8 if the network is 50 % larger than estimated.
+ * Returns a test for likely holders: nodes at less than half the distance at which the kth closest node is
+ * expected. With k = 20, the test is wrong for 1 in 300 nodes at that limit, or for 1 in 8 if the network is 50
+ * % larger than estimated.
  */
 export function likelyHolders(target: Key, k: number, networkSize: number): Holders['isLikely'] {
-  const within = k / 2 / networkSize;
-  return ({ key }) => shareBetween(target, key) < within;
+  const maxShareOfKeySpace = k / 2 / networkSize;
+  return ({ key }) => shareBetween(target, key) < maxShareOfKeySpace;
 }

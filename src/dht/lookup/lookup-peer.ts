@@ -37,12 +37,13 @@ export class LookupPeer {
   isAskedAlone = false;
   /** Whether the node was among the k closest known nodes when it answered. */
   isHolder = true;
+  /** The time from which the request to this peer counts as late. */
   lateAt = 0;
   /** Those of our transports that can dial the peer. Set only if we have several. */
   transports: readonly string[] | undefined;
   /** The entry for this peer at the address that was tried before. */
   #before: LookupPeer | undefined;
-  // Other contacts that replies have given for the same node. Bounded by MAX_OTHERS.
+  // Other contacts that replies have given for the same node. At most MAX_OTHERS.
   #others: Referral[] | undefined;
 
   constructor(contact: EncodedContact, toldBy?: LookupPeer, isLikely = false) {
@@ -89,6 +90,7 @@ export class LookupPeer {
     return before?.state === 'late' ? before : before?.lateBefore;
   }
 
+  /** Whether this entry, or an earlier one for the same node, has the addresses of `contact`. */
   wasTriedAt(contact: EncodedContact): boolean {
     return haveSameAddresses(contact, this.contact) || (this.#before?.wasTriedAt(contact) ?? false);
   }

@@ -45,7 +45,10 @@ export interface RunOptions {
   readonly patienceMs?: number;
   /** Set if one holder is enough. A likely holder is then asked alone first. Default false. */
   readonly oneWillDo?: boolean;
-  /** With `oneWillDo`: see `Holders.denials`. Ignored if a node has failed recently. */
+  /**
+   * Ends after this many holders respond "not found"; see `Holders.denials`. Requires `oneWillDo`, and is
+   * ignored if a node has failed recently.
+   */
   readonly denials?: number | undefined;
   /** The nodes to ask first. Default: the closest nodes in the routing table. */
   readonly start?: readonly EncodedContact[];
@@ -56,7 +59,7 @@ export interface RunOptions {
   readonly spare?: readonly EncodedContact[];
   /** If set, the search continues on the transports that this node lacks, if any; see `on-behalf.ts`. */
   readonly onBehalf?: BridgeNeed | undefined;
-  /** Inspects each response before the lookup does. While its promise is pending, the node just seems slow. */
+  /** Inspects each response first. If it returns a promise, the lookup gets the response once that resolves. */
   readonly check?: (nodes: Nodes, from: EncodedContact) => Promise<void> | undefined;
 }
 
@@ -99,6 +102,10 @@ export interface LookupRunnerDeps extends OnBehalfDeps {
 
 /** A new session needs one round trip to connect, and one more if the handshake must end first. */
 const DIAL_ROUND_TRIPS = 2;
+/** To confirm a copy, a holder dials the host and sends one PING. */
+const CONFIRM_ROUND_TRIPS = DIAL_ROUND_TRIPS + 1;
+/** The round trips allowed for the request to a peer that is asked alone: one, plus one as a margin. */
+const ALONE_ROUND_TRIPS = 2;
 /**
  * For `knowsGroup`, the routing table must hold this fraction of the estimated number of nodes. The estimate
  * is usually within 25 %.
@@ -116,7 +123,7 @@ export class LookupRunner {
   readonly #transports: OwnTransports;
   readonly #driver: Omit<DriverDeps, 'findNode' | 'lateMs'>;
   readonly #slots = new Semaphore(limits.lookups, limits.lookupsQueued, 'lookups');
-  // `close` aborts these. Bounded by limits.lookups plus limits.lookupsQueued.
+  // The running and queued lookups, for `close` to abort. At most limits.lookups plus limits.lookupsQueued.
   readonly #running = new Set<AbortScope>();
   #closed: DisgoverError | undefined;
 
@@ -141,8 +148,8 @@ export class LookupRunner {
 
   /**
    * Whether the routing table has nearly all nodes of the group, and therefore the closest nodes of any key.
-   * The size estimate can be far too low, so no bucket may be full either. A wrong "yes" would leave copies
-   * on nodes that are not holders, where withdrawals never reach them.
+   * False if any bucket is full, because the estimate of the group's size can be far too low. A wrong `true`
+   * would leave copies on nodes that are not holders, where withdrawals never reach them.
    */
   get knowsGroup(): boolean {
     const { routing, self, handOver } = this.#deps;
@@ -247,7 +254,8 @@ export class LookupRunner {
     const deps = { ...this.#driver, findNode, lateMs };
     if (spare !== undefined)
       return runLookup(lookup, deps, stop, (step) => {
-        // Do not replace a holder that refuses the contact: the next node would store what should be refused.
+        // Replace a failed holder with a reserve node, unless the holder refused the announced contact. Its
+        // replacement could store that contact, and so bypass the refusal.
         if (step.type === 'failed' && !isContactRefused(step.error)) {
           asked = query;
           lookup.hear([...spare, ...this.#deps.peers.start(target, this.k)]);
@@ -265,6 +273,7 @@ export class LookupRunner {
     return isEndedByVisit ? undefined : end;
   }
 
+  /** Builds the state machine of a lookup, with defaults and limits filled in. */
   #createLookup(target: Key, run: RunOptions): Lookup | DisjointLookup {
     const { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials, skipsLate } = run;
     const transports = this.#transports;
@@ -285,6 +294,7 @@ export class LookupRunner {
     return paths === 1 ? new Lookup(target, options) : new DisjointLookup(target, paths, options);
   }
 
+  /** Tells a lookup which nodes probably hold the target, and when it can stop early. */
   #holders(target: Key, denials: number | undefined): Holders {
     const { pool, routing } = this.#deps;
     return {
@@ -298,11 +308,13 @@ export class LookupRunner {
   #lateMs({ contact, isAskedAlone }: LookupPeer, mayConfirm: boolean): number {
     const { pool, roundTrip } = this.#deps;
     const { lateMs, ms = 0 } = pool.roundTripOf(contact.id);
-    const dials = Number(!pool.get(contact)?.isOpen) + Number(mayConfirm);
-    const moreTrips = dials * DIAL_ROUND_TRIPS + Number(mayConfirm);
-    // A peer that is asked alone holds up the whole lookup, just to save requests. So it becomes late after
-    // the time that an average peer needs, even if it is known to be slower.
-    return Math.min(lateMs + moreTrips * ms, isAskedAlone ? roundTrip.fewMs(2 + moreTrips) : Infinity);
+    const dialTrips = pool.get(contact)?.isOpen ? 0 : DIAL_ROUND_TRIPS;
+    const confirmTrips = mayConfirm ? CONFIRM_ROUND_TRIPS : 0;
+    const moreTrips = dialTrips + confirmTrips;
+    // A peer that is asked alone holds up the whole lookup, just to save requests. So its time limit is based
+    // on the fastest recent round trip to any peer, even if this peer is known to be slower.
+    const maxMs = isAskedAlone ? roundTrip.fewMs(ALONE_ROUND_TRIPS + moreTrips) : Infinity;
+    return Math.min(lateMs + moreTrips * ms, maxMs);
   }
 
   /** The known nodes closest to the target. If there are none, tries the seeds first. @throws `ERR_NO_NODES`. */

@@ -23,7 +23,10 @@ export interface LookupOptions {
   readonly k: number;
   /** The maximum number of requests in flight. */
   readonly alpha: number;
-  /** Once the alpha closest have answered, asks the rest of the k closest in 1 round trip, not 6 or 7. */
+  /**
+   * Once the alpha closest have answered, asks the rest of the k closest at once. That takes 1 round trip
+   * instead of 6 or 7.
+   */
   readonly burst?: boolean | undefined;
   /** Whether the lookup may end while late nodes have not answered. */
   readonly skipsLate?: boolean | undefined;
@@ -56,17 +59,17 @@ export class Lookup {
   requests = 0;
   answers = 0;
   readonly #options: LookupOptions;
-  // The candidates and the nodes that have answered, closest first. Bounded by maxCandidates.
+  // The candidates and the nodes that have answered, closest first. At most maxCandidates.
   readonly #peers: ClosestList<LookupPeer>;
-  // The nodes in `#peers` and all nodes that were asked. Bounded by maxCandidates plus maxRequests.
+  // The nodes in `#peers` and all nodes that were asked. At most maxCandidates plus maxRequests.
   readonly #seen = new Map<ContactId, LookupPeer>();
-  // Failed addresses by node. A node that has moved may still answer elsewhere. Bounded by 2 × maxRequests.
+  // Failed addresses by node. A node that has moved may still answer elsewhere. At most 2 × maxRequests.
   readonly #failed = new Map<ContactId, EncodedContact[]>();
-  // Bounded by alpha (k in a burst) plus the late requests.
+  // The peers whose responses are pending. At most alpha (k in a burst), plus the late ones.
   readonly #inFlight = new Set<LookupPeer>();
-  /** How many nodes were not even dialled. Up to maxRequests of them do not count against the budget. */
-  #freeFailures = 0;
-  /** Whether a likely holder is asked alone. Once one has answered or is late, alpha nodes are asked at once. */
+  /** How many requests were refunded to the budget because their node was never dialled. At most maxRequests. */
+  #refundedRequests = 0;
+  /** While true, a request to a likely holder blocks further requests. False once one answers or is late. */
   #asksAlone: boolean;
   /** Whether a reply has contained the target. */
   #hasSeenTarget = false;
@@ -83,12 +86,12 @@ export class Lookup {
     return this.#peers.items.filter(({ state }) => state === 'answered').slice(0, this.#options.k);
   }
 
-  /** Adds candidates from the reply of `toldBy`, or start nodes. */
+  /** Adds nodes to ask. `toldBy` is the peer whose reply listed them, and is absent for the start nodes. */
   hear(contacts: Iterable<EncodedContact>, toldBy?: LookupPeer): void {
     for (const contact of contacts) {
       const known = this.#seen.get(contact.id);
       if (known === undefined) this.#add(contact, toldBy);
-      else if (known.contact !== contact && !this.#hasFailed(contact)) {
+      else if (known.contact !== contact && !this.#hasFailedAtAddress(contact)) {
         known.hear(contact, toldBy);
         if (known.state === 'late') this.#tryElsewhere(known);
       }
@@ -96,7 +99,7 @@ export class Lookup {
   }
 
   #add(contact: EncodedContact, toldBy: LookupPeer | undefined): void {
-    if (this.#hasFailed(contact)) return;
+    if (this.#hasFailedAtAddress(contact)) return;
     const peer = new LookupPeer(contact, toldBy, this.#options.holders?.isLikely(contact));
     // A full list evicts its furthest peer, which can be the new one.
     const evicted = this.#peers.add(peer);
@@ -105,14 +108,12 @@ export class Lookup {
     if (evicted !== undefined && evicted.state === 'heard') this.#seen.delete(evicted.contact.id);
   }
 
-  /** The next move. Call it again after each `ask`. `now` is in milliseconds. */
+  /**
+   * Decides whether to ask a peer, wait, give up on a peer or end. Call it again after each `ask`. `now` is in
+   * milliseconds.
+   */
   next(now: number): LookupMove {
-    for (const peer of this.#inFlight) {
-      if (peer.state !== 'asked' || peer.lateAt > now) continue;
-      peer.state = 'late';
-      if (peer.isLikely) this.#asksAlone = false;
-      this.#tryElsewhere(peer);
-    }
+    this.#markLatePeers(now);
     const candidate = this.#candidate();
     if (candidate !== undefined && this.requests < this.#options.maxRequests) {
       if (!this.#hasRoom()) return { type: 'wait', until: this.#nextLateAt() };
@@ -124,6 +125,16 @@ export class Lookup {
     if (this.#inFlight.size === 0) return { type: 'end', reason: 'requests' };
     const until = this.#nextLateAt();
     return until === undefined ? this.#awaitLate(now) : { type: 'wait', until };
+  }
+
+  /** Marks overdue peers as late, and makes their next addresses candidates. */
+  #markLatePeers(now: number): void {
+    for (const peer of this.#inFlight) {
+      if (peer.state !== 'asked' || peer.lateAt > now) continue;
+      peer.state = 'late';
+      if (peer.isLikely) this.#asksAlone = false;
+      this.#tryElsewhere(peer);
+    }
   }
 
   /** Records that the request was sent. From `lateAt` on, the peer counts as late. */
@@ -162,11 +173,14 @@ export class Lookup {
     this.answers--;
   }
 
-  /** Records a failure. `wasAsked` is false if the peer was not even dialled. */
+  /**
+   * Records a failure, and moves on to the node's next address, if any. `wasAsked` is false if the peer was not
+   * even dialled. Returns false if the peer has no request in flight.
+   */
   failed(peer: LookupPeer, wasAsked = true): boolean {
     if (!this.#inFlight.delete(peer)) return false;
-    if (!wasAsked && this.#freeFailures < this.#options.maxRequests) {
-      this.#freeFailures++;
+    if (!wasAsked && this.#refundedRequests < this.#options.maxRequests) {
+      this.#refundedRequests++;
       this.requests--;
     }
     peer.state = 'failed';
@@ -184,7 +198,7 @@ export class Lookup {
     return true;
   }
 
-  #hasFailed(contact: EncodedContact): boolean {
+  #hasFailedAtAddress(contact: EncodedContact): boolean {
     return this.#failed.get(contact.id)?.some((failed) => haveSameAddresses(failed, contact)) ?? false;
   }
 
@@ -209,7 +223,7 @@ export class Lookup {
   #candidate(): LookupPeer | undefined {
     const isBurst = this.#isBurst();
     const denials = this.#denials;
-    if (isBurst && denials !== undefined) return this.#nextToDeny(denials);
+    if (isBurst && denials !== undefined) return this.#candidateForDenials(denials);
     const quota = this.#quota();
     for (const peer of this.#peers.items) {
       if (peer.state === 'late' && !isBurst) continue;
@@ -219,16 +233,17 @@ export class Lookup {
     return undefined;
   }
 
-  /** How many of the k closest must answer without the target. `undefined` means all. */
+  /** How many "not found" responses end the lookup early. `undefined` if all k closest nodes must answer. */
   get #denials(): number | undefined {
     return this.#hasSeenTarget ? undefined : this.#options.holders?.denials;
   }
 
   /**
-   * The next of the k closest to ask, until `denials` of them are asked. Prefers a connected node, then a
-   * node from a new referrer, so that no single referrer chooses all of them.
+   * Picks the next node when `denials` "not found" responses would end the lookup, unless that many nodes have
+   * been asked. Prefers a connected node. Otherwise prefers one listed by a different peer than those asked so
+   * far, so that no single peer chooses all of them.
    */
-  #nextToDeny(denials: number): LookupPeer | undefined {
+  #candidateForDenials(denials: number): LookupPeer | undefined {
     const closest = this.#peers.items.slice(0, this.#options.k);
     const asked = closest.filter(({ state }) => state === 'answered' || state === 'asked');
     if (asked.length >= denials) return undefined;
@@ -286,8 +301,8 @@ export class Lookup {
   }
 
   /**
-   * Whether the peer is among the k closest, both in our list and by the nodes it returned (`named`), which
-   * may include some that have left. Our own node takes one of the k places if it is closer than the peer.
+   * Whether the peer is among the k closest nodes. Both our own list and the peer's reply (`named`) must agree,
+   * although the reply can list nodes that have left. Our own node counts too, if it is closer than the peer.
    */
   #isHolder(peer: LookupPeer, named: readonly EncodedContact[]): boolean {
     const { own, k, transportsOf } = this.#options;
@@ -330,11 +345,12 @@ export class Lookup {
     const late = closest.filter(({ state }) => state === 'late');
     if (patienceMs === undefined || late.length > closest.length / 2)
       return { type: 'wait', until: undefined };
-    const [peer] = this.#inFlight as Iterable<LookupPeer> as [LookupPeer];
-    const until = peer.lateAt + patienceMs;
-    return until <= now ? { type: 'giveUp', peer } : { type: 'wait', until };
+    const oldest = this.#inFlight.values().next().value as LookupPeer;
+    const until = oldest.lateAt + patienceMs;
+    return until <= now ? { type: 'giveUp', peer: oldest } : { type: 'wait', until };
   }
 
+  /** When the next request in flight becomes late. `undefined` if all are late already. */
   #nextLateAt(): number | undefined {
     let until: number | undefined;
     for (const { state, lateAt } of this.#inFlight) {

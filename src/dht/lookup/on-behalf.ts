@@ -47,7 +47,10 @@ interface DelegatedFind {
 
 type Driver = Pick<DriverDeps, 'now' | 'alarms' | 'isEligible'>;
 
-/** The pause before each round. Busy bridges are retried, because no other node can see the other transport. */
+/**
+ * The pause before each round of requests to the bridges. Busy bridges are retried, because only they can reach
+ * the other transport.
+ */
 const PAUSES_MS = [0, 100, 200, 400, 800, 1_600];
 
 export class OnBehalf {
@@ -56,7 +59,7 @@ export class OnBehalf {
   readonly #find: DelegatedFind;
   /** The closest bridges that have reported nodes that we cannot dial. */
   readonly #reportingBridges: ClosestList<LookupPeer>;
-  /** The nodes of each reply. Bounded by the requests of a lookup. */
+  /** The nodes that each reply listed. At most one entry per request. */
   readonly #named: (readonly EncodedContact[])[] = [];
   /** Whether any bridge has responded during the lookup. */
   #hasReachedBridge = false;
@@ -119,6 +122,7 @@ export class OnBehalf {
     return [...distinct.values()].slice(0, limits.onBehalfAsked).map((contact) => new LookupPeer(contact));
   }
 
+  /** Asks one bridge to search. A failure is returned as a step. @throws the signal's reason. */
   async #ask(peer: LookupPeer, signal: Abortable): Promise<QueryStep> {
     const { now } = this.#driver;
     const { query, checked } = this.#find;

@@ -27,11 +27,11 @@ export const reads = {
   current: { fresh: true },
   /** Like `current`, but without unresponsive hosts. Only a running host can displace a registration. */
   living: { fresh: true, alive: true },
-  /** A set as its holders have it. Confirming every part again would cost one PING per part. */
+  /** Reads a set from its holders, and accepts recent confirmations. New ones would cost a PING per host. */
   set: { fresh: true, maxAgeMs: limits.cacheMs },
   /** The best contact that holders have. No host is asked. */
   held: { fresh: true, maxAgeMs: Number.POSITIVE_INFINITY },
-  /** A set from this node and three other holders, in case some of them are also new and lack parts. */
+  /** Merges a set from this node and three other holders, because a new holder may lack some members. */
   wholeSet: { agree: 4 },
   /** The owner, for a claim. Asks two holders, so that they wait for an unresponsive host in parallel. */
   owner: { fresh: true, agree: 2, keepsSilent: true },
@@ -61,7 +61,7 @@ export function readAgain(read: Read, how: Repetition): Read {
   return how === 'wide' ? { ...confirming, isWide: true, fresh: true, onAnswer: undefined } : confirming;
 }
 
-/** Equal for reads that may share a search. */
+/** A string that is the same for two reads if they can share one search. */
 export function keyOfRead({ wanted, fresh, agree, paths, onBehalf, keepsSilent, onAnswer }: Read): string {
   return `${wanted.maxAgeMs} ${wanted.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${keepsSilent} ${!onAnswer}`;
 }

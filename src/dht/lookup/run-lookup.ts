@@ -32,6 +32,7 @@ export interface DriverDeps {
   readonly isEligible: (contact: EncodedContact) => boolean;
 }
 
+/** The outcome of one request of a lookup. */
 export type QueryStep = (
   | { readonly type: 'answered'; readonly nodes: Nodes }
   | { readonly type: 'failed'; readonly error: DisgoverError }
@@ -74,7 +75,7 @@ class Driver implements Waiter {
   readonly #signal: Abortable;
   readonly #visit: Visit;
   readonly #requests = new AbortScope();
-  // When each pending request was sent. This map and `#arrived` are bounded by the requests in flight.
+  // When each pending request was sent. This map and `#arrived` have at most one entry per request.
   readonly #asked = new Map<LookupPeer, number>();
   readonly #arrived: QueryStep[] = [];
   // Rings when the first request in flight becomes late. It is only ever moved to an earlier time.
@@ -125,6 +126,7 @@ class Driver implements Waiter {
     return move.type === 'ask' || move.type === 'giveUp';
   }
 
+  /** Reports a response or failure to the state machine, and then to `visit`, which can end the lookup. */
   #applyStep(step: QueryStep): void {
     if (step.type === 'failed') this.#lookup.failed(step.peer, !wasNotDialled(step.error));
     else {
@@ -152,6 +154,7 @@ class Driver implements Waiter {
     );
   }
 
+  /** Treats a late peer as failed, although its request is still in flight. */
   #giveUp(peer: LookupPeer): void {
     const error = new DisgoverError('TIMEOUT', 'no answer, long after the other nodes');
     const sentAt = this.#asked.get(peer) as number;
@@ -159,6 +162,7 @@ class Driver implements Waiter {
     this.#applyStep({ type: 'failed', peer, error, ms: this.#deps.now() - sentAt });
   }
 
+  /** Processes the outcome of a request, unless the lookup is over or has given up on the peer. */
   #arrive(step: QueryStep): void {
     this.#asked.delete(step.peer);
     if (this.#isOver || step.peer.state === 'failed') return;
@@ -166,6 +170,7 @@ class Driver implements Waiter {
     this.run();
   }
 
+  /** Makes sure that `run` is called again no later than `until`. */
   #wakeAt(until: number): void {
     if (until >= this.#alarmAt) return;
     this.#alarm?.cancel();
@@ -176,11 +181,12 @@ class Driver implements Waiter {
     });
   }
 
+  /** Resolves the lookup. Aborts its pending requests unless one is overdue; `runLookup` says why. */
   #end(reason: LookupEnd | undefined): void {
     if (this.#isOver) return;
-    const isLate = ({ state }: LookupPeer) => state === 'late' || state === 'failed';
+    const isOverdue = ({ state }: LookupPeer) => state === 'late' || state === 'failed';
     this.#finish();
-    if (![...this.#asked.keys()].some(isLate)) this.#requests.abort(ended);
+    if (![...this.#asked.keys()].some(isOverdue)) this.#requests.abort(ended);
     this.outcome.resolve(reason);
   }
 

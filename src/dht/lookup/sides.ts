@@ -17,7 +17,7 @@ import type { BridgeNeed } from './on-behalf.js';
 import type { QueryStep } from './run-lookup.js';
 
 export class Sides implements BridgeNeed {
-  /** False if this node is on several sides. Its lookup must then go on to the holders of each side. */
+  /** False if this node needs several transports to reach all nodes. It must then ask the holders on each. */
   readonly mayEndLookupEarly: boolean;
   readonly #mayAskBridges: boolean;
   readonly #tally: Pick<FindTally, 'isOutranked'>;
@@ -34,12 +34,15 @@ export class Sides implements BridgeNeed {
     this.#tally = tally;
   }
 
-  /** Whether there is a side that a bridge should search for this node, and none has done so yet. */
+  /** Whether there are nodes that this node cannot dial, and a bridge still has to search them. */
   get hasUnsearched(): boolean {
     return this.#hasUnsearched;
   }
 
-  /** False if a request to a bridge has failed, or if the read had to leave a side out. */
+  /**
+   * Whether a "not found" can be cached. False if a bridge failed, or was needed but the read forbade asking
+   * it.
+   */
   get mayCacheMiss(): boolean {
     return this.#mayCacheMiss;
   }

@@ -10,7 +10,7 @@ interface Shared<Result> {
 }
 
 export class SingleFlight<Result> {
-  // Bounded by the lookups that may run and wait.
+  // The calls in progress, by key. At most one entry per running or queued lookup.
   readonly #flights = new LazyMap<string, Shared<Result>>();
 
   get size(): number {
@@ -40,7 +40,7 @@ export class SingleFlight<Result> {
     const result = start(stop).finally(() => {
       if (this.#flights.get(key) === shared) this.#flights.delete(key);
     });
-    result.catch(() => {}); // every caller may have left
+    result.catch(() => {}); // avoids an unhandled rejection if all callers have aborted
     const shared: Shared<Result> = { result, stop, callers: 0 };
     this.#flights.set(key, shared);
     return shared;

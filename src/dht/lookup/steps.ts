@@ -20,7 +20,7 @@ export async function* stepsOf(
   signal?.throwIfAborted();
   const stop = new AbortScope();
   const removeAbort = onAbort(signal, () => stop.abort(signal?.reason));
-  const arrived: QueryStep[] = []; // bounded by the requests of a lookup
+  const arrived: QueryStep[] = []; // not yet yielded; at most one per request
   let wake = () => {};
   let end: { readonly reason: LookupEnd | undefined } | { readonly error: unknown } | undefined;
   const settle = (outcome: NonNullable<typeof end>) => {

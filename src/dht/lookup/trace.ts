@@ -46,14 +46,16 @@ export interface LookupTrace {
   readonly steps: readonly LookupStep[];
 }
 
+/** Converts an internal step to its public form. */
 export function stepOf(step: QueryStep, target: Key, found: Contact | undefined): LookupStep {
   const { peer, ms } = step;
+  const highestDifferingBit = bucketIndex(target, peer.key);
   return {
     type: step.type,
     id: peer.contact.id,
     hop: peer.depth,
     ...(peer.toldBy && { toldBy: peer.toldBy.contact.id }),
-    distanceBits: (bucketIndex(target, peer.key) ?? -1) + 1,
+    distanceBits: highestDifferingBit === undefined ? 0 : highestDifferingBit + 1,
     ms,
     ...(step.type === 'failed' ? { code: step.error.code } : { named: step.nodes.contacts.length }),
     ...(step.isOnBehalf && { onBehalf: true }),
@@ -61,13 +63,14 @@ export function stepOf(step: QueryStep, target: Key, found: Contact | undefined)
   };
 }
 
+/** Reads steps until one finds the contact or the lookup ends, and returns them with their totals. */
 export async function collectTrace(
   id: ContactId,
   steps: AsyncGenerator<LookupStep, LookupOutcome, undefined>,
   now: () => number,
 ): Promise<LookupTrace> {
   const startedAt = now();
-  const collected: LookupStep[] = []; // bounded by the requests of a lookup
+  const collected: LookupStep[] = []; // at most one per request
   for (;;) {
     const next = await steps.next();
     const last = next.done ? undefined : next.value;

@@ -46,6 +46,7 @@ export interface Holders {
   readonly young: number;
 }
 
+/** What one search has found out. */
 export interface Collected {
   /** The arbiter's result for the usable copies that the search has collected. */
   readonly value: Copy | undefined;
@@ -63,7 +64,7 @@ export interface Collected {
   readonly hasDropped: boolean;
   /** A holder received a copy by handoff, and cannot confirm it because the host is unresponsive. */
   readonly hasUnconfirmed: boolean;
-  /** Some node has a copy from an unresponsive host, but too few holders have it for it to be the result. */
+  /** A copy from an unresponsive host was seen, but ignored because fewer than half of the holders have it. */
   readonly hasSilentCopy: boolean;
   /** Whether a majority of the k closest nodes responds. `undefined` until they have been asked. */
   readonly hasQuorum?: boolean;
@@ -71,7 +72,7 @@ export interface Collected {
   readonly isAlone: boolean;
 }
 
-/** What the read asks for, and what is left to try. */
+/** The caller's requirements, and which kinds of retry are still available. */
 export interface Asking {
   /** Whether the caller accepts only contacts whose hosts respond. */
   readonly alive: boolean;
@@ -90,12 +91,13 @@ export interface Asking {
 export type Verdict =
   | { readonly type: 'found'; readonly value: Copy }
   | { readonly type: 'absent' }
-  /** Without `why`, the find rejects with the lookup's own error. */
+  /** The find rejects. `why` goes into the error message. Without `why`, the lookup's own error is thrown. */
   | { readonly type: 'unknown'; readonly why?: string }
   | { readonly type: 'askQuorum' }
   | { readonly type: 'again'; readonly how: Repetition };
 
 /**
+ * How a search is retried.
  * - `confirming`: holders must confirm each copy.
  * - `wide`: the k closest nodes are asked.
  * - `replaced`: the same search, now reaching the nodes that replaced departed holders.
@@ -103,11 +105,18 @@ export type Verdict =
  */
 export type Repetition = 'confirming' | 'wide' | 'replaced' | 'later';
 
+/** Decides whether a search yields a contact, "not found" or an error, or needs further requests. */
 export function verdictOf(collected: Collected, asking: Asking): Verdict {
   const { value } = collected;
   const doubt = doubtOf(collected, asking);
   if (doubt !== undefined) return doubt;
-  if (value !== undefined && !(value.silent === 'host' && asking.alive)) return { type: 'found', value };
+  const isExcludedByAlive = value?.silent === 'host' && asking.alive;
+  if (value !== undefined && !isExcludedByAlive) return { type: 'found', value };
+  return verdictWithoutValue(collected, asking);
+}
+
+/** The verdict when there is no contact to return: `absent`, unless the holders may have missed a copy. */
+function verdictWithoutValue(collected: Collected, asking: Asking): Verdict {
   if (collected.hasUnconfirmed && !asking.alive)
     return { type: 'unknown', why: 'a new holder has its contact, and its host does not answer' };
   // A find returns an unresponsive host's copy if half of the holders have it. If too few have it now, a
@@ -119,13 +128,15 @@ export function verdictOf(collected: Collected, asking: Asking): Verdict {
     return asking.hasTime
       ? { type: 'again', how: 'later' }
       : { type: 'unknown', why: 'its holders are joining or closing' };
-  // Retry only once, because a malicious node can keep listing nodes that turn out to be gone.
+  // If holders left during the search, ask their replacements. Do so only once, because a malicious node can
+  // keep listing nodes that turn out to be gone.
   const areReplaced = ({ replaced, changing, withSilentCopy, count, unheard }: Holders) =>
     replaced > 0 && (replaced + changing > (count - unheard) / 2 || withSilentCopy > 0);
   if (!asking.hasSeenReplaced && collected.holders().some(areReplaced))
     return asking.hasTime
       ? { type: 'again', how: 'replaced' }
       : { type: 'unknown', why: 'its holders have left' };
+  // The last two doubts are worth a retry, but do not make the find reject.
   if (!asking.hasTime) return { type: 'absent' };
   if (collected.hasDropped && !asking.isConfirming) return { type: 'again', how: 'confirming' };
   const areYoung = ({ young, count, unheard }: Holders) => young > (count - unheard) / 2;

@@ -19,7 +19,8 @@ const tooMany = new Refusal('RATE_LIMITED', 'FIND-NODEs on behalf of others');
 
 export class FindsForOthers<Found> {
   readonly #find: (id: ContactId, wanted: Wanted, signal: Abortable) => Promise<Found | undefined>;
-  // By the requester's session. Bounded by limits.findsForOthers, and per session by findsForOthersPerSession.
+  // The running finds of each requester. At most limits.findsForOthers in total, and
+  // limits.findsForOthersPerSession for one requester.
   readonly #inFlight = new LazyMap<Session, Finds>();
   #count = 0;
 
@@ -32,7 +33,10 @@ export class FindsForOthers<Found> {
     return this.#count;
   }
 
-  /** Resolves to the result, or gives a Refusal if too many finds are running. Rejects on internal errors. */
+  /**
+   * Finds the id for `asker`. Gives a Refusal if too many finds are running, or if the find fails. Rejects only
+   * on internal errors.
+   */
   run(id: ContactId, asker: Session, wanted: Wanted): Promise<Found | undefined | Refusal> | Refusal {
     const finds = this.#inFlight.get(asker) ?? { count: 0, stop: new AbortScope() };
     if (this.#count >= limits.findsForOthers || finds.count >= limits.findsForOthersPerSession)

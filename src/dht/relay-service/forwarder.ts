@@ -33,17 +33,17 @@ interface Update {
 interface Host {
   /** The latest update of each id, oldest first. Never empty. */
   readonly waiting: Map<ContactId, Update>;
-  /** The slot of the host's token bucket. */
+  /** Identifies the token bucket that limits this host's rate. */
   readonly slot: number;
 }
 
 export class Forwarder {
   readonly #deps: ForwarderDeps;
-  // Hosts with waiting updates, in round-robin order. An entry can outlast its session. Bounded by
+  // Hosts with waiting updates, in round-robin order. An entry can outlast its session. At most
   // limits.onwardWaiting.
   readonly #hosts = new LazyMap<Session, Host>();
   readonly #buckets: TokenBuckets;
-  // The latest update of each id that is being sent. Bounded by limits.onwardAtOnce.
+  // The latest update of each id that is being sent. At most limits.onwardAtOnce.
   readonly #inFlight = new LazyMap<ContactId, Update>();
   // The number of waiting updates. Above limits.onwardWaiting, the longest queue of any host loses its oldest
   // update.
@@ -79,7 +79,7 @@ export class Forwarder {
     if (this.#isClosed || !this.#deps.isBeyond(session)) return;
     const update = { how, contact, by: (session.peer as EncodedContact).id };
     if (this.#isBeingSent(update, session)) return;
-    this.#drop(session, contact.id);
+    this.#dequeue(session, contact.id);
     contact.forgetParsed();
     const host = this.#hosts.get(session) ?? { waiting: new Map(), slot: this.#buckets.slotOf(update.by) };
     this.#hosts.set(session, host);
@@ -91,7 +91,7 @@ export class Forwarder {
   /** Drops the announces of a session that has ended. Its withdrawals are still forwarded. */
   forget(session: Session): void {
     for (const [id, { how }] of this.#hosts.get(session)?.waiting ?? [])
-      if (how === 'announced') this.#drop(session, id);
+      if (how === 'announced') this.#dequeue(session, id);
   }
 
   close(): void {
@@ -105,25 +105,26 @@ export class Forwarder {
   #sendWaiting(): void {
     if (this.#isClosed) return;
     const now = this.#deps.now();
-    let soonest = Number.POSITIVE_INFINITY;
+    let nextTokenAt = Number.POSITIVE_INFINITY;
     for (const [session, host] of this.#hosts) {
       if (this.#running >= limits.onwardAtOnce) return;
       const [update] = host.waiting.values();
       if (update === undefined) continue;
       if (!this.#buckets.take(host.slot, 1, RATE, now)) {
-        soonest = Math.min(soonest, this.#buckets.readyAt(host.slot, RATE));
+        nextTokenAt = Math.min(nextTokenAt, this.#buckets.readyAt(host.slot, RATE));
         continue;
       }
-      this.#drop(session, update.contact.id);
+      this.#dequeue(session, update.contact.id);
       // If the host has more updates, move it to the end of the round-robin order.
       if (this.#hosts.delete(session)) this.#hosts.set(session, host);
       void this.#send(update);
     }
     this.#alarm?.cancel();
-    if (soonest < Number.POSITIVE_INFINITY)
-      this.#alarm = this.#deps.alarms.at(soonest, () => this.#sendWaiting());
+    if (nextTokenAt < Number.POSITIVE_INFINITY)
+      this.#alarm = this.#deps.alarms.at(nextTokenAt, () => this.#sendWaiting());
   }
 
+  /** Whether an identical update is in flight, and the host has queued no newer one for the id. */
   #isBeingSent({ how, contact, by }: Update, session: Session): boolean {
     const sending = this.#inFlight.get(contact.id);
     const hasNewerWaiting = this.#hosts.get(session)?.waiting.has(contact.id) ?? false;
@@ -146,19 +147,26 @@ export class Forwarder {
     }
   }
 
-  #drop(session: Session, id: ContactId): void {
+  #dequeue(session: Session, id: ContactId): void {
     const waiting = this.#hosts.get(session)?.waiting;
     if (!waiting?.delete(id)) return;
     this.#size--;
     if (waiting.size === 0) this.#hosts.delete(session);
   }
 
+  /** Drops the oldest update of the host that has the most updates waiting. */
   #evictFromLongestQueue(): void {
-    let largest: readonly [Session, Host] | undefined;
-    for (const one of this.#hosts)
-      if (largest === undefined || one[1].waiting.size > largest[1].waiting.size) largest = one;
-    if (largest === undefined) return;
-    const [oldest] = largest[1].waiting.keys();
-    if (oldest !== undefined) this.#drop(largest[0], oldest);
+    let longest: readonly [Session, Host] | undefined;
+    let longestSize = 0;
+    for (const entry of this.#hosts) {
+      const { waiting } = entry[1];
+      if (waiting.size <= longestSize) continue;
+      longest = entry;
+      longestSize = waiting.size;
+    }
+    if (longest === undefined) return;
+    const [session, host] = longest;
+    const [oldestId] = host.waiting.keys();
+    if (oldestId !== undefined) this.#dequeue(session, oldestId);
   }
 }

@@ -65,16 +65,16 @@ export class RelayService {
   announced(contact: EncodedContact, session: Session): void {
     if (this.hosts.serves(contact, session)) this.#forwarder.add('announced', contact, session);
     const host = this.hosts.get(contact.id);
-    const isAnother = host !== undefined && host.session.peer?.id !== session.peer?.id;
-    if (isAnother && this.#arbitration.decide(host.contact, contact) === host.contact)
-      void this.#replaceSilent(contact, session);
+    const hasOtherHost = host !== undefined && host.session.peer?.id !== session.peer?.id;
+    if (hasOtherHost && this.#arbitration.decide(host.contact, contact) === host.contact)
+      void this.#rerouteIfHostIsSilent(contact, session);
     else this.hosts.add(contact, session);
   }
 
   /** Removes the id's route to the session, and forwards the withdrawal if this node is a relay for the contact. */
   withdrawn(contact: EncodedContact, session: Session): void {
-    if (this.hosts.remove(contact.id, session) || this.hosts.serves(contact, session))
-      this.#forwarder.add('withdrawn', contact, session);
+    const wasRouted = this.hosts.remove(contact.id, session);
+    if (wasRouted || this.hosts.serves(contact, session)) this.#forwarder.add('withdrawn', contact, session);
   }
 
   /** Drops the routes, queued announces and running finds of a session that has ended. */
@@ -111,7 +111,7 @@ export class RelayService {
    * Called when a second host announces a relayed id, and the arbiter prefers the first host's contact. Routes
    * the id to the second host only if the first no longer answers a ping with its contact.
    */
-  async #replaceSilent(contact: EncodedContact, session: Session): Promise<void> {
+  async #rerouteIfHostIsSilent(contact: EncodedContact, session: Session): Promise<void> {
     const answer = await this.hosts.ping(contact.id);
     const isSilent = !(answer instanceof Refusal) && answer?.contact === undefined;
     if (isSilent && session.endedBy === undefined) this.hosts.add(contact, session);

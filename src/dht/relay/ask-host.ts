@@ -62,15 +62,16 @@ export async function askRelays(
   const { signal } = options;
   let hasRelayAnswered = false;
   let lastError: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can connect to');
-  const passed = withResolvers<HostAnswer>();
+  const hostAnswer = withResolvers<HostAnswer>();
   const askOne = async (ask: () => Promise<HostAnswer>) => {
     try {
       const answer = await ask();
-      if (contactIn(answer, asked) !== undefined || answer.confirmation !== undefined) passed.resolve(answer);
+      if (contactIn(answer, asked) !== undefined || answer.confirmation !== undefined)
+        hostAnswer.resolve(answer);
       hasRelayAnswered = true;
     } catch (error) {
       if (signal?.aborted || (error instanceof DisgoverError && error.code === 'ERR_CLOSED'))
-        passed.reject(error);
+        hostAnswer.reject(error);
       lastError = error;
     }
   };
@@ -79,10 +80,11 @@ export async function askRelays(
     const ask = askerOf(relay, asked, deps, options, question);
     if (ask === undefined) continue;
     asks.push(askOne(ask));
-    const answer = await Promise.race([passed.promise, asks.at(-1), deps.alarms.sleep(RELAY_LATE_MS)]);
+    // Move on to the next relay when this one is late, or finishes without an answer from the host.
+    const answer = await Promise.race([hostAnswer.promise, asks.at(-1), deps.alarms.sleep(RELAY_LATE_MS)]);
     if (answer) return answer;
   }
-  const answer = await Promise.race([passed.promise, Promise.all(asks).then(() => undefined)]);
+  const answer = await Promise.race([hostAnswer.promise, Promise.all(asks).then(() => undefined)]);
   if (answer) return answer;
   if (!hasRelayAnswered) throw lastError;
   return {};
@@ -98,12 +100,12 @@ function askerOf(
 ): (() => Promise<HostAnswer>) | undefined {
   if (via === self.contact.id) {
     return async () => {
-      const passed = await abortable(
+      const answer = await abortable(
         Promise.resolve(relayService.hosts.ping(asked.id, undefined, question)),
         options.signal,
       );
-      if (passed instanceof Refusal) throw DisgoverError.from(passed);
-      return passed ?? {};
+      if (answer instanceof Refusal) throw DisgoverError.from(answer);
+      return answer ?? {};
     };
   }
   // Prefer the relay's address in the routing table. The address in the contact is the one that the host uses,
@@ -114,6 +116,7 @@ function askerOf(
   return () => client.pingThrough(relay, asked.idBytes, options, question);
 }
 
+/** The contact in the answer, if any. @throws `ERR_ID_MISMATCH` if its id is not the one that was asked for. */
 function contactIn({ contact }: HostAnswer, asked: EncodedContact): EncodedContact | undefined {
   if (contact === undefined || contact.id === asked.id) return contact;
   throw new DisgoverError('ID_MISMATCH', `asked ${asked.id} got ${contact.id}`);

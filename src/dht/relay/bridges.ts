@@ -10,12 +10,11 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isBridging, type Reach } from '../../base/wire/reach.js';
 
 export class Bridges {
-  readonly #own: Reach;
+  readonly #ownTransports: Reach;
   readonly #met = new LatestMap<ContactId, EncodedContact>(limits.bridges);
 
-  /** `own`: our own transports. */
-  constructor(own: Reach) {
-    this.#own = own;
+  constructor(ownTransports: Reach) {
+    this.#ownTransports = ownTransports;
   }
 
   get size(): number {
@@ -38,7 +37,7 @@ export class Bridges {
 
   /** Remembers a node that has answered at its address if it is a bridge, and otherwise forgets it. */
   met(contact: EncodedContact): void {
-    if (isBridging(this.#own, contact)) this.#met.set(contact.id, contact);
+    if (isBridging(this.#ownTransports, contact)) this.#met.set(contact.id, contact);
     else this.#met.delete(contact.id);
   }
 

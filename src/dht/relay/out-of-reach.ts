@@ -47,15 +47,13 @@ export class OutOfReach {
     const { options, self, bridges } = this.#deps;
     // A bridge's response without `beyond` means "no", with one exception. A peer that runs an older disgover
     // version omits the flag whenever it returns a contact. Such a response has `exact` but no `copy`.
-    const isNo =
-      bridges.size > 0 &&
-      (exact === undefined || copy !== undefined) &&
-      isBridging(self.transportNames, from);
+    const mayHaveOmittedFlag = exact !== undefined && copy === undefined;
+    const isNo = bridges.size > 0 && !mayHaveOmittedFlag && isBridging(self.transportNames, from);
     if (beyond) this.#yesUntil = options.runtime.now() + YES_MS;
     else if (isNo) this.#noUntil = options.runtime.now() + NO_MS;
   }
 
-  /** Whether bridges know nodes that this node cannot dial. If none has said so lately, one is asked. */
+  /** Whether bridges know nodes that this node cannot dial. Asks a bridge if no report is cached. */
   async hasNodes(waitMs = 1_000): Promise<boolean> {
     const { options, alarms, bridges } = this.#deps;
     const now = options.runtime.now();
@@ -68,7 +66,10 @@ export class OutOfReach {
     return answer ?? this.#isPresumedYes;
   }
 
-  /** True if the cached "yes" ends no earlier than the cached "no", or if no bridge has reported yet. */
+  /**
+   * Whether to assume that some nodes cannot be dialled, when no bridge responds. Follows the report that
+   * expires last, and is true if there has been none.
+   */
   get #isPresumedYes(): boolean {
     return this.#yesUntil >= this.#noUntil;
   }
@@ -85,7 +86,8 @@ export class OutOfReach {
       return undefined;
     });
     this.#asking = undefined;
-    // This is safe even after a "yes": `heard` has recorded that, and it takes precedence over a "no".
+    // Cache a "no" after any response. If the bridge said "yes", `heard` has cached that, and "yes" takes
+    // precedence.
     if (nodes !== undefined) this.#noUntil = options.runtime.now() + NO_MS;
     return nodes && nodes.beyond === true;
   }

@@ -17,19 +17,19 @@ export interface RelayedHost {
 }
 
 export class RelayedHosts {
-  readonly #own: ContactId;
-  // The host of each relayed id. Bounded by limits.relayedIds: when full, the host with the most ids loses its
-  // oldest.
+  readonly #ownId: ContactId;
+  // The host of each relayed id. Above limits.relayedIds entries, the host with the most ids loses its oldest
+  // id.
   readonly #hosts = new LazyMap<ContactId, RelayedHost>();
-  // The ids of each session, oldest first. Bounded by limits.sessions and limits.relayedIdsPerSession.
+  // The ids of each session, oldest first. At most limits.sessions sets of limits.relayedIdsPerSession ids.
   readonly #ids = new LazyMap<Session, Set<ContactId>>();
-  // The latest session of each host, even if its ids are routed to another host. Bounded by limits.sessions.
+  // The latest session of each host, even if its ids are routed to another host. At most limits.sessions.
   readonly #sessionOfHost = new LazyMap<ContactId, Session>();
-  // PINGs in flight per requester. Bounded by limits.sessions and limits.requestsInFlightPerPeer.
+  // PINGs in flight per requester. At most limits.sessions entries, each up to limits.requestsInFlightPerPeer.
   readonly #inFlight = new LazyMap<Session, number>();
 
   constructor(own: ContactId) {
-    this.#own = own;
+    this.#ownId = own;
   }
 
   get size(): number {
@@ -46,8 +46,8 @@ export class RelayedHosts {
    */
   serves(contact: EncodedContact, session: Session): boolean {
     const peer = session.peer as EncodedContact;
-    if (peer.contact.transport !== undefined || !relaysOf(contact).some(({ via }) => via === this.#own))
-      return false;
+    const hasOwnAddress = peer.contact.transport !== undefined;
+    if (hasOwnAddress || !relaysOf(contact).some(({ via }) => via === this.#ownId)) return false;
     if (session.endedBy === undefined) this.#sessionOfHost.set(peer.id, session);
     return true;
   }
@@ -58,7 +58,7 @@ export class RelayedHosts {
     if (!this.serves(contact, session)) return void this.remove(id, session);
     const ids = this.#ids.get(session) ?? new Set();
     if (!ids.has(id) && ids.size >= limits.relayedIdsPerSession) return;
-    if (!ids.has(id)) this.#drop(id);
+    if (!ids.has(id)) this.#dropRoute(id);
     this.#ids.set(session, ids.add(id));
     this.#hosts.set(id, { session, contact });
     if (this.#hosts.size > limits.relayedIds) this.#evictFromLargestHost();
@@ -71,7 +71,7 @@ export class RelayedHosts {
   /** Removes the route of a withdrawn id. Returns false if the id is not routed to this session. */
   remove(id: ContactId, session: Session): boolean {
     if (this.#hosts.get(id)?.session !== session) return false;
-    this.#drop(id);
+    this.#dropRoute(id);
     return true;
   }
 
@@ -99,12 +99,13 @@ export class RelayedHosts {
     return this.#ask(host, id, asker, question);
   }
 
+  /** Sends the PING over the host's session. Resolves to an empty answer if that fails. */
   async #ask(host: Session, id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> {
     if (asker !== undefined) this.#countInFlight(asker, 1);
     try {
-      const make = (requestId: number) =>
+      const makePing = (requestId: number) =>
         ({ type: 'ping', requestId, id: bytesOfContactId(id), question }) as const;
-      const { contact, confirmation } = await host.pending.request(make, 'pong', {});
+      const { contact, confirmation } = await host.pending.request(makePing, 'pong', {});
       // Take the host's id from the session, which has proved it, and not from the response.
       return {
         ...(contact?.id === id && { contact }),
@@ -123,7 +124,7 @@ export class RelayedHosts {
     else this.#inFlight.delete(asker);
   }
 
-  #drop(id: ContactId): void {
+  #dropRoute(id: ContactId): void {
     const session = this.#hosts.get(id)?.session;
     if (session === undefined) return;
     this.#hosts.delete(id);
@@ -137,6 +138,6 @@ export class RelayedHosts {
     let largest = new Set<ContactId>();
     for (const ids of this.#ids.values()) if (ids.size > largest.size) largest = ids;
     const [oldest] = largest;
-    if (oldest !== undefined) this.#drop(oldest);
+    if (oldest !== undefined) this.#dropRoute(oldest);
   }
 }

@@ -47,14 +47,14 @@ const CHANGE_MS = limits.relayKeepAliveMs / 2;
 /** How long a node with too few relays keeps checking whether a former relay has restarted. */
 const RESTART_MS = 30_000;
 /**
- * When a relay says that it is closing, this node pings its former relays, which could replace it if they have
- * restarted. The closing relay is waiting for a response, so the pings get only this long.
+ * How long to wait for former relays to answer a ping, when looking for a replacement for a closing relay. It
+ * is short, because the closing relay is waiting for our response.
  */
 const RECALL_MS = 250;
 
 export class Relays {
   readonly #deps: RelaysDeps;
-  // Bounded by limits.relays.
+  // The current relays, by node id. At most limits.relays.
   readonly #relays = new LazyMap<ContactId, Relay>();
   // Failed relays, each with the time until which it is skipped.
   readonly #failed = new LatestMap<ContactId, number>(limits.relaysFailed);
@@ -123,12 +123,14 @@ export class Relays {
   leave({ id }: EncodedContact): Promise<unknown> | undefined {
     const relay = this.#relays.get(id);
     if (relay === undefined && !this.#failed.has(id)) return undefined;
-    const recalled =
-      this.#former.size > 0 && Promise.race([this.#pingFormerRelays(), this.#deps.alarms.sleep(RECALL_MS)]);
+    const formerRelaysPinged =
+      this.#former.size > 0
+        ? Promise.race([this.#pingFormerRelays(), this.#deps.alarms.sleep(RECALL_MS)])
+        : undefined;
     if (relay === undefined) this.#markFailed(id);
-    else this.#drop(relay, true);
+    else this.#drop(relay, { mayRestart: true });
     // A running check may have missed that the relay is closing, so wait for it and then run another.
-    return Promise.resolve(recalled)
+    return Promise.resolve(formerRelaysPinged)
       .then(() => this.#check)
       .then(() => this.#checkNow())
       .then(() => this.#announced);
@@ -178,6 +180,7 @@ export class Relays {
     if (!this.#isClosed) this.#updateAddresses();
   }
 
+  /** The nearby nodes that are not our relays yet, and have not failed recently. */
   #candidates(): readonly EncodedContact[] {
     const now = this.#deps.now();
     return this.#deps
@@ -193,19 +196,20 @@ export class Relays {
     // Drop a relay that is unresponsive or whose sessions keep ending.
     const now = this.#deps.now();
     if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs)
-      return this.#drop(relay, session === undefined);
+      return this.#drop(relay, { mayRestart: session === undefined });
     relay.session = session;
     relay.renewedAt = now;
     await this.#deps.announceAll(contact);
   }
 
+  /** Makes the node one of our relays if it answers a ping. */
   async #tryAsRelay(contact: EncodedContact): Promise<void> {
     const session = await this.#sessionWith(contact);
     if (session === undefined) return this.#markFailed(contact.id);
     if (this.#isClosed) return;
     this.#relays.set(contact.id, { contact, session, renewedAt: Number.NEGATIVE_INFINITY });
-    // If this node's registrations still name the relay, it was dropped and is back. It needs the announces again
-    // to route PINGs here.
+    // A relay that our addresses already name was dropped earlier and has returned. It needs our announces
+    // again to route PINGs here.
     if (this.#addresses.some(({ via }) => via === contact.id)) await this.#deps.announceAll(contact);
   }
 
@@ -219,7 +223,8 @@ export class Relays {
     }
   }
 
-  #drop({ contact }: Relay, mayRestart: boolean): void {
+  /** Stops using a relay. With `mayRestart`, remembers it for `#pingFormerRelays`. */
+  #drop({ contact }: Relay, { mayRestart }: { mayRestart: boolean }): void {
     this.#relays.delete(contact.id);
     this.#markFailed(contact.id);
     if (mayRestart) this.#former.set(contact, this.#deps.now() + RESTART_MS);
@@ -243,11 +248,20 @@ export class Relays {
     this.#failed.set(id, this.#deps.now() + limits.relayKeepAliveMs);
   }
 
-  /** Updates the relay addresses. If no relay is left, the last addresses stay: those relays may return. */
+  /**
+   * Recomputes the relay addresses, and announces them if they have changed. If no relay is left, keeps the old
+   * addresses, because those relays may return.
+   */
   #updateAddresses(): void {
     const addresses = relayAddresses(this.contacts);
-    if (addresses.length > 0 && addresses.map(addressKey).join() !== this.#addresses.map(addressKey).join())
-      this.#addresses = addresses;
+    const hasNewAddresses =
+      addresses.length > 0 && addresses.map(addressKey).join() !== this.#addresses.map(addressKey).join();
+    if (hasNewAddresses) this.#addresses = addresses;
+    this.#publishAddresses();
+  }
+
+  /** Puts changed relay addresses into this node's registrations, or schedules a check that will. */
+  #publishAddresses(): void {
     if (!this.#deps.isNeeded()) this.#publishedAddresses = this.#addresses; // no registration to update
     if (this.#publishedAddresses === this.#addresses) return;
     const now = this.#deps.now();
@@ -255,7 +269,8 @@ export class Relays {
     // registrations have lost relays and name at most one that works. A deploy may close that relay next, and
     // this node would then look dead.
     const working = this.#publishedAddresses.filter(({ via }) => this.#relays.has(via as ContactId));
-    const isUrgent = working.length < Math.min(2, this.#publishedAddresses.length);
+    const hasLostRelays = working.length < this.#publishedAddresses.length;
+    const isUrgent = hasLostRelays && working.length <= 1;
     if (!isUrgent && now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);
     this.#publishedAddresses = this.#addresses;
     this.#changedAt = now;
@@ -266,6 +281,7 @@ export class Relays {
     if (this.#check === undefined) this.#checkAt(Math.max(this.#deps.now(), this.#checkedAt + CHECK_MS));
   }
 
+  /** Schedules a check of the relays, unless an earlier one is already scheduled. */
   #checkAt(moment: number): void {
     if (this.#isClosed || moment >= this.#alarmAt) return;
     this.#alarm?.cancel();
