@@ -18,7 +18,12 @@ export async function populate(trio: Trio): Promise<void> {
     await trio.put(host, `checked-${slot}`, { check: await trio.check() });
     await trio.put(host, `heartbeat-${slot}`, { check: { ttl: 3_600 } });
     const ID = consulIdOf(host);
-    const service = { ID, Name: 'shop', Port: trio.expect(ID, host), Check: { TTL: '3600s' } };
+    const service = {
+      ID,
+      Name: 'shop',
+      Port: trio.expect(ID, host),
+      Check: { TTL: '3600s', Status: 'passing' },
+    };
     await trio.write(host, 'PUT', '/v1/agent/service/register', service);
     const address = `127.0.0.1:${80 + slot}`;
     const server = { address, app_name: 'server', last_update: trio.expect(address, host) };
