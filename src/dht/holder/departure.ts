@@ -107,8 +107,8 @@ export class Departure {
     const restDone = restOfClose.then(() => {
       isRestDone = true;
     });
-    // Passes count towards MAX_PASSES only after `restOfClose` has resolved. Until then, its own time limit bounds
-    // the loop.
+    // Passes count towards MAX_PASSES only after `restOfClose` has resolved. The loop still ends, because
+    // `restOfClose` has a time limit.
     for (let passes = 0; passes < MAX_PASSES; passes += isRestDone ? 1 : 0) {
       await this.#pass();
       if (!isRestDone && !this.#hasIdsToSend)

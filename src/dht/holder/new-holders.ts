@@ -18,10 +18,10 @@ export interface Changes {
 }
 
 /**
- * The new holders to which our node, `own`, must send the contact. A new holder is among the k closest nodes
- * now and was not before. `senderCount` is how many earlier holders send to a new one: those closest to it.
- * The contact's host never sends, since it does not scan its registrations for handoff.
- * `others`: up to k other nodes closest to the contact, closest first.
+ * The new holders to which this node, `own`, must send the contact. A new holder is among the k closest nodes now
+ * and was not before. It gets the contact from the `senderCount` earlier holders that are closest to it. The
+ * contact's host never sends, since it does not scan its registrations for handoff.
+ * `others` lists up to k other nodes, closest to the contact first.
  */
 export function newHoldersOf(
   contact: EncodedContact,
@@ -47,8 +47,8 @@ export function newHoldersOf(
     const wasTooFar = survivorsCloser + goneCloser >= k;
     const isNew = hasJoined || wasTooFar;
     if (isNew && place < k) added.push(holder);
-    // If a newcomer has pushed this node out of the k closest, this node still sends, since it may be the only
-    // holder near the newcomer. But it does not rely on another pushed-out node to send.
+    // `former` collects the earlier holders that can be expected to send. A node that has dropped out of the k
+    // closest is left out. This node is the exception, since it may be the only holder near the newcomer.
     else if (!isNew && !settling.has(holder.id) && (place < k || holder === own)) former.push(holder);
     if (!hasJoined) survivorsCloser++;
   }

@@ -1,6 +1,6 @@
-// Completes a set after a handoff. A set without leases keeps the members that dead hosts added, but no host
-// can confirm those. So once one part is confirmed, the new holder fetches the set from other holders and
-// merges it.
+// Completes a set after a handoff. A new holder stores only what hosts confirm, so it misses the members that dead
+// hosts added. Unless the set uses leases, those members still belong to it. So once any host has confirmed its
+// contact, the new holder fetches the whole set from other holders and merges it.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -22,7 +22,7 @@ export class SetCompletion {
     this.#deps = deps;
   }
 
-  /** Called when another holder hands off a contact that may be a merge. */
+  /** Called when another holder hands off a contact that may be a set, merged from several hosts' contacts. */
   onOffered(contact: EncodedContact): void {
     const { arbitration, contacts } = this.#deps;
     if (!arbitration.mayMerge(contact.id)) return;

@@ -177,13 +177,14 @@ export class ShareFetch {
     return this.#lastRound;
   }
 
-  /** Asks every node that is still sending for the queued ids. Resolves to whether all their copies arrived. */
+  /** Requests the queued ids from every unfinished sender. Resolves to whether all their copies arrived. */
   async #fetchQueued(): Promise<boolean> {
     const ids = [...this.#queued];
     // Check again that enough former holders respond, because some may have failed while the ids were queued.
     const hasEnoughHolders = !this.#isCancelled && !this.#lacksHolders(ids);
     const requests: Promise<Nodes>[] = [];
     while (this.#queued.size > 0) {
+      // `idsInPart` removes as many ids from the queue as fit into one request.
       const share = { ...this.part, ids: idsInPart(this.#queued) };
       for (const { node } of this.#senders.keys()) requests.push(this.#request(node, share));
     }
@@ -200,6 +201,7 @@ export class ShareFetch {
    */
   async #askSettled(start: readonly EncodedContact[]): Promise<void> {
     const { self, options, alarms, lookupRunner } = this.#deps;
+    // The nodes that the responses have listed. Each round asks those of the k closest that are still unasked.
     const named = new Set<Source>();
     const ask = async (node: EncodedContact) => {
       for (const other of await this.#ask(node))

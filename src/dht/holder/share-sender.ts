@@ -39,8 +39,8 @@ interface Newcomer {
 }
 
 /**
- * This node leaves the sending of a copy to other holders if this many of them are fully joined and closer to the
- * newcomer than this node is. It is two in case one of them is dead.
+ * How many holders send each copy to a newcomer: two, in case one is dead. The senders are the fully joined
+ * holders closest to the newcomer.
  */
 const SENDERS = 2;
 /**
@@ -55,8 +55,8 @@ const GATHER_MS = 250;
  */
 const SCAN_PAUSE_FACTOR = 3;
 /**
- * The most time per id that counts as a scan's duration when the pause between scans is computed. A busy node
- * also does other work during a scan, which must not lengthen the pause.
+ * When the pause is computed, a scan counts as taking at most this long per id. A busy node also does other work
+ * during a scan, and that work must not lengthen the pause.
  */
 const SCAN_MS_PER_ID = 0.05;
 /**
@@ -107,6 +107,8 @@ export class ShareSender {
     const known = this.#newcomers.get(session);
     const newcomer = known?.number === number ? known : this.#beginTransfer(number, session);
     newcomer.activeAt = this.#now;
+    // For a request with `ids`, true means that their copies have not arrived. They can be sent only after the
+    // handshake has finished (`isProved`).
     if (ids.length > 0 && session.isProved)
       return this.#send(newcomer, ids).then((hasArrived) => !hasArrived);
     if (!isTransferPending(newcomer) || waitMs === 0) return ids.length > 0 || isTransferPending(newcomer);

@@ -31,8 +31,8 @@ interface NodeRecord {
 }
 
 /**
- * After this long without a request, a failure starts a new silence, since the node may have recovered in
- * between.
+ * If two failed requests to a node are this far apart, the node may have recovered in between. It then counts as
+ * unresponsive only since the second failure.
  */
 const UNTESTED_MS = 2 * times.silentNodeMs;
 
@@ -56,10 +56,7 @@ const UNANSWERED: ReadonlySet<string> = new Set([
   'ERR_RATE_LIMITED',
 ]);
 
-/**
- * Whether the error leaves it open that the node is running, as a timeout does and a refused connection does
- * not.
- */
+/** Whether the node may still be running after this error: true for a timeout, false for a refused connection. */
 export function isSilence(error: DisgoverError): boolean {
   return UNANSWERED.has(error.code) && !isRefused(error);
 }
@@ -144,8 +141,8 @@ export class Liveness {
   }
 
   /**
-   * Whether the node said goodbye, or some node has responded since this one refused a connection. A refusal
-   * alone proves nothing, because a firewall may be refusing all our connections.
+   * Whether `node` has certainly left. A goodbye proves that. A refused connection counts only once another node
+   * has responded after it, because a firewall may be refusing all our connections.
    */
   isSurelyGone(node: EncodedContact): boolean {
     const refusedAt = this.#records.get(node.id)?.refusedAt;

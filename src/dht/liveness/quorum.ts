@@ -82,8 +82,9 @@ export class Quorum {
   }
 
   /**
-   * Whether most of the k closest nodes answer, and the `unheard` holders still do not. `named`: the nodes in the
-   * replies about the key. Never rejects.
+   * Resolves to true if most of the k closest nodes respond while the `unheard` holders stay unresponsive.
+   * `unheard` lists the holders that did not answer the caller. `named` lists the nodes that the caller's lookup
+   * learned of. Never rejects.
    */
   async reachesMost(
     key: Key,
