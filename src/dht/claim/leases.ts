@@ -101,10 +101,14 @@ export class Leases {
     let nextAt = Number.POSITIVE_INFINITY;
     for (const [leaseMs, group] of this.#groups) {
       const lastsMs = GIVEN_UP_AFTER * leaseMs;
+      // A lease runs from the last renewal or from the win, whichever is later. So a group's newer claims can
+      // outlast its older ones.
       if (Math.max(this.#reachedAt, group.wonAt) <= now - lastsMs)
         group.wonAt = this.#endClaims(leaseMs, now - lastsMs);
       if (group.count === 0) continue;
       const renewedAt = Math.max(this.#reachedAt, group.wonAt);
+      // If a round of PINGs has started since the last renewal, it has not succeeded yet, so the next is a
+      // retry.
       const isRepeat = this.#askedAt > renewedAt;
       const repeatMs = Math.min(REPEATED_AFTER * leaseMs, REPEAT_MS);
       const dueAt = isRepeat ? this.#askedAt + repeatMs : renewedAt + RENEWED_AFTER * leaseMs;
@@ -150,8 +154,8 @@ export class Leases {
     // Most recently reached first. `|| 0` replaces the NaN from two nodes that were never reached.
     this.#witnesses = nodes.sort((a, b) => Math.sign(liveness.reachedAt(b) - liveness.reachedAt(a)) || 0);
     const lastNeeded = this.#witnesses[this.#witnessesNeeded - 1];
-    // An owner that needs no witness renews just by starting a round. A pause still ends its lease, because
-    // new nodes may have joined and taken over in the meantime.
+    // An owner that needs no witness renews just by starting a round. If its process is paused, it starts none,
+    // and the lease expires. That is intended: new nodes may have joined and taken over in the meantime.
     const halfReachedAt =
       this.#witnessesNeeded === 0 ? this.#askedAt : lastNeeded && liveness.reachedAt(lastNeeded);
     if (halfReachedAt !== undefined)

@@ -10,7 +10,10 @@ export type Sighting =
   | { readonly type: 'living'; readonly contact: EncodedContact }
   /** `since`: when the host stopped responding to probes. */
   | { readonly type: 'silent'; readonly copy: HostCopy; readonly since: number }
-  /** Only the cluster's list has the contact, or the cluster knows why its host is unresponsive. */
+  /**
+   * No host has confirmed the contact, but the cluster lists it, or keeps the id for a host that is unhealthy
+   * or restarting.
+   */
   | { readonly type: 'listed'; readonly contact: EncodedContact };
 
 export interface Timing {
@@ -53,6 +56,7 @@ export function afterFind(sighting: Sighting, { askedAt, deadAfterMs, met }: Tim
       const until = since + waitMsOf(copy, deadAfterMs);
       if (askedAt < until) return { type: 'awaitHost', copy, until };
       const stamp = ballotStampOf(copy);
+      // The claim has heard of a newer registration than this copy. Look for it until it counts as dead too.
       if (met.stamp > stamp && !isOverdue) return { type: 'findAgain' };
       return { type: 'ballot', dead: { stamp: Math.max(stamp, met.stamp), owner: copy } };
     }
@@ -97,7 +101,9 @@ export function countVoices(voices: readonly Voice[], isTakeOver: boolean, doAll
   const sure = countOf('grants');
   const unsure = countOf('unsure');
   const silent = countOf('silent');
+  // A voter that abstains would not block a rival, so grants must outnumber abstentions.
   if (sure + unsure <= countOf('abstains')) return 'undecided';
+  // Without responses from a majority, this node may be on the smaller side of a partition.
   if (doAllVote && silent >= voices.length / 2) return 'undecided';
   if (sure < unsure) return 'changing';
   return !doAllVote && (silent > 0 || isTakeOver) ? 'needsQuorum' : 'granted';

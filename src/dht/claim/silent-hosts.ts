@@ -77,8 +77,9 @@ const MAJORITY_MS = 3 * times.probeMs;
 const UNPROBED_MS = 6 * times.probeMs;
 
 /**
- * Waiting claims resume in random order within this time. Each holder needs a second to detect that the host
- * is unresponsive, so the first finds should be spread over all holders.
+ * Waiting claims resume in random order within this time, so that their first finds are spread over all
+ * holders. Each holder needs a second to detect that the host is unresponsive, and this way they do so in
+ * parallel.
  */
 const SPREAD_MS = 200;
 
@@ -110,8 +111,8 @@ export class SilentHosts {
     host.usedAt = this.#now;
     host.leaseMs = Math.max(host.leaseMs, copy.leaseMs ?? 0);
     this.#hosts.set(key, host);
-    // A copy that was confirmed after the silence began shows that the host was running. Restart the silence
-    // only if the stamp is new too, because a bridge reports every copy as just confirmed.
+    // A copy that was confirmed after the silence began shows that the host was running. But a bridge (a node
+    // that connects two transports) reports every copy as just confirmed, so the stamp must be new too.
     if (copy.stamp > host.stamp && (copy.seenAt ?? host.since) > host.since) this.#restartSilence(host);
     host.stamp = Math.max(host.stamp, copy.stamp);
     if (known !== undefined) return host.since;
@@ -173,6 +174,7 @@ export class SilentHosts {
     host.finalCheck ??= this.#runFinalCheck(key, host, copy);
     const hasPassed = await host.finalCheck;
     if (!hasPassed) host.finalCheck = undefined;
+    // While we waited, the silence may have restarted, or a response may have deleted the host's record.
     return host.finalCheck !== undefined && this.#hosts.get(key) === host && this.#now >= host.since + ms;
   }
 
@@ -183,7 +185,8 @@ export class SilentHosts {
   async #runFinalCheck(key: string, host: SilentHost, copy: HostCopy): Promise<boolean> {
     const { quorum, alarms, liveness } = this.#deps;
     if (!(await this.#reachesMost(copy))) return false;
-    // The host may also be a holder. Start the quorum's check of it now, so that the ballots can reuse the result.
+    // The host may also be a voter, and a ballot's quorum check pings an unresponsive voter once more. Send
+    // that PING now, so that the ballots can reuse its result.
     void this.#reachesMost(
       copy,
       liveness.silent().filter(({ id }) => id === copy.host),
@@ -192,11 +195,16 @@ export class SilentHosts {
     return this.#reachesMost(copy);
   }
 
-  /** Restarts the host's silence whenever this node fails to reach a majority, and once more when it recovers. */
+  /**
+   * Keeps checking that this node reaches a majority, and that no witness hears from the host. Each failed
+   * check restarts the host's silence, and so does the first successful check after a failure.
+   */
   async #followMajority(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
     for (let hadMajority = true; this.#hosts.get(key) === host; ) {
       const { heardBy } = host;
       host.heardBy = undefined;
+      // Ask the witnesses while the host's lease may be running, unless we are cut off. If one of them heard
+      // from the host last time (`heardBy`), ask only that one.
       if ((hadMajority || heardBy) && this.#now < host.since + host.leaseMs)
         this.#askWitnesses(host, copy, heardBy);
       // While a witness hears from the host, the silence restarts anyway, so skip the majority check.
@@ -243,6 +251,7 @@ export class SilentHosts {
       if (witness.id !== id) void ask(witness);
   }
 
+  /** Whether most of the id's k closest nodes respond, while the nodes in `unheard` still do not. */
   #reachesMost(copy: HostCopy, unheard: readonly EncodedContact[] = []): Promise<boolean> {
     return this.#deps.quorum.reachesMost(copy.contact.key, [], unheard);
   }
@@ -282,6 +291,7 @@ export class SilentHosts {
    */
   async #probe(key: string, host: SilentHost, copy: HostCopy, anew = false): Promise<void> {
     try {
+      // Even a late response shows that the host is running, so `extraMs` extends the request's timeout.
       const confirmation = await askAbout(copy, false, this.#deps, this.#now, {
         extraMs: limits.requestCeilingMs,
         anew,

@@ -55,12 +55,14 @@ export class Confirmer {
     const { values } = contacts;
     const deadline = options.runtime.now() + needs.waitMs;
     const seen = [...copies];
+    // The copies that are confirmed or trusted, or are still waiting for their hosts' responses.
     const living = new Set(copies);
     // Copies that were confirmed in the past, but whose hosts do not respond now.
     const silent: Copy[] = [];
     // All copies that their hosts have neither confirmed nor denied.
     const unreached: Copy[] = [];
     const pending = new Map<Copy, Promise<void>>();
+    // A watcher is notified when a host responds again, so it can accept any recent failure from the cache.
     const maxAgeMs = needs.isWatched ? Infinity : needs.maxAgeMs;
     const ask = (copy: HostCopy) => {
       const confirmation = hostChecks.askWithin(copy, deadline - options.runtime.now(), maxAgeMs);
@@ -74,6 +76,7 @@ export class Confirmer {
       else if (copy.status !== 'unconfirmed') {
         if (confirmation.type === 'trusted') living.add(copy);
         else if (confirmation.type === 'silent') {
+          // Without an address of its own, the host may still be running: it was a relay that refused the dial.
           const hasExited = confirmation.isRefused && needs.dropsRefused && hasOwnAddress(copy.contact);
           if (!hasExited) silent.push(copy);
         }
@@ -101,7 +104,8 @@ export class Confirmer {
     if (known.every(({ isMerge }) => isMerge))
       return silent.length === 0 ? undefined : values.among([], [...known, ...silent], needs.alive);
     const value = values.among(known, silent, needs.alive) as Copy;
-    // Flag the value if a better contact's host did not respond, because other nodes may be able to reach it.
+    // If a copy in `unreached` would have won, mark the value with `silent: 'winner'`. Other nodes may be able
+    // to reach that copy's host.
     const best = values.isSet(value) || value.silent === 'host' ? value : values.of([value, ...unreached]);
     return best?.contact.equals(value.contact) || best?.isMerge ? value : { ...value, silent: 'winner' };
   }

@@ -33,9 +33,9 @@ export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbi
 }
 
 /**
- * Reconciles a holder's `copy` with the `value` from its host. If the host has an older version or none, the
- * copy is either stale or a merge. We cannot tell which, so we treat it like a copy from an unresponsive
- * host.
+ * Chooses between a holder's `copy` and `value`, the result of asking the host. Normally `value` wins. But if
+ * the id's arbiter can merge, and the host has a losing contact or none, the copy may be either stale or a
+ * merge. The holder does not say which, so we keep the copy as a merge whose host is unresponsive.
  */
 export function orMerge(copy: Copy, value: Copy | undefined, arbiter: Arbiter): Copy | undefined {
   const isUnclear =
@@ -70,9 +70,10 @@ export interface LiftWithdrawalsDeps {
 }
 
 /**
- * A holder that runs an older version of disgover ignores the announce of a withdrawn contact, and returns
- * the number of its last tombstone. This retries the announce with that number, and resolves to the response
- * that the holder would have given without tombstones. @throws as a request.
+ * A holder keeps a numbered record, a tombstone, of each withdrawn contact. If it runs an older version of
+ * disgover, it ignores a new announce of that contact, and responds with its latest number (`first.mark`). This
+ * repeats the announce with that number, and resolves to the response that the holder would have given without
+ * tombstones. @throws as a request.
  */
 export async function liftWithdrawals(
   holder: EncodedContact,
@@ -91,9 +92,10 @@ export async function liftWithdrawals(
   for (const before of first.conflicts) {
     const contact = byId.get(before.id);
     if (contact === undefined || before.equals(contact)) continue;
-    // The first announce has replaced `before` at the holder, so the second response does not report it.
+    // `before` is a conflict that only the first response reports. Unless it is the tombstone that blocked us,
+    // our first announce has replaced it at the holder, and the caller still needs to hear of it.
     if (before.parse() instanceof Refusal || !contacts.isBuriedBy(before, contact)) conflicts.push(before);
-    // Caches may still have the withdrawn version, so the registration needs a newer one.
+    // Caches may still have the withdrawn version. Record its tombstone, so that we register a newer version.
     else if (isOwn(contact)) contacts.buried(before, holder);
   }
   return { ...second, conflicts };
