@@ -23,7 +23,10 @@ export class DeadHosts {
     if (this.#places.size > 0) this.#places.delete(placeOf(node));
   }
 
-  /** Whether the host was declared dead merely for being unresponsive. Claims must then probe it themselves. */
+  /**
+   * Whether the contact's host was declared dead only because it stopped responding. It may still be running, so a
+   * claimant must probe it.
+   */
   mayRun(contact: EncodedContact): boolean {
     return this.#places.size > 0 && this.#places.get(placeOf(contact)) === true;
   }

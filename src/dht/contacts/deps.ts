@@ -39,7 +39,9 @@ export interface ContactsDeps {
     readonly triggers: { onChallenged(id: ContactId): void };
     readonly winners: { onRanked(id: ContactId, isConfirmed: boolean): void };
   };
-  /** Contacts hosts whose registrations have been superseded. The class `Notices` documents both methods. */
+  /**
+   * Sends notices to hosts whose registrations have been superseded. The class `Notices` documents both methods.
+   */
   readonly notices: { tell(loser: HostCopy, afterMs?: number): void; checkTwin(earlier: HostCopy): void };
   readonly alarms?: { readonly isCatchingUp: boolean };
   readonly routing?: { isAmongClosest(key: Key, count: number): boolean };

@@ -55,8 +55,8 @@ export class HeldContacts {
   /** The distance of the nearest key that the last eviction dropped. */
   #lastEvictionEdge = Number.POSITIVE_INFINITY;
   /**
-   * Until `until`, this store may lack evicted copies at a distance of `edge` or more. By then, their hosts will
-   * have republished them.
+   * Recent evictions may have dropped copies at a distance of `edge` or more. Their hosts will have republished
+   * them by the time `until`.
    */
   #evicted = { edge: Number.POSITIVE_INFINITY, until: 0 };
 
@@ -86,6 +86,7 @@ export class HeldContacts {
     const now = this.#now();
     const copies: Copy[] = [];
     const first = this.#held.get(id);
+    // A merged set is read many times in a row. Reuse its contact objects, so that each is parsed only once.
     if (first?.isMerge && this.#parsed?.id !== id) this.#parsed = { id, contacts: new WeakMap() };
     const parsed = first?.isMerge ? this.#parsed?.contacts : undefined;
     for (let held = first; held !== undefined; held = held.next) {
@@ -204,7 +205,10 @@ export class HeldContacts {
     return this.#size > fraction * this.maxSize || this.#bytes > fraction * this.#maxBytes;
   }
 
-  /** Whether to skip a new id: the store is almost full, and last evicted a key no further away than this id's. */
+  /**
+   * Whether to skip a new id because it would soon be evicted. An almost full store accepts a new id only if its
+   * key is closer to ours than all the keys that the last eviction dropped.
+   */
   #wouldBeEvicted(contact: EncodedContact): boolean {
     if (!this.#isFullerThan(ALMOST_FULL) || this.#held.has(contact.id)) return false;
     return this.#distanceOf(contact) >= this.#lastEvictionEdge;

@@ -12,7 +12,10 @@ import { reportConflict } from './conflict.js';
 import { asConfirmed, asUnconfirmed, type Copy, lifetimeMsOf, unconfirmedCopy } from './copy.js';
 import type { ContactStores, ContactsDeps } from './deps.js';
 
-/** How a contact has arrived. `known` is a version to compare it with, used only if this node stores none. */
+/**
+ * How a contact has arrived. If this node stores no version of the id, the contact is compared with the field
+ * `known` of `Circumstances`.
+ */
 type How = Partial<Omit<Circumstances, 'from'>> & { readonly from?: EncodedContact | undefined };
 
 /** After a host announces its entries in a set, gossip brings them to every cluster member within this time. */
@@ -41,7 +44,8 @@ export class Screening {
     const known = this.#versionShowingOwner(contact.id) ?? how.known;
     const verdict = admission.ask(contact, { known, isWithdrawal, isAnnounced, isFromHost, from: from?.id });
     if (known === undefined) return verdict;
-    // Two keys have signed the id, and this node cannot tell which one owns it.
+    // If two keys have signed the id, this node cannot tell which one owns it, and reports a conflict. If the
+    // owner has signed two contacts and neither is newer, this node reports an equivocation.
     if (verdict instanceof Refusal && verdict.code === 'ID_KEY_MISMATCH')
       reportConflict(this.#deps, known, contact);
     else if (!(verdict instanceof Refusal) && verdict.isEquivocal)
@@ -81,8 +85,8 @@ export class Screening {
     const { deadHosts, takenOver } = this.#stores;
     if (extensions?.isEmpty !== false && deadHosts.size + takenOver.size === 0) return copies;
     const now = options.runtime.now();
-    // Whether the copy has entries that a cluster member added to a set at least LISTED_MS ago. The cluster list
-    // has those entries by now, and is used instead of the copy.
+    // A cluster member's part of a set reaches the cluster list within LISTED_MS of its announce. After that, the
+    // list is used instead of the copy. The time of the announce is `until` minus the lifetime.
     const isListed = ({ contact, host, until }: Copy) =>
       host &&
       now >= until - lifetimeMsOf(contact) + LISTED_MS &&

@@ -32,8 +32,9 @@ export class TakenOver {
   }
 
   /**
-   * The taken-over registration that the copy belongs to. All versions of a claim share one stamp, so a later
-   * stamp means a new registration. Copies without a stamp are compared by content.
+   * The taken-over registration that the copy is a version of, if any. A claim keeps its timestamp (`stamp`) when
+   * it is updated. So a copy with a later stamp is a new registration, and does not match. A copy without a stamp
+   * (0) is compared by content.
    */
   find(copy: Copy): HostCopy | undefined {
     if (this.size === 0 || copy.isMerge) return undefined;

@@ -52,8 +52,9 @@ export class Values {
   }
 
   /**
-   * Applies the arbiter to copies whose hosts respond (`living`) and copies whose hosts do not (`silent`). The
-   * living copies take precedence, but a set with leases includes the silent ones too, unless `alive` is true.
+   * Applies the arbiter to copies whose hosts respond (`living`) and copies whose hosts do not (`silent`). Living
+   * copies take precedence, but a set with leases includes both kinds. `alive` is the option of `find`, and leaves
+   * the silent copies out of such a set.
    */
   among(living: readonly Copy[], silent: readonly Copy[], alive: boolean): Copy | undefined {
     const all = this.of([...living, ...silent]);

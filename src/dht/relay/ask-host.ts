@@ -40,7 +40,8 @@ export function askHost<Result>(
   for (const { type } of addresses) {
     if (!deps.self.hasTransport(type)) continue;
     return deps.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
-      // If the pinged id is the responding node's own id, offer that node to the routing table.
+      // A visit is a link that does not add its peer to the routing table. If the peer is the very node that we
+      // asked for, offer it to the table anyway.
       if (isVisit && peer?.id === asked.id) deps.routing.verify(peer);
       return read(contactIn(pong, asked), peer);
     });

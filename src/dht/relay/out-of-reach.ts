@@ -79,9 +79,8 @@ export class OutOfReach {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
     const { options } = this.#deps;
     const nodes = await this.#deps.findNode(bridge, query, {}).catch((error) => {
-      // If the bridge is unresponsive, keep assuming that there are nodes out of reach, unless the last report
-      // denied it. The bridge will soon be forgotten, and without bridges a "not found" would wrongly look
-      // certain.
+      // An unresponsive bridge will soon be forgotten, and without bridges a "not found" would wrongly look
+      // certain. So if this node presumes that some nodes are out of reach, cache that as a "yes".
       if (isSilence(error) && this.#isPresumedYes) this.#yesUntil = options.runtime.now() + YES_MS;
       return undefined;
     });

@@ -117,12 +117,13 @@ export class Relays {
   }
 
   /**
-   * Replaces a relay that is closing. Resolves when the holders have our new relay addresses. Returns
-   * `undefined` if the node is not one of our relays. Does not reject.
+   * Replaces a relay that is closing. Resolves when the holders have our new relay addresses. Returns `undefined`
+   * if the node is neither a current relay nor a failed one. Does not reject.
    */
   leave({ id }: EncodedContact): Promise<unknown> | undefined {
     const relay = this.#relays.get(id);
     if (relay === undefined && !this.#failed.has(id)) return undefined;
+    // A former relay may have restarted by now, and could be the replacement.
     const formerRelaysPinged =
       this.#former.size > 0
         ? Promise.race([this.#pingFormerRelays(), this.#deps.alarms.sleep(RECALL_MS)])

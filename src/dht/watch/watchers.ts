@@ -109,9 +109,11 @@ export class Watchers {
     const watcher = peer && this.#watchers.get(processOf(peer));
     if (watcher?.lease !== lease || !isProved) return { isLeased: false, changed: [] };
     watcher.heardAt = options.runtime.now();
-    // Unsubscribing sends a notice too, in case the watcher has subscribed to the id again since it sent this poll.
+    // `ended` lists the ids to unsubscribe from. The watcher may have subscribed to one again while this poll was
+    // on its way. So send a notice for each, which makes the watcher renew a subscription that it still needs.
     for (const id of ended) if (watcher.ids.has(id)) this.#notifyAndUnsubscribe(watcher, id);
     if (watcher.last?.number === number) return { isLeased: true, changed: watcher.last.ids };
+    // If an earlier poll of this watcher is still open, answer it now.
     watcher.wake?.();
     if (watcher.changed.size === 0)
       await new Promise<void>((resolve) => {
@@ -156,8 +158,8 @@ export class Watchers {
   }
 
   /**
-   * Detects changes that nobody announces, such as a crashed host. Pings each host about one copy, and
-   * confirms its other copies right away only if that fails.
+   * Detects changes that nobody announces, such as a crashed host. Each host is pinged about just one of its
+   * copies. If the host does not confirm that copy, all its watched copies are checked at once.
    */
   async #checkAll(): Promise<void> {
     const { options, contacts, hostChecks, confirmer, routing } = this.#deps;
@@ -183,6 +185,8 @@ export class Watchers {
       if (haveAllHostsConfirmed) {
         for (const copy of held) if (!isYoung(copy, since)) void hostChecks.ask(copy);
       }
+      // Recompute the value. If a host has failed its check, `maxAgeMs: 0` demands a new confirmation of each
+      // copy.
       const needs = {
         maxAgeMs: haveAllHostsConfirmed ? limits.republishMs : 0,
         waitMs: WAIT_MS,

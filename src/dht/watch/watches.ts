@@ -204,9 +204,11 @@ export class Watches {
       const asked = { ...reads.living, agree: HOLDERS, signal, ...(areHoldersEnough && { onAnswer }) };
       const contact = await finder.find(id, asked);
       signal.throwIfAborted();
+      // If nothing was found, drop the id's cached result, which may be outdated.
       if (contact === undefined) contacts.doubt(id);
       this.#publishToReaders(watch, {
         contact,
+        // True if no response had a copy (`exact`), not even one from a dead host.
         isAbsent: answers.every(({ nodes }) => nodes.exact === undefined) && !contact,
       });
       this.#chooseListeners(watch, answers);
@@ -245,6 +247,8 @@ export class Watches {
       // Prefer the holders that we already poll.
       .sort((a, b) => Number(!listenerOf(a)) - Number(!listenerOf(b)))
       .slice(0, HOLDERS);
+    // The find may have subscribed at every node that responded. Unsubscribe wherever we poll, and then add the id
+    // back at the chosen holders.
     for (const listener of [...watch.listeners, ...answers.map(listenerOf)]) listener?.remove(id);
     watch.listeners = chosen.map((answer) => listenerOf(answer) ?? this.#listenTo(answer));
     for (const listener of watch.listeners) listener.add(id);
@@ -259,6 +263,7 @@ export class Watches {
       signal: this.#closed,
       areHoldersEnough: () => this.#areHoldersEnough(),
       onNotice: (id, { ids }) => {
+        // A find subscribes before the id is added to `ids`, so a notice during a find counts too.
         if (ids.has(id) || this.#watches.get(id)?.state === 'finding') this.#requestFind(id);
       },
       onEnd: (ended) => {
