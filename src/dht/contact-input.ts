@@ -29,9 +29,9 @@ export function givenId(contact: GivenContact): unknown {
 }
 
 /**
- * Throws if a contact to be claimed has no id, and a name that cannot be used as one. `register` would pick a
- * random id instead, so every claim of that name would win. @throws DisgoverError `ERR_BAD_ID`, and as
- * `givenId`.
+ * Checks the `name` of a contact that is claimed without an id; `idOf` throws if it is invalid. Without this
+ * check the contact would get a random id, as in `register`, and every claim of that name would win.
+ * @throws DisgoverError `ERR_BAD_ID`, and as `givenId`.
  */
 export function checkName(contact: unknown): void {
   const given = checkObject(contact);

@@ -152,8 +152,8 @@ export interface DisgoverOptions {
   readonly replicas?: number;
 
   /**
-   * Bytes of memory for the replicas of other nodes' entities, from 64 KiB to 4 GiB. A replica counts as its
-   * contact and 200 bytes, and as at least 336 bytes. Default: 16 MiB, which is room for 50,000.
+   * Bytes of memory for the replicas of other nodes' entities, from 64 KiB to 4 GiB. Each replica takes the size
+   * of its contact plus 200 bytes, with a minimum of 336. Default: 16 MiB, which is room for 50,000.
    */
   readonly heldBytes?: number;
 

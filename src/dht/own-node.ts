@@ -91,7 +91,8 @@ export class OwnNode {
   }
 
   /**
-   * Builds a contact with the id `statement`, which the arbiter signs as a statement about the id `about`.
+   * Builds a proof that this node makes a statement about the id `about`. The proof is a contact, so that the
+   * arbiter can sign it. Its `id` field carries the statement.
    * @throws as the constructor.
    */
   proofOf(statement: Contact['id'], about: string): EncodedContact {

@@ -41,9 +41,9 @@ export function parseSeed(seed: Seed, type: string): DialTarget {
 }
 
 /**
- * Validates hosts and ports, so that a mistyped seed throws at once instead of being retried for ever. One
- * valid address is enough, because the target may be a remote node's contact. @throws DisgoverError
- * `ERR_BAD_HOST`, `ERR_BAD_PORT`.
+ * Validates hosts and ports, so that a mistyped seed throws at once instead of being retried for ever. One valid
+ * address is enough: the seed may be another node's contact, whose addresses the user did not write.
+ * @throws DisgoverError `ERR_BAD_HOST`, `ERR_BAD_PORT`.
  */
 function checkDialable<Target extends DialTarget>(target: Target): Target {
   let fault: unknown;
@@ -75,6 +75,7 @@ function targetOf(seed: Seed, type: string): DialTarget {
   if (typeof first !== 'object' || first === null)
     throw new DisgoverError('BAD_SEED', 'a seed needs a transport: { transport: { host, port } }');
   const typed = addresses.map((address) => ({ type, ...address }) as TransportInfo);
+  // A seed with an id may be signed, so its hosts must stay as they are written.
   const normalised = seed.id === undefined ? typed.map(withNormalisedHost) : typed;
   const transport = normalised.length === 1 ? (normalised[0] as TransportInfo) : normalised;
   return seed.id === undefined ? transport : EncodedContact.from({ ...seed, transport });

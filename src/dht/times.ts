@@ -29,14 +29,15 @@ export const times = Object.freeze({
   /** How long a holder remembers that a host is unresponsive. Must not exceed a claim's wait for that host. */
   silentHostMs: limits.claimDeadMs,
   /**
-   * Replaces `silentHostMs` when a find asks for a fresh result. Must not exceed the minimum `deadAfterMs`.
+   * How long a holder remembers that a host is unresponsive, when a find asks for a fresh result. Must not exceed
+   * the shortest time that a claim can wait for a host (the minimum of its option `deadAfterMs`).
    */
   silentHostLeastMs: 1_000,
   /** The grace period in which a restarted host can register its ids again. A claim's deadline allows for it. */
   startingMs: 10_000,
   /**
-   * How long a host and a holder keep trying to reach each other. A node that is cut off for longer detects
-   * the outage itself.
+   * How long a host and a holder keep trying to reach each other. They can stop then, because a node that was cut
+   * off for longer notices that by itself, and republishes its registrations.
    */
   awayMs: 180_000,
   /** The pause before a host retries an announce that a holder missed. Several retries fit into `maxAgeMs`. */
@@ -48,8 +49,8 @@ export const times = Object.freeze({
    */
   probeMs: limits.requestFloorMs,
   /**
-   * A holder's reservation of an id lapses if the claimant is unresponsive for this long. So a claim cannot
-   * win with votes that took longer than this to collect.
+   * A holder votes for a claim by reserving the id. If the claimant is unresponsive for this long, a rival can
+   * get the reservation. So a claim cannot win with votes that took longer than this to collect.
    */
   reservedMs: 5_000,
 

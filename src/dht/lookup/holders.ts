@@ -17,9 +17,9 @@ export interface Holders {
 }
 
 /**
- * Returns a test for likely holders: nodes at less than half the distance at which the kth closest node is
- * expected. With k = 20, the test is wrong for 1 in 300 nodes at that limit, or for 1 in 8 if the network is 50
- * % larger than estimated.
+ * Returns a test for likely holders. The k holders are expected within a certain distance of the target, and a
+ * node passes if it is within half of that distance. With k = 20, 1 in 300 nodes that barely pass is not a
+ * holder. That rises to 1 in 8 if the network is 50 % larger than estimated.
  */
 export function likelyHolders(target: Key, k: number, networkSize: number): Holders['isLikely'] {
   const maxShareOfKeySpace = k / 2 / networkSize;

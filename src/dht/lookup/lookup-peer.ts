@@ -55,9 +55,9 @@ export class LookupPeer {
   }
 
   /**
-   * Whether the peer is allowed to omit its closest nodes from a response that has the target. That applies
-   * only to a start node that is asked alone. If we learned of the peer from a response, our routing table
-   * has too few nodes in that region, and needs the list.
+   * Whether the peer may respond with just the target's contact, and omit its neighbours. Only a start node that
+   * is asked alone may do so. If we learned of the peer from a response, our routing table has too few nodes near
+   * the target, and needs those neighbours.
    */
   get exactWillDo(): boolean {
     return this.isAskedAlone && this.toldBy === undefined;

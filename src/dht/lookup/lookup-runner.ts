@@ -53,8 +53,8 @@ export interface RunOptions {
   /** The nodes to ask first. Default: the closest nodes in the routing table. */
   readonly start?: readonly EncodedContact[];
   /**
-   * Reserve nodes, given when `start` is believed to be the closest nodes. Responses then omit the nodes in
-   * `start`. After a failure, the reserve nodes become candidates, and responses are complete again.
+   * Nodes that can replace failed `start` nodes. Pass this if `start` should already be the closest nodes. Peers
+   * are then asked to omit the `start` nodes from their responses, until a node has to be replaced.
    */
   readonly spare?: readonly EncodedContact[];
   /** If set, the search continues on the transports that this node lacks, if any; see `on-behalf.ts`. */
@@ -165,6 +165,7 @@ export class LookupRunner {
 
   /** Creates a list for the start nodes of a lookup, and fills it from the routing table. */
   nearest(target: Key, count: number): ClosestList<EncodedContact> {
+    // With several transports, the list needs extra room, or the nodes of one could crowd out the others.
     const capacity = this.#transports.isSingle ? count : this.#transports.count * limits.lookupCandidates;
     const nearest = new ClosestList<EncodedContact>(target, capacity);
     for (const contact of this.#deps.peers.start(target, count)) nearest.add(contact);
@@ -206,7 +207,7 @@ export class LookupRunner {
         freeSlot();
         this.#running.delete(stop);
       };
-      // Free the lookup's slot as soon as it aborts, because the caller might never ask for the next step.
+      // Free the slot as soon as the lookup aborts. A caller that iterates over `steps` may have stopped reading.
       stop.add({ onAbort: release });
       try {
         freeSlot = await this.#slots.acquire(stop);
@@ -254,8 +255,8 @@ export class LookupRunner {
     const deps = { ...this.#driver, findNode, lateMs };
     if (spare !== undefined)
       return runLookup(lookup, deps, stop, (step) => {
-        // Replace a failed holder with a reserve node, unless the holder refused the announced contact. Its
-        // replacement could store that contact, and so bypass the refusal.
+        // Replace a failed holder with a spare node, and ask for complete responses from now on. A holder that
+        // refused the announced contact is not replaced, or the spare could store it and bypass the refusal.
         if (step.type === 'failed' && !isContactRefused(step.error)) {
           asked = query;
           lookup.hear([...spare, ...this.#deps.peers.start(target, this.k)]);

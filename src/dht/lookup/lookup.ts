@@ -239,9 +239,9 @@ export class Lookup {
   }
 
   /**
-   * Picks the next node when `denials` "not found" responses would end the lookup, unless that many nodes have
-   * been asked. Prefers a connected node. Otherwise prefers one listed by a different peer than those asked so
-   * far, so that no single peer chooses all of them.
+   * Picks the next node for a lookup that ends after `denials` "not found" responses. Returns `undefined` if that
+   * many nodes have been asked already. Connected nodes come first. Next come nodes with a new referrer (the peer
+   * that listed them), so that no single peer chooses all the nodes that we ask.
    */
   #candidateForDenials(denials: number): LookupPeer | undefined {
     const closest = this.#peers.items.slice(0, this.#options.k);
@@ -294,6 +294,7 @@ export class Lookup {
     const quota = this.#quota(count);
     for (const peer of this.#peers.items) {
       if (quota.isFull) break;
+      // With `skipsLate`, a late peer gives up its place to the next closest once `count` nodes have answered.
       if (peer.state === 'late' && this.#options.skipsLate && this.answers >= count) continue;
       if (quota.take(peer) && peer.state !== 'answered') return false;
     }
@@ -301,8 +302,8 @@ export class Lookup {
   }
 
   /**
-   * Whether the peer is among the k closest nodes. Both our own list and the peer's reply (`named`) must agree,
-   * although the reply can list nodes that have left. Our own node counts too, if it is closer than the peer.
+   * Whether the peer is among the k closest nodes. It is not if we know k closer nodes, or if its reply (`named`)
+   * lists k closer nodes, even ones that have left. If our own node is closer, it counts as one of those k.
    */
   #isHolder(peer: LookupPeer, named: readonly EncodedContact[]): boolean {
     const { own, k, transportsOf } = this.#options;

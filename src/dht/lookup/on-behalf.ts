@@ -74,6 +74,7 @@ export class OnBehalf {
   /** Collects the bridges to ask from a step of the lookup. */
   recordStep(step: QueryStep): void {
     if (step.type !== 'answered') return;
+    // `beyond`: the responding node knows nodes that we cannot dial.
     if (step.nodes.beyond) this.#reportingBridges.add(step.peer);
     this.#named.push(step.nodes.contacts);
     this.#hasReachedBridge ||= this.#isBridge(step.peer.contact);

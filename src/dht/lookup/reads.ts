@@ -33,7 +33,7 @@ export const reads = {
   held: { fresh: true, maxAgeMs: Number.POSITIVE_INFINITY },
   /** Merges a set from this node and three other holders, because a new holder may lack some members. */
   wholeSet: { agree: 4 },
-  /** The owner, for a claim. Asks two holders, so that they wait for an unresponsive host in parallel. */
+  /** Finds an id's owner for a claim. Asks two holders, so their waits for an unresponsive host overlap. */
   owner: { fresh: true, agree: 2, keepsSilent: true },
 } as const satisfies Record<string, ReadOptions>;
 

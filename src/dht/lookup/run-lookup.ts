@@ -50,11 +50,11 @@ export type Visit = (step: QueryStep) => boolean;
 const ended = new DisgoverError('CLOSED', 'the lookup has ended');
 
 /**
- * Resolves to the reason why the lookup ended, or to `undefined` if `visit` ended it. Rejects with the
- * signal's reason or with an error from `visit`.
+ * Resolves to the reason why the lookup ended, or to `undefined` if `visit` ended it. Rejects with the signal's
+ * reason or with an error from `visit`.
  *
- * Requests in flight are aborted at the end, unless the lookup resolves while one is late. That request is
- * left to fail, so that later lookups skip the unresponsive node.
+ * Requests in flight are normally aborted at the end. If the lookup resolves while one is late, they all keep
+ * running. The late one can then time out, so that later lookups skip the unresponsive node.
  */
 export function runLookup(
   lookup: LookupMachine,
@@ -137,7 +137,8 @@ class Driver implements Waiter {
     // A node that shares no transport with us was never asked, so there is no step to report.
     if (step.type === 'failed' && step.error.code === 'ERR_NO_TRANSPORT_FOR') return;
     if (this.#visit(step)) return this.#end(undefined);
-    // The caller wants more than this contact, and the peer has left out its neighbours: ask it again.
+    // The peer may have returned only the target's contact (`exact`), as `exactWillDo` allows. But `visit` wants
+    // the lookup to continue, so ask the peer again for its neighbours.
     const hasOmittedNeighbours =
       step.type === 'answered' && step.nodes.exact && step.nodes.contacts.length === 0;
     if (hasOmittedNeighbours && step.peer.exactWillDo) this.#lookup.again?.(step.peer);

@@ -66,7 +66,10 @@ export class Sides implements BridgeNeed {
     else this.#mayCacheMiss = false;
   }
 
-  /** Records a response or failure, from the lookup or from a bridge's search. */
+  /**
+   * Records a response or failure, from the lookup or from a bridge's search (`isOnBehalf`). A response has
+   * `beyond` set if its sender knows nodes that we cannot dial.
+   */
   recordStep(step: QueryStep): void {
     if (step.isOnBehalf) {
       if (step.type === 'answered') this.#hasUnsearched = false;

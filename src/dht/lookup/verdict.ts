@@ -15,9 +15,10 @@
 // - No holder has a handed-off copy that is still waiting for its host's confirmation. `alive` ignores those.
 // - At most half of the responding holders are joining or closing.
 //
-// Three further doubts each cause one retry: holders left during the search, a holder returned a copy that
-// had ended, or most holders are newly started nodes of release 0.4.0. If no time is left to retry, the first
-// gives `unknown`, and the other two give `absent`.
+// Three further doubts each cause one retry. If no time is left for it, the verdict is:
+// - `unknown` if holders left during the search;
+// - `absent` if a holder returned a copy that had ended;
+// - `absent` if most holders are newly started nodes of release 0.4.0.
 
 import type { Copy } from '../contacts/copy.js';
 
@@ -128,15 +129,18 @@ function verdictWithoutValue(collected: Collected, asking: Asking): Verdict {
     return asking.hasTime
       ? { type: 'again', how: 'later' }
       : { type: 'unknown', why: 'its holders are joining or closing' };
-  // If holders left during the search, ask their replacements. Do so only once, because a malicious node can
-  // keep listing nodes that turn out to be gone.
+  // If holders left during the search, their replacements may have responded before receiving the copy. That
+  // matters if most responses came from replacements or from joining or closing holders. It also matters if a
+  // holder has an unresponsive host's copy. Retry only once, because a malicious node can keep listing nodes that
+  // turn out to be gone.
   const areReplaced = ({ replaced, changing, withSilentCopy, count, unheard }: Holders) =>
     replaced > 0 && (replaced + changing > (count - unheard) / 2 || withSilentCopy > 0);
   if (!asking.hasSeenReplaced && collected.holders().some(areReplaced))
     return asking.hasTime
       ? { type: 'again', how: 'replaced' }
       : { type: 'unknown', why: 'its holders have left' };
-  // The last two doubts are worth a retry, but do not make the find reject.
+  // Two doubts remain: a holder returned an ended copy, or most holders are `young` (see `Holders`). Each is
+  // worth a retry, but neither makes the find reject.
   if (!asking.hasTime) return { type: 'absent' };
   if (collected.hasDropped && !asking.isConfirming) return { type: 'again', how: 'confirming' };
   const areYoung = ({ young, count, unheard }: Holders) => young > (count - unheard) / 2;
@@ -150,12 +154,15 @@ function doubtOf(collected: Collected, asking: Asking): Verdict | undefined {
 
   // 1. An empty result means nothing if the lookup stopped before it had asked the nodes that can respond.
   if (value === undefined) {
+    // A stalled lookup was only waiting for unresponsive nodes, so its result normally counts. But a holder that
+    // returned an ended copy (`hasDropped`) may still have a valid one.
     const lacksOnlySilentNodes = ending === 'stalled' && !hasDropped;
     if (isCutShort(ending) && !isAlone && !lacksOnlySilentNodes) return { type: 'unknown' };
     if (ending === 'outOfRequests') return { type: 'unknown', why: 'the lookup has used all its requests' };
   }
 
-  // 2. If there is nothing to return, or responses were still arriving, another node may have the real value.
+  // 2. If the search has no contact to return, or timed out while responses were arriving, another node may have
+  // the value. So the nodes on other transports must have been searched too.
   const isHostSilent = value?.silent === 'host';
   const hasNothingToReturn = value === undefined || (isHostSilent && asking.alive);
   const mayBeElsewhere = hasNothingToReturn || ending === 'hurried';
@@ -179,8 +186,8 @@ function doubtAboutHolders(collected: Collected, { alive, mayAskQuorum }: Asking
   const transportsInDoubt = collected.holders().filter(hasTooFewResponses);
   if (transportsInDoubt.length === 0) return undefined;
 
-  // A quorum shows that the missing holders are cut off, rather than this node. The remaining holders then
-  // decide, if there is at least one, and none of them has a copy that contradicts "not found".
+  // If most of the k closest nodes respond (a quorum), then the missing holders are cut off, and we are not. One
+  // responding holder is then enough, unless a holder has a copy that contradicts "not found".
   const hasUsableResponse = ({ count, unheard, withSilentCopy }: Holders) =>
     unheard < count && !(silentCopiesMatter && withSilentCopy > 0);
   const wouldQuorumSuffice =

@@ -59,8 +59,8 @@ export class RelayService {
   }
 
   /**
-   * Handles an accepted announce. If the contact names this relay, forwards the announce, and routes PINGs for
-   * the id to the session, unless a responsive host has a better contact for the id.
+   * Handles an accepted announce. If the contact names this relay, the announce is forwarded, and PINGs for the
+   * id are routed to the session. But another host with a better contact keeps the route if it still responds.
    */
   announced(contact: EncodedContact, session: Session): void {
     if (this.hosts.serves(contact, session)) this.#forwarder.add('announced', contact, session);
@@ -84,7 +84,8 @@ export class RelayService {
 
   /**
    * Tells the hosts that this relay is closing. Each host responds once it is reachable through other relays.
-   * Returns `undefined` if there are no hosts. The promise never rejects.
+   * Resolves when all have responded, or after times.closeSilenceMs, and never rejects. Returns `undefined` if
+   * there are no hosts.
    */
   dismissHosts(): Promise<unknown> | undefined {
     const answers = this.hosts.sessions.map(({ peer, pending }) => {
