@@ -164,6 +164,7 @@ export class AnnounceQueue {
     const dropped = [wereWaiting, this.#swept] as const;
     this.#waiting = new LazyMap();
     this.#swept = new LazyMap();
+    // Move the callers of kept ids to the new queue. The callers that remain in `dropped` are aborted below.
     for (const id of kept.keys()) {
       const callers = dropped.flatMap((ids) => ids.get(id)?.splice(0) ?? []);
       if (wereWaiting.has(id) || !this.#running.has(id)) this.#waiting.set(id, callers);

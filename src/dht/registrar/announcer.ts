@@ -225,10 +225,12 @@ export class Announcer {
   }
 
   /**
-   * Called after a withdrawal was sent. Once too few holders have acknowledged it, the withdrawal is repeated
-   * at every step of the backoff. Replicas that remain after the last step are left to expire.
+   * Called after a withdrawal was sent. If too few holders have acknowledged it, a backoff starts. Every step of
+   * the backoff repeats the withdrawal, even if enough holders respond by then. Replicas that remain after the
+   * last step are left to expire.
    */
   #onWithdrawn(id: ContactId, ackLevel: AckLevel): void {
+    // If the id was queued again meanwhile, this method runs again after that send.
     if (this.#queue.has(id)) return;
     const needsRetry = !this.#isClosing && (ackLevel !== 'enough' || this.#schedule.isBackingOff(id));
     if (needsRetry) {

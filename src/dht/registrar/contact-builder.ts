@@ -62,8 +62,9 @@ export class ContactBuilder {
   }
 
   /**
-   * Adds the address of this node or of its relays, and the arbiter's fields for a version after `known`. This
-   * can change `given`. @throws if the arbiter's defaults throw.
+   * Completes a contact with the address of this node or of its relays. The `arbiterDefaults` function then adds
+   * the fields for the version after `known`, and may mutate `given`.
+   * @throws if `arbiterDefaults` throws.
    */
   fill(given: Contact, known: EncodedContact | undefined): EncodedContact {
     const { self } = this.#deps;
@@ -82,6 +83,7 @@ export class ContactBuilder {
     const { id, data, ...fields } = given.contact;
     const names = Object.keys(fields);
     if (names.length === 0 || !haveSameFields(names, given, known) || filled.equals(known)) return filled;
+    // Filling a bare id shows which fields the arbiter adds. Drop those, and keep the application's own fields.
     const defaults = this.fill({ id }, known).contact;
     const kept = Object.entries(fields).filter(([name]) => !Object.hasOwn(defaults, name));
     const next = EncodedContact.from({
@@ -90,14 +92,15 @@ export class ContactBuilder {
       ...Object.fromEntries(kept),
     });
     const refilled = this.fill(next.draft(), known);
-    // If the arbiter's defaults do not increment the version, refilling gives an older one. Keep the original then.
+    // Some arbiters do not increment the version. `refilled` is then older than `known`, so use `filled`.
     return this.#deps.arbitration.keeps(known, refilled) ? filled : refilled;
   }
 
   /**
-   * Builds the contact for a retry after `rival` has superseded ours. If `given` has the rival's version
-   * fields but other data, the two are concurrent changes. The version is then not incremented, and the
-   * arbiter decides between them. @throws as `fill`.
+   * Builds the contact for a retry after `rival` has superseded ours. If both have the same data, `nextOf` may
+   * increment a version that `given` shares with the rival. If the data differs, a shared version means two
+   * concurrent changes. `fill` leaves that version as it is, and the arbiter decides.
+   * @throws as `fill`.
    */
   nextAgainst(rival: EncodedContact, given: EncodedContact): EncodedContact {
     return haveSameFields(['data'], given, rival)
@@ -116,9 +119,9 @@ export class ContactBuilder {
   }
 
   /**
-   * The timestamp for a signed update of a claim, which is the time when the claim was won. With the current
-   * time, a former owner's late update would become the latest version, and nodes would refuse the
-   * successor's contact.
+   * The time when we won the claim, if `known` is our signed contact of a claimed id. Updates are signed with
+   * that time, because we may have lost the claim without knowing. An update with the current time would then be
+   * newer than the next owner's contact, and nodes would refuse that contact.
    */
   #timeOfClaim(known: EncodedContact): number | undefined {
     const { admission, claims, contacts } = this.#deps;

@@ -145,8 +145,11 @@ export class Registrar {
     const { registrations } = contacts;
     const contact = registrations.own(id);
     const better = this.winners.winnerOver(id);
+    // `isOutranked`: the asker knows a contact that supersedes ours. If we know of none, announce again, so that
+    // the holders report it.
     if (contact !== undefined && isOutranked && better === undefined) this.triggers.onChallenged(id);
     this.winners.onAsked(id, isOutranked);
+    // A process that has just restarted may be about to register the id again. `isStarting` tells the asker so.
     const hasJustStarted = options.runtime.now() - this.#startedAt < times.startingMs;
     const isStarting = hasJustStarted && contact === undefined && !registrations.hasEnded(id);
     const confirmation = {
@@ -192,6 +195,7 @@ export class Registrar {
       meetNeighbours: () => selfLookup.hurry(),
       candidates: () => bridges.aheadOf(routing.closest(key, options.k), key),
       isBridge: (node) => isBridging(self.transportNames, node),
+      // The ping is a FIND-NODE for the relay's own id. Its response also says whether the relay is closing.
       ping: (relay) =>
         client.findNode(
           relay,

@@ -92,6 +92,7 @@ export class RelayedEntities {
     // So keep the version, and change only the addresses.
     const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
     moved.stamp = own.stamp;
+    // A signed contact is left as it is, because new addresses would break its signature.
     if (!this.#deps.admission?.screens(id)) contacts.revise(moved);
   }
 

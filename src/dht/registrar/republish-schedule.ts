@@ -1,5 +1,6 @@
 // The timers of republishing (republish-triggers.ts has the events). After each announce, the next is due:
-// - normally after limits.republishMs (20 minutes), halved until a lifetime has at least three periods;
+// - normally after limits.republishMs (20 minutes), or sooner so that a contact is sent at least three times
+//   in its lifetime;
 // - after 10 seconds, if no holder has acknowledged it;
 // - after 9 seconds and then with exponential backoff, if too few holders have acknowledged it.
 
@@ -70,7 +71,8 @@ export class RepublishSchedule {
   /** Schedules the next announce of an id that was just sent. `lifetimeMs`: how long holders keep it. */
   set(id: ContactId, ackLevel: AckLevel, lifetimeMs: number): void {
     this.#remove(id);
-    // A shorter lifetime needs a shorter period, so halve the period as often as the lifetime is halved.
+    // A shorter lifetime needs a shorter period. `normal` is how many times the period is halved when there is no
+    // backoff: 0 for the default lifetime, 1 for half of it, and so on.
     const normal = Math.ceil(Math.log2(limits.registrationMs / lifetimeMs));
     const halvings = ackLevel === 'none' ? normal : this.#advanceBackoff(id, ackLevel, normal);
     const periodMs = limits.republishMs / 2 ** halvings;

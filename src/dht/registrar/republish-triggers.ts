@@ -24,9 +24,9 @@ interface RepublishTriggersDeps {
 }
 
 /**
- * All contacts are republished once this fraction of the routing table is new or gone, since the same share
- * of holders
- * have probably changed. Handoff alone loses some replicas when k is small or nodes crash.
+ * All contacts are republished once this fraction of the routing table is new or gone, since the same fraction of
+ * holders has probably changed. Old holders pass their replicas to new ones, but some replicas get lost when k is
+ * small or nodes crash.
  */
 const CHURN_SHARE = 0.5;
 

@@ -29,10 +29,12 @@ export class ExactVersions implements Versions, IdRules {
     return arbiterFor(this.#node.options.arbiter, id);
   }
 
+  /** Whether the arbiter checks who may write the id, as `signed()` does. */
   isScreened(id: string): boolean {
     return this.#node.admission?.screens(id) === true;
   }
 
+  /** Builds a proof: a contact with the id `statement`, signed by the arbiter of the id `about`. */
   prove(statement: Contact['id'], about: string): Contact {
     return this.#node.self.proofOf(statement, about).contact;
   }
@@ -59,15 +61,18 @@ export class ExactVersions implements Versions, IdRules {
     return this.#deps.contacts.registrations.own(id);
   }
 
+  /** The contact that supersedes our registration. With `withWithdrawals`, it may be a withdrawn contact. */
   rival(id: ContactId, withWithdrawals = true): Contact | undefined {
     const { contacts, winners } = this.#deps;
     const own = this.own(id);
+    // If the rival was not confirmed recently, check it again in the background.
     winners.onAsked(id, false);
     if (own === undefined) return undefined;
     const rival = withWithdrawals ? contacts.displacerOf(own) : contacts.livingRival(id)?.contact;
     return rival?.contact;
   }
 
+  /** Whether our contact was winning until another host announced a better one. */
   isOvertaken(id: ContactId): boolean {
     return this.#deps.contacts.registrations.rivalry(id).isOvertaken;
   }

@@ -71,8 +71,8 @@ export class Winners {
   }
 
   /**
-   * The contact to return for a plain PING. Another host's winning contact is returned only once it is
-   * confirmed, because it may have been withdrawn.
+   * The contact to return when someone pings the id without asking for a confirmation. A rival may have been
+   * withdrawn, so we return it only after its host has confirmed it.
    */
   current(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.#deps;
@@ -86,7 +86,8 @@ export class Winners {
    */
   needsReview(id: ContactId): boolean {
     const { contacts, arbitration } = this.#deps;
-    // Also check the held copies, because storing a new part clears the cache entry.
+    // A part is one host's share of a set. When this node stores a new part as a holder, the id's cache entry is
+    // cleared. So look at the stored replicas too.
     const cached = contacts.cache.get(id);
     const other = cached?.status === 'unconfirmed' ? cached : contacts.held.of(id)[0];
     return this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isPart(other.contact));
@@ -145,12 +146,15 @@ export class Winners {
     const own = contacts.registrations.own(id);
     const stamp = own?.stamp;
     const previousWinner = this.winnerOver(id);
+    // If our contact is part of a set, read the merged set. Otherwise look only for contacts of running hosts.
     const read = own !== undefined && arbitration.isPart(own) ? reads.set : reads.living;
     const value = own && (await finder.valueOf(id, read).catch(() => undefined));
     release();
     this.#reviews.delete(id);
+    // The stamp is the time of registration. If it has changed during the find, the result confirms nothing.
     const isSameRegistration = contacts.registrations.own(id)?.stamp === stamp;
     if (isSameRegistration && value === undefined) return false;
+    // If the find did not return the previous winner, that winner's host may be unresponsive.
     if (isSameRegistration && value && previousWinner && !previousWinner.contact.equals(value.contact))
       onSilentRival(previousWinner);
     const isConfirmed =

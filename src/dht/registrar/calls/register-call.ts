@@ -21,8 +21,8 @@ export interface Registering extends Caller {
 }
 
 /**
- * Extra settings for a registration made by a claim. With `keepsStamp`, the call does not retry with a newer
- * version when holders report a conflicting contact.
+ * Extra settings for a registration made by a claim. An owner that updates its contact sets `keepsStamp`, to keep
+ * the original time of registration. Such an update does not retry when holders report a conflicting contact.
  */
 export interface Terms extends Order {
   /** A version that the new one must supersede even though it has ended, such as a dead owner's contact. */
@@ -140,6 +140,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
   protected override cleanUp(hasFailed: boolean): void {
     const overlap = this.#overlap;
     if (overlap === undefined) return;
+    // A new registration is tentative until one of the overlapping calls succeeds. If it is still tentative when
+    // the last call ends, they have all failed.
     overlap.isTentative &&= hasFailed;
     const haveAllFailed = overlap.isTentative && overlap.calls === 1;
     const hasFailedToCreate = hasFailed && this.#replaced === undefined && this.#isLatest;
@@ -174,6 +176,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   /** The known contact that the new version must supersede. */
   #predecessor(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.deps;
+    // An update of a claim builds on our own version, so that it does not take the id back from a new owner.
     if (this.terms?.keepsStamp) return contacts.registrations.own(id);
     return contacts.latest(id, this.terms?.follows);
   }

@@ -29,7 +29,10 @@ export interface AnnounceDeps extends AnswersDeps {
 type Deps = Pick<AnnounceDeps, 'contacts' | 'lookupRunner'>;
 
 interface Options extends Pick<ConvergeOptions, 'signal' | 'start'> {
-  /** Set if holders may mistake the announce for a replay of a signed version. That refusal is then ignored. */
+  /**
+   * Set when resending a version. Holders may refuse a signed one as a replay, so `STALE_SEQ` does not end a
+   * claim.
+   */
   readonly mayBeEcho?: boolean;
 }
 
@@ -116,10 +119,7 @@ interface Listeners {
   readonly onMissed?: (holder: EncodedContact) => void;
 }
 
-/**
- * Looks up the holders of the query's target and sends them the query. Resolves to whether enough
- * acknowledged.
- */
+/** Looks up the holders of the query's target, sends them the query, and counts their acks. */
 async function sendToHolders(
   query: NodesQuery & { readonly target: { readonly id: Uint8Array } },
   { lookupRunner, contacts }: Deps,
@@ -152,8 +152,8 @@ async function sendToHolders(
   try {
     await converge(lookupRunner, query, { ...options, onNamed }, visit);
   } catch (error) {
-    // `converge` throws if some nodes are late or all refuse the contact. The send has still succeeded if any
-    // holder acknowledged it, and refusing the contact is also an acknowledgement.
+    // The lookup throws if some nodes are late, or if all refuse the contact. But one ack is enough for the send
+    // to succeed. A holder that refuses the contact has received it, so that counts as an ack too.
     const isIncomplete = INCOMPLETE_LOOKUP.has((error as DisgoverError).code);
     if (!isIncomplete || acks.ackLevel === 'none') throw error;
   }

@@ -88,7 +88,8 @@ export class Publisher {
   /** Whether `count` ids should be sent together in a sweep (see `sweep.ts`) rather than one by one. */
   isWorthSweeping(count: number): boolean {
     const { options, self, routing, contacts } = this.#deps;
-    // A client-only host may need new relays for each announce, so it can sweep only its final withdrawals.
+    // A client-only host may need new relays for each announce, so it announces ids one by one. It can sweep once
+    // it has no registrations left, because only withdrawals remain.
     if (count <= limits.announcesAtOnce || (self.isDialOnly && contacts.registrations.size > 0)) return false;
     // If some nodes lack one of our transports, each transport has its own holders. A sweep cannot handle
     // that.
@@ -112,6 +113,8 @@ export class Publisher {
     const [ackLevel] = await Promise.all([announce(own, this.#sendDeps, { signal, start }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
     const hasUndiallableNodes = await this.#findRivalsViaBridges([id]);
+    // If no rival has shown up, record the time of the announce. For a while, finds on this node can then return
+    // our contact without a lookup. A part of a set is excluded, because a find needs the other hosts' parts too.
     const isUnrivalled = !hasUndiallableNodes && ackLevel === 'enough' && !this.#winners.needsReview(id);
     if (isUnrivalled && contacts.registrations.own(id) === own && !arbitration.isPart(own))
       contacts.announced(id, sentAt);
@@ -211,9 +214,10 @@ export class Publisher {
     if (!(await outOfReach.hasNodes())) return false;
     const asked = ids.map((id) => {
       const own = contacts.registrations.own(id);
-      // Skip the find if we already know a contact that supersedes ours. If that contact was withdrawn, the
-      // find would make us forget it, but `register` still needs it to build a higher version.
+      // If we already know a rival, skip the find. `register` needs that rival to build a higher version, and a
+      // find would make us forget a rival that was withdrawn.
       if (own === undefined || this.#winners.winnerOver(id)) return undefined;
+      // Both calls run a find. A set needs its parts confirmed; otherwise the holders' best contact is enough.
       return arbitration.isPart(own) ? this.#winners.review(id) : this.#winners.survey(id);
     });
     await Promise.all(asked);
@@ -239,6 +243,7 @@ export class Publisher {
   #reportRefusal(own: EncodedContact, holder: EncodedContact, code: FaultCode): void {
     const { contacts, claims, reports } = this.#deps;
     const reported = this.#reportedRefusals.get(own) ?? new Set();
+    // Another key pair owns the id. Remember that even if no event is emitted.
     if (code === 'ID_KEY_MISMATCH') contacts.disowned(own);
     if (code === 'RATE_LIMITED' || reported.has(code)) return;
     if (contacts.registrations.own(own.id) !== own || this.#winners.winnerOver(own.id)) return;
@@ -257,11 +262,11 @@ export class Publisher {
     await this.#relays.ready();
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
-    // If too few holders respond, as after a partition, the missing ones may know that another host has taken
-    // the id. So wait until the announce to them was retried. The owner of a claim skips the wait, because it
-    // looks dead until it announces its new relays. That is safe: holders refuse every version of a claim
-    // that was taken over.
     const ackLevel = await announce(own, this.#sendDeps, { signal, mayBeEcho: true });
+    // Too few holders may respond, as after a partition. The missing ones may know that another host has taken
+    // the id, so wait for the retry to reach them.
+    // The owner of a claim cannot wait, because it looks dead until it announces its new relays. Nor does it need
+    // to: if the claim was taken over, holders refuse every version of it.
     if (ackLevel !== 'enough' && !this.#deps.claims?.ownerships.has(id))
       await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(own) / 8));
     await this.#findRivalsViaBridges([id]);
@@ -299,6 +304,7 @@ export class Publisher {
     const answers = new Answers(this.#sendDeps);
     const query = { ...announceQuery(announced), exactWillDo: true };
     try {
+      // A holder is given by its contact, and a rival host by its addresses.
       if (to instanceof EncodedContact) {
         const nodes = await this.#deps.findNode(to, query, {});
         answers.handle(nodes, to, announced, announced.length === 1);
@@ -312,6 +318,7 @@ export class Publisher {
         return receiptOf(nodes) !== 'deferred';
       });
     } catch (error) {
+      // A retry is pointless if the node has refused the contact, has exited, or is one that we cannot dial.
       return isContactRefused(error) || isRefused(error) || wasNotDialled(error as DisgoverError);
     }
   }

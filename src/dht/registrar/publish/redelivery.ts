@@ -1,5 +1,6 @@
 // Retries announces to individual nodes until they arrive. There are two kinds of receiver:
-// - Holders that missed an announce. Confirmations cannot repair a copy that a holder never received.
+// - Holders that missed an announce. A holder asks the host only about copies that it has, so it would not
+//   notice a missing one.
 // - Hosts whose contacts ours supersedes. A losing host must be able to refer others to the winner.
 
 import type { TransportInfo } from '../../../base/contracts/transport.js';

@@ -156,7 +156,8 @@ export class Sweep {
     if (known.covers(region)) return true;
     count('sweepLookup');
     const timeoutMs = this.#task.isUrgent ? PATIENCE_MS : limits.lookupMs;
-    // Only the closest alpha nodes have to answer. The requests of the sweep itself query the others.
+    // Only the closest few nodes have to answer (`alpha` is the option `concurrency`). The sweep's own requests
+    // reach the others.
     const options = { signal: this.#signal, count: lookupRunner.alpha, timeoutMs };
     try {
       await lookupRunner.run({ target: { key } }, options, (step) => {
@@ -194,7 +195,7 @@ export class Sweep {
       const unfinished = new Set(assignments.map(({ node }) => node));
       const sends = assignments.map(async ({ node, due }, i) => {
         const targetsNextRegion = next !== undefined && round === 0 && i % 2 === 1;
-        // The other requests spread their targets evenly over this region's keys.
+        // Requests that stay in this region spread their targets evenly over its keys.
         const keyInRegion = keys[Math.floor(((i + 0.5) / assignments.length) * keys.length)] as Key;
         const toSend = due.map((index) => contacts[index]).filter((contact) => contact !== undefined);
         await this.#sendAll(node, toSend, targetsNextRegion ? next : keyInRegion, state);
