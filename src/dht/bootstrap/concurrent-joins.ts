@@ -59,8 +59,9 @@ export class ConcurrentJoins {
         alarm.cancel();
         resolve();
       };
-      // A request without `isJoining` uses us as a seed, so it also waits for our own join. Requests with the
-      // flag do not, because two joining nodes would wait for each other.
+      // A peer's first request to its seed has no `isJoining`, and our reply also waits for our own join
+      // (`hurry`). The peer's later self-lookup has the flag. It skips that wait, or two joiners would wait for
+      // each other.
       void Promise.all([...earlierHandshakes, isJoining || bootstrap.hurry()])
         .then(() => routing.settled())
         .then(done);

@@ -58,7 +58,8 @@ function withNodes(facts: JoinFacts, isTrying: boolean): JoinStatus {
   const awaitsFirstReply =
     !selfLookup.isRequested && (round !== undefined || seeds.others.some(({ isAsked }) => isAsked));
   if (awaitsFirstReply) return {};
-  // A seed that knows no other node may have just restarted. Another seed may know the network.
+  // If no seed has listed a node, those that responded may have just restarted. A seed that we are still trying
+  // may know the network, so wait for it, up to limits.requestFirstMs after the earliest request.
   const mayBeCutOff = isTrying && hasFewNodes && !seeds.others.some(({ hasNamed }) => hasNamed);
   const firstTriedAt = Math.min(now, ...seeds.others.map(({ triedAt = now }) => triedAt));
   const wakeAt = Math.max(selfLookup.findableAt, mayBeCutOff ? firstTriedAt + limits.requestFirstMs : 0);

@@ -232,6 +232,7 @@ export class Join {
     return Math.max(this.#now, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
   }
 
+  /** Runs when the alarm fires. Starts the lookup of our own key if we have waited long enough for the seeds. */
   #wake(): void {
     if (this.#selfLookupAt <= this.#now) void this.#deps.selfLookup.request().then(() => this.update());
     this.update();
@@ -281,8 +282,10 @@ export class Join {
       seed.failures = 0;
       seed.hasNamed ||= named.length > 0;
       this.#countAnswerAndReschedule(seed);
+      // This reply is enough to start our first self-lookup, so the remaining seeds can be asked later.
       if (named.length > 0 && !this.#deps.selfLookup.isRequested) this.#spreadUntriedSeeds();
       if (!this.#isClosed) await this.#deps.selfLookup.onSeed(named, !isWatch, wasCutOff);
+      // If the table is empty although the seed has responded, retry as after a failure.
       if (!this.#deps.hasNodes()) seed.nextAt = this.#advanceBackoff(seed);
     } catch (error) {
       this.#failed(seed, asDisgoverError(error));
@@ -299,6 +302,7 @@ export class Join {
     const isRepeatedFault = seed.fault?.code === fault.code && this.#state === 'joined';
     this.lastFault = fault;
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
+    // A regular seed that has not admitted us yet is still alive, so the fallback seeds are not needed.
     this.#hasRegularSeedAnswered ||= NOT_YET_ADMITTED.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';

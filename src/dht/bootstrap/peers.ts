@@ -134,8 +134,8 @@ export class Peers {
     }
     if (!(target instanceof EncodedContact)) return;
     routing.answered(target);
-    // A failed request removes a node from `bridges`, so add it back now. If its session survived the
-    // failure, `#offerToTable` does not run again to do that.
+    // A bridge is a node that also has a transport that we lack, so it has several addresses. `onFailed` removes
+    // it from `bridges`. Add it back here, because `#offerToTable` does not run again if the session stayed open.
     const known = target.addresses.length > 1 ? routing.known(target) : undefined;
     if (known !== undefined) bridges.met(known);
   }
@@ -159,6 +159,8 @@ export class Peers {
 
   /** The sessions of the node's twins: other processes that use its key pair at a different address. */
   #twinsOf(node: EncodedContact): readonly Session[] {
+    // Skip visits (links that only probe an address) and guests (peers with limited rights). Neither kind enters
+    // the routing table.
     return [...this.#deps.pool.open()].filter(
       ({ peer, isVisit, isGuest }) =>
         peer?.id === node.id && !isVisit && !isGuest && !haveSameAddresses(peer, node),
@@ -203,6 +205,8 @@ export class Peers {
     const isElsewhere = !session.isDialled && routing.isElsewhere(peer);
     if (isElsewhere) session.isAddressProved = false;
     if (isElsewhere || session.reachedAt.length === 0) {
+      // Verify a peer that we dialled, or that has a transport that we lack. For any other peer, `routing.called`
+      // decides. Dialling back is rate-limited, unless the link itself proves the peer's address.
       if (session.isDialled || isBridging(self.transportNames, peer))
         routing.verify(peer, session.isAddressProved);
       else if (session.isAddressProved || this.#deps.rateLimiter.mayDialBack(session))
@@ -247,6 +251,8 @@ export class Peers {
    */
   async pingAddress(contact: EncodedContact): Promise<EncodedContact> {
     const { dialPolicy, client } = this.#deps;
+    // The dial policy trusts contacts that the application gave us. If this is one, and the node answers, its
+    // table entry is trusted too, because later dials use that entry.
     const isGiven = dialPolicy.isGiven(contact);
     const pong = checkId(contact, await client.pingAt(contact));
     if (isGiven) dialPolicy.trustKnown(contact);
@@ -273,10 +279,12 @@ export class Peers {
   async askSeed(seed: DialTarget, fallback: Fallback | undefined, isWatch: boolean): Promise<SeedAnswer> {
     const { self, dialPolicy, client, routing } = this.#deps;
     dialPolicy.trust(seed);
-    // This periodic check looks for a seed that has restarted. An open session rules that out, so a PING is
-    // enough.
+    // `isWatch` marks a periodic check of whether the seed has restarted. If our session to it is still open, it
+    // has not. A PING is then enough, unless we know so few nodes that we want more.
     if (isWatch && routing.size >= ISLAND_NODES && this.idAt(seed) !== undefined)
       return client.ping(seed, self.contact.idBytes, {}, (_pong, { peer }) => ({ id: peer?.id, named: [] }));
+    // A seed from a source of last resort may belong to another cluster by now, so its source checks it first.
+    // With `visit`, neither node adds the other to its routing table.
     if (fallback !== undefined && seed instanceof EncodedContact) {
       const isInOurCluster = await fallback.accepts((tag, bytes) =>
         client.askExtension(seed, tag, bytes, { visit: true }),
@@ -300,10 +308,10 @@ export class Peers {
   }
 
   /**
-   * Looks up our own key, so that we and our neighbours learn of each other. `named`: the nodes from a seed's
-   * reply. `isJoining`: also fetch the replicas that this node should hold. Resolves to the estimated time at
-   * which our nearest neighbour knows us. Lookups of our id end at that neighbour, so others can find us from
-   * then on. Never rejects.
+   * Looks up our own key, so that we and our neighbours learn of each other. Never rejects.
+   * `named`: the nodes from a seed's reply. `isJoining`: also fetch the replicas that this node should hold.
+   * Resolves to the estimated time from which others can find us. That is when our nearest neighbour knows us,
+   * because lookups of our id end there.
    */
   async lookUpSelf(named: readonly EncodedContact[], isJoining: boolean): Promise<number> {
     const { self, options, routing, lookupRunner } = this.#deps;
@@ -313,10 +321,11 @@ export class Peers {
     const isMerge = eligible.length > 0 && routing.size >= options.k;
     const start = isMerge ? eligible : [...eligible, ...this.start(key, options.k)];
     let nearest: { readonly key: Key; readonly knowsUsAt: number } | undefined;
+    // Our share is the set of replicas that we should hold. `fetch` asks for it in the lookup's requests.
     const { share } = this.#deps.handOver;
     const fetch = share.begin(isJoining);
-    // The first contact seen for each id. The lookup asks each id only once, so a second process with the
-    // same id at another address is verified separately. The lookup's request limit caps the map's size.
+    // Two processes can share an id, but the lookup asks each id only once. So remember the first contact of each
+    // id, and separately verify a later one at another address. The lookup's request limit caps the map's size.
     const firstNamed = new Map(start.map((node) => [node.id, node]));
     const visit = (step: QueryStep) => {
       fetch?.onStep(step);
@@ -333,7 +342,7 @@ export class Peers {
       return false;
     };
     try {
-      // These sessions stay open until idle, so a node that closes soon can say goodbye over them.
+      // The lookup's sessions stay open until idle, so a node that closes soon can say goodbye over them.
       await lookupRunner.run(
         { target: { key }, isJoining, share: fetch?.part },
         { start, burst: true },

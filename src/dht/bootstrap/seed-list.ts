@@ -50,7 +50,7 @@ export class SeedList {
   #addresses: ReadonlySet<string> = new Set();
   readonly #mustFallbackWait: () => boolean;
 
-  /** `mustFallbackWait`: whether fallback seeds must wait although all regular seeds have failed. */
+  /** While `mustFallbackWait` returns true, seeds of last resort are not asked, even if all others have failed. */
   constructor(mustFallbackWait: () => boolean = () => false) {
     this.#mustFallbackWait = mustFallbackWait;
   }
@@ -65,9 +65,8 @@ export class SeedList {
   }
 
   /**
-   * The number of other nodes that the seeds represent. One node may have both an A and an AAAA record, so
-   * only the larger IP family counts. If this node has found itself in one family, one address of the other
-   * family is assumed to be its own too.
+   * The number of other nodes that the seeds represent. DNS may list each node twice, by IPv4 and by IPv6 address,
+   * so only the IP version with more addresses counts.
    */
   get otherNodes(): number {
     const named = this.all.filter(({ namedBy }) => namedBy.size > 0);
@@ -77,6 +76,7 @@ export class SeedList {
       const counts = isSelf ? own : others;
       counts[familyOf(target)]++;
     }
+    // If we have found ourselves only among the IPv6 seeds, assume that one IPv4 seed is us too, and vice versa.
     const ipv4 = others[4] - (own[6] > 0 && own[4] === 0 ? 1 : 0);
     const ipv6 = others[6] - (own[4] > 0 && own[6] === 0 ? 1 : 0);
     return others.names + Math.max(ipv4, ipv6, 0);
@@ -91,11 +91,7 @@ export class SeedList {
     return this.#addresses.has(address);
   }
 
-  /**
-   * Replaces the seeds from one origin. New seeds will be asked at `nextAt`. Returns whether the list has
-   * changed. If the lists of all origins are now empty, the seeds that once responded are kept, in case we
-   * lose all our peers.
-   */
+  /** Replaces the seeds from one origin, and returns whether the list changed. New seeds are due at `nextAt`. */
   offer(by: SeedOrigin, targets: readonly DialTarget[], nextAt: number): boolean {
     const before = new Set(this.#byKey.values());
     const named = new Set<KnownSeed>();
@@ -105,6 +101,8 @@ export class SeedList {
       named.add(seed);
     }
     for (const seed of this.#byKey.values()) if (!named.has(seed)) seed.namedBy.delete(by);
+    // Drop the seeds that no origin lists any more. If that would leave nobody to ask, keep the nodes that once
+    // responded (they have an `id`), in case we lose all our peers.
     const isAnyNamed = this.others.some(({ namedBy }) => namedBy.size > 0);
     for (const [key, { namedBy, id, isSelf }] of this.#byKey)
       if (namedBy.size === 0 && (isAnyNamed || isSelf || id === undefined)) this.#byKey.delete(key);
@@ -133,16 +131,20 @@ export class SeedList {
       seed = { target, namedBy: new Map(), isAsked: false, isSelf: false, hasNamed: false, ...fresh };
       this.#byKey.set(key, seed);
     }
-    // Take over a new id for the address, unless a fallback source would overwrite a regular source's seed.
+    // If the origin lists a new id at this address, use it. A fallback source cannot overrule a regular one.
     const isOutranked = by.fallback !== undefined && seed.namedBy.size > 0 && fallbackOf(seed) === undefined;
     if (target instanceof EncodedContact && idOfTarget(seed.target) !== target.id && !isOutranked)
       seed.target = target;
+    // If only fallback sources have listed the seed so far, a regular source's target replaces theirs.
     if (by.fallback === undefined && fallbackOf(seed) !== undefined) seed.target = target;
     return seed;
   }
 }
 
-/** The `fallback` of the seed's sources. `undefined` if a regular source lists the seed, or none does. */
+/**
+ * A source with a `fallback` is a last resort. If only such sources list the seed, returns the `fallback` of one
+ * of them. Returns `undefined` if a regular source lists the seed, or if no source does.
+ */
 export function fallbackOf({ namedBy }: KnownSeed): Fallback | undefined {
   let found: Fallback | undefined;
   for (const { fallback } of namedBy.keys()) {

@@ -61,6 +61,7 @@ export class SelfLookup {
    * ended, or at once if a client-only node defers it. Never rejects.
    */
   request(named: readonly EncodedContact[] = []): Promise<void> {
+    // We may lack replicas if this is our first lookup, or if a seed has listed nodes that we may have missed.
     this.#needsReplicas ||= !this.isRequested || named.length > 0;
     this.isRequested = true;
     this.named = [...named, ...this.named].slice(0, limits.lookupCandidates);
@@ -81,16 +82,17 @@ export class SelfLookup {
   }
 
   /**
-   * Handles the nodes that a seed has listed. The first response always starts a lookup. A later response
-   * starts one only if the seed is new or has recovered (`isNew`) and lists unknown neighbours, since routine
-   * responses may list dead nodes. A seed that was unreachable until now (`wasCutOff`) may belong to a
-   * separate network, so any node that it lists is reason enough.
+   * Handles the nodes that a seed has listed. The first response always starts a lookup. Later periodic checks
+   * never do, since their responses may list dead nodes.
+   * `isNew`: this was no such check, as when the seed is new or has recovered.
+   * `wasCutOff`: the seed was unreachable until now.
    */
   async onSeed(named: readonly EncodedContact[], isNew: boolean, wasCutOff: boolean): Promise<void> {
     const { routing } = this.#deps;
     if (this.#pending > 0) await this.#done;
     if (routing.size === 0) return;
     const unknown = routing.newNeighbours(named);
+    // A seed that was cut off may belong to a separate network, so any node that it lists is worth a lookup.
     const hasNews = wasCutOff ? named.length > 0 : unknown.length > 0;
     if (!this.isRequested || (isNew && hasNews)) return this.request(named);
     for (const node of unknown) routing.verify(node);
@@ -127,6 +129,7 @@ export class SelfLookup {
     if (this.#deferral && this.named.length > 0) void this.hurry();
   }
 
+  /** Runs one lookup of our own key, and then starts to refill the buckets. */
   async #run(): Promise<void> {
     const { peers, routing } = this.#deps;
     const named = this.named;
@@ -134,6 +137,7 @@ export class SelfLookup {
     this.#needsReplicas = false;
     this.#missedNeighbours = 0;
     this.#knownAt = await peers.lookUpSelf(named, isJoining);
+    // If `request` was called meanwhile, the next lookup still needs the list.
     if (this.named === named) this.named = [];
     this.#pending--;
     routing.refill();

@@ -82,7 +82,8 @@ export class BucketFill {
   /** The next request, which then counts as sent. `undefined` if there is none at present. */
   next(): FillRequest | undefined {
     if (!this.#hasMore) return undefined;
-    // First ask a candidate for an empty sub-range, then search the empty sub-ranges, then serve the rest.
+    // Empty sub-ranges come first, then the others. In both groups, prefer a sub-range that has a candidate to
+    // ask. Without a candidate, the request only searches the sub-range for some.
     const needed = this.#emptiest(isEmptyWithCandidate) ?? this.#emptiest(isEmptyAndUnsearched);
     const range = (needed ?? this.#emptiest(hasCandidate) ?? this.#emptiest(isUnsearched)) as SubRange;
     const peer = range.candidates.shift();
@@ -107,14 +108,15 @@ export class BucketFill {
     if (!this.#inFlight.delete(request)) return;
     for (const contact of contacts) this.hear(contact);
     if (!this.#contains(by)) return;
-    // A node in this bucket knows its neighbours, so its reply covers all keys up to its furthest contact.
+    // The sender is in this bucket and knows its neighbours, so its reply covers all keys from the target to the
+    // furthest contact. If the reply is empty or reaches beyond the bucket, it covers every sub-range.
     const furthest = contacts.at(-1);
     if (furthest === undefined || !this.#contains(furthest.key))
       for (const range of this.#ranges) range.searches++;
     else this.#markSearched(this.#indexOf(request.target), this.#indexOf(furthest.key));
   }
 
-  /** Takes back the place and the search that `next` counted for a request that has now failed. */
+  /** Called when a request has failed. Undoes what `next` added to `taken` and `searches` for it. */
   failed(request: FillRequest): void {
     const range = this.#inFlight.get(request);
     if (!this.#inFlight.delete(request)) return;
@@ -195,7 +197,7 @@ export class BucketFill {
     return index;
   }
 
-  /** A random key in the sub-range with this index. */
+  /** A random key in a sub-range. Takes a key in the bucket, and writes `index` into the bits `#indexOf` reads. */
   #targetIn(index: number): Key {
     const target = keyInBucket(this.#options.own, this.#bucket, this.#options.randomBytes(keyBytes));
     for (let bit = 1; bit <= this.#bits; bit++) {
@@ -209,8 +211,8 @@ export class BucketFill {
   }
 
   /**
-   * Counts a search for each sub-range that is closer to the target's sub-range than the furthest contact's
-   * is.
+   * Adds 1 to `searches` of each sub-range that a reply covers. The reply reaches from its target to its furthest
+   * contact, so it covers the sub-ranges at a smaller XOR distance from the target.
    */
   #markSearched(targetIndex: number, furthestIndex: number): void {
     for (const range of this.#ranges)

@@ -96,8 +96,8 @@ export class Filler {
         void this.#ask(fill, request, peer);
         return true;
       }
-      // A request without a peer means that every table entry has failed recently. Try this bucket again
-      // later.
+      // If there is a request but nobody to send it to, every table entry has failed recently. Take the request
+      // back, so that the bucket is tried again later.
       if (request !== undefined) fill?.failed(request);
       else if (fill === undefined || fill.isDone) this.#markFilled(bucket);
     }

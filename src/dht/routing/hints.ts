@@ -115,9 +115,11 @@ export class Hints {
     const targetCell = this.#cellOf(high);
     const slots: number[] = [];
     const distances: number[] = [];
+    // Visit the cells from the closest to the furthest. `rank` is a cell's XOR distance from the target's cell.
     for (let rank = 0; rank < this.#cells.length && slots.length < count; rank++) {
       // This cell and all later ones are entirely beyond the limit.
       if (rank * 2 ** (DISTANCE_BITS - this.#bits) >= limit) break;
+      // The hints from earlier cells are all closer, so only those from `begin` on need sorting.
       const begin = slots.length;
       for (let at = this.#cells[targetCell ^ rank] as number, next = at; at !== NONE; at = next) {
         next = this.#next[at] as number;
@@ -250,7 +252,7 @@ export class Hints {
     this.#cells[cell] = at;
   }
 
-  /** Moves the slot from its cell's list to the free list, and releases its part of the referrers' quota. */
+  /** Moves the slot to the free list. An unverified hint stops counting against its quota (REFERRER_GROUPS). */
   #remove(at: number): void {
     const cell = this.#cellOf(this.#high[at] as number);
     const next = this.#next[at] as number;

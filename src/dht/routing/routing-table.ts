@@ -66,6 +66,7 @@ const REORDER_MS = 1_000;
 
 export class RoutingTable {
   readonly #options: RoutingTableOptions;
+  /** Counts the entries by their set of transports. */
   readonly #kinds = new KindCounts();
   // At most k entries in each of 256 buckets, least recently seen first.
   readonly #buckets: Buckets;
@@ -85,6 +86,7 @@ export class RoutingTable {
     this.#buckets.on('added', (entry) => this.#added(entry));
     this.#buckets.on('updated', (before, after) => this.#updated(before, after));
     this.#buckets.on('removed', (entry) => this.#removed(entry));
+    // `k-bucket` emits `ping` when it rejects a new entry because the bucket is full.
     this.#buckets.on('ping', () => {
       this.#outcome = { type: 'full' };
     });
@@ -173,10 +175,7 @@ export class RoutingTable {
     return false;
   }
 
-  /**
-   * Returns `reach`, a set of transports, or `undefined` if every entry can be dialled with them. Callers
-   * then skip the test for each entry.
-   */
+  /** The transports to filter the entries by. `undefined` if all entries would pass, which saves testing each. */
   #filterOf(reach: Reach | undefined): Reach | undefined {
     return reach === undefined || this.#kinds.areAllWithin(reach) ? undefined : reach;
   }
@@ -225,8 +224,8 @@ export class RoutingTable {
   }
 
   /**
-   * Returns the arbiter's `winner` if we can dial it, or else `proved`. A merge can lose the dialable
-   * address.
+   * An arbiter that merges contacts can drop the only address that we can dial. In that case this returns
+   * `proved`, the contact that we have just verified. Otherwise it returns the arbiter's `winner`.
    */
   #dialableOr(winner: EncodedContact, proved: EncodedContact): EncodedContact {
     return this.#options.isDialable(winner) ? winner : proved;
@@ -238,6 +237,7 @@ export class RoutingTable {
     this.#kinds.add(entry.contact);
   }
 
+  /** Handles an update by `k-bucket`. If `touch` only moved the entry, `before` and `after` are one object. */
   #updated(before: TableEntry, after: TableEntry): void {
     const isSame = before.contact === after.contact;
     this.#outcome = { type: isSame ? 'touched' : 'updated' };

@@ -27,10 +27,7 @@ import { ReplacementCache } from './replacement-cache.js';
 import { RoutingTable, type TableEntry } from './routing-table.js';
 import { checkIntervalMs, nextToCheck, refreshIntervalMs, TICK_MS } from './schedule.js';
 
-/**
- * How many nodes a lookup asks first. A cached node from outside the table (a hint) is used only if it is
- * closer to the target than the furthest of these.
- */
+/** How many nodes a lookup asks first. `#hintsFor` uses it to decide which cached nodes are worth asking. */
 const FIRST_ASKED = 3;
 /** An entry is removed after this many consecutive failures. */
 const MAX_FAILURES = 2;
@@ -149,22 +146,21 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Checks the contact's address, and adds the node if it responds. Skips a table entry that has responded
-   * recently, and a node that is already waiting for room in a full bucket. Each check dials the other node,
-   * so two nodes would otherwise verify each other for ever. `isAtAsker`: the address is on the machine that
-   * dialled us, so the check is not rate-limited.
+   * Checks the contact's address, and adds the node if it responds.
+   * `isAtAsker`: the address is on the machine that dialled us, so the check is not rate-limited.
    */
   verify(contact: EncodedContact, isAtAsker = false): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
+    // Our check dials the node, which may then check us in turn. To end that cycle, skip an entry that has
+    // responded recently, and a node that already waits for room in a full bucket.
     const isKnown = this.known(contact)?.equals(contact) && this.#isFresh(contact);
     const hasToWait = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
     if (!isKnown && !hasToWait) this.#checks.addUnverified(contact, isAtAsker);
   }
 
   /**
-   * Handles a node that has dialled us. Its address is verified if its table entry needs an update, if its
-   * bucket has room, or if too few nodes are waiting for room in its full bucket. `isAtAsker`: as in
-   * `verify`. `isBeingAsked`: our own request to the node is in flight.
+   * Handles a node that has dialled us, and decides whether to verify its address now, later or not at all.
+   * `isAtAsker`: as in `verify`. `isBeingAsked`: our own request to the node is in flight.
    */
   called(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
     const bucket = bucketIndex(this.#deps.own, contact.key);
@@ -172,10 +168,12 @@ export class Routing implements CheckedTable {
     const entry = this.#table.at(contact.key);
     const size = this.#table.sizeOf(bucket);
     const isFull = size >= this.#deps.k;
-    // Where possible, leave the check of a new node to the periodic maintenance: joining nodes are busy, and
-    // short-lived ones are gone by then.
+    // If its bucket has room, a new node usually waits in `#replacements` until the periodic maintenance checks
+    // it. A joining node is busy now, and a short-lived one is gone by then.
     const canWait = size >= FEW_ENTRIES && !this.#lost.has(contact);
     if (entry === undefined && !isFull && (canWait || isBeingAsked)) return this.#replacements.add(contact);
+    // Verify a new node if its bucket has room, or if too few nodes wait for room there. Verify a known node if it
+    // failed its last request, or if its contact has changed.
     const isWanted =
       entry === undefined
         ? !isFull || this.#replacements.countAt(contact.key) < REPLACEMENTS_WANTED
@@ -256,7 +254,8 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Checks the least recently seen node in the bucket of a removed entry, if other nodes wait for room there.
+   * Called when a dead entry has been removed. Its bucket may hold more dead entries, so if nodes are waiting for
+   * room there, this checks the least recently seen entry.
    */
   #checkOldest({ key, bucket }: TableEntry): void {
     const [oldest] = this.#replacements.countAt(key) > 0 ? this.#table.entriesOf(bucket) : [];
@@ -379,8 +378,8 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Cached nodes from outside the table that are worth asking. They may be dead, so they must be closer to
-   * the target than at least one of the FIRST_ASKED closest entries in `verified`.
+   * Cached nodes from outside the table (hints) that are worth asking. `verified` lists table entries, closest
+   * first. A hint may be dead, so it is used only if it would rank among the first FIRST_ASKED of that list.
    */
   #hintsFor(target: Key, verified: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
     const now = this.#deps.runtime.now();
@@ -500,13 +499,14 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Whether we should probe a node that became unresponsive. A recently lost node is probed if its bucket has
-   * room. Later only its closest neighbours probe it, which is enough for lookups to find it again. We are
-   * such a neighbour if its bucket is nearly empty.
+   * Whether we should probe a node that became unresponsive. If the loss is recent, we do if the node's bucket has
+   * room. Later, only the node's closest neighbours keep probing. That is enough for lookups to find it again.
    */
   #shouldProbeLost({ key }: EncodedContact, isRecent: boolean): boolean {
     if (isRecent) return this.#hasRoomFor(key);
+    // No lookup passes through a client-only node, so it keeps probing only if it knows nobody else.
     if (this.#deps.isDialOnly()) return this.size === 0;
+    // The entries of that bucket are closer to the lost node than we are. With so few, we are a close neighbour.
     return this.#table.sizeOf(bucketIndex(this.#deps.own, key) as number) < NEARLY_EMPTY;
   }
 
