@@ -115,6 +115,7 @@ export class Watchers {
     if (watcher.last?.number === number) return { isLeased: true, changed: watcher.last.ids };
     // If an earlier poll of this watcher is still open, answer it now.
     watcher.wake?.();
+    requeueUnacknowledged(watcher, number);
     if (watcher.changed.size === 0)
       await new Promise<void>((resolve) => {
         const alarm = alarms.after(times.pollMs, resolve);
@@ -123,7 +124,11 @@ export class Watchers {
           resolve();
         };
       });
-    if (watcher.last?.number !== number) watcher.last = { number, ids: idsInPart(watcher.changed) };
+    if (watcher.last?.number !== number) {
+      // Another poll may have been answered while this one waited.
+      requeueUnacknowledged(watcher, number);
+      watcher.last = { number, ids: idsInPart(watcher.changed) };
+    }
     return { isLeased: true, changed: watcher.last.ids };
   }
 
@@ -227,6 +232,15 @@ export class Watchers {
       .sort()
       .join();
   }
+}
+
+/**
+ * Queues the notices of the last response again, unless the poll with this `number` directly follows it. Only
+ * that proves that the response arrived: a watcher that gives up on a poll starts again with an unrelated number.
+ */
+function requeueUnacknowledged({ last, changed }: Watcher, number: number): void {
+  if (last === undefined || number === (last.number + 1) >>> 0) return;
+  for (const id of last.ids) changed.add(id);
 }
 
 /**

@@ -13,9 +13,9 @@
 // Invariant: once an id stops changing, each reader eventually gets its current value.
 //
 // Why it holds: a holder reads the value and subscribes the watcher in one request, so no change falls
-// between the two. A notice that arrives during a find causes another find. So does a failed poll or a lost
-// subscription, and a failed find is retried. If no holder can send notices, the watch runs a find every
-// UNHEARD_MS.
+// between the two. The holder repeats a notice until a poll acknowledges it. A notice that arrives during a
+// find causes another find. So does a failed poll or a lost subscription, and a failed find is retried. If no
+// holder can send notices, the watch runs a find every UNHEARD_MS.
 //
 // When it does not hold: while finds fail, as on a node that is cut off, readers keep the last value and get
 // no error. If both holders miss an announce, the watch lags until one of them learns of it. A watch is not a

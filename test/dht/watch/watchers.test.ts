@@ -102,6 +102,14 @@ describe('Watchers', () => {
     expect(notices).to.deep.equal([[id], [id], []]);
   });
 
+  it('repeats a notice if the watcher had given up on the poll that carried it', async () => {
+    const holder = new Holder();
+    holder.contacts.held.delete(id);
+    const notices = [];
+    for (const number of [1, 6_000, 6_001]) notices.push((await holder.poll({ number })).changed);
+    expect(notices).to.deep.equal([[id], [id], []]);
+  });
+
   it('sends a last notice when the watcher unsubscribes', async () => {
     const holder = new Holder();
     expect((await holder.poll({ ended: [id] })).changed).to.deep.equal([id]);
