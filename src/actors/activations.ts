@@ -96,6 +96,8 @@ export class Activations<Actor> {
       return await running.calls.track(connection, work(running.actor));
     } finally {
       running.usedAt = this.#deps.node.runtime.now();
+      // After a pause of this process, the call can end before the timer of the lease fires. It must still fail.
+      if (!running.stillOwns()) connection.destroy();
     }
   }
 

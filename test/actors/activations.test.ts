@@ -78,6 +78,20 @@ describe('an actor', () => {
   );
 
   it(
+    'rejects a call whose handler returns after a pause that was longer than the lease',
+    withHosts(async ([one, two], _log, { network, runtime }) => {
+      await one.locate('a');
+      const process = network.startProcess('node-1');
+      const call = one.call('a', () => new Promise<void>((resolve) => process.setTimer(1, resolve)));
+      const resume = process.pause();
+      await runtime.sleep(1_000);
+      expect(await ownerAt(two)).to.equal('node-2');
+      resume();
+      await expectCode(call, 'ERR_CLAIM_LOST');
+    }),
+  );
+
+  it(
     'is one for all Unicode forms of its name',
     withHosts(async ([one], log) => {
       await Promise.all(['NFC', 'NFD'].map((form) => one.locate('café'.normalize(form))));

@@ -87,6 +87,15 @@ describe('the result of a claim', () => {
       expect(sizeOf(nodes.get('node-1'), 'registrations')).to.equal(0);
     }));
 
+  it('releases nothing after a pause that was longer than the lease', () =>
+    amongOwners(async (nodes) => {
+      const { release } = await nodes.claim('node-1', { leaseMs: 5_000 });
+      const resume = nodes.network.startProcess('node-1').pause();
+      await nodes.runtime.sleep(6_000);
+      resume();
+      expect(await release()).to.equal(false);
+    }));
+
   it('leaves no registration if a release overtakes an update', () =>
     amongOwners(async (nodes) => {
       const { update, release } = await nodes.claim('node-1');
