@@ -48,7 +48,7 @@ describe('the body of a registration', () => {
     null: [withTime('null'), 'BAD_FIELD', 'got null'],
     'no time': ['{"address":"a:1","app_name":"web"}', 'BAD_FIELD', 'got none'],
     'an empty address': [text.replace('10.0.0.7:80', ''), 'BAD_FIELD', 'address must be'],
-    'an address with a line end': [text.replace(':80', String.raw`:80\n`), 'BAD_FIELD', 'blanks'],
+    'an address with a line end': [text.replace(':80', String.raw`:80\n`), 'BAD_FIELD', 'whitespace'],
     'names in other letters': [text.replace('app_name', 'App_Name'), 'BAD_FIELD', 'did you mean "app_name"'],
     'names of other languages': [
       text.replace('last_update', 'lastUpdate'),
