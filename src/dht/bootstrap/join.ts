@@ -300,12 +300,13 @@ export class Join {
   #failed(seed: KnownSeed, fault: DisgoverError): void {
     if (this.#isClosed) return;
     const isRepeatedFault = seed.fault?.code === fault.code && this.#state === 'joined';
-    this.lastFault = fault;
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
     // A regular seed that has not admitted us yet is still alive, so the fallback seeds are not needed.
     this.#hasRegularSeedAnswered ||= NOT_YET_ADMITTED.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
+    // A shared list of seeds includes this node. The failure of any other seed tells the user more.
+    if (!seed.isSelf || this.lastFault === undefined) this.lastFault = fault;
     seed.nextAt = this.#advanceBackoff(seed);
     if (!isRepeatedFault) this.#deps.onSeedFailed(seed.target, fault);
   }

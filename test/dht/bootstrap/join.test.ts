@@ -101,6 +101,13 @@ class Joining {
 }
 
 describe('Join', () => {
+  it("reports another seed's failure rather than that it has dialled itself", async () => {
+    const joining = new Joining(['a', 'b']).fail('a').fail('b', 'SELF_CONNECT');
+    await joining.run();
+    expect([joining.failed.length, joining.join.lastFault?.code]).to.deep.equal([2, 'ERR_DIAL_FAILED']);
+    joining.join.close();
+  });
+
   it('is isolated, and asks again, when the seed that answered is no usable node', async () => {
     const joining = new Joining(['a'], { hasNodes: () => false });
     await joining.runtime.run(joining.join.join());
