@@ -115,7 +115,10 @@ export class Arbitration {
     return this.#ruleOf(contact.id).hasMerged || this.isSet(contact);
   }
 
-  /** Whether the arbiter says that the contact is a set, with or without leases. It must parse. */
+  /**
+   * Whether the arbiter says that the contact is a set, either with leases (`isPart`) or without. The caller must
+   * have checked that the contact's bytes parse.
+   */
   isSet(contact: EncodedContact): boolean {
     const { arbiter, mayMerge } = this.#ruleOf(contact.id);
     return this.isPart(contact) || (mayMerge && isSetOf(arbiter, contact.contact));

@@ -18,7 +18,10 @@ import type { ContactStores, ContactsDeps } from './deps.js';
  */
 type How = Partial<Omit<Circumstances, 'from'>> & { readonly from?: EncodedContact | undefined };
 
-/** After a host announces its entries in a set, gossip brings them to every cluster member within this time. */
+/**
+ * After a host adds elements to a set-valued contact, gossip brings them to every cluster member within this
+ * time.
+ */
 const LISTED_MS = 5_000;
 const NOT_VOUCHED: Verdict = Object.freeze({ isVouched: false });
 

@@ -145,7 +145,7 @@ export class ShareFetch {
     return closestOf(self.contact.key, [...this.#sources.values()].filter(counts), options.k);
   }
 
-  /** Whether most former holders of one of the ids have yet to answer. */
+  /** True if, for some id, we are still waiting for most of the nodes that held it before we joined. */
   #lacksHolders(ids: readonly ContactId[]): boolean {
     const formerHolders = this.#formerHolders();
     if (!formerHolders.some(isUnheard)) return false;

@@ -72,8 +72,8 @@ export class Watchers {
   }
 
   /**
-   * Subscribes the node to one notice, sent when `answer` becomes outdated. Returns its lease, or 0 if we are
-   * full.
+   * Subscribes the node to one notice, sent when `answer` becomes outdated. Returns the token that the node must
+   * present in its polls, or 0 if we have too many subscriptions.
    */
   add(id: ContactId, node: EncodedContact, answer: Exact | undefined | Promise<Exact | undefined>): number {
     const { runtime } = this.#deps.options;

@@ -25,7 +25,7 @@ export interface Registering extends Caller {
  * the original time of registration. Such an update does not retry when holders report a conflicting contact.
  */
 export interface Terms extends Order {
-  /** A version that the new one must supersede even though it has ended, such as a dead owner's contact. */
+  /** An ended version, such as a dead owner's contact. The new version must still supersede it. */
   readonly follows?: EncodedContact | undefined;
   readonly leaseMs?: number | undefined;
   /** Runs just before the registration changes. It throws to prevent the change. */
@@ -54,7 +54,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   readonly terms: Terms | undefined;
   /** The application's argument; after `ContactBuilder.read`, its encoded form. */
   #given: unknown;
-  /** The running calls for this call's id, and its sequence number among them. Set by the first step. */
+  /** Shared by all running calls for this id. `firstStep` sets it, and numbers this call among them. */
   #overlap: Overlap | undefined;
   #sequenceNumber = 0;
   /** The version that was announced last. */

@@ -98,7 +98,7 @@ export class Publisher {
   }
 
   /**
-   * Announces our registration of the id to its holders and our relays. @throws as the function `announce`.
+   * Announces our registration of the id to its holders and our relays. @throws as `announce.ts` does.
    */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
     const { contacts, self, arbitration, options } = this.#deps;

@@ -40,7 +40,7 @@ export interface SweepDeps {
 
 export interface SweepTask {
   readonly how: 'announced' | 'withdrawn';
-  /** If set, the sweep does not wait for slow nodes: this node may be closing, or its replicas would expire. */
+  /** Skips slow nodes instead of waiting. Set when this node is closing, or when the contacts expire soon. */
   readonly isUrgent?: boolean;
   /** At most `KeyOrder.maxItems`. */
   readonly ids: readonly ContactId[];
