@@ -62,24 +62,20 @@ function ofDisk(disk: DiskSpace | undefined): string | undefined {
 }
 
 function ofNames(cluster: Cluster): string[] {
-  const addresses = new Map<string, string[]>();
-  for (const member of cluster.members()) {
-    // DNS and Consul's routes ignore the case of a name.
-    const name = member.tags.name?.toLowerCase();
-    if (member.state !== 'alive' || name === undefined) continue;
-    addresses.set(
-      name,
-      [
-        ...(addresses.get(name) ?? []),
-        addressOf({ id: member.id, transport: member.transport } as Contact),
-      ].slice(0, MAX_LISTED),
-    );
+  // Keyed by the name in lower case, because DNS and Consul's routes ignore case. `name` is as it was configured.
+  const groups = new Map<string, { readonly name: string; readonly at: string[] }>();
+  for (const { id, state, tags, transport } of cluster.members()) {
+    if (state !== 'alive' || tags.name === undefined) continue;
+    const key = tags.name.toLowerCase();
+    const group = groups.get(key) ?? { name: tags.name, at: [] };
+    if (group.at.length < MAX_LISTED) group.at.push(addressOf({ id, transport } as Contact));
+    groups.set(key, group);
   }
-  return [...addresses]
-    .filter(([, { length }]) => length > 1)
+  return [...groups.values()]
+    .filter(({ at }) => at.length > 1)
     .slice(0, MAX_LISTED)
     .map(
-      ([name, at]) =>
+      ({ name, at }) =>
         `the members at ${at.join(', ')} share the name ${quote(name)}, so Consul's clients take them for one: give each its own`,
     );
 }

@@ -10,12 +10,13 @@ describe('an agent warns', () => {
   it(
     'of two members with one name, in its health, its metrics and its log',
     story(async ({ world, a, sleep }) => {
-      const twin = await world.add('agent', { name: 'M1' });
+      await world.add('agent', { name: 'North' });
+      const twin = await world.add('agent', { name: 'NORTH' });
       await sleep(180_000);
       const { status, json } = await a.ask('GET', '/v1/health');
       expect([status, json.warnings[0].kind]).to.deep.equal([200, 'name']);
       expect(await a.agent.metrics.text()).to.include('disgover_warnings{kind="name"} 1');
-      expect(a.log.filter((line) => line.includes('share the name "m1"'))).to.have.length(1);
+      expect(a.log.filter((line) => /share the name "(North|NORTH)"/.test(line))).to.have.length(1);
       await twin.stop('close');
       expect(warningsOf(a.agent)).to.deep.equal([]);
     }),
