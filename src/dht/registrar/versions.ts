@@ -29,7 +29,7 @@ export class ExactVersions implements Versions, IdRules {
     return arbiterFor(this.#node.options.arbiter, id);
   }
 
-  /** Whether the arbiter checks who may write the id, as `signed()` does. */
+  /** Whether the arbiter checks the writer's permission for the id, as `signed()` does. */
   isScreened(id: string): boolean {
     return this.#node.admission?.screens(id) === true;
   }

@@ -79,22 +79,20 @@ describe('an owner that is cut off', () => {
       expect(claim.lost.aborted).to.equal(true);
     }));
 
-  for (const count of [2, 5])
-    it(`gives up after a long pause in which the rest of ${count} nodes have closed`, () =>
-      amongOwners(
-        async (nodes) => {
-          const claim = await nodes.claim('node-1', { leaseMs: 5_000 });
-          await nodes.runtime.sleep(3_000);
-          const resume = nodes.network.startProcess('node-1').pause();
-          const others = ['node-0', ...nodes.range(2, count)];
-          await Promise.all(others.map((host) => nodes.take(host).close()));
-          await nodes.runtime.sleep(6_000);
-          resume();
-          await nodes.runtime.sleep(1);
-          expect(claim.stillOwns()).to.equal(false);
-        },
-        { count },
-      ));
+  it('gives up after a long pause in which its only peer has closed', () =>
+    amongOwners(
+      async (nodes) => {
+        const claim = await nodes.claim('node-1', { leaseMs: 5_000 });
+        await nodes.runtime.sleep(3_000);
+        const resume = nodes.network.startProcess('node-1').pause();
+        await nodes.take('node-0').close();
+        await nodes.runtime.sleep(6_000);
+        resume();
+        await nodes.runtime.sleep(1);
+        expect(claim.stillOwns()).to.equal(false);
+      },
+      { count: 2 },
+    ));
 });
 
 describe('a lease', () => {

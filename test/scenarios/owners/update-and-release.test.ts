@@ -96,6 +96,17 @@ describe('the result of a claim', () => {
       expect(await release()).to.equal(false);
     }));
 
+  it('refuses an update at once after a pause that was longer than the lease', () =>
+    amongOwners(async (nodes) => {
+      const { update } = await nodes.claim('node-1', { leaseMs: 5_000 });
+      const resume = nodes.network.startProcess('node-1').pause();
+      await nodes.runtime.sleep(6_000);
+      // The call runs before the overdue timer of the lease, which fires only at `resume`.
+      const outcome = update('late').catch((error) => error.code);
+      expect(await Promise.race([outcome, nodes.runtime.sleep(1)])).to.equal('ERR_CLAIM_LOST');
+      resume();
+    }));
+
   it('leaves no registration if a release overtakes an update', () =>
     amongOwners(async (nodes) => {
       const { update, release } = await nodes.claim('node-1');
