@@ -10,16 +10,17 @@ import { sized } from '../support/size.js';
 const NODES = sized(24, 32);
 const ENTITIES = sized(24, 200);
 const FINDS = sized(96, 400);
-/** Registrations and finds under way at a time. */
-const AT_ONCE = 32;
+const FINDS_AT_ONCE = 32;
+/** A node's first registration opens 20 connections. With many at once, they time out on a busy machine. */
+const REGISTRATIONS_AT_ONCE = 4;
 
-/** Runs `task` for 0 to below `count`, so many at a time. */
-async function forEach(count: number, task: (i: number) => Promise<unknown>): Promise<void> {
+/** Runs `task` for 0 to below `count`, `atOnce` at a time. */
+async function forEach(count: number, atOnce: number, task: (i: number) => Promise<unknown>): Promise<void> {
   let next = 0;
   const worker = async () => {
     while (next < count) await task(next++);
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, worker));
+  await Promise.all(Array.from({ length: atOnce }, worker));
 }
 
 describe(`${NODES} nodes over TCP`, () => {
@@ -32,7 +33,7 @@ describe(`${NODES} nodes over TCP`, () => {
       const seeds = nodes.length === 0 ? [] : [nodes[integer(nodes.length)]?.contact ?? {}];
       nodes.push(await Disgover.start({ transport: tcp(), seeds }));
     }
-    await forEach(ENTITIES, (i) =>
+    await forEach(ENTITIES, REGISTRATIONS_AT_ONCE, (i) =>
       (nodes[i % NODES] as Disgover).register({ id: idOf(`entity ${i}`), data: i }),
     );
   });
@@ -41,7 +42,7 @@ describe(`${NODES} nodes over TCP`, () => {
 
   it(`return the right contact in ${FINDS} random lookups of ${ENTITIES} entities (seed ${seed})`, async () => {
     const wrong: string[] = [];
-    await forEach(FINDS, async () => {
+    await forEach(FINDS, FINDS_AT_ONCE, async () => {
       const i = integer(ENTITIES);
       const asker = integer(NODES);
       const found = await (nodes[asker] as Disgover).find(idOf(`entity ${i}`)).catch((fault) => fault);

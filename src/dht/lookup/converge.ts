@@ -20,7 +20,10 @@ import type { Visit } from './run-lookup.js';
 export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | 'timeoutMs'> {
   /** Receives the start nodes and all nodes in replies, whether they are alive or not. */
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
-  /** The time limit for finding the closest nodes. After it, the query goes to the closest ones found so far. */
+  /**
+   * The time limit for finding the closest nodes. After it, the query goes to the closest ones found so far.
+   * Default `timeoutMs`.
+   */
   readonly approachMs?: number;
   /** The closest nodes, if the caller has just heard from them. No lookup is then needed to find them. */
   readonly start?: readonly EncodedContact[] | undefined;
@@ -43,7 +46,8 @@ export async function converge(
   const known =
     options.start ??
     (lookupRunner.knowsGroup ? lookupRunner.nearest(keyOfTarget(target), width).items : undefined);
-  const nodes = known ?? (await approach(lookupRunner, target, width, options)).items;
+  const nodes =
+    known ?? (await approach(lookupRunner, target, width, { approachMs: timeoutMs, ...options })).items;
   const eligible = nodes.length > count ? nodes.filter((node) => lookupRunner.isEligible(node)) : nodes;
   if (known !== undefined) onNamed?.(known.slice(0, count));
   const burst = {
@@ -63,17 +67,19 @@ function keyOfTarget(target: Target): Key {
 
 /**
  * Runs a lookup until the alpha closest nodes have responded. Returns the `count` closest nodes that it has
- * heard of, including those that have not responded. @throws as `converge`.
+ * heard of, including those that have not responded. With `approachMs`, it returns the nodes found by then.
+ * Without it, a timeout is an error. @throws as `converge`.
  */
 export async function approach(
   lookupRunner: LookupRunner,
   target: Target,
   count: number,
-  { approachMs = limits.lookupMs, onNamed = () => {}, signal }: ConvergeOptions,
+  { approachMs, onNamed = () => {}, signal }: ConvergeOptions,
 ): Promise<ClosestList<EncodedContact>> {
   const nearest = lookupRunner.nearest(keyOfTarget(target), count);
   onNamed(nearest.items);
-  const options = { signal, count: lookupRunner.alpha, timeoutMs: approachMs, skipsLate: true };
+  const timeoutMs = approachMs ?? limits.lookupMs;
+  const options = { signal, count: lookupRunner.alpha, timeoutMs, skipsLate: true };
   const lookup = lookupRunner.run({ target, wanted: ANY_COPY }, options, (step) => {
     if (step.type === 'failed') return false;
     onNamed(step.nodes.contacts);
@@ -84,9 +90,7 @@ export async function approach(
     return false;
   });
   await lookup.catch((error) => {
-    // If the caller has set `approachMs`, a timeout is expected, and the nodes found so far are the result.
-    const isExpected = approachMs !== limits.lookupMs && error?.code === 'ERR_LOOKUP_TIMEOUT';
-    if (!isExpected) throw error;
+    if (approachMs === undefined || error?.code !== 'ERR_LOOKUP_TIMEOUT') throw error;
   });
   return nearest;
 }

@@ -31,4 +31,17 @@ describe('converge', () => {
     });
     expect(told).to.have.members(['at-1', 'at-8', 'at-9']);
   });
+
+  for (const options of [{}, { timeoutMs: 2_500 }, { approachMs: 10_000 }])
+    it(`announces to the nodes found so far if the search for closer ones times out, with ${JSON.stringify(options)}`, async () => {
+      const world = new LookupNetwork({ start: [8, 9] });
+      world.silent.add(8);
+      await world.runtime.run(async () => {
+        world.alarms.after(2_000, () => world.silent.clear());
+        const query = { target: { key: world.target }, announced: [encodedOf('thing')] };
+        await converge(world.lookupRunner, query, options, () => false);
+      });
+      const told = world.asked.filter((_, i) => world.queries[i]?.announced !== undefined);
+      expect(told).to.have.members([8, 9]);
+    });
 });

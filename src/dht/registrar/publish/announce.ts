@@ -67,7 +67,7 @@ export async function announce(
   const onMissed = (holder: EncodedContact) => deps.redelivery.toHolder(holder, own.id);
   // Limit the time: the next announce waits for this one, and must arrive before the copies expire.
   const timeoutMs = Math.min(limits.lookupMs, lifetimeMsOf(own) / 4);
-  const timed = { ...options, timeoutMs, approachMs: timeoutMs };
+  const timed = { ...options, timeoutMs };
   try {
     const ackLevel = await sendToHolders(query, deps, timed, { onNodes, onRefused, onMissed });
     // A refusal does not include the rival contact, so look it up. A failed lookup does not fail the announce.
