@@ -10,13 +10,13 @@ export interface PlayedNode
   extends Pick<LookupRunnerDeps, 'alarms' | 'findNode'>,
     Partial<Pick<LookupRunnerDeps, 'findThrough' | 'bridges' | 'bootstrap'>> {
   readonly options: Omit<LookupRunnerDeps['options'], 'transports'>;
-  readonly start: LookupRunnerDeps['peers']['start'];
+  readonly start: LookupRunnerDeps['peers']['startNodes'];
   /** Whether the node is another one that may be asked. Default true. */
   readonly isEligible?: LookupRunnerDeps['routing']['isQuarantined'];
   readonly lateMs?: number;
   /** Default so many that nobody is likely to be a holder. */
   readonly networkSize?: number;
-  readonly onLookup?: LookupRunnerDeps['routing']['lookedUp'];
+  readonly onLookup?: LookupRunnerDeps['routing']['recordLookup'];
 }
 
 export function partsOf(node: PlayedNode): LookupRunnerDeps {
@@ -28,19 +28,19 @@ export function partsOf(node: PlayedNode): LookupRunnerDeps {
       contact: { id: '', key: new Uint8Array(32) as Key, addresses: [] },
       transportNames: new Set(['memory']),
     },
-    bootstrap: node.bootstrap ?? { start: async () => {}, tried: { count: 0, fault: undefined } },
+    bootstrap: node.bootstrap ?? { start: async () => {}, seedSummary: { count: 0, fault: undefined } },
     bridges: node.bridges ?? { contacts: [] },
-    peers: { start },
+    peers: { startNodes: start },
     pool: { get: () => undefined, roundTripOf: () => ({ lateMs }) },
     roundTrip: { fewMs: () => lateMs },
     routing: {
       isQuarantined: (id, contact) => isEligible?.(id, contact) === false,
-      isCalm: true,
+      hasNoRecentFailure: true,
       hasFullBucket: true,
       size: 0,
       networkSize,
-      settled: async () => {},
-      lookedUp: node.onLookup ?? (() => {}),
+      awaitAddressChecks: async () => {},
+      recordLookup: node.onLookup ?? (() => {}),
     },
     findNode: node.findNode,
     findThrough:
@@ -54,7 +54,7 @@ export interface PlayedHolder extends Pick<ContactsDeps, 'arbitration' | 'admiss
   readonly now: () => number;
   readonly onConflict?: (conflict: Conflict) => void;
   readonly onEquivocation?: (equivocation: Equivocation) => void;
-  readonly tell?: ContactsDeps['notices']['tell'];
+  readonly tell?: ContactsDeps['notices']['notifyLoser'];
   readonly onClaimRefused?: ContactsDeps['registrar']['triggers']['onChallenged'];
 }
 
@@ -66,11 +66,11 @@ export function partsOfHolder(holder: PlayedHolder): ContactsDeps {
     self: { contact: own },
     arbitration,
     admission,
-    notices: { tell: holder.tell ?? (() => {}), checkTwin() {} },
-    reports: { happened: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
+    notices: { notifyLoser: holder.tell ?? (() => {}), checkEarlierProcess() {} },
+    reports: { emitAndCount: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
     registrar: {
       triggers: { onChallenged: holder.onClaimRefused ?? (() => {}) },
-      winners: { onRanked() {} },
+      winners: { checkDisplacement() {} },
     },
   };
 }

@@ -95,7 +95,7 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
       lookupRunner,
       alarms,
       findNode,
-      contacts: { hosted: () => undefined },
+      contacts: { hostedContact: () => undefined },
       count: (what) => counts[what]++,
     },
     new AbortScope(),

@@ -10,7 +10,7 @@ const COUNT = 6;
 
 const hints = new Hints(BUDGET);
 const contacts = Array.from({ length: hints.maxSize }, () => anyContact());
-for (const contact of contacts) hints.heard(contact, anyKey(), 1_000);
+for (const contact of contacts) hints.addUnverified(contact, anyKey(), 1_000);
 
 const targets = Array.from({ length: 64 }, anyKey);
 const size = `${hints.size.toLocaleString('en')} hints`;
@@ -35,7 +35,7 @@ export const cases: readonly MicroCase[] = [
     prove: () => holds('no more than there were', hints.size <= hints.maxSize),
     run: () => {
       const contact = contacts[turn++ % contacts.length] as (typeof contacts)[number];
-      hints.heard(contact, contact.key, 3_000);
+      hints.addUnverified(contact, contact.key, 3_000);
     },
   },
 ];

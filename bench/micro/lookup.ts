@@ -27,18 +27,18 @@ function lookUp({ target, answers, start }: ReturnType<typeof networkOf>) {
     maxRequests: limits.lookupRequests,
     maxCandidates: limits.lookupCandidates,
   });
-  lookup.hear(start);
-  const asked: Parameters<typeof lookup.answered>[0][] = [];
+  lookup.addCandidates(start);
+  const asked: Parameters<typeof lookup.recordResponse>[0][] = [];
   for (let now = 0; ; now++) {
     const move = lookup.next(now);
     if (move.type === 'end') return lookup;
     if (move.type === 'ask') {
-      lookup.asked(move.peer, now + 1_000);
+      lookup.recordRequest(move.peer, now + 1_000);
       asked.push(move.peer);
       continue;
     }
     const peer = asked.shift();
-    if (peer !== undefined) lookup.answered(peer, answers.get(peer.contact.id) ?? []);
+    if (peer !== undefined) lookup.recordResponse(peer, answers.get(peer.contact.id) ?? []);
   }
 }
 

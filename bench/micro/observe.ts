@@ -42,7 +42,7 @@ function observing(): MicroCase[] {
   const many = Array.from({ length: 4_096 }, () => anyContact({ transport, vectorClock: 1 }));
   const holder = contactsWith(vectorClock());
   const announce = (contact: EncodedContact) =>
-    holder.replicas.announced(contact, { from: host, isAddressProved: true });
+    holder.replicas.storeAnnounced(contact, { from: host, isAddressProved: true });
   let turn = 0;
   return [
     {

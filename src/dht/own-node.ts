@@ -31,7 +31,7 @@ export class OwnNode {
   }
 
   /** Whether other nodes cannot dial this one. Valid only after `listensAt`. */
-  get isDialOnly(): boolean {
+  get isClientOnly(): boolean {
     return this.#contact.contact.transport === undefined;
   }
 

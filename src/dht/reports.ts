@@ -67,7 +67,7 @@ export class Reports {
   }
 
   /** Emits an event and counts it under the same name. */
-  happened<Name extends 'conflict' | 'equivocation' | 'displaced'>(
+  emitAndCount<Name extends 'conflict' | 'equivocation' | 'displaced'>(
     name: Name,
     event: DisgoverEvents[Name],
   ): void {
@@ -122,7 +122,7 @@ export class Reports {
   }
 
   /** Warns once that no other node is reachable. `fault`: why the last seed failed. */
-  isolated(fault: DisgoverError | undefined): void {
+  warnOfIsolation(fault: DisgoverError | undefined): void {
     if (this.#hasWarnedOfIsolation) return;
     this.#hasWarnedOfIsolation = true;
     const why =
@@ -135,7 +135,7 @@ export class Reports {
   }
 
   /** Warns that a peer uses another arbiter. `own` and `other` are the descriptions from HELLO. */
-  otherArbiter(peer: EncodedContact, own: string, other: string): void {
+  warnOfOtherArbiter(peer: EncodedContact, own: string, other: string): void {
     const here = readable(own);
     const there = readable(other);
     const detail = `a peer uses the arbiter ${there}, this node ${here}: start all with the same arbiter`;
@@ -143,7 +143,7 @@ export class Reports {
     this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');
   }
 
-  otherReplicas(peer: EncodedContact, own: number, other: number): void {
+  warnOfOtherReplicas(peer: EncodedContact, own: number, other: number): void {
     const detail = `a peer has replicas: ${other}, this node ${own}: start all with the same value`;
     const warning = new DisgoverError('REPLICAS_MISMATCH', detail);
     this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another number of replicas');

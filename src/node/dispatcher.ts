@@ -5,7 +5,7 @@ import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import type { Peers } from '../dht/bootstrap/peers.js';
 import type { Contacts } from '../dht/contacts/contacts.js';
-import type { HandOver } from '../dht/holder/hand-over.js';
+import type { Handoff } from '../dht/holder/handoff.js';
 import type { Liveness } from '../dht/liveness/liveness.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { Bridges } from '../dht/relay/bridges.js';
@@ -22,11 +22,11 @@ export interface DispatcherDeps {
   readonly contacts: Contacts;
   readonly bridges: Bridges;
   readonly peers: Peers;
-  readonly handOver: HandOver;
+  readonly handoff: Handoff;
   readonly registrar: Registrar;
   readonly reservations: { dropExpired(): void };
   readonly formerOwners: { dropExpired(): void };
-  readonly claims: { readonly ownerships: { readonly leases: { review(): void } } };
+  readonly claims: { readonly ownerships: { readonly leases: { renewOrExpire(): void } } };
   readonly bootstrap: Bootstrap;
 }
 
@@ -40,8 +40,8 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   onAnswered(target: DialTarget, session: Session, askedAt: number): void {
     const { peers, registrar, contacts, liveness } = this.#deps;
     const node = target instanceof EncodedContact ? target : undefined;
-    if (node !== undefined) contacts.hostAnswered(node);
-    const outage = liveness.answered(node, askedAt);
+    if (node !== undefined) contacts.onHostAnswered(node);
+    const outage = liveness.recordResponse(node, askedAt);
     peers.onAnswered(target, session);
     if (outage !== undefined) registrar.triggers.onOutageEnded(outage);
   }
@@ -49,7 +49,8 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
     const { reports, peers, liveness, routing } = this.#deps;
     reports.count('requestFailed', error.fault);
-    if (target instanceof EncodedContact) liveness.failed(target, error, routing.known(target) !== undefined);
+    if (target instanceof EncodedContact)
+      liveness.recordFailure(target, error, routing.known(target) !== undefined);
     peers.onFailed(target, error, askedAt);
   }
 
@@ -58,33 +59,33 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     contacts.dropExpired();
     reservations.dropExpired();
     formerOwners.dropExpired();
-    claims.ownerships.leases.review();
+    claims.ownerships.leases.renewOrExpire();
     registrar.triggers.onTick();
   }
 
   onAdded(node: EncodedContact): void {
-    const { reports, bootstrap, registrar, handOver } = this.#deps;
+    const { reports, bootstrap, registrar, handoff } = this.#deps;
     reports.table('nodeAdded', node);
     bootstrap.onNode(node);
     registrar.onNode(node);
-    handOver.sender.joined(node);
+    handoff.sender.onNodeJoined(node);
   }
 
   onRemoved(node: EncodedContact): void {
-    const { reports, peers, contacts, registrar, handOver, bootstrap } = this.#deps;
+    const { reports, peers, contacts, registrar, handoff, bootstrap } = this.#deps;
     reports.table('nodeRemoved', node);
     peers.onRemoved(node);
-    contacts.hostLeft(node);
+    contacts.onHostLeft(node);
     registrar.triggers.onTableChanged('removed');
-    handOver.sender.left(node);
+    handoff.sender.onNodeLeft(node);
     bootstrap.onNodeGone(node.id);
   }
 
   onReplaced(former: EncodedContact, by?: EncodedContact): void {
     const { bridges, contacts } = this.#deps;
-    bridges.failed(former.id);
-    this.#deps.liveness.gone(former);
-    contacts.doubt(former.id);
-    if (by !== undefined) contacts.replicas.replaced(former);
+    bridges.recordFailure(former.id);
+    this.#deps.liveness.markGone(former);
+    contacts.dropCached(former.id);
+    if (by !== undefined) contacts.replicas.removeSetMembersOf(former);
   }
 }

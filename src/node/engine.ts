@@ -26,7 +26,7 @@ import { liftWithdrawals } from '../dht/confirm/released.js';
 import { Admission } from '../dht/contacts/admission.js';
 import { Arbitration } from '../dht/contacts/arbitrate.js';
 import { Contacts } from '../dht/contacts/contacts.js';
-import { HandOver } from '../dht/holder/hand-over.js';
+import { Handoff } from '../dht/holder/handoff.js';
 import { Holder } from '../dht/holder/holder.js';
 import { Liveness } from '../dht/liveness/liveness.js';
 import { Quorum } from '../dht/liveness/quorum.js';
@@ -117,7 +117,7 @@ export class Engine extends WithOptions {
     isDialable: (contact) => this.self.canDial(contact),
     hintBytes: this.options.hintBytes,
     fillsBuckets: !isPage,
-    isDialOnly: () => this.self.isDialOnly,
+    isClientOnly: () => this.self.isClientOnly,
     peers: this.peers,
     events: this.dispatcher,
   });
@@ -133,7 +133,7 @@ export class Engine extends WithOptions {
   readonly notices: Notices = new Notices(this);
   readonly finder: Finder = new Finder(this);
   readonly holder: Holder = new Holder(this);
-  readonly handOver: HandOver = new HandOver(this);
+  readonly handoff: Handoff = new Handoff(this);
   readonly relayService: RelayService = new RelayService(this);
   readonly registrar: Registrar = new Registrar(this);
 
@@ -184,8 +184,8 @@ export class Engine extends WithOptions {
     }
     return this.client.findNode(contact, query, options, (nodes) => {
       if ('id' in query.target) {
-        this.routing.heard(nodes.contacts, contact);
-        this.outOfReach.heard(nodes, contact);
+        this.routing.addHints(nodes.contacts, contact);
+        this.outOfReach.recordResponse(nodes, contact);
       }
       return nodes.mark === undefined ? nodes : liftWithdrawals(contact, query, nodes, this, options);
     }) as Promise<Nodes>;
@@ -198,7 +198,7 @@ export class Engine extends WithOptions {
     } catch (error) {
       // A bridge that limits our rate is alive.
       const isBusy = error instanceof DisgoverError && error.code === 'ERR_RATE_LIMITED';
-      if (!signal.aborted && !isBusy) this.bridges.failed(bridge.id);
+      if (!signal.aborted && !isBusy) this.bridges.recordFailure(bridge.id);
       throw error;
     }
   }
@@ -236,7 +236,7 @@ export class Engine extends WithOptions {
     this.lookupRunner.close(closed);
     this.registrar.close();
     this.relayService.close();
-    this.handOver.close();
+    this.handoff.close();
     const sourcesClosed = this.bootstrap.close();
     this.routing.close();
     this.pool.close();

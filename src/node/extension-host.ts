@@ -93,25 +93,26 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
   gone(contact: Contact, { isSilent = false } = {}): void {
     const { routing, contacts, liveness, quorum } = this.#engine;
     const node = EncodedContact.from(contact);
-    const counts = routing.known(node) !== undefined || liveness.silent().some(({ id }) => id === node.id);
-    routing.left(node);
-    contacts.hostDied(node, isSilent);
+    const counts =
+      routing.known(node) !== undefined || liveness.recentlySilentNodes().some(({ id }) => id === node.id);
+    routing.onGoodbye(node);
+    contacts.onHostDied(node, isSilent);
     // The member may have restarted as a plain node, which answers, but never tells the cluster that it lives.
     if (isSilent && counts)
-      void quorum.presumeSilent(node).then((answers) => answers && contacts.hostAnswered(node));
+      void quorum.onDeclaredDead(node).then((answers) => answers && contacts.onHostAnswered(node));
   }
 
   answered(contact: Contact): void {
     const { routing, contacts } = this.#engine;
     const node = EncodedContact.from(contact);
-    contacts.hostAnswered(node);
-    routing.answered(node);
+    contacts.onHostAnswered(node);
+    routing.recordResponse(node);
   }
 
   isUnreachable(contact: Contact): boolean {
     const { unreachable, options } = this.#engine;
     if (unreachable.size === 0) return false;
-    return unreachable.holdsContact(EncodedContact.from(contact), options.runtime.now());
+    return unreachable.hasContact(EncodedContact.from(contact), options.runtime.now());
   }
 
   arbitrate(incumbent: Contact, candidate: Contact): Contact {
@@ -120,7 +121,7 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
   }
 
   isPart(contact: Contact): boolean {
-    return this.#engine.arbitration.isPart(EncodedContact.from(contact));
+    return this.#engine.arbitration.isLeasedSet(EncodedContact.from(contact));
   }
 
   isShared(own: Contact, other: Contact): boolean {

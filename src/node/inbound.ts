@@ -4,7 +4,7 @@ import { areDifferentArbiters } from '../base/arbiter/described.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { type Hello, NONCE_BYTES } from '../base/wire/messages.js';
 import type { Peers } from '../dht/bootstrap/peers.js';
-import type { HandOver } from '../dht/holder/hand-over.js';
+import type { Handoff } from '../dht/holder/handoff.js';
 import type { ResolvedOptions } from '../dht/options.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { RelayService } from '../dht/relay-service/relay-service.js';
@@ -30,7 +30,7 @@ export type InboundDeps = ReceiveDeps & {
   readonly peers: Peers;
   readonly relayService: RelayService;
   readonly registrar: Registrar;
-  readonly handOver: HandOver;
+  readonly handoff: Handoff;
   readonly watches: Watches;
 };
 
@@ -71,7 +71,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
     onClosed: (session) => {
       deps.peers.onSessionClosed(session);
       deps.relayService.forget(session);
-      deps.handOver.shareSender.forget(session);
+      deps.handoff.shareSender.forget(session);
       deps.registrar.onSessionClosed(session);
       const { peer, isProved, endedBy } = session;
       if (peer !== undefined && isProved && endedBy?.code === 'LINK_LOST') deps.watches.onLinkLost(peer);
@@ -87,6 +87,6 @@ function compareOptions(hello: Hello, { options, reports }: InboundDeps): void {
   const { contact: peer, arbiter, replicas = options.k } = hello;
   if (peer.contact.transport === undefined) return;
   if (arbiter !== undefined && areDifferentArbiters(options.arbiterText, arbiter))
-    reports.otherArbiter(peer, options.arbiterText, arbiter);
-  if (replicas !== options.replicas) reports.otherReplicas(peer, options.replicas, replicas);
+    reports.warnOfOtherArbiter(peer, options.arbiterText, arbiter);
+  if (replicas !== options.replicas) reports.warnOfOtherReplicas(peer, options.replicas, replicas);
 }

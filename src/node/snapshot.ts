@@ -27,12 +27,12 @@ const BUCKETS = 256;
 
 export function snapshotOf(engine: Engine): Snapshot {
   const { self, bootstrap, routing, bridges, contacts, pool, dialPolicy, lookupRunner, unreachable } = engine;
-  const { registrar, relayService, peerKeys, seenNonces, handOver, rateLimiter, options, reports } = engine;
+  const { registrar, relayService, peerKeys, seenNonces, handoff, rateLimiter, options, reports } = engine;
   const { finds, relayed, onward } = relayService.sizes();
   const { relays, relaysFailed, relayedEntities, republications, withdrawals, redeliveries } =
     registrar.sizes();
   const { table, replacements, quarantine, verifications, lost, hints, residents } = routing.sizes();
-  const maxUnconfirmed = Math.floor(handOver.receiver.maxBytes / limits.heldEntryOverheadBytes);
+  const maxUnconfirmed = Math.floor(handoff.receiver.maxBytes / limits.heldEntryOverheadBytes);
   return {
     contact: self.contact.contact,
     state: bootstrap.state,
@@ -63,7 +63,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'notices', size: engine.notices.size, cap: limits.noticesAtOnce },
       { name: 'redeliveries', size: redeliveries, cap: limits.sweepHosts },
       { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },
-      { name: 'unconfirmed', size: handOver.receiver.size, cap: maxUnconfirmed },
+      { name: 'unconfirmed', size: handoff.receiver.size, cap: maxUnconfirmed },
       { name: 'tombstones', size: contacts.held.tombstones.size, cap: limits.tombstones },
       { name: 'unreachable', size: unreachable.size, cap: limits.quarantined },
       { name: 'relayed', size: relayed, cap: limits.relayedIds },
@@ -74,7 +74,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'relaysFailed', size: relaysFailed, cap: limits.relaysFailed },
       { name: 'relayedEntities', size: relayedEntities },
       { name: 'registrations', size: contacts.registrations.size },
-      { name: 'ended', size: contacts.registrations.ended, cap: limits.endedRemembered },
+      { name: 'ended', size: contacts.registrations.endedCount, cap: limits.endedRemembered },
       { name: 'claims', size: engine.claims.size, cap: limits.claimCalls + limits.claimCallsQueued },
       { name: 'reservations', size: engine.reservations.size, cap: limits.reservations },
       { name: 'takenOver', size: contacts.takenOver.size, cap: limits.takenOver },

@@ -105,19 +105,19 @@ describe('Reports', () => {
       for (let i = 0; i < 100; i++) reports.arbiterFault(thrown(`cause ${i}`));
       expect(reports.warnings.all).to.have.length(limits.warningsOfACode);
       expect(logged.filter(([level]) => level === 'warn')).to.have.length(limits.warningsOfACode);
-      reports.otherArbiter(encodedOf('peer'), 'vector-clock', 'custom');
+      reports.warnOfOtherArbiter(encodedOf('peer'), 'vector-clock', 'custom');
       expect(reports.warnings.all.at(-1)?.code).to.equal('ERR_ARBITER_MISMATCH');
     });
 
     it('warn of every error that loses contacts or would go unnoticed', () => {
       const { reports } = recorded();
-      reports.happened('equivocation', { incumbent: candidate, candidate });
-      reports.otherArbiter(encodedOf('peer'), 'vector-clock', 'g-set {"path":"a"}');
+      reports.emitAndCount('equivocation', { incumbent: candidate, candidate });
+      reports.warnOfOtherArbiter(encodedOf('peer'), 'vector-clock', 'g-set {"path":"a"}');
       reports.fault(new DisgoverError('NOT_ADMITTED', 'admit threw'));
       reports.events.on('displaced', () => {
         throw new Error('odd');
       });
-      reports.happened('displaced', { own: candidate, standing: candidate });
+      reports.emitAndCount('displaced', { own: candidate, standing: candidate });
       expect(reports.warnings.all.map(({ code }) => code)).to.deep.equal([
         'ERR_KEY_USED_TWICE',
         'ERR_ARBITER_MISMATCH',

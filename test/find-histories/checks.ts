@@ -53,7 +53,7 @@ function viewOf(scene: Scene, finder: Machine, name: string, from: number, asked
     reaches: (host) => isSteady && world.haveReached(finder, host, from),
     // A relay's empty answer is silence, so a host that only dials denies nothing.
     isDenied: ({ host }) =>
-      !host.isDialOnly &&
+      !host.isClientOnly &&
       world.up.some(
         (one) =>
           one.address === host.address &&
@@ -138,7 +138,7 @@ export async function find(
 async function ping(scene: Scene, asker: Machine, { name, host, entry }: Registration): Promise<void> {
   const { rule } = scene.kit;
   // A ping rejects a signed version that is older than a known one.
-  if (host.isDialOnly || !scene.world.canDial(asker, host) || isSet(rule) || rule === 'signed') return;
+  if (host.isClientOnly || !scene.world.canDial(asker, host) || isSet(rule) || rule === 'signed') return;
   const from = scene.now;
   const call = `ping ${name} at node ${host.slot}`;
   const contact = await asker.node

@@ -100,7 +100,7 @@ export class Scene {
     const machine = await this.world.start(place, this.buildOf(place), (starting) =>
       this.#optionsOf(starting),
     );
-    const { node, address, transports, isDialOnly, process } = machine;
+    const { node, address, transports, isClientOnly, process } = machine;
     node.on('displaced', ({ own, standing }) => {
       const name = nameOf.get(own.id);
       if (name === undefined || process.hasEnded) return;
@@ -113,7 +113,7 @@ export class Scene {
     node.on('registrationRefused', ({ id, code }) =>
       this.trace(machine, `${nameOf.get(id)} is refused: ${code}`),
     );
-    const how = `${transports.join('+')}${isDialOnly ? ', dial-only' : ''}`;
+    const how = `${transports.join('+')}${isClientOnly ? ', dial-only' : ''}`;
     this.trace(machine, `has started at ${address} (${how}), id ${node.id}, ${node.state}`);
     return machine;
   }

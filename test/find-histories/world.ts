@@ -27,7 +27,7 @@ export interface Place {
   readonly address: string;
   readonly key: number;
   readonly transports: readonly string[];
-  readonly isDialOnly: boolean;
+  readonly isClientOnly: boolean;
 }
 
 export interface Machine extends Place {
@@ -86,7 +86,7 @@ export class World {
       address: addresses[slot] as string,
       key: slot,
       transports: isBridge ? ['tcp', 'ws'] : [isMixed && slot % 2 === 1 ? 'ws' : 'tcp'],
-      isDialOnly: hasDialOnly && !isBridge && slot % 3 === 2,
+      isClientOnly: hasDialOnly && !isBridge && slot % 3 === 2,
     };
   }
 
@@ -97,10 +97,10 @@ export class World {
   ): Promise<Machine> {
     const { network } = this;
     const { seed, seeds, k, replicas } = this.#history;
-    const { slot, address: host, key, transports, isDialOnly } = place;
+    const { slot, address: host, key, transports, isClientOnly } = place;
     const process = new SimulatedProcess(this.runtime);
     const times = { startedAt: Infinity, stoppedAt: Infinity };
-    const machine = { slot, address: host, key, transports, isDialOnly, process, ...times } as Machine;
+    const machine = { slot, address: host, key, transports, isClientOnly, process, ...times } as Machine;
     const [type = ''] = transports;
     this.machines.push(machine);
     this.disturb(this.isSeed(place) ? 'upheaval' : 'start');
@@ -109,7 +109,7 @@ export class World {
     machine.node = await Disgover.start({
       transport: transports.map((name) => {
         const inner = renamed(
-          memory({ network, host, port: ports[name] as number, listen: !isDialOnly }),
+          memory({ network, host, port: ports[name] as number, listen: !isClientOnly }),
           name,
         );
         // An ended process still reacts to its broken links, and must not dial when its host is back.
@@ -232,11 +232,11 @@ export class World {
 
   /** The same proved key, or the same address, is the same host. */
   isSameHost(a: Place, b: Place): boolean {
-    return (a.key === b.key && this.#hasKey(a)) || (a.address === b.address && !a.isDialOnly);
+    return (a.key === b.key && this.#hasKey(a)) || (a.address === b.address && !a.isClientOnly);
   }
 
-  #hasKey({ isDialOnly }: Place): boolean {
-    return this.#history.hasKeys || isDialOnly;
+  #hasKey({ isClientOnly }: Place): boolean {
+    return this.#history.hasKeys || isClientOnly;
   }
 
   #isLinked(a: Place, b: Place): boolean {
@@ -254,7 +254,7 @@ export class World {
     const hasSettled = this.#disturbances.every(
       ({ type, at }) => type === 'stop' || at < seedUntil - SETTLE_MS,
     );
-    const listening = side.filter(({ isDialOnly }) => !isDialOnly);
+    const listening = side.filter(({ isClientOnly }) => !isClientOnly);
     return hasSettled && this.#cuts.size === 0 && !this.#history.isMixed && listening.length >= 3;
   }
 

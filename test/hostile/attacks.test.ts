@@ -215,7 +215,7 @@ describe('a node under attack', () => {
       const contact = EncodedContact.ofBytes(contactWith(idOf('x'), Buffer.from('{"data":[[],[]]}')));
       const parsed = contact.parse();
       held.set(contact.id, [{ contact, until: 1, status: 'confirmed' as const, seenAt: 0, stamp: 0 }]);
-      const again = held.of(contact.id)[0]?.contact.parse();
+      const again = held.copiesOf(contact.id)[0]?.contact.parse();
       expect(again).to.deep.equal(parsed);
       expect(again).not.to.equal(parsed);
       held.tombstones.add(contact);

@@ -19,7 +19,7 @@ async function withLiar(scenario: (nodes: SimulatedNodes, liar: Liar) => Promise
   const nodes = new SimulatedNodes(1);
   await nodes.run(async () => {
     await nodes.startMany(3);
-    // A hand-over to a newcomer would ping the liar, too.
+    // A handoff to a newcomer would ping the liar, too.
     await nodes.runtime.sleep(20_000);
     const liar = new Liar(nodes);
     try {

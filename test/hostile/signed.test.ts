@@ -191,7 +191,7 @@ describe('liars in a signed group', () => {
         if (i % 4 === 1) {
           await host.unregister(first.id);
           const holder = world.liars[0] as Engine;
-          withdrawal = holder.contacts.held.tombstones.of(first.id)?.contact as Contact;
+          withdrawal = holder.contacts.held.tombstones.get(first.id)?.contact as Contact;
           expect(withdrawal).to.include({ withdrawn: true });
           if (i % 8 === 1) old.push(await host.register({ id: first.id, data: i }));
         }
@@ -253,7 +253,7 @@ describe('liars in a signed group', () => {
         const lie = EncodedContact.from({ ...(made[i % made.length] as Contact) });
         liar.contacts.registrations.set(lie);
         liar.contacts.held.delete(now.id);
-        expect(liar.contacts.known(now.id)?.equals(lie)).to.equal(true);
+        expect(liar.contacts.bestKnown(now.id)?.equals(lie)).to.equal(true);
       }
       const refused: string[] = [];
       finder.on('refused', ({ code }) => refused.push(code));
@@ -363,12 +363,12 @@ describe('a signed group', () => {
     });
   });
 
-  for (const isDialOnly of [false, true]) {
-    it(`finds the registration of a host ${isDialOnly ? 'that cannot be dialled ' : ''}for as long as the host runs`, async () => {
+  for (const isClientOnly of [false, true]) {
+    it(`finds the registration of a host ${isClientOnly ? 'that cannot be dialled ' : ''}for as long as the host runs`, async () => {
       const world = new World(27, {}, { latencyMs: 2 });
       await world.runFor(6 * limits.registrationMs, async () => {
         for (let i = 0; i < sized(3, 6); i++) await world.startHonest(`honest-${i}`);
-        const options = { ...signed(), requireIdentity: true, listen: !isDialOnly };
+        const options = { ...signed(), requireIdentity: true, listen: !isClientOnly };
         const identity = world.identity();
         const host = await world.start('host', ['honest-0'], { id: identity.id, identity, ...options });
         const { id } = await host.register({ id: idOf('entity'), data: 1 });

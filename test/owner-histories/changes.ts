@@ -14,7 +14,7 @@ const MAX_STARTS = 56;
 /** A close may take 8 s. */
 const CLOSE_MS = 8_500;
 
-const listenersOf = (machines: readonly Machine[]) => machines.filter(({ isDialOnly }) => !isDialOnly);
+const listenersOf = (machines: readonly Machine[]) => machines.filter(({ isClientOnly }) => !isClientOnly);
 
 const namesAt = (scene: Scene, machines: readonly Machine[]) =>
   scene.actorsAt(machines).map(({ claim }) => claim.name);
@@ -99,14 +99,14 @@ async function join(scene: Scene, choose: Choose, wanted: readonly string[]): Pr
 async function replace(scene: Scene, choose: Choose, batch: readonly Machine[]): Promise<void> {
   for (const old of batch) old.isLeaving = true;
   const successors = await Promise.all(batch.map(() => join(scene, choose, some(choose, names, 1))));
-  const handOver = async (old: Machine, i: number) => {
+  const handoff = async (old: Machine, i: number) => {
     old.isLeaving = spareOf(scene) >= 0 && !isNeededAsSeed(scene, old);
     if (!old.isLeaving) return;
     const wanted = namesAt(scene, [old]);
     await close(scene, old);
     claimAll(scene, choose, successors[i], wanted);
   };
-  await Promise.all(batch.map(handOver));
+  await Promise.all(batch.map(handoff));
   scene.renewSeeds();
 }
 
@@ -189,13 +189,13 @@ export const changes: Record<Change, Action> = {
 
   /** The next process of a host starts at another address, with the same key, before the old one stops. */
   overlap(scene, choose) {
-    const [old] = victimsOf(scene, choose, 1, (one) => scene.hasKey(one) && !one.isDialOnly);
+    const [old] = victimsOf(scene, choose, 1, (one) => scene.hasKey(one) && !one.isClientOnly);
     if (old === undefined) return;
     const [forMs, isKilled] = [choose([500, 3_000, 12_000]), choose([false, false, true])];
     old.isLeaving = true;
     scene.note(old, `runs beside node ${scene.machines.length}, which has its key, for ${forMs} ms`);
     scene.during(async () => {
-      const next = await scene.start({ ...scene.newPlace(), key: old.key, isDialOnly: false });
+      const next = await scene.start({ ...scene.newPlace(), key: old.key, isClientOnly: false });
       next.isLeaving = true;
       const wanted = [...namesAt(scene, [old]), ...some(choose, names, 4)];
       // The old process hands some names over while it still runs.
@@ -226,9 +226,9 @@ export const changes: Record<Change, Action> = {
     kill(scene, old);
     scene.during(async () => {
       await scene.runtime.sleep(downMs);
-      const next = await scene.start({ address: old.address, key, isDialOnly: old.isDialOnly });
+      const next = await scene.start({ address: old.address, key, isClientOnly: old.isClientOnly });
       // A host that only dials has no address that could tell it its own copies.
-      const mustBeQuick = () => wasQuiet && !old.isDialOnly && model.isQuiet([old, next]);
+      const mustBeQuick = () => wasQuiet && !old.isClientOnly && model.isQuiet([old, next]);
       for (const last of ended)
         scene.call(next, async () => {
           const own = await claim(scene, next, last.name, termsOf(scene, choose));
@@ -284,7 +284,7 @@ export const changes: Record<Change, Action> = {
   backlog(scene, choose) {
     const rival = choose(scene.undisturbed);
     if (!scene.model.isQuiet()) return;
-    const place = { ...scene.newPlace(), isDialOnly: false };
+    const place = { ...scene.newPlace(), isClientOnly: false };
     const [wanted, forMs] = [some(choose, names, 6), choose([1_000, 4_000, 12_000])];
     scene.note(
       undefined,

@@ -16,7 +16,7 @@ export interface Host {
   readonly slot: number;
   /** The place of the node's id in the key space. */
   readonly position: bigint;
-  readonly isDialOnly: boolean;
+  readonly isClientOnly: boolean;
   readonly absences: Absence[];
   /** When `start` was called. */
   readonly beganAt: number;

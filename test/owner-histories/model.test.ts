@@ -12,7 +12,14 @@ class Group {
     for (let slot = 0; slot < 8; slot++) {
       const position = positionOf('cart') ^ BigInt(slot + 1);
       const times = { beganAt: 0, startedAt: 0, stoppedAt: Infinity };
-      this.model.hosts.push({ slot, position, isDialOnly: false, absences: [], hasCrashed: false, ...times });
+      this.model.hosts.push({
+        slot,
+        position,
+        isClientOnly: false,
+        absences: [],
+        hasCrashed: false,
+        ...times,
+      });
     }
     this.model.onChange();
     this.now = 100_000;

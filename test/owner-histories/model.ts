@@ -73,7 +73,7 @@ export class Model {
 
   /** Call it after each start and each stop. */
   onChange(): void {
-    const listeners = this.hosts.filter((host) => !host.isDialOnly && host.stoppedAt === Infinity);
+    const listeners = this.hosts.filter((host) => !host.isClientOnly && host.stoppedAt === Infinity);
     for (const name of this.#names.values()) {
       const holders = closest(listeners, name.position, this.#group.replicas);
       if (holders.length !== name.holders.length || holders.some((host, i) => host !== name.holders[i]))
@@ -153,7 +153,7 @@ export class Model {
   /** Whether nodes that stopped as the cut began have left the cut-off side with half of the group, and its leases. */
   #cutsOffHalf(cut: Absence): boolean {
     const nodes = this.hosts.filter(
-      (host) => !host.isDialOnly && host.startedAt <= cut.from && host.stoppedAt > cut.from + RELEASE_MS,
+      (host) => !host.isClientOnly && host.startedAt <= cut.from && host.stoppedAt > cut.from + RELEASE_MS,
     );
     return 2 * nodes.filter((host) => host.absences.includes(cut)).length >= nodes.length;
   }
@@ -173,7 +173,7 @@ export class Model {
   /** Whether a fresh find must give this owner's contact, and not that of an earlier one. */
   isConfirmable({ name, host }: Claim, from: number): boolean {
     const owners = this.claimsOf(name).filter((claim) => claim.wonAt < Infinity && claim.endedAt >= from);
-    return owners.length === 1 && !host.isDialOnly && absencesOf(host, from - REJOIN_MS).length === 0;
+    return owners.length === 1 && !host.isClientOnly && absencesOf(host, from - REJOIN_MS).length === 0;
   }
 
   /** Whether a call for the name, which began at `from`, must not reject. */
@@ -221,7 +221,7 @@ export class Model {
   }
 
   get #listeners(): Host[] {
-    return this.hosts.filter((host) => isRunning(host) && !host.isDialOnly);
+    return this.hosts.filter((host) => isRunning(host) && !host.isClientOnly);
   }
 
   #name(name: string): Name {
@@ -258,7 +258,7 @@ export class Model {
       absencesOf(host, now - SETTLE_MS).length > 0 ||
       (host.hasCrashed && host.stoppedAt >= Math.max(claim.calledAt, now - HAND_OVER_MS)) ||
       hasTwin(host);
-    const unsure = this.hosts.filter((host) => !host.isDialOnly && isUnsure(host));
+    const unsure = this.hosts.filter((host) => !host.isClientOnly && isUnsure(host));
     const steady = this.#listeners.filter(
       (host) => host.startedAt <= now - HAND_OVER_MS && !unsure.includes(host),
     );
@@ -295,7 +295,7 @@ export class Model {
       longAbsencesOf(other, from - REJOIN_MS).some(
         (absence) => absence.type !== 'power loss' || absence.from >= from - SETTLE_MS,
       );
-    return host.isDialOnly && this.hosts.some((other) => !other.isDialOnly && isSilent(other));
+    return host.isClientOnly && this.hosts.some((other) => !other.isClientOnly && isSilent(other));
   }
 
   /** Whether the owner may have failed to reach half of its closest nodes for its lease or its lifetime. */
@@ -306,7 +306,7 @@ export class Model {
     // The owner renews only a few times in a lease, so a part of the lease may be enough.
     const counts = ({ type }: Absence) => type !== 'busy' || 3 * BUSY_MS >= limitMs;
     const isSilent = (one: Host) => absencesOf(one, since).some(counts);
-    const silent = this.hosts.filter((other) => !other.isDialOnly && isSilent(other));
+    const silent = this.hosts.filter((other) => !other.isClientOnly && isSilent(other));
     const answering = this.#listeners.filter(
       (other) => other !== host && other.startedAt <= since && !isSilent(other),
     );
@@ -337,7 +337,7 @@ export class Model {
       return absence.type === 'busy' ? ', one is busy' : `, one in a ${absence.type}`;
     if (owner.host.position === rival.host.position) return ' with one key';
     if (absencesOf(rival.host, rival.calledAt).length > 0) return ', the second is absent';
-    if (owner.host.isDialOnly) return ', one only dials';
+    if (owner.host.isClientOnly) return ', one only dials';
     return rival.host.startedAt > rival.calledAt - HAND_OVER_MS ? ', one is a newcomer' : '';
   }
 }

@@ -28,7 +28,7 @@ const keyOfNames = new Identity(new Uint8Array(32).fill(7));
 export interface Place {
   readonly address: string;
   readonly key: number;
-  readonly isDialOnly: boolean;
+  readonly isClientOnly: boolean;
 }
 
 export interface Machine extends Host, Place {
@@ -121,17 +121,21 @@ export class Scene {
   /** An address and a key that no process has had. */
   newPlace(): Place {
     const key = this.#places++;
-    return { address: addresses[key] as string, key, isDialOnly: this.history.hasDialOnly && key % 4 === 3 };
+    return {
+      address: addresses[key] as string,
+      key,
+      isClientOnly: this.history.hasDialOnly && key % 4 === 3,
+    };
   }
 
   /** Signatures take much of the time of a history, so most nodes have only an id. */
-  hasKey({ key, isDialOnly }: Place): boolean {
-    return this.history.arbiter === 'signed' || isDialOnly || key % 8 === 1;
+  hasKey({ key, isClientOnly }: Place): boolean {
+    return this.history.arbiter === 'signed' || isClientOnly || key % 8 === 1;
   }
 
   async start(place: Place): Promise<Machine> {
     const { network, history } = this;
-    const { address: host, key, isDialOnly } = place;
+    const { address: host, key, isClientOnly } = place;
     const secret = createHash('sha256').update(`${history.seed} ${key}`).digest();
     const identity = this.hasKey(place) ? new Identity(secret) : undefined;
     const id = identity?.id ?? idOf(`node ${history.seed} ${key}`);
@@ -140,7 +144,7 @@ export class Scene {
       slot: this.machines.length,
       address: host,
       key,
-      isDialOnly,
+      isClientOnly,
       position: positionOf(Buffer.from(id, 'base64')),
       absences: [] as Absence[],
       beganAt: this.now,
@@ -155,7 +159,7 @@ export class Scene {
     this.machines.push(machine);
     this.model.hosts.push(machine);
     this.model.onChange();
-    this.trace(machine, `starts at ${host} with the id ${id}${isDialOnly ? ', and only dials' : ''}`);
+    this.trace(machine, `starts at ${host} with the id ${id}${isClientOnly ? ', and only dials' : ''}`);
     machine.node = await Disgover.start({
       ...(identity ? { identity } : { id }),
       ...this.#optionsOf(machine),
@@ -235,7 +239,7 @@ export class Scene {
 
   #seedsFor({ key }: Place): Machine[] {
     const present = this.running.filter(
-      (one) => !one.isDialOnly && one.key !== key && absencesOf(one, this.now).length === 0,
+      (one) => !one.isClientOnly && one.key !== key && absencesOf(one, this.now).length === 0,
     );
     const staying = present.filter(({ isLeaving }) => !isLeaving);
     return (staying.length > 0 ? staying : present).slice(0, SEEDS);
@@ -243,8 +247,8 @@ export class Scene {
 
   #optionsOf(machine: Machine): DisgoverOptions {
     const { arbiter, replicas, hasSkew, mayBeAlone } = this.history;
-    const { address: host, isDialOnly, process, slot } = machine;
-    const plain = memory({ network: this.network, host, port: PORT, listen: !isDialOnly });
+    const { address: host, isClientOnly, process, slot } = machine;
+    const plain = memory({ network: this.network, host, port: PORT, listen: !isClientOnly });
     // As with TCP, a peer that accepts a link cannot tell whether its other end listens.
     const inner = backlogged(hostAttested(plain), () => this.backlogged.has(host));
     const aheadMs = hasSkew && slot % 4 === 1 ? SKEW_MS : 0;

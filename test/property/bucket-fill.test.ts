@@ -57,9 +57,9 @@ function run({
     if (request === undefined) return;
     const { isAnswered } = fates[turn++] ?? { isAnswered: true };
     const peer = request.peer ?? closestOf(request.target, nodes, 1)[0];
-    if (!isAnswered || peer === undefined) return fill.failed(request);
+    if (!isAnswered || peer === undefined) return fill.recordFailure(request);
     if (request.peer !== undefined) met.add(request.peer);
-    fill.answered(request, peer.key, closestOf(request.target, nodes, K));
+    fill.recordResponse(request, peer.key, closestOf(request.target, nodes, K));
   };
   for (let request = fill.next(); requests <= 1_000; request = fill.next()) {
     if (request === undefined && inFlight.length === 0) break;

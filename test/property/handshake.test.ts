@@ -148,7 +148,7 @@ describe('a session whose peer never proves its identity', () => {
           const b = await world.peer('b', {
             identity: identities[0] as Identity,
             ...options,
-            announced: (one) => {
+            handleAnnounce: (one) => {
               announced.push(one);
               return [];
             },

@@ -6,6 +6,7 @@ import type { Nodes } from '../../src/base/wire/messages.js';
 import { DisjointLookup } from '../../src/dht/lookup/disjoint-lookup.js';
 import { Lookup, type LookupEnd } from '../../src/dht/lookup/lookup.js';
 import type { LookupPeer } from '../../src/dht/lookup/lookup-peer.js';
+import type { LookupMachine } from '../../src/dht/lookup/run-lookup.js';
 import { type QueryStep, runLookup } from '../../src/dht/lookup/run-lookup.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { keyOfName } from '../support/ids.js';
@@ -43,17 +44,6 @@ const scene: fc.Arbitrary<Scene> = fc.integer({ min: 1, max: 24 }).chain((size) 
     .map(({ knows, ...others }) => ({ ...others, knows: { ...knows } }));
 });
 
-/** What both kinds of lookup are asked and told. */
-interface LookupMachine {
-  next: Lookup['next'];
-  asked: Lookup['asked'];
-  answered: Lookup['answered'];
-  failed: Lookup['failed'];
-  readonly requests: number;
-  readonly answers: number;
-  readonly closest: readonly LookupPeer[];
-}
-
 interface Outcome {
   readonly reason: LookupEnd;
   readonly asked: readonly number[];
@@ -75,7 +65,7 @@ function drive(
     const move = lookup.next(now);
     if (move.type === 'end') return { reason: move.reason, asked, answered };
     if (move.type === 'ask') {
-      lookup.asked(move.peer, now + 10);
+      lookup.recordRequest(move.peer, now + 10);
       inFlight.push(move.peer);
       asked.push(network.distanceOf(move.peer.contact));
       expect(inFlight.filter(({ lateAt }) => lateAt > now).length).to.be.at.most(mostAwaited);
@@ -90,14 +80,14 @@ function drive(
     const [peer] = inFlight.splice(dice % inFlight.length, 1) as [LookupPeer];
     const distance = network.distanceOf(peer.contact);
     if (dead.includes(distance)) {
-      lookup.failed(peer);
+      lookup.recordFailure(peer);
     } else {
-      lookup.answered(peer, network.namedBy(peer.contact));
+      lookup.recordResponse(peer, network.namedBy(peer.contact));
       answered.push(distance);
     }
     // A second answer of a node changes nothing.
-    expect(lookup.answered(peer, network.all(0))).to.equal(false);
-    expect(lookup.failed(peer)).to.equal(false);
+    expect(lookup.recordResponse(peer, network.all(0))).to.equal(false);
+    expect(lookup.recordFailure(peer)).to.equal(false);
   }
   return expect.fail('it does not end');
 }
@@ -125,7 +115,7 @@ describe('Lookup, in any network', () => {
         const { k, alpha, maxRequests, maxCandidates, start } = given;
         const network = topology(target, given.knows);
         const lookup = new Lookup(target, { k, alpha, maxRequests, maxCandidates });
-        lookup.hear(network.all(...start));
+        lookup.addCandidates(network.all(...start));
         const outcome = drive(lookup, network, given, alpha);
         const closest = checkOutcome(outcome, lookup, network, k);
         expect(outcome.asked.length).to.be.at.most(maxRequests);
@@ -150,7 +140,7 @@ describe('Lookup, in any network', () => {
         const knows = Object.fromEntries(everybody.map((node) => [node, everybody]));
         const network = topology(target, knows);
         const lookup = new Lookup(target, { ...given, maxRequests: 64, maxCandidates: 256 });
-        lookup.hear(network.all(size - 1));
+        lookup.addCandidates(network.all(size - 1));
         drive(lookup, network, { ...given, knows, dead: [] }, Math.max(given.k, given.alpha));
         const closest = lookup.closest.map(({ contact }) => network.distanceOf(contact));
         expect(closest).to.deep.equal(everybody.slice(0, given.k));
@@ -166,7 +156,7 @@ describe('DisjointLookup, in any network', () => {
       fc.property(scene, fc.integer({ min: 2, max: 4 }), (given, paths) => {
         const network = topology(target, given.knows);
         const lookup = new DisjointLookup(target, paths, given);
-        lookup.hear(network.all(...given.start));
+        lookup.addCandidates(network.all(...given.start));
         const outcome = drive(lookup, network, given, paths);
         checkOutcome(outcome, lookup, network, given.k);
         expect(outcome.asked.length).to.be.at.most(given.maxRequests);
@@ -181,7 +171,7 @@ describe('runLookup, in every interleaving', () => {
     const runtime = new VirtualRuntime();
     const network = topology(target, given.knows);
     const lookup = new Lookup(target, given);
-    lookup.hear(network.all(...given.start));
+    lookup.addCandidates(network.all(...given.start));
     const asked: number[] = [];
     const findNode = s.scheduleFunction(
       async (contact: Parameters<Network['replyOf']>[0]): Promise<Nodes> => {

@@ -36,7 +36,7 @@ export class Finding extends LookupNetwork {
     this.contacts = contacts;
     this.finder = new Finder({
       alarms: new Alarms(this.runtime),
-      self: { contact: own, isDialOnly: false, transportNames: new Set(['memory']) },
+      self: { contact: own, isClientOnly: false, transportNames: new Set(['memory']) },
       contacts,
       arbitration,
       confirmer,
@@ -48,12 +48,12 @@ export class Finding extends LookupNetwork {
       routing: { isTooFarToHold: () => this.isTooFar, isLostSince: () => false },
       quorum: {
         isAlone: options.expected === 1 && options.start.length === 0,
-        reachesMost: async () => false,
+        reachesMajority: async () => false,
       },
-      handOver: { receiver: { of: () => [] }, prepareAnswer: () => undefined },
+      handoff: { receiver: { unconfirmedCopiesOf: () => [] }, prepareAnswer: () => undefined },
       outOfReach: { isDivided: false, hasNodes: async () => false },
       roundTrip: { deadlineMs: 500 },
-      notices: { tell: (loser) => this.told.push(loser) },
+      notices: { notifyLoser: (loser) => this.told.push(loser) },
       reports: { refused: (_from, refusal) => this.refusals.push(refusal) },
     });
   }

@@ -59,7 +59,7 @@ export class IdealNetwork {
       runtime: this.runtime,
       lookupRunner: this.lookupRunner,
       alarms: this.alarms,
-      contacts: { hosted: () => undefined },
+      contacts: { hostedContact: () => undefined },
       findNode: (to, query, signal) => this.findNode(to, query, signal),
       count: (what) => {
         this.counts[what]++;

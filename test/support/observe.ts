@@ -34,22 +34,23 @@ export function observe(
     case 'found':
     case 'handedOver': {
       const copy = asConfirmed(unconfirmedCopy(contact, now + how.ttlMs, { stamp: 0, host: how.host }), now);
-      return void (how.type === 'found' ? contacts.found(copy) : contacts.replicas.handedOver(copy));
+      return void (how.type === 'found' ? contacts.recordFound(copy) : contacts.replicas.storeFromHost(copy));
     }
     case 'pinged':
-      return contacts.pinged(contact);
+      return contacts.rememberVersion(contact);
     case 'reported':
-      return contacts.reported(unconfirmedCopy(contact, now + how.ttlMs), how.from);
+      return contacts.recordConflict(unconfirmedCopy(contact, now + how.ttlMs), how.from);
     case 'buried':
-      return contacts.buried(contact, how.from);
+      return contacts.recordTombstone(contact, how.from);
     case 'announced':
+      return contacts.replicas.storeAnnounced(contact, how);
     case 'withdrawn':
-      return contacts.replicas[how.type](contact, how);
+      return contacts.replicas.removeWithdrawn(contact, how);
   }
 }
 
 /** The value that the node gives to others, with its remaining lifetime. */
 export function served({ contacts, now }: Observer, id: ContactId) {
-  const value: Copy | undefined = contacts.values.of(contacts.copiesOf(id));
+  const value: Copy | undefined = contacts.values.arbitrate(contacts.copiesOf(id));
   return value && { contact: value.contact, ttlMs: value.until - now };
 }

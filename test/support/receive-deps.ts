@@ -4,7 +4,7 @@ import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { ReceiveDeps as Deps } from '../../src/net/rpc/receive.js';
 
 export type Answering = Partial<
-  Pick<Deps['holder'], 'announced' | 'withdrawn' | 'exact' | 'ready'> &
+  Pick<Deps['holder'], 'handleAnnounce' | 'handleWithdrawal' | 'contactToServe' | 'awaitDialBack'> &
     Deps['routing'] &
     Deps['reports'] &
     Deps['rateLimiter'] &
@@ -23,41 +23,53 @@ const no = () => false;
 
 /** By default the node knows nothing but its own contact. */
 export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
-  const { k = 20, announced = () => [], withdrawn = nothing, exact = nothing, ready = nothing } = given;
-  const { closest = () => [], isTooFarToHold = no, isBeyond = no, isDeclined = no, turn = nothing } = given;
+  const {
+    k = 20,
+    handleAnnounce = () => [],
+    handleWithdrawal = nothing,
+    contactToServe = nothing,
+    awaitDialBack = nothing,
+  } = given;
+  const {
+    closest = () => [],
+    isTooFarToHold = no,
+    hasNodeOutside = no,
+    isDeclined = no,
+    turn = nothing,
+  } = given;
   const { hosted = nothing, answerAbout = () => ({}), passOn = nothing, findFor = unexpected } = given;
   const { throttle = nothing, refused = nothing, count = nothing, fault = unexpected } = given;
   return {
     options: { k, replicas: k, runtime: { now: () => 0 } },
     self: { contact: own },
     holder: {
-      announced,
-      withdrawn,
-      exact,
-      ready,
+      handleAnnounce,
+      handleWithdrawal,
+      contactToServe,
+      awaitDialBack,
       withdrawAll: unexpected,
       isTakenOver: no,
-      isUnreached: no,
-      isDeferred: no,
+      hasDialBackFailed: no,
+      isDialingBack: no,
     },
     pool: { msSinceFrameOf: nothing },
-    peers: { latestProcessOf: (node) => node, ready: nothing },
+    peers: { latestProcessOf: (node) => node, delayReplyToJoiner: nothing },
     tickBudget: { next: turn },
-    routing: { isAmongClosest: () => true, closest, isTooFarToHold, isBeyond },
+    routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
     contacts: { held: { isDeclined } },
     registrar: { leaveRelay: () => undefined, winners: { current: hosted }, answerAbout },
     relayService: { hosts: { ping: passOn }, finds: { run: findFor } },
     reservations: { vote: unexpected },
     watchers: { add: unexpected, poll: unexpected },
-    handOver: {
-      unsure: undefined,
+    handoff: {
+      whyUnsure: undefined,
       isAnnounced: no,
       fetchAhead: unexpected,
       prepareAnswer: nothing,
-      settledAround: unexpected,
-      sender: { joined: unexpected },
+      settledNodesNear: unexpected,
+      sender: { onNodeJoined: unexpected },
       shareSender: { onAsked: unexpected },
-      receiver: { take: unexpected },
+      receiver: { enqueue: unexpected },
     },
     rateLimiter: { throttle },
     reports: { refused, count, fault },

@@ -12,9 +12,9 @@ import type { Session } from '../../net/session/session.js';
 
 export interface ConcurrentJoinsDeps {
   readonly alarms: Alarms;
-  readonly routing: { settled(): Promise<void> };
+  readonly routing: { awaitAddressChecks(): Promise<void> };
   /** `Bootstrap` documents these. */
-  readonly bootstrap: { hurry(): Promise<void>; awaitsSeed(asker: EncodedContact): boolean };
+  readonly bootstrap: { joinNow(): Promise<void>; awaitsSeed(asker: EncodedContact): boolean };
 }
 
 /**
@@ -42,7 +42,7 @@ export class ConcurrentJoins {
    * Delays the reply to a peer that looks up its own key. Resolves when the peers that began to join before
    * it are verified, or when the wait times out. Returns `undefined` for any other request.
    */
-  ready({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
+  awaitEarlierJoiners({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
     const asker = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, asker.key)) return undefined;
     const { alarms, routing, bootstrap } = this.#deps;
@@ -62,14 +62,14 @@ export class ConcurrentJoins {
       // A peer's first request to its seed has no `isJoining`, and our reply also waits for our own join
       // (`hurry`). The peer's later self-lookup has the flag. It skips that wait, or two joiners would wait for
       // each other.
-      void Promise.all([...earlierHandshakes, isJoining || bootstrap.hurry()])
-        .then(() => routing.settled())
+      void Promise.all([...earlierHandshakes, isJoining || bootstrap.joinNow()])
+        .then(() => routing.awaitAddressChecks())
         .then(done);
     });
   }
 
   /** Called when the peer has completed the handshake or has left. Later joiners stop waiting for it. */
-  end(session: Session): void {
+  onJoinerDone(session: Session): void {
     this.#unproved.get(session)?.resolve();
     this.#unproved.delete(session);
   }

@@ -111,7 +111,7 @@ function faultReport({ code, fault, message, cause }: DisgoverError): BootstrapF
 
 /** Advice for the operator on why the node has not joined, if there is any. */
 function hintOf({ state, seeds }: Join, hasSources: boolean, expected = 1): string | undefined {
-  const nodesWithSelf = seeds.otherNodes + 1;
+  const nodesWithSelf = seeds.otherNodeCount + 1;
   if (state === 'joining' && nodesWithSelf < expected)
     return `${expected} nodes are expected, and ${nodesWithSelf} are named, this one included: add seeds, or expect fewer`;
   if (state === 'alone' && hasSources)

@@ -18,7 +18,7 @@ export interface JoinFacts {
   readonly expected: number | undefined;
   readonly hasNodes: boolean;
   readonly hasFewNodes: boolean;
-  readonly sources: { readonly waitedFor: number; readonly areHealthy: boolean };
+  readonly sources: { readonly pendingCount: number; readonly areHealthy: boolean };
   readonly selfLookup: { readonly isRequested: boolean; readonly findableAt: number };
 }
 
@@ -39,13 +39,13 @@ export function joinStatus(facts: JoinFacts): JoinStatus {
   const { now, seeds, round, sources } = facts;
   // A round waits only for the first attempt at each seed. Retries of unresponsive seeds overlap, so waiting
   // for those would keep the round open for ever.
-  const isTrying = seeds.others.some((seed) => {
+  const isTrying = seeds.askable.some((seed) => {
     const awaitsFirstResult = round !== undefined && !round.tried.has(seed);
     return awaitsFirstResult && (seed.isAsked || seed.nextAt <= now);
   });
   if (facts.hasNodes) return withNodes(facts, isTrying);
   if (isTrying) return {};
-  const awaitsSources = round !== undefined && sources.waitedFor > 0 && now < round.until;
+  const awaitsSources = round !== undefined && sources.pendingCount > 0 && now < round.until;
   return awaitsSources ? { wakeAt: round.until } : withoutNodes(facts);
 }
 
@@ -56,12 +56,12 @@ export function joinStatus(facts: JoinFacts): JoinStatus {
 function withNodes(facts: JoinFacts, isTrying: boolean): JoinStatus {
   const { now, seeds, round, wasJoined, hasFewNodes, selfLookup } = facts;
   const awaitsFirstReply =
-    !selfLookup.isRequested && (round !== undefined || seeds.others.some(({ isAsked }) => isAsked));
+    !selfLookup.isRequested && (round !== undefined || seeds.askable.some(({ isAsked }) => isAsked));
   if (awaitsFirstReply) return {};
   // If no seed has listed a node, those that responded may have just restarted. A seed that we are still trying
   // may know the network, so wait for it, up to limits.requestFirstMs after the earliest request.
-  const mayBeCutOff = isTrying && hasFewNodes && !seeds.others.some(({ hasNamed }) => hasNamed);
-  const firstTriedAt = Math.min(now, ...seeds.others.map(({ triedAt = now }) => triedAt));
+  const mayBeCutOff = isTrying && hasFewNodes && !seeds.askable.some(({ hasNamed }) => hasNamed);
+  const firstTriedAt = Math.min(now, ...seeds.askable.map(({ triedAt = now }) => triedAt));
   const wakeAt = Math.max(selfLookup.findableAt, mayBeCutOff ? firstTriedAt + limits.requestFirstMs : 0);
   return wasJoined || wakeAt <= now + MIN_WAIT_MS ? { state: 'joined' } : { wakeAt };
 }
@@ -72,10 +72,10 @@ function withNodes(facts: JoinFacts, isTrying: boolean): JoinStatus {
  * stable, and every seed has failed.
  */
 function withoutNodes({ now, seeds, wasJoined, expected, sources }: JoinFacts): JoinStatus {
-  const { others, otherNodes, changedAt } = seeds;
+  const { askable: others, otherNodeCount: otherNodes, changedAt } = seeds;
   if (expected === undefined || wasJoined)
     return {
-      state: otherNodes === 0 && sources.waitedFor === 0 && sources.areHealthy ? 'alone' : 'isolated',
+      state: otherNodes === 0 && sources.pendingCount === 0 && sources.areHealthy ? 'alone' : 'isolated',
     };
   const nodesWithSelf = otherNodes + 1;
   if (nodesWithSelf < expected) return { state: 'joining' };

@@ -40,7 +40,7 @@ export interface JoinDeps {
   readonly hasNodes: () => boolean;
   /** Whether the routing table has fewer than k nodes. */
   readonly hasFewNodes: () => boolean;
-  readonly isDialOnly: () => boolean;
+  readonly isClientOnly: () => boolean;
   /** Whether the routing table has the seed's node. `id` is set once the seed has answered. */
   readonly isKnown: (seed: DialTarget, id: ContactId | undefined) => boolean;
   /** The id of the peer with a session at the seed's address, even if it has refused our request. */
@@ -107,10 +107,10 @@ export class Join {
   }
 
   /** Replaces the seeds from one origin. A node that has not joined asks new seeds at once. */
-  offer(by: SeedOrigin, targets: readonly DialTarget[]): void {
+  setSeeds(by: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
     const nextAt = this.#deps.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
-    if (this.seeds.offer(by, targets, nextAt)) this.seeds.changedAt = this.#now;
+    if (this.seeds.setSeeds(by, targets, nextAt)) this.seeds.changedAt = this.#now;
     this.update();
   }
 
@@ -122,7 +122,7 @@ export class Join {
     if (this.#isClosed) return;
     if (this.#round === undefined) {
       this.#round = { until: this.#now + limits.handshakeMs, tried: new Set(), ...withResolvers() };
-      for (const seed of this.seeds.others) seed.nextAt = Math.min(seed.nextAt, this.#now);
+      for (const seed of this.seeds.askable) seed.nextAt = Math.min(seed.nextAt, this.#now);
       if (!this.#isStarted) this.#headStartUntil = this.#randomTimeWithin(this.#maxStartDelayMs);
       this.#isStarted = true;
       this.update();
@@ -131,16 +131,16 @@ export class Join {
   }
 
   /** Ends the random wait before the first request. Resolves when the first join has ended. */
-  async hurry(): Promise<void> {
+  async joinNow(): Promise<void> {
     if (this.#round === undefined || this.wasJoined) return;
-    if (this.seeds.others.every(isUntried)) this.#headStartUntil = 0;
+    if (this.seeds.askable.every(isUntried)) this.#headStartUntil = 0;
     this.update();
     await this.#round?.promise;
   }
 
   /** Asks all seeds in parallel and waits for all of them. */
-  async askAll(signal?: Abortable): Promise<void> {
-    await abortable(Promise.all(this.seeds.others.map((seed) => this.#ask(seed))), signal);
+  async askAllSeeds(signal?: Abortable): Promise<void> {
+    await abortable(Promise.all(this.seeds.askable.map((seed) => this.#ask(seed))), signal);
   }
 
   /** Whether the first join still waits for a seed's response. */
@@ -191,7 +191,7 @@ export class Join {
     if (isAlone) this.#deps.selfLookup.onAlone();
     // The jitter keeps nodes that have lost the same seed from retrying together.
     const retryAt = MIN_BACKOFF_MS / 2 + this.#randomTimeWithin(MIN_BACKOFF_MS);
-    for (const seed of this.seeds.others)
+    for (const seed of this.seeds.askable)
       if (isAlone || seed.id === id) seed.nextAt = Math.min(seed.nextAt, retryAt);
     this.update();
   }
@@ -208,14 +208,16 @@ export class Join {
 
   /** Whether this round still waits for the first seeds of a source. */
   get #awaitsSources(): boolean {
-    return this.#round !== undefined && this.#now < this.#round.until && this.#deps.sources().waitedFor > 0;
+    return (
+      this.#round !== undefined && this.#now < this.#round.until && this.#deps.sources().pendingCount > 0
+    );
   }
 
   /** The upper limit of the random delay before the first request to a seed. */
   get #maxStartDelayMs(): number {
-    const { expected, isDialOnly } = this.#deps;
+    const { expected, isClientOnly } = this.#deps;
     if (expected !== undefined) return Math.min(expected * START_MS_PER_NODE, MAX_START_MS);
-    return this.seeds.others.length > 1 && !isDialOnly() ? START_MS : 0;
+    return this.seeds.askable.length > 1 && !isClientOnly() ? START_MS : 0;
   }
 
   #randomTimeWithin(ms: number): number {
@@ -228,7 +230,7 @@ export class Join {
    */
   get #selfLookupAt(): number {
     if (this.#deps.selfLookup.isRequested || !this.#deps.hasNodes()) return NEVER;
-    const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
+    const asked = this.seeds.askable.filter(({ isAsked }) => isAsked);
     return Math.max(this.#now, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
   }
 
@@ -270,7 +272,7 @@ export class Join {
     // Another node may now be at the seed's address. If all seeds have failed, dial the bare address as a
     // last resort, and accept any id.
     const isReplaced = seed.fault?.fault === 'ID_MISMATCH' && fallback === undefined;
-    const acceptsAnyId = isReplaced && this.seeds.others.every(({ failures }) => failures > 0);
+    const acceptsAnyId = isReplaced && this.seeds.askable.every(({ failures }) => failures > 0);
     const target = acceptsAnyId ? addressesOf(seed.target) : seed.target;
     try {
       const { id, named } = await this.#deps.ask(target, fallback, isWatch);
@@ -319,15 +321,15 @@ export class Join {
 
   /** Whether the seed is polled regularly, in case it restarts and no longer knows any node. */
   #isWatched(seed: KnownSeed): boolean {
-    const { isDialOnly, hasFewNodes } = this.#deps;
+    const { isClientOnly, hasFewNodes } = this.#deps;
     if (seed.namedBy.size === 0 || fallbackOf(seed) !== undefined) return false;
-    return !isDialOnly() || (hasFewNodes() && seed.answers <= DIAL_ONLY_WATCHES);
+    return !isClientOnly() || (hasFewNodes() && seed.answers <= DIAL_ONLY_WATCHES);
   }
 
   /** The interval for polling a working seed. It grows with the network and with the number of seeds. */
   get #watchMs(): number {
     const ms = Math.max(WATCH_MS, this.#deps.networkSize() * WATCH_MS_PER_NODE);
-    return ms * Math.max(1, this.seeds.others.length / WATCHED_SEEDS);
+    return ms * Math.max(1, this.seeds.askable.length / WATCHED_SEEDS);
   }
 
   /** Counts a failure of the seed, and returns the time of the next attempt. */
@@ -341,7 +343,7 @@ export class Join {
 
   /** Gives each seed that was never asked a random due time within the next SPREAD_MS. */
   #spreadUntriedSeeds(): void {
-    for (const seed of this.seeds.others)
+    for (const seed of this.seeds.askable)
       if (isUntried(seed)) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);
   }
 

@@ -53,11 +53,11 @@ export interface PeersDeps extends ConcurrentJoinsDeps {
   readonly routing: Routing;
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
-  readonly handOver: {
+  readonly handoff: {
     readonly share: Pick<Share, 'onSeed' | 'begin' | 'finish'>;
     readonly shareSender: { sendAgain(session: Session): void };
   };
-  readonly selfLookup: { readonly named: readonly EncodedContact[] };
+  readonly selfLookup: { readonly listedBySeeds: readonly EncodedContact[] };
 }
 
 export class Peers {
@@ -77,16 +77,16 @@ export class Peers {
    */
   onSession(session: Session): void {
     if (!session.isDialled) this.#offerToTable(session);
-    this.#concurrentJoins.end(session);
+    this.#concurrentJoins.onJoinerDone(session);
   }
 
   /** Records a joining peer, and returns a promise if our reply to it has to wait; see `ConcurrentJoins`. */
-  ready(request: FindNode, session: Session): Promise<void> | undefined {
+  delayReplyToJoiner(request: FindNode, session: Session): Promise<void> | undefined {
     const { routing, options } = this.#deps;
     if (request.isJoining && !session.endedBy)
       this.#joiners.set(session, (session.peer as EncodedContact).id);
     // A reply lists k nodes. If the table has that many, there is no need to wait for other joining nodes.
-    return routing.size < options.k ? this.#concurrentJoins.ready(request, session) : undefined;
+    return routing.size < options.k ? this.#concurrentJoins.awaitEarlierJoiners(request, session) : undefined;
   }
 
   /** Whether the node has recently told us that it is joining. */
@@ -111,13 +111,13 @@ export class Peers {
   /** Updates the routing table if the peer has said goodbye, or if the link to it broke. */
   onSessionClosed(session: Session): void {
     this.#joiners.delete(session);
-    this.#concurrentJoins.end(session);
+    this.#concurrentJoins.onJoinerDone(session);
     const { isProved, endedBy } = session;
     const peer = session.peer as EncodedContact;
     // A peer sends CLOSE before it hangs up. Without one, it was killed or the network has failed.
     const isLost = isProved && endedBy?.code === 'LINK_LOST';
     if (session.isGoodbye) this.#onGoodbye(session);
-    else if (isLost) this.#deps.routing.doubt(peer);
+    else if (isLost) this.#deps.routing.checkLiveness(peer);
     if (session.hasProvedKey && (session.isGoodbye || isLost)) void this.#refillTwinsOf(peer);
   }
 
@@ -133,20 +133,20 @@ export class Peers {
       this.#offerToTable(session);
     }
     if (!(target instanceof EncodedContact)) return;
-    routing.answered(target);
+    routing.recordResponse(target);
     // A bridge is a node that also has a transport that we lack, so it has several addresses. `onFailed` removes
     // it from `bridges`. Add it back here, because `#offerToTable` does not run again if the session stayed open.
     const known = target.addresses.length > 1 ? routing.known(target) : undefined;
-    if (known !== undefined) bridges.met(known);
+    if (known !== undefined) bridges.recordResponse(known);
   }
 
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
     if (!(target instanceof EncodedContact)) return;
     const { bridges, routing } = this.#deps;
-    bridges.failed(target.id);
+    bridges.recordFailure(target.id);
     // A dial that was refused locally is not a failure of the node.
-    if (wasNotDialled(error)) routing.denied(target);
-    else routing.failed(target, askedAt);
+    if (wasNotDialled(error)) routing.removeUndiallable(target);
+    else routing.recordFailure(target, askedAt);
   }
 
   /**
@@ -173,12 +173,12 @@ export class Peers {
    * each other to hand them over.
    */
   async #refillTwinsOf(ended: EncodedContact): Promise<void> {
-    const { routing, handOver } = this.#deps;
+    const { routing, handoff } = this.#deps;
     // If the table has a twin to which we have no session, ping it to open one.
-    const entry = routing.isElsewhere(ended) ? routing.get(ended.id) : undefined;
+    const entry = routing.hasOtherAddress(ended) ? routing.get(ended.id) : undefined;
     if (entry !== undefined && this.#twinsOf(ended).length === 0)
       await this.pingAddress(entry).catch(() => {});
-    for (const session of this.#twinsOf(ended)) handOver.shareSender.sendAgain(session);
+    for (const session of this.#twinsOf(ended)) handoff.shareSender.sendAgain(session);
   }
 
   /**
@@ -188,8 +188,8 @@ export class Peers {
   #onGoodbye({ peer, hasProvedKey, reachedAt }: Session): void {
     const { routing } = this.#deps;
     const contact = peer as EncodedContact;
-    if (hasProvedKey || reachedAt.length > 0) routing.left(contact);
-    else routing.doubt(contact);
+    if (hasProvedKey || reachedAt.length > 0) routing.onGoodbye(contact);
+    else routing.checkLiveness(contact);
   }
 
   /**
@@ -202,21 +202,21 @@ export class Peers {
     const peer = session.peer as EncodedContact;
     // The peer dialled us, and the table has its id at another address. An incoming connection does not prove
     // that the peer listens at the new address, so that must be verified first.
-    const isElsewhere = !session.isDialled && routing.isElsewhere(peer);
+    const isElsewhere = !session.isDialled && routing.hasOtherAddress(peer);
     if (isElsewhere) session.isAddressProved = false;
     if (isElsewhere || session.reachedAt.length === 0) {
-      // Verify a peer that we dialled, or that has a transport that we lack. For any other peer, `routing.called`
+      // Verify a peer that we dialled, or that has a transport that we lack. For any other peer, `routing.onDialledBy`
       // decides. Dialling back is rate-limited, unless the link itself proves the peer's address.
       if (session.isDialled || isBridging(self.transportNames, peer))
         routing.verify(peer, session.isAddressProved);
       else if (session.isAddressProved || this.#deps.rateLimiter.mayDialBack(session))
-        routing.called(peer, session.isAddressProved, this.#isBeingAsked(peer));
+        routing.onDialledBy(peer, session.isAddressProved, this.#isBeingAsked(peer));
       return;
     }
     // If the application gave us a contact of this peer, trust the peer's current contact too.
     if (dialPolicy.isGiven(peer)) dialPolicy.trust(peer);
     routing.addAt(peer, session.reachedAt);
-    bridges.met(peer);
+    bridges.recordResponse(peer);
   }
 
   /** Whether our first request to the peer is in flight. The peer may be dialling us because of it. */
@@ -229,14 +229,14 @@ export class Peers {
    * The nodes that a lookup starts from: the closest in our table, for each transport. Until this node has
    * looked up its own key, the table has little but the seed, so the nodes from the seed's reply are added.
    */
-  start(target: Key, count: number): readonly EncodedContact[] {
+  startNodes(target: Key, count: number): readonly EncodedContact[] {
     const { options, routing, lookupRunner } = this.#deps;
     const { transports } = options;
     const known =
       transports.length === 1
         ? routing.start(target, count)
         : transports.flatMap(({ name }) => routing.start(target, count, new Set([name])));
-    const { named } = this.#deps.selfLookup;
+    const { listedBySeeds: named } = this.#deps.selfLookup;
     return named.length === 0 ? known : [...known, ...named.filter((node) => lookupRunner.isEligible(node))];
   }
 
@@ -297,7 +297,7 @@ export class Peers {
     const peer = session.peer as EncodedContact;
     // A seed that was dialled by name or at a mapped port must also answer at the address in its contact.
     if (session.reachedAt.length === 0) await this.pingAddress(peer);
-    this.#deps.handOver.share.onSeed(peer);
+    this.#deps.handoff.share.onSeed(peer);
     return { id: peer.id, named };
   }
 
@@ -319,10 +319,10 @@ export class Peers {
     const eligible = named.filter((contact) => lookupRunner.isEligible(contact));
     // When merging with another network, start only from its nodes. Our own neighbours would crowd them out.
     const isMerge = eligible.length > 0 && routing.size >= options.k;
-    const start = isMerge ? eligible : [...eligible, ...this.start(key, options.k)];
+    const start = isMerge ? eligible : [...eligible, ...this.startNodes(key, options.k)];
     let nearest: { readonly key: Key; readonly knowsUsAt: number } | undefined;
     // Our share is the set of replicas that we should hold. `fetch` asks for it in the lookup's requests.
-    const { share } = this.#deps.handOver;
+    const { share } = this.#deps.handoff;
     const fetch = share.begin(isJoining);
     // Two processes can share an id, but the lookup asks each id only once. So remember the first contact of each
     // id, and separately verify a later one at another address. The lookup's request limit caps the map's size.
@@ -352,7 +352,7 @@ export class Peers {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
     if (fetch !== undefined) void share.finish(fetch);
-    return self.isDialOnly ? 0 : (nearest?.knowsUsAt ?? 0);
+    return self.isClientOnly ? 0 : (nearest?.knowsUsAt ?? 0);
   }
 
   /** Verifies a few bridges (nodes with a transport that we lack), even if the table has no room for them. */

@@ -56,7 +56,7 @@ export class SeedList {
   }
 
   /** The seeds to ask, without this node. Fallback seeds are left out until all regular seeds have failed. */
-  get others(): readonly KnownSeed[] {
+  get askable(): readonly KnownSeed[] {
     const others = [...this.#byKey.values()].filter(({ isSelf }) => !isSelf);
     const regular = others.filter((seed) => fallbackOf(seed) === undefined);
     if (regular.length === others.length) return others;
@@ -68,7 +68,7 @@ export class SeedList {
    * The number of other nodes that the seeds represent. DNS may list each node twice, by IPv4 and by IPv6 address,
    * so only the IP version with more addresses counts.
    */
-  get otherNodes(): number {
+  get otherNodeCount(): number {
     const named = this.all.filter(({ namedBy }) => namedBy.size > 0);
     const others = { 4: 0, 6: 0, names: 0 };
     const own = { 4: 0, 6: 0, names: 0 };
@@ -92,7 +92,7 @@ export class SeedList {
   }
 
   /** Replaces the seeds from one origin, and returns whether the list changed. New seeds are due at `nextAt`. */
-  offer(by: SeedOrigin, targets: readonly DialTarget[], nextAt: number): boolean {
+  setSeeds(by: SeedOrigin, targets: readonly DialTarget[], nextAt: number): boolean {
     const before = new Set(this.#byKey.values());
     const named = new Set<KnownSeed>();
     for (const [rank, target] of targets.entries()) {
@@ -103,7 +103,7 @@ export class SeedList {
     for (const seed of this.#byKey.values()) if (!named.has(seed)) seed.namedBy.delete(by);
     // Drop the seeds that no origin lists any more. If that would leave nobody to ask, keep the nodes that once
     // responded (they have an `id`), in case we lose all our peers.
-    const isAnyNamed = this.others.some(({ namedBy }) => namedBy.size > 0);
+    const isAnyNamed = this.askable.some(({ namedBy }) => namedBy.size > 0);
     for (const [key, { namedBy, id, isSelf }] of this.#byKey)
       if (namedBy.size === 0 && (isAnyNamed || isSelf || id === undefined)) this.#byKey.delete(key);
     const all = this.all;
@@ -117,7 +117,7 @@ export class SeedList {
    */
   next(now: number): KnownSeed | undefined {
     let next: KnownSeed | undefined;
-    for (const seed of this.others)
+    for (const seed of this.askable)
       if (!seed.isAsked && (next === undefined || isAskedBefore(seed, next, now))) next = seed;
     return next;
   }

@@ -8,8 +8,11 @@ import type { Routing } from '../routing/routing.js';
 export interface SelfLookupDeps {
   readonly options: { readonly k: number };
   readonly alarms: Alarms;
-  readonly self: { readonly isDialOnly: boolean };
-  readonly routing: Pick<Routing, 'size' | 'isNeighbour' | 'newNeighbours' | 'verify' | 'doubt' | 'refill'>;
+  readonly self: { readonly isClientOnly: boolean };
+  readonly routing: Pick<
+    Routing,
+    'size' | 'isNeighbour' | 'newNeighbours' | 'verify' | 'checkLiveness' | 'refill'
+  >;
   /** `Peers` documents these. */
   readonly peers: {
     lookUpSelf(named: readonly EncodedContact[], isJoining: boolean): Promise<number>;
@@ -29,7 +32,7 @@ const MAX_PENDING = 2;
 
 export class SelfLookup {
   /** Up to limits.lookupCandidates nodes that seeds have listed. The next lookup starts from them. */
-  named: readonly EncodedContact[] = [];
+  listedBySeeds: readonly EncodedContact[] = [];
   /** Whether a lookup was requested since the routing table was last empty. */
   isRequested = false;
   readonly #deps: SelfLookupDeps;
@@ -64,16 +67,16 @@ export class SelfLookup {
     // We may lack replicas if this is our first lookup, or if a seed has listed nodes that we may have missed.
     this.#needsReplicas ||= !this.isRequested || named.length > 0;
     this.isRequested = true;
-    this.named = [...named, ...this.named].slice(0, limits.lookupCandidates);
-    if (this.#deps.self.isDialOnly && !this.#isHurried)
-      this.#deferral ??= this.#deps.alarms.after(DEFER_MS, () => this.hurry());
+    this.listedBySeeds = [...named, ...this.listedBySeeds].slice(0, limits.lookupCandidates);
+    if (this.#deps.self.isClientOnly && !this.#isHurried)
+      this.#deferral ??= this.#deps.alarms.after(DEFER_MS, () => this.runNow());
     else if (this.#pending < MAX_PENDING)
       this.#done = this.#pending++ === 0 ? this.#run() : this.#done.then(() => this.#run());
     return this.#done;
   }
 
   /** Runs a deferred lookup now, and defers no more. Resolves when the node knows its neighbours. */
-  hurry(): Promise<void> {
+  runNow(): Promise<void> {
     const deferral = this.#deferral;
     this.#deferral = undefined;
     this.#isHurried = true;
@@ -109,7 +112,7 @@ export class SelfLookup {
     alarms.after(JOINER_MS, () => {
       if (peers.isJoiner(node) || !routing.isNeighbour(node)) return;
       // The liveness check of a neighbour also asks it for the nodes near us.
-      routing.doubt(node);
+      routing.checkLiveness(node);
       this.#missedNeighbours++;
       const hasMissedMost = 2 * this.#missedNeighbours > Math.min(routing.size, options.k);
       if (!hasMissedMost) return;
@@ -126,19 +129,19 @@ export class SelfLookup {
    */
   onAlone(): void {
     this.isRequested = false;
-    if (this.#deferral && this.named.length > 0) void this.hurry();
+    if (this.#deferral && this.listedBySeeds.length > 0) void this.runNow();
   }
 
   /** Runs one lookup of our own key, and then starts to refill the buckets. */
   async #run(): Promise<void> {
     const { peers, routing } = this.#deps;
-    const named = this.named;
+    const named = this.listedBySeeds;
     const isJoining = this.#needsReplicas;
     this.#needsReplicas = false;
     this.#missedNeighbours = 0;
     this.#knownAt = await peers.lookUpSelf(named, isJoining);
     // If `request` was called meanwhile, the next lookup still needs the list.
-    if (this.named === named) this.named = [];
+    if (this.listedBySeeds === named) this.listedBySeeds = [];
     this.#pending--;
     routing.refill();
   }

@@ -28,7 +28,7 @@ export class Sources {
   }
 
   /** The number of sources that have neither delivered an update nor failed. */
-  get waitedFor(): number {
+  get pendingCount(): number {
     return this.all.filter(({ updatedAt, fault }) => updatedAt === undefined && fault === undefined).length;
   }
 

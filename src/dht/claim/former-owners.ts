@@ -19,19 +19,19 @@ import type { HostChecks } from '../confirm/host-checks.js';
 import {
   type Confirmation,
   type Copy,
+  copyToStore,
   type HostCopy,
   hasOwnAddress,
   isHostCopy,
   isHostedAt,
-  keptOf,
 } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
-import type { HandOverReceiver } from '../holder/hand-over-receiver.js';
+import type { HandoffReceiver } from '../holder/handoff-receiver.js';
 import { times } from '../times.js';
 
 export interface FormerOwnersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
-  readonly handOver: { readonly receiver: Pick<HandOverReceiver, 'of' | 'drop'> };
+  readonly handoff: { readonly receiver: Pick<HandoffReceiver, 'unconfirmedCopiesOf' | 'drop'> };
 }
 
 interface FormerOwner {
@@ -69,20 +69,20 @@ export class FormerOwners {
    * before the successor's announce.
    */
   onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, held: readonly Copy[]): void {
-    const { contacts, handOver } = this.#deps;
+    const { contacts, handoff } = this.#deps;
     const isDead = (copy: Copy) => !copy.isMerge && copy.stamp <= deadStamp && !isHostedAt(copy, successor);
-    const copies = [...held, ...handOver.receiver.of(id)].filter(isHostCopy).filter(isDead);
+    const copies = [...held, ...handoff.receiver.unconfirmedCopiesOf(id)].filter(isHostCopy).filter(isDead);
     if (copies.length === 0) return;
-    contacts.replicas.outrank(id, isDead);
+    contacts.replicas.requireConfirmation(id, isDead);
     for (const copy of copies) void this.#retireIfSilent(copy);
   }
 
   /** Drops the copy of a host that this node has found unresponsive, and tells the host when it returns. */
   retire(copy: HostCopy): void {
-    const { contacts, handOver } = this.#deps;
+    const { contacts, handoff } = this.#deps;
     const isNew = contacts.takenOver.add(copy);
-    contacts.replicas.denied(copy, this.#now);
-    handOver.receiver.drop(copy.contact.id, (other) => other.contact.equals(copy.contact));
+    contacts.replicas.removeDenied(copy, this.#now);
+    handoff.receiver.drop(copy.contact.id, (other) => other.contact.equals(copy.contact));
     if (!isNew) return;
     const owner = this.#owners.get(keyOf(copy)) ?? { taken: new Map(), activeAt: 0, isBeingAsked: false };
     this.#owners.set(keyOf(copy), owner);
@@ -173,8 +173,8 @@ export class FormerOwners {
       return true;
     }
     this.#forget(owner, copy);
-    if (confirmation.type === 'confirmed') contacts.replicas.handedOver(keptOf(confirmation));
-    else contacts.replicas.denied(copy, this.#now);
+    if (confirmation.type === 'confirmed') contacts.replicas.storeFromHost(copyToStore(confirmation));
+    else contacts.replicas.removeDenied(copy, this.#now);
     return true;
   }
 

@@ -78,9 +78,9 @@ export class Leases {
     }
     // Witnesses are not tracked while there are no claims. Start with the unresponsive nodes: the routing
     // table may have dropped them, but they belong to the total of which the owner must reach half.
-    if (this.#groups.size === 0) this.#witnesses = this.#deps.liveness.silent();
+    if (this.#groups.size === 0) this.#witnesses = this.#deps.liveness.recentlySilentNodes();
     this.#groups.set(leaseMs, { count: 1, wonAt });
-    this.review();
+    this.renewOrExpire();
   }
 
   remove(leaseMs: number): void {
@@ -93,7 +93,7 @@ export class Leases {
    * Extends the leases from the latest responses, ends the claims whose leases have expired, and pings the
    * witnesses if it is time to renew.
    */
-  review(): void {
+  renewOrExpire(): void {
     this.#alarm?.cancel();
     if (this.#groups.size === 0) return;
     const now = this.#deps.options.runtime.now();
@@ -116,17 +116,17 @@ export class Leases {
       nextAt = Math.min(nextAt, renewedAt + lastsMs, dueAt <= now ? now + repeatMs : dueAt);
     }
     this.#reviewAt = nextAt;
-    if (this.#groups.size > 0) this.#alarm = this.#deps.alarms.at(nextAt, () => this.review());
+    if (this.#groups.size > 0) this.#alarm = this.#deps.alarms.at(nextAt, () => this.renewOrExpire());
   }
 
   /** Runs `review` now if its timer is overdue, as it is after the process was paused. */
-  reviewIfDue(): void {
-    if (this.#deps.options.runtime.now() > this.#reviewAt) this.review();
+  renewOrExpireIfDue(): void {
+    if (this.#deps.options.runtime.now() > this.#reviewAt) this.renewOrExpire();
   }
 
   /** 1 if this node counts as one of its own k closest nodes, or 0 if it is client-only. */
   get #selfCount(): number {
-    return Number(!this.#deps.self.isDialOnly);
+    return Number(!this.#deps.self.isClientOnly);
   }
 
   /** How many witnesses must respond to renew a lease: half of the nodes, less this node if it counts as one. */
@@ -137,7 +137,7 @@ export class Leases {
   /** When this client-only node last reached one of its relays. Infinity for a node that needs no relay. */
   get #relayedAt(): number {
     const { self, registrar, liveness } = this.#deps;
-    if (!self.isDialOnly) return Number.POSITIVE_INFINITY;
+    if (!self.isClientOnly) return Number.POSITIVE_INFINITY;
     return Math.max(...registrar.relays.map((relay) => liveness.reachedAt(relay)));
   }
 
@@ -148,9 +148,10 @@ export class Leases {
     const count = Math.max(options.k, LEAST_NODES) - this.#selfCount;
     const hasLeft = (node: EncodedContact) =>
       options.expected === 1 ? liveness.isGone(node) : liveness.isSurelyGone(node);
-    const stays = (node: EncodedContact) => !hasLeft(node) && !liveness.isWrittenOff(node, this.#reachedAt);
+    const stays = (node: EncodedContact) =>
+      !hasLeft(node) && !liveness.isSilentTooLong(node, this.#reachedAt);
     const nodes = closestOf(key, [...routing.closest(key, count), ...this.#witnesses.filter(stays)], count);
-    for (const node of nodes) liveness.follow(node);
+    for (const node of nodes) liveness.track(node);
     // Most recently reached first. `|| 0` replaces the NaN from two nodes that were never reached.
     this.#witnesses = nodes.sort((a, b) => Math.sign(liveness.reachedAt(b) - liveness.reachedAt(a)) || 0);
     const lastNeeded = this.#witnesses[this.#witnessesNeeded - 1];

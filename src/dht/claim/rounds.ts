@@ -28,14 +28,14 @@ export interface Timing {
  * What a ballot asks the voters to ignore: all copies with stamps up to `stamp` (0 for none), because their
  * hosts count as dead. `owner` is the copy whose host this node has probed.
  */
-export interface Dead {
+export interface DeadOwner {
   readonly stamp: number;
   readonly owner?: HostCopy | undefined;
 }
 
 export type AfterFind =
   | { readonly type: 'lose'; readonly owner: EncodedContact }
-  | { readonly type: 'ballot'; readonly dead: Dead }
+  | { readonly type: 'ballot'; readonly dead: DeadOwner }
   | { readonly type: 'awaitHost'; readonly copy: HostCopy; readonly until: number }
   | { readonly type: 'findAgain' };
 

@@ -36,9 +36,9 @@ import { times } from '../times.js';
 
 export type SilentHostsDeps = HostChecksDeps &
   Pick<NodeDeps, 'options' | 'routing'> & {
-    readonly quorum: Pick<Quorum, 'reachesMost' | 'pingMs'>;
+    readonly quorum: Pick<Quorum, 'reachesMajority' | 'pingMs'>;
     readonly roundTrip: { readonly pauseMs: number };
-    readonly liveness: Pick<Liveness, 'silent'>;
+    readonly liveness: Pick<Liveness, 'recentlySilentNodes'>;
   };
 
 interface SilentHost {
@@ -97,7 +97,7 @@ export class SilentHosts {
   }
 
   /** Starts or continues probing the host of a copy that a find returned. Returns when its silence began. */
-  met(copy: HostCopy): number {
+  startProbing(copy: HostCopy): number {
     const key = keyOf(copy);
     const known = this.#hosts.get(key);
     const host = known ?? {
@@ -122,7 +122,7 @@ export class SilentHosts {
   }
 
   /** Stops probing the copy's host, because it has responded to a holder. */
-  answered(copy: HostCopy): void {
+  stopProbing(copy: HostCopy): void {
     if (this.size > 0) this.#stopProbing(keyOf(copy));
   }
 
@@ -141,7 +141,7 @@ export class SilentHosts {
    * Waits until the host responds or `until` is reached, and resolves to whether it responded. If we cannot
    * probe the host, the wait ends early so that the claim can run another find.
    */
-  async wait(copy: HostCopy, until: number, signal: Abortable): Promise<boolean> {
+  async awaitResponse(copy: HostCopy, until: number, signal: Abortable): Promise<boolean> {
     const key = keyOf(copy);
     const host = this.#hosts.get(key);
     if (host === undefined) return true;
@@ -189,7 +189,7 @@ export class SilentHosts {
     // that PING now, so that the ballots can reuse its result.
     void this.#reachesMost(
       copy,
-      liveness.silent().filter(({ id }) => id === copy.host),
+      liveness.recentlySilentNodes().filter(({ id }) => id === copy.host),
     );
     await Promise.race([this.#probe(key, host, copy, true), alarms.sleep(quorum.pingMs)]);
     return this.#reachesMost(copy);
@@ -251,9 +251,9 @@ export class SilentHosts {
       if (witness.id !== id) void ask(witness);
   }
 
-  /** Whether most of the id's k closest nodes respond, while the nodes in `unheard` still do not. */
-  #reachesMost(copy: HostCopy, unheard: readonly EncodedContact[] = []): Promise<boolean> {
-    return this.#deps.quorum.reachesMost(copy.contact.key, [], unheard);
+  /** Whether most of the id's k closest nodes respond, while the nodes in `unanswered` still do not. */
+  #reachesMost(copy: HostCopy, unanswered: readonly EncodedContact[] = []): Promise<boolean> {
+    return this.#deps.quorum.reachesMajority(copy.contact.key, [], unanswered);
   }
 
   get #now(): number {

@@ -75,7 +75,7 @@ export class Turn {
   }
 
   /** Extends the default deadline to cover a wait of `ms` for the owner's lease or restart. */
-  allowWait(ms: number): void {
+  extendDeadline(ms: number): void {
     if (this.#deadline.timeoutMs !== undefined || limits.lookupMs + ms <= this.#timeoutMs) return;
     this.#stopClock();
     this.#timeoutMs = limits.lookupMs + ms;

@@ -6,7 +6,13 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
 import { RateLimit } from '../../base/runtime/rate-limit.js';
 import type { Wanted } from '../../base/wire/messages.js';
-import { type Confirmation, type Copy, type HostCopy, hasOwnAddress, isYoung } from '../contacts/copy.js';
+import {
+  type Confirmation,
+  type Copy,
+  type HostCopy,
+  hasOwnAddress,
+  isUsableUnasked,
+} from '../contacts/copy.js';
 import type { Values } from '../contacts/values.js';
 import type { HostChecks } from './host-checks.js';
 
@@ -16,7 +22,7 @@ export interface ConfirmerDeps {
   readonly hostChecks: Pick<HostChecks, 'askWithin'>;
 }
 
-export interface Needs extends Wanted {
+export interface ConfirmOptions extends Wanted {
   /** Whether to drop a copy if its host refuses the connection. By default, that host counts as unresponsive. */
   readonly dropsRefused?: boolean;
 }
@@ -38,19 +44,21 @@ export class Confirmer {
    * The arbiter's result for the copies, after confirming stale ones with their hosts. Returns a promise only
    * if a host must be asked. Never rejects.
    */
-  valueOf(copies: readonly Copy[], needs: Needs): Copy | undefined | Promise<Copy | undefined> {
+  valueOf(copies: readonly Copy[], needs: ConfirmOptions): Copy | undefined | Promise<Copy | undefined> {
     const since = this.#deps.options.runtime.now() - needs.maxAgeMs;
-    const value = this.#deps.contacts.values.of(copies);
+    const value = this.#deps.contacts.values.arbitrate(copies);
     if (value === undefined) return undefined;
     const deciding = value.isMerge ? copies : [value];
-    return deciding.every((copy) => isYoung(copy, since)) ? value : this.#confirm(copies, since, needs);
+    return deciding.every((copy) => isUsableUnasked(copy, since))
+      ? value
+      : this.#confirm(copies, since, needs);
   }
 
   /**
    * Confirms the copies that were last seen before `since`, and computes the value from those that remain.
    * Asks all hosts in parallel, so that an unresponsive host of the best copy leaves time for the next best.
    */
-  async #confirm(copies: readonly Copy[], since: number, needs: Needs): Promise<Copy | undefined> {
+  async #confirm(copies: readonly Copy[], since: number, needs: ConfirmOptions): Promise<Copy | undefined> {
     const { contacts, hostChecks, options } = this.#deps;
     const { values } = contacts;
     const deadline = options.runtime.now() + needs.waitMs;
@@ -91,10 +99,10 @@ export class Confirmer {
       living.add(better);
       ask(better);
     };
-    for (const copy of copies) if (!copy.isMerge && !isYoung(copy, since)) ask(copy);
+    for (const copy of copies) if (!copy.isMerge && !isUsableUnasked(copy, since)) ask(copy);
     // Wait only until the best remaining copy needs no more confirmation. A merge needs all hosts' responses.
     while (pending.size > 0) {
-      const value = values.of([...living]) as Copy;
+      const value = values.arbitrate([...living]) as Copy;
       if (!value.isMerge && !pending.has(value)) break;
       await (pending.get(value) ?? Promise.all(pending.values()));
     }
@@ -102,11 +110,14 @@ export class Confirmer {
     // A stored merge has no host to confirm it. Return it only if some host's copy remains, even an
     // unresponsive host's.
     if (known.every(({ isMerge }) => isMerge))
-      return silent.length === 0 ? undefined : values.among([], [...known, ...silent], needs.alive);
-    const value = values.among(known, silent, needs.alive) as Copy;
+      return silent.length === 0
+        ? undefined
+        : values.arbitrateWithSilent([], [...known, ...silent], needs.alive);
+    const value = values.arbitrateWithSilent(known, silent, needs.alive) as Copy;
     // If a copy in `unreached` would have won, mark the value with `silent: 'winner'`. Other nodes may be able
     // to reach that copy's host.
-    const best = values.isSet(value) || value.silent === 'host' ? value : values.of([value, ...unreached]);
+    const best =
+      values.isSet(value) || value.silent === 'host' ? value : values.arbitrate([value, ...unreached]);
     return best?.contact.equals(value.contact) || best?.isMerge ? value : { ...value, silent: 'winner' };
   }
 }

@@ -12,7 +12,7 @@ import type { HostChecks } from './host-checks.js';
 export interface NoticesDeps {
   readonly alarms: Alarms;
   readonly options: { readonly runtime: { now(): number } };
-  readonly contacts: { readonly replicas: Pick<Replicas, 'denied'> };
+  readonly contacts: { readonly replicas: Pick<Replicas, 'removeDenied'> };
   readonly hostChecks: Pick<HostChecks, 'ask'>;
 }
 
@@ -36,17 +36,17 @@ export class Notices {
    * Called when a newer process uses the same key pair as the copy's host. Drops the copy unless the old
    * process responds.
    */
-  async checkTwin(earlier: HostCopy): Promise<void> {
+  async checkEarlierProcess(earlier: HostCopy): Promise<void> {
     const { options, hostChecks, contacts } = this.#deps;
     const askedAt = options.runtime.now();
-    if ((await hostChecks.ask(earlier)).type === 'silent') contacts.replicas.denied(earlier, askedAt);
+    if ((await hostChecks.ask(earlier)).type === 'silent') contacts.replicas.removeDenied(earlier, askedAt);
   }
 
   /**
    * Tells the host of `loser` that its contact is superseded. Retries until the host responds or refuses the
    * connection, at most ATTEMPTS times.
    */
-  async tell(loser: HostCopy, afterMs = 0): Promise<void> {
+  async notifyLoser(loser: HostCopy, afterMs = 0): Promise<void> {
     const key = `${loser.contact.id} ${hostKeyOf(loser.contact, loser.host)}`;
     if (this.#running.has(key) || this.#running.size >= limits.noticesAtOnce) return;
     this.#running.add(key);

@@ -11,7 +11,7 @@ import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
 import { asMerge, type Confirmation, type Copy, type HostCopy, unconfirmedCopy } from '../contacts/copy.js';
 
-type Arbiter = Pick<Arbitration, 'mayMerge' | 'merges' | 'keeps'>;
+type Arbiter = Pick<Arbitration, 'mayMerge' | 'isKnownToMerge' | 'prefersStored'>;
 
 /**
  * Whether the response comes from a newly started node of release 0.4.0, which does not fetch existing copies
@@ -28,7 +28,7 @@ export function isYoungRelease({ isNew, unsure }: Pick<Nodes, 'isNew' | 'unsure'
  */
 export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbiter: Arbiter): CopyFacts {
   const ageMs = haveSameAddresses(contact, from) ? 0 : limits.registrationMs;
-  const isMerge = contact.addresses.length === 0 || arbiter.merges(contact);
+  const isMerge = contact.addresses.length === 0 || arbiter.isKnownToMerge(contact);
   return { stamp: 0, ageMs, isMerge, silence: 'none' };
 }
 
@@ -39,7 +39,8 @@ export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbi
  */
 export function orMerge(copy: Copy, value: Copy | undefined, arbiter: Arbiter): Copy | undefined {
   const isUnclear =
-    arbiter.mayMerge(copy.contact.id) && (value === undefined || arbiter.keeps(copy.contact, value.contact));
+    arbiter.mayMerge(copy.contact.id) &&
+    (value === undefined || arbiter.prefersStored(copy.contact, value.contact));
   return isUnclear ? { ...asMerge(copy), silent: 'host' } : value;
 }
 
@@ -53,7 +54,8 @@ export function confirmationOfReleased(
   contact: EncodedContact,
   arbiter: Arbiter,
 ): Confirmation {
-  if (arbiter.merges(contact) && asked.status !== 'unconfirmed') return { type: 'confirmed', copy: seen };
+  if (arbiter.isKnownToMerge(contact) && asked.status !== 'unconfirmed')
+    return { type: 'confirmed', copy: seen };
   // The same addresses mean the same host, unless they are a relay's: the relay may have asked another host.
   if (haveSameAddresses(contact, asked.contact) && !isRelayedOnly(contact))
     return { type: 'confirmed', copy: { ...seen, contact } };
@@ -65,7 +67,7 @@ export function confirmationOfReleased(
 
 export interface LiftWithdrawalsDeps {
   readonly client: Pick<RpcClient, 'findNode'>;
-  readonly contacts: Pick<Contacts, 'registrations' | 'isBuriedBy' | 'buried'>;
+  readonly contacts: Pick<Contacts, 'registrations' | 'isBlockedByTombstone' | 'recordTombstone'>;
   readonly relayService: { isRelayed(contact: EncodedContact): boolean };
 }
 
@@ -94,9 +96,10 @@ export async function liftWithdrawals(
     if (contact === undefined || before.equals(contact)) continue;
     // `before` is a conflict that only the first response reports. Unless it is the tombstone that blocked us,
     // our first announce has replaced it at the holder, and the caller still needs to hear of it.
-    if (before.parse() instanceof Refusal || !contacts.isBuriedBy(before, contact)) conflicts.push(before);
+    if (before.parse() instanceof Refusal || !contacts.isBlockedByTombstone(before, contact))
+      conflicts.push(before);
     // Caches may still have the withdrawn version. Record its tombstone, so that we register a newer version.
-    else if (isOwn(contact)) contacts.buried(before, holder);
+    else if (isOwn(contact)) contacts.recordTombstone(before, holder);
   }
   return { ...second, conflicts };
 }

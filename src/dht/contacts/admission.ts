@@ -25,7 +25,7 @@ export class Admission {
   }
 
   /** Whether an admission function applies to the id. With `byPrefix`, that depends on the id's prefix. */
-  screens(id: string): boolean {
+  appliesTo(id: string): boolean {
     return admissionFor(this.#admit, id) !== undefined;
   }
 
@@ -33,7 +33,7 @@ export class Admission {
    * Whether the id's contacts are signed by an owner, which we infer once its admission function has vouched
    * for any contact. Holders keep one copy of a signed id, instead of one per host.
    */
-  hasOwner(id: string): boolean {
+  isSigned(id: string): boolean {
     return this.#vouching.has(admissionFor(this.#admit, id));
   }
 

@@ -102,7 +102,7 @@ export class Arbitration {
   }
 
   /** Whether the arbiter prefers `stored`, unchanged, to `contact`. If so, `unregister(contact)` fails. */
-  keeps(stored: EncodedContact, contact: EncodedContact): boolean {
+  prefersStored(stored: EncodedContact, contact: EncodedContact): boolean {
     if (stored.equals(contact)) return false;
     return this.decide(stored, contact) === stored;
   }
@@ -111,24 +111,24 @@ export class Arbitration {
    * Whether the contact's arbiter is known to merge: it declares the contact a set, or has returned a merge before.
    * The contact must parse.
    */
-  merges(contact: EncodedContact): boolean {
+  isKnownToMerge(contact: EncodedContact): boolean {
     return this.#ruleOf(contact.id).hasMerged || this.isSet(contact);
   }
 
   /**
-   * Whether the arbiter says that the contact is a set, either with leases (`isPart`) or without. The caller must
+   * Whether the arbiter says that the contact is a set, either with leases (`isLeasedSet`) or without. The caller must
    * have checked that the contact's bytes parse.
    */
   isSet(contact: EncodedContact): boolean {
     const { arbiter, mayMerge } = this.#ruleOf(contact.id);
-    return this.isPart(contact) || (mayMerge && isSetOf(arbiter, contact.contact));
+    return this.isLeasedSet(contact) || (mayMerge && isSetOf(arbiter, contact.contact));
   }
 
   /**
    * Whether the contact belongs to a set with leases, in which each host registers its own members (its "part").
    * The contact must parse.
    */
-  isPart(contact: EncodedContact): boolean {
+  isLeasedSet(contact: EncodedContact): boolean {
     try {
       return this.#parts?.(contact.contact) === true;
     } catch (cause) {

@@ -25,13 +25,13 @@ export interface Displacement {
 
 /** Emits `conflict` unless the candidate won. Returns whether the event was emitted. */
 export function reportConflict(
-  { reports }: { readonly reports: { happened(name: 'conflict', conflict: Conflict): void } },
+  { reports }: { readonly reports: { emitAndCount(name: 'conflict', conflict: Conflict): void } },
   incumbent: EncodedContact,
   candidate: EncodedContact,
   winner = incumbent,
 ): boolean {
   if (winner.equals(candidate)) return false;
-  reports.happened('conflict', {
+  reports.emitAndCount('conflict', {
     incumbent: incumbent.contact,
     candidate: candidate.contact,
     standing: winner.contact,

@@ -54,13 +54,13 @@ export class ContactCache {
   }
 
   /** Caches a "not found" for the id. */
-  missed(id: ContactId): void {
+  setNotFound(id: ContactId): void {
     this.#misses ??= new LRUCache({ ...this.#clock, max: limits.misses, ttl: limits.missMs });
     this.#misses.set(id, true);
   }
 
   /** Whether the cache has a "not found" for the id that is younger than `maxAgeMs`. */
-  isMissing(id: ContactId, maxAgeMs = Number.POSITIVE_INFINITY): boolean {
+  hasNotFound(id: ContactId, maxAgeMs = Number.POSITIVE_INFINITY): boolean {
     if (!this.#misses?.has(id)) return false;
     const ageMs = limits.missMs - this.#misses.getRemainingTTL(id);
     return ageMs < maxAgeMs;

@@ -32,17 +32,20 @@ export interface ContactsDeps {
     covers(node: ContactId): boolean;
   };
   readonly reports: {
-    happened(name: 'conflict', conflict: Conflict): void;
-    happened(name: 'equivocation', equivocation: Equivocation): void;
+    emitAndCount(name: 'conflict', conflict: Conflict): void;
+    emitAndCount(name: 'equivocation', equivocation: Equivocation): void;
   };
   readonly registrar: {
     readonly triggers: { onChallenged(id: ContactId): void };
-    readonly winners: { onRanked(id: ContactId, isConfirmed: boolean): void };
+    readonly winners: { checkDisplacement(id: ContactId, isConfirmed: boolean): void };
   };
   /**
    * Sends notices to hosts whose registrations have been superseded. The class `Notices` documents both methods.
    */
-  readonly notices: { tell(loser: HostCopy, afterMs?: number): void; checkTwin(earlier: HostCopy): void };
+  readonly notices: {
+    notifyLoser(loser: HostCopy, afterMs?: number): void;
+    checkEarlierProcess(earlier: HostCopy): void;
+  };
   readonly alarms?: { readonly isCatchingUp: boolean };
   readonly routing?: { isAmongClosest(key: Key, count: number): boolean };
 }

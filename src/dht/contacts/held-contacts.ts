@@ -82,7 +82,7 @@ export class HeldContacts {
   }
 
   /** The id's unexpired copies. A merge is returned only while some host's copy remains. */
-  of(id: ContactId): readonly Copy[] {
+  copiesOf(id: ContactId): readonly Copy[] {
     const now = this.#now();
     const copies: Copy[] = [];
     const first = this.#held.get(id);
@@ -99,14 +99,14 @@ export class HeldContacts {
   }
 
   has(contact: EncodedContact): boolean {
-    return this.of(contact.id).some((copy) => equalBytes(copy.contact.bytes, contact.bytes));
+    return this.copiesOf(contact.id).some((copy) => equalBytes(copy.contact.bytes, contact.bytes));
   }
 
   /** Whether the contact was turned away because the store is full, or because its id has too many hosts. */
   isDeclined(contact: EncodedContact): boolean {
     const hasSeveralCopies = this.#held.get(contact.id)?.next !== undefined;
     if (!hasSeveralCopies) return this.#wouldBeEvicted(contact);
-    return this.of(contact.id).length >= limits.partsOfContact && !this.has(contact);
+    return this.copiesOf(contact.id).length >= limits.partsOfContact && !this.has(contact);
   }
 
   /** Whether a copy with this key may have been evicted, without its host knowing. */
@@ -172,7 +172,7 @@ export class HeldContacts {
       while (held !== undefined && !mayHaveEnded(held)) held = held.next;
       if (held === undefined) return;
       const others: Copy[] = [];
-      for (const copy of this.of(id)) (hasEnded(copy) ? ended : others).push(copy);
+      for (const copy of this.copiesOf(id)) (hasEnded(copy) ? ended : others).push(copy);
       this.set(id, others);
     });
     return ended;

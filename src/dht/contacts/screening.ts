@@ -42,7 +42,7 @@ export class Screening {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
     const { admission, reports, self } = this.#deps;
-    if (!admission?.screens(contact.id) || contact.id === self.contact.id) return NOT_VOUCHED;
+    if (!admission?.appliesTo(contact.id) || contact.id === self.contact.id) return NOT_VOUCHED;
     const { from, isWithdrawal = false, isAnnounced = false, isFromHost = false } = how;
     const known = this.#versionShowingOwner(contact.id) ?? how.known;
     const verdict = admission.ask(contact, { known, isWithdrawal, isAnnounced, isFromHost, from: from?.id });
@@ -52,7 +52,7 @@ export class Screening {
     if (verdict instanceof Refusal && verdict.code === 'ID_KEY_MISMATCH')
       reportConflict(this.#deps, known, contact);
     else if (!(verdict instanceof Refusal) && verdict.isEquivocal)
-      reports.happened('equivocation', { incumbent: known.contact, candidate: contact.contact });
+      reports.emitAndCount('equivocation', { incumbent: known.contact, candidate: contact.contact });
     known.forgetParsed(); // frees memory, which refused announces could otherwise tie up
     return verdict;
   }
@@ -73,7 +73,7 @@ export class Screening {
     if (copy.isMerge) return undefined;
     if (deadHosts.hasHostOf(contact) || takenOver.find(copy) !== undefined) return 'ended';
     const staleness = extensions?.isEmpty === false ? extensions.vet(contact) : undefined;
-    if (staleness === undefined || arbitration.isPart(contact)) return undefined;
+    if (staleness === undefined || arbitration.isLeasedSet(contact)) return undefined;
     if (staleness === 'ended' || !haveSameAddresses(contact, self.contact)) return staleness;
     // The doubtful copy has this node's address, so this node's own registrations settle the doubt.
     return this.#stores.registrations.own(contact.id)?.equals(contact) ? undefined : 'ended';
@@ -83,7 +83,7 @@ export class Screening {
    * Drops the copies whose registrations have ended, and marks doubtful ones as unconfirmed. If any are dropped,
    * adds the contact that an extension, such as the cluster list, has for the id.
    */
-  vetted(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
+  withoutEnded(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
     const { extensions, arbitration, options } = this.#deps;
     const { deadHosts, takenOver } = this.#stores;
     if (extensions?.isEmpty !== false && deadHosts.size + takenOver.size === 0) return copies;
@@ -94,7 +94,7 @@ export class Screening {
       host &&
       now >= until - lifetimeMsOf(contact) + LISTED_MS &&
       extensions?.covers(host) &&
-      arbitration.isPart(contact);
+      arbitration.isLeasedSet(contact);
     const vetted = copies.flatMap((copy) => {
       const staleness = isListed(copy) ? 'ended' : this.staleness(copy);
       if (staleness === 'ended') return [];
@@ -109,7 +109,8 @@ export class Screening {
   /** A known version that shows which key owns the id. A withdrawn version will do. */
   #versionShowingOwner(id: ContactId): EncodedContact | undefined {
     const { registrations, held, cache, values } = this.#stores;
-    const known = registrations.current(id) ?? (values.of(held.of(id)) ?? cache.get(id))?.contact;
-    return known ?? held.tombstones.of(id);
+    const known =
+      registrations.current(id) ?? (values.arbitrate(held.copiesOf(id)) ?? cache.get(id))?.contact;
+    return known ?? held.tombstones.get(id);
   }
 }

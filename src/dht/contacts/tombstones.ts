@@ -30,7 +30,7 @@ export class Tombstones {
   }
 
   /** The withdrawn contact of the id. With `sender`, a tombstone that was added for that node takes precedence. */
-  of(id: ContactId, sender?: ContactId): EncodedContact | undefined {
+  get(id: ContactId, sender?: ContactId): EncodedContact | undefined {
     if (this.size === 0) return undefined;
     const tombstone = this.#tombstones.get(keyFor(id, sender)) ?? this.#tombstones.get(id);
     return tombstone !== undefined && tombstone.until > this.#now() ? tombstone.contact : undefined;

@@ -3,11 +3,11 @@
 
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Arbitration } from './arbitrate.js';
-import { type Copy, isSameHost, weakestOf } from './copy.js';
+import { type Copy, isSameHost, weakestStatusOf } from './copy.js';
 
 export interface ValuesDeps {
-  readonly arbitration: Pick<Arbitration, 'decide' | 'isPart' | 'isSet'>;
-  readonly admission?: { hasOwner(id: string): boolean } | undefined;
+  readonly arbitration: Pick<Arbitration, 'decide' | 'isLeasedSet' | 'isSet'>;
+  readonly admission?: { isSigned(id: string): boolean } | undefined;
 }
 
 /** A memoized result of the arbiter, with the bytes of its inputs. */
@@ -30,11 +30,11 @@ export class Values {
   }
 
   /** Applies the arbiter to the copies of one id. Returns the winning copy itself, or a merge. */
-  of(copies: readonly Copy[]): Copy | undefined {
+  arbitrate(copies: readonly Copy[]): Copy | undefined {
     if (copies.length <= 1) return copies[0];
     const ordered = copies.toSorted(inOrder);
     const contact = this.#decide(ordered.map((copy) => copy.contact));
-    const isLeasedSet = this.#deps.arbitration.isPart(contact);
+    const isLeasedSet = this.#deps.arbitration.isLeasedSet(contact);
     const winner = ordered.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
     // If one host's set happens to contain all the others, the result is still a merge and not a winner.
     const canWinAlone = (one: Copy) => !this.isSet(one) || copies.every((copy) => isSameHost(copy, one));
@@ -44,7 +44,7 @@ export class Values {
       contact,
       // A set with leases is valid until its first part expires. Any other merge lasts as long as its last copy.
       until: isLeasedSet ? Math.min(...expiries) : Math.max(...expiries),
-      ...weakestOf(copies),
+      ...weakestStatusOf(copies),
       stamp: 0,
       isMerge: true,
       silent: copies.some(({ silent }) => silent !== undefined) ? 'parts' : undefined,
@@ -56,23 +56,23 @@ export class Values {
    * copies take precedence, but a set with leases includes both kinds. `alive` is the option of `find`, and leaves
    * the silent copies out of such a set.
    */
-  among(living: readonly Copy[], silent: readonly Copy[], alive: boolean): Copy | undefined {
-    const all = this.of([...living, ...silent]);
+  arbitrateWithSilent(living: readonly Copy[], silent: readonly Copy[], alive: boolean): Copy | undefined {
+    const all = this.arbitrate([...living, ...silent]);
     if (all === undefined || silent.length === 0) return all;
     // For a signed id, the owner's latest version wins even if its host is unresponsive.
-    const isSigned = this.#deps.admission?.hasOwner(all.contact.id) === true;
+    const isSigned = this.#deps.admission?.isSigned(all.contact.id) === true;
     const isLatestSilent =
       isSigned && !living.some(({ contact }) => contact.equals(all.contact)) && silent.includes(all);
     if (living.length === 0 || isLatestSilent) return { ...all, silent: 'host' };
-    if (alive || !this.#deps.arbitration.isPart(all.contact)) return this.of(living);
+    if (alive || !this.#deps.arbitration.isLeasedSet(all.contact)) return this.arbitrate(living);
     // An unresponsive host's part stays in the set until its lease expires. The status comes from the living
     // parts alone, so that the whole set does not look stale.
-    return { ...all, ...weakestOf(living), silent: 'parts' };
+    return { ...all, ...weakestStatusOf(living), silent: 'parts' };
   }
 
   /** Keeps only each host's latest version. Signed ids are left alone, because `seq` orders them, not the stamp. */
-  latestOf(copies: readonly Copy[]): readonly Copy[] {
-    if (copies.length <= 1 || this.#deps.admission?.hasOwner((copies[0] as Copy).contact.id)) return copies;
+  latestPerHost(copies: readonly Copy[]): readonly Copy[] {
+    if (copies.length <= 1 || this.#deps.admission?.isSigned((copies[0] as Copy).contact.id)) return copies;
     return copies.filter(
       (copy) => !copies.some((other) => other.stamp > copy.stamp && isSameHost(other, copy)),
     );
@@ -85,8 +85,8 @@ export class Values {
 
   /** The copy that the arbiter ranks last. `undefined` if it merges the copies. */
   worstOf(copies: readonly Copy[]): Copy | undefined {
-    if (this.of(copies)?.isMerge) return undefined;
-    return copies.reduce((worst, copy) => (this.of([worst, copy]) === worst ? copy : worst));
+    if (this.arbitrate(copies)?.isMerge) return undefined;
+    return copies.reduce((worst, copy) => (this.arbitrate([worst, copy]) === worst ? copy : worst));
   }
 
   /** Records that `copies[0]` is the merge of the other copies, so that they are not merged into it again. */

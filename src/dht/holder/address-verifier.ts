@@ -17,7 +17,7 @@ export interface AddressVerifierDeps {
   readonly alarms: Alarms;
   readonly peers: { pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> };
   readonly self: Pick<OwnNode, 'hasTransport'>;
-  readonly routing: Pick<Routing, 'hasAnsweredAt' | 'askAtAddress'>;
+  readonly routing: Pick<Routing, 'hasAnsweredAt' | 'checkAddress'>;
 }
 
 /**
@@ -89,7 +89,7 @@ export class AddressVerifier {
   async #dialBack({ peer, isAddressProved }: Session): Promise<AddressStatus> {
     const { routing, self } = this.#deps;
     const contact = peer as EncodedContact;
-    const asked = routing.askAtAddress(contact, isAddressProved);
+    const asked = routing.checkAddress(contact, isAddressProved);
     if (asked === undefined) return 'busy';
     const error = await asked;
     if (error instanceof DisgoverError) {

@@ -23,7 +23,7 @@ import { ANY_COPY, type Nodes } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
-import { sendCopies } from './hand-over-frames.js';
+import { sendCopies } from './handoff-frames.js';
 import type { Holdings } from './holdings.js';
 
 export type DepartureDeps = Pick<
@@ -170,7 +170,7 @@ export class Departure {
   /** The nodes that should hold the id when all closing ones have gone, and do not have it yet. */
   #receiversOf(id: ContactId, staying: readonly Neighbour[]): readonly Neighbour[] {
     const { replicas } = this.#deps.options;
-    const [copy, another] = this.#holdings.of(id);
+    const [copy, another] = this.#holdings.copiesOf(id);
     if (copy === undefined) return [];
     const key = keyOfId(id);
     // A host is not a holder of its own contact, so leave it out unless the id has other copies too.

@@ -6,8 +6,8 @@ import { sleep } from '../../base/runtime/sleep.js';
 import type { HandedOver } from '../../base/wire/messages.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Copy } from '../contacts/copy.js';
-import { handedOverOf } from './hand-over-frames.js';
-import type { HandOverReceiver } from './hand-over-receiver.js';
+import { handedOverOf } from './handoff-frames.js';
+import type { HandoffReceiver } from './handoff-receiver.js';
 
 export interface HoldingsDeps {
   readonly options: { readonly runtime: Runtime };
@@ -19,10 +19,10 @@ const SLICE = 512;
 
 export class Holdings {
   readonly #deps: HoldingsDeps;
-  readonly #receiver: HandOverReceiver;
+  readonly #receiver: HandoffReceiver;
   #isClosed = false;
 
-  constructor(deps: HoldingsDeps, receiver: HandOverReceiver) {
+  constructor(deps: HoldingsDeps, receiver: HandoffReceiver) {
     this.#deps = deps;
     this.#receiver = receiver;
   }
@@ -33,16 +33,16 @@ export class Holdings {
   }
 
   /** The id's stored replicas, those that await confirmation, and this node's own registration. */
-  of(id: ContactId): readonly Copy[] {
+  copiesOf(id: ContactId): readonly Copy[] {
     const { contacts } = this.#deps;
     const own = contacts.registrations.has(id) ? contacts.ownCopy(id) : undefined;
-    return [...contacts.held.of(id), ...this.#receiver.of(id), ...(own ? [own] : [])];
+    return [...contacts.held.copiesOf(id), ...this.#receiver.unconfirmedCopiesOf(id), ...(own ? [own] : [])];
   }
 
   /** Yields the copies of the ids lazily, so that each is up to date when it is sent. */
   *handedOver(ids: Iterable<ContactId>): Iterable<HandedOver> {
     for (const id of ids)
-      for (const copy of this.of(id)) yield handedOverOf(copy, this.#deps.options.runtime.now());
+      for (const copy of this.copiesOf(id)) yield handedOverOf(copy, this.#deps.options.runtime.now());
   }
 
   /** Visits each id, and yields to the event loop now and then. Returns `undefined` if it has finished at once. */

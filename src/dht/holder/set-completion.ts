@@ -27,7 +27,7 @@ export class SetCompletion {
     const { arbitration, contacts } = this.#deps;
     if (!arbitration.mayMerge(contact.id)) return;
     this.#offered.set(contact.id, false);
-    if (contacts.held.of(contact.id).length > 0) this.onHeld(contact.id);
+    if (contacts.held.copiesOf(contact.id).length > 0) this.onHeld(contact.id);
   }
 
   /** Called when a host has confirmed a contact. If its id is that of a handed-off set, fetches the whole set. */

@@ -121,12 +121,12 @@ export class ShareFetch {
     const { options, alarms } = this.#deps;
     for (let round = 0; round < MAX_POLLS; round++) {
       const formerHolders = this.#formerHolders();
-      const unheard = formerHolders.filter(isUnheard);
-      if (unheard.length > Math.min(formerHolders.length, options.replicas) / 2) {
-        const isRetry = unheard.some(({ state }) => state === 'silent');
+      const unanswered = formerHolders.filter(isUnheard);
+      if (unanswered.length > Math.min(formerHolders.length, options.replicas) / 2) {
+        const isRetry = unanswered.some(({ state }) => state === 'silent');
         await Promise.all([
           isRetry && alarms.sleep(this.#pollMs),
-          ...unheard.map(({ node }) => this.#ask(node)),
+          ...unanswered.map(({ node }) => this.#ask(node)),
         ]);
       } else if (this.#senders.size > 0) await Promise.race(this.#senders.values());
       else return;

@@ -14,7 +14,7 @@ import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
-import { type Route, sendCopies } from './hand-over-frames.js';
+import { type Route, sendCopies } from './handoff-frames.js';
 import type { Holdings } from './holdings.js';
 
 export type ShareSenderDeps = Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing'>;
@@ -61,7 +61,7 @@ const SCAN_PAUSE_FACTOR = 3;
 const SCAN_MS_PER_ID = 0.05;
 /**
  * How long this node remembers that a joining node has asked for its replicas. The joining node enters the
- * routing table within about a minute, and `HandOverSender` must not then send the replicas again.
+ * routing table within about a minute, and `HandoffSender` must not then send the replicas again.
  */
 const SERVED_MS = 90_000;
 /**
@@ -93,7 +93,7 @@ export class ShareSender {
     return this.#pruneAndListNewcomers().map(({ node }) => node);
   }
 
-  /** Whether the node has recently asked for its replicas, so that `HandOverSender` need not send them unasked. */
+  /** Whether the node has recently asked for its replicas, so that `HandoffSender` need not send them unasked. */
   hasAsked({ id }: EncodedContact): boolean {
     return this.#now - (this.#askedAt.get(id) ?? Number.NEGATIVE_INFINITY) < SERVED_MS;
   }
@@ -129,7 +129,7 @@ export class ShareSender {
   }
 
   /** The closest nodes of the routing table that are not known to be joining. */
-  settledAround({ key }: EncodedContact, reach: Reach): readonly EncodedContact[] {
+  settledNodesNear({ key }: EncodedContact, reach: Reach): readonly EncodedContact[] {
     const { routing, options } = this.#deps;
     const joining = new Set(this.newcomers.map(({ id }) => id));
     return routing.closest(key, options.k + joining.size, reach).filter(({ id }) => !joining.has(id));
@@ -139,7 +139,7 @@ export class ShareSender {
    * Forwards a newly arrived copy if newcomers have replaced this node as a holder. The host or closing node
    * that sent the copy did not know of them yet.
    */
-  passOn(id: ContactId): void {
+  forwardToNewcomers(id: ContactId): void {
     if (this.#newcomers.size === 0) return;
     const { routing, options } = this.#deps;
     const newcomers = this.#pruneAndListNewcomers();
@@ -158,7 +158,7 @@ export class ShareSender {
   forget(session: Session): void {
     const newcomer = this.#newcomers.get(session);
     // If the transfer is unfinished, the newcomer might never ask for the rest. Forgetting its request makes
-    // `hasAsked` false, which lets `HandOverSender` send the replicas unasked.
+    // `hasAsked` false, which lets `HandoffSender` send the replicas unasked.
     if (newcomer !== undefined && isTransferPending(newcomer)) this.#askedAt.delete(newcomer.node.id);
     this.#newcomers.delete(session);
   }
@@ -243,7 +243,7 @@ export class ShareSender {
   /** The nodes that should hold the id now. A host is not a holder of its own contact. */
   #holdersOf(id: ContactId, newcomers: readonly Newcomer[]): readonly EncodedContact[] {
     const { self, routing, options } = this.#deps;
-    const [copy, another] = this.#holdings.of(id);
+    const [copy, another] = this.#holdings.copiesOf(id);
     if (copy === undefined) return [];
     const key = keyOfId(id);
     const host = another === undefined ? copy.host : undefined;

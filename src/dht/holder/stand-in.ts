@@ -3,7 +3,7 @@
 //
 // Those holders may be back soon, without knowing about the copies. So we retry each holder until it accepts
 // them or is gone. A holder that stays unresponsive leaves the routing table, and gets its copies from
-// `hand-over-sender.ts` when it returns.
+// `handoff-sender.ts` when it returns.
 
 import type { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -15,7 +15,7 @@ import type { NodesQuery } from '../../net/rpc/client.js';
 import type { NodeDeps } from '../deps.js';
 import { isSilence } from '../liveness/liveness.js';
 import { times } from '../times.js';
-import { sendCopies } from './hand-over-frames.js';
+import { sendCopies } from './handoff-frames.js';
 import type { Holdings } from './holdings.js';
 
 export type StandInDeps = Pick<NodeDeps, 'alarms' | 'options' | 'routing' | 'client'>;
@@ -53,7 +53,7 @@ export class StandIn {
     const lists = new Map<EncodedContact, ContactId[]>();
     await this.#holdings.scan((id) => {
       const key = keyOfId(id);
-      const host = this.#holdings.of(id)[0]?.host;
+      const host = this.#holdings.copiesOf(id)[0]?.host;
       const closest = routing.closest(key, options.replicas);
       // A host is not a holder of its own contact, so the next closest node takes its place.
       const includesHost = closest.some((node) => node.id === host);

@@ -79,7 +79,7 @@ export class Liveness {
   }
 
   /** Starts tracking the node's responses. */
-  follow(node: EncodedContact): void {
+  track(node: EncodedContact): void {
     if (!this.#records.has(node.id)) this.#setState(node, 'answers');
   }
 
@@ -87,7 +87,7 @@ export class Liveness {
    * Records a response. `node` is absent if the request went to a bare address. If requests have failed since
    * the previous response from any node, returns that outage.
    */
-  answered(node: EncodedContact | undefined, askedAt: number): Outage | undefined {
+  recordResponse(node: EncodedContact | undefined, askedAt: number): Outage | undefined {
     const record = node && this.#records.get(node.id);
     if (record !== undefined) {
       record.reachedAt = Math.max(record.reachedAt, askedAt);
@@ -103,7 +103,7 @@ export class Liveness {
    * Records a failed request, which makes the node silent or gone. `isKnown`: the node is in the routing
    * table.
    */
-  failed(node: EncodedContact, error: DisgoverError, isKnown: boolean): void {
+  recordFailure(node: EncodedContact, error: DisgoverError, isKnown: boolean): void {
     const now = this.#runtime.now();
     const last = this.#silenceOf(node);
     const ongoing = last !== undefined && now - last.at < UNTESTED_MS ? last : undefined;
@@ -113,14 +113,14 @@ export class Liveness {
         at: now,
         isKnown: isKnown || ongoing?.isKnown === true,
       });
-    else if (!this.isGone(node)) this.gone(node, now);
+    else if (!this.isGone(node)) this.markGone(node, now);
     if (wasNotDialled(error)) return;
     this.#outage ??= { since: now, ids: new Set() };
     if (this.#outage.ids.size < OUTAGE_NODES) this.#outage.ids.add(node.id);
   }
 
   /** Records that other nodes report a node in our routing table as unresponsive. */
-  reportedSilent(node: EncodedContact): void {
+  recordReportedSilence(node: EncodedContact): void {
     const now = this.#runtime.now();
     this.#setState(node, { since: now, at: now, isKnown: true });
   }
@@ -129,7 +129,7 @@ export class Liveness {
    * Marks a tracked node as gone. `refusedAt` is when a request failed, and is absent if the node said
    * goodbye.
    */
-  gone({ id }: EncodedContact, refusedAt?: number): void {
+  markGone({ id }: EncodedContact, refusedAt?: number): void {
     const record = this.#records.get(id);
     if (record === undefined) return;
     record.state = 'gone';
@@ -155,7 +155,7 @@ export class Liveness {
   }
 
   /** Whether, at the time `at`, the node had been unresponsive for too long to count as a holder or voter. */
-  isWrittenOff(node: EncodedContact, at = this.#runtime.now()): boolean {
+  isSilentTooLong(node: EncodedContact, at = this.#runtime.now()): boolean {
     const silence = this.#silenceOf(node);
     return silence !== undefined && at - silence.since >= times.silentNodeMs;
   }
@@ -165,11 +165,11 @@ export class Liveness {
    * table could be invented, so it is included only if it is in `named`, the nodes listed in a lookup's
    * replies.
    */
-  silent(named: readonly EncodedContact[] = []): readonly EncodedContact[] {
+  recentlySilentNodes(named: readonly EncodedContact[] = []): readonly EncodedContact[] {
     const counting: EncodedContact[] = [];
     let ids: ReadonlySet<ContactId> | undefined;
     for (const { node, state } of this.#records.values()) {
-      if (typeof state !== 'object' || this.isWrittenOff(node)) continue;
+      if (typeof state !== 'object' || this.isSilentTooLong(node)) continue;
       ids ??= new Set(named.map(({ id }) => id));
       if (state.isKnown || ids.has(node.id)) counting.push(node);
     }
@@ -177,7 +177,7 @@ export class Liveness {
   }
 
   /** All unresponsive nodes, including those that no longer count as holders. */
-  everSilent(): readonly EncodedContact[] {
+  allSilentNodes(): readonly EncodedContact[] {
     return [...this.#records.values()].flatMap(({ node, state }) => (typeof state === 'object' ? node : []));
   }
 

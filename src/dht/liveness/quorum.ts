@@ -33,7 +33,7 @@ import { isSilence, type Liveness } from './liveness.js';
 export interface QuorumDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'runtime'>;
   readonly alarms: Alarms;
-  readonly self: Pick<OwnNode, 'contact' | 'isDialOnly'>;
+  readonly self: Pick<OwnNode, 'contact' | 'isClientOnly'>;
   readonly routing: Pick<Routing, 'knowsNobody' | 'closest'>;
   readonly client: Pick<RpcClient, 'ping' | 'confirm'>;
   readonly liveness: Liveness;
@@ -78,22 +78,22 @@ export class Quorum {
   get isAlone(): boolean {
     const { options, bootstrap, routing, liveness } = this.#deps;
     const isOnItsOwn = routing.knowsNobody && (bootstrap.state === 'alone' || bootstrap.wasJoined);
-    return options.expected === 1 && isOnItsOwn && liveness.silent().length === 0;
+    return options.expected === 1 && isOnItsOwn && liveness.recentlySilentNodes().length === 0;
   }
 
   /**
-   * Resolves to true if most of the k closest nodes respond while the `unheard` holders stay unresponsive.
-   * `unheard` lists the holders that did not answer the caller. `named` lists the nodes that the caller's lookup
+   * Resolves to true if most of the k closest nodes respond while the `unanswered` holders stay unresponsive.
+   * `unanswered` lists the holders that did not answer the caller. `named` lists the nodes that the caller's lookup
    * learned of. Never rejects.
    */
-  async reachesMost(
+  async reachesMajority(
     key: Key,
     named: readonly EncodedContact[],
-    unheard: readonly EncodedContact[],
+    unanswered: readonly EncodedContact[],
   ): Promise<boolean> {
-    const hasMost = () => this.#pingForMajority(key, named, unheard);
+    const hasMost = () => this.#pingForMajority(key, named, unanswered);
     if (!(await hasMost())) return false;
-    const areSilent = await Promise.all(unheard.map((holder) => this.#confirmSilence(holder, hasMost)));
+    const areSilent = await Promise.all(unanswered.map((holder) => this.#confirmSilence(holder, hasMost)));
     return !areSilent.includes(false);
   }
 
@@ -120,7 +120,7 @@ export class Quorum {
   async #pingAnew(node: EncodedContact): Promise<void> {
     const { client, alarms, liveness } = this.#deps;
     const limit = { timers: alarms, ms: this.pingMs, reason: () => 'late' };
-    liveness.follow(node);
+    liveness.track(node);
     await withTimeout(limit, (signal) => client.ping(node, node.idBytes, { signal, anew: true })).catch(
       () => {},
     );
@@ -128,23 +128,23 @@ export class Quorum {
 
   /**
    * Resolves to whether more than half of the k closest nodes respond. Recently reached nodes count without a
-   * PING. The `unheard` holders are part of the total, but are not pinged.
+   * PING. The `unanswered` holders are part of the total, but are not pinged.
    */
   #pingForMajority(
     key: Key,
     named: readonly EncodedContact[],
-    unheard: readonly EncodedContact[],
+    unanswered: readonly EncodedContact[],
   ): Promise<boolean> {
     const { options, alarms, self, routing, liveness } = this.#deps;
-    const own = self.isDialOnly ? [] : [self.contact];
+    const own = self.isClientOnly ? [] : [self.contact];
     const nodes = closestOf(
       key,
-      [...own, ...routing.closest(key, options.k), ...liveness.silent(named)],
+      [...own, ...routing.closest(key, options.k), ...liveness.recentlySilentNodes(named)],
       options.k,
     );
     const since = options.runtime.now() - FRESH_MS;
     const isReached = (node: EncodedContact) => node === self.contact || liveness.reachedAt(node) >= since;
-    const asked = nodes.filter((node) => !isReached(node) && !unheard.some(({ id }) => id === node.id));
+    const asked = nodes.filter((node) => !isReached(node) && !unanswered.some(({ id }) => id === node.id));
     const count = { reached: nodes.filter(isReached).length, all: nodes.length, pending: asked.length };
     if (count.reached > count.all / 2 || count.pending === 0)
       return Promise.resolve(count.reached > count.all / 2);
@@ -167,14 +167,14 @@ export class Quorum {
    * Called when the cluster declares the node dead. Records it as unresponsive, or as gone if a ping shows
    * that its process has exited. Resolves to whether the node responded.
    */
-  async presumeSilent(node: EncodedContact): Promise<boolean> {
+  async onDeclaredDead(node: EncodedContact): Promise<boolean> {
     const { client, liveness } = this.#deps;
-    liveness.reportedSilent(node);
+    liveness.recordReportedSilence(node);
     const error = await client.confirm(node, { id: node.idBytes }).then(
       () => undefined,
       (reason) => reason,
     );
-    if (error instanceof DisgoverError && !isSilence(error)) liveness.gone(node);
+    if (error instanceof DisgoverError && !isSilence(error)) liveness.markGone(node);
     return error === undefined;
   }
 
@@ -182,7 +182,7 @@ export class Quorum {
   ping(node: EncodedContact): Promise<void> {
     const running = this.#pings.get(node.id);
     if (running !== undefined) return running;
-    this.#deps.liveness.follow(node);
+    this.#deps.liveness.track(node);
     const end = () => void this.#pings.delete(node.id);
     const ping = this.#deps.client.ping(node, node.idBytes).then(end, end);
     this.#pings.set(node.id, ping);

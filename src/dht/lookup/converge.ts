@@ -19,7 +19,7 @@ import type { Visit } from './run-lookup.js';
 
 export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | 'timeoutMs'> {
   /** Receives the start nodes and all nodes in replies, whether they are alive or not. */
-  readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
+  readonly onNodesListed?: (contacts: readonly EncodedContact[]) => void;
   /**
    * The time limit for finding the closest nodes. After it, the query goes to the closest ones found so far.
    * Default `timeoutMs`.
@@ -40,7 +40,7 @@ export async function converge(
   options: ConvergeOptions,
   visit: Visit,
 ): Promise<void> {
-  const { count = lookupRunner.replicas, signal, timeoutMs = limits.lookupMs, onNamed } = options;
+  const { count = lookupRunner.replicas, signal, timeoutMs = limits.lookupMs, onNodesListed } = options;
   const { target } = query;
   const width = Math.max(count, lookupRunner.k);
   const known =
@@ -49,7 +49,7 @@ export async function converge(
   const nodes =
     known ?? (await approach(lookupRunner, target, width, { approachMs: timeoutMs, ...options })).items;
   const eligible = nodes.length > count ? nodes.filter((node) => lookupRunner.isEligible(node)) : nodes;
-  if (known !== undefined) onNamed?.(known.slice(0, count));
+  if (known !== undefined) onNodesListed?.(known.slice(0, count));
   const burst = {
     signal,
     timeoutMs,
@@ -74,15 +74,15 @@ export async function approach(
   lookupRunner: LookupRunner,
   target: Target,
   count: number,
-  { approachMs, onNamed = () => {}, signal }: ConvergeOptions,
+  { approachMs, onNodesListed = () => {}, signal }: ConvergeOptions,
 ): Promise<ClosestList<EncodedContact>> {
   const nearest = lookupRunner.nearest(keyOfTarget(target), count);
-  onNamed(nearest.items);
+  onNodesListed(nearest.items);
   const timeoutMs = approachMs ?? limits.lookupMs;
   const options = { signal, count: lookupRunner.alpha, timeoutMs, skipsLate: true };
   const lookup = lookupRunner.run({ target, wanted: ANY_COPY }, options, (step) => {
     if (step.type === 'failed') return false;
-    onNamed(step.nodes.contacts);
+    onNodesListed(step.nodes.contacts);
     // Prefer the address at which the node has answered. Other replies may contain an old one.
     nearest.remove(step.peer.key);
     nearest.add(step.peer.contact);

@@ -34,9 +34,9 @@ export class DisjointLookup implements LookupMachine {
   }
 
   /** Distributes the start nodes over the paths, round-robin. */
-  hear(contacts: Iterable<EncodedContact>): void {
+  addCandidates(contacts: Iterable<EncodedContact>): void {
     let dealt = 0;
-    for (const contact of contacts) this.#paths[dealt++ % this.#paths.length]?.hear([contact]);
+    for (const contact of contacts) this.#paths[dealt++ % this.#paths.length]?.addCandidates([contact]);
   }
 
   get requests(): number {
@@ -78,22 +78,22 @@ export class DisjointLookup implements LookupMachine {
     return { type: 'end', reason: this.requests < this.#options.maxRequests ? 'closest' : 'requests' };
   }
 
-  asked(peer: LookupPeer, lateAt: number): void {
+  recordRequest(peer: LookupPeer, lateAt: number): void {
     const { id } = peer.contact;
     this.#used.set(id, [...(this.#used.get(id) ?? []), peer]);
-    this.#pathOf.get(peer)?.asked(peer, lateAt);
+    this.#pathOf.get(peer)?.recordRequest(peer, lateAt);
   }
 
-  answered(peer: LookupPeer, contacts: Iterable<EncodedContact>): boolean {
+  recordResponse(peer: LookupPeer, contacts: Iterable<EncodedContact>): boolean {
     const path = this.#pathOf.get(peer);
     this.#pathOf.delete(peer);
-    return path?.answered(peer, contacts) ?? false;
+    return path?.recordResponse(peer, contacts) ?? false;
   }
 
-  failed(peer: LookupPeer, wasAsked?: boolean): boolean {
+  recordFailure(peer: LookupPeer, wasAsked?: boolean): boolean {
     const path = this.#pathOf.get(peer);
     this.#pathOf.delete(peer);
-    return path?.failed(peer, wasAsked) ?? false;
+    return path?.recordFailure(peer, wasAsked) ?? false;
   }
 
   /** The path's next move. Skips the nodes that other paths have asked. */
@@ -102,11 +102,11 @@ export class DisjointLookup implements LookupMachine {
       const move = path.next(now);
       const used = move.type === 'ask' ? this.#earlierRequestTo(move.peer.contact) : undefined;
       if (move.type !== 'ask' || used === undefined) return move;
-      path.asked(move.peer, now);
+      path.recordRequest(move.peer, now);
       // The node has failed at this address. This path may know another address for it.
-      if (used.state === 'failed') path.failed(move.peer, false);
+      if (used.state === 'failed') path.recordFailure(move.peer, false);
       else {
-        path.answered(move.peer, []);
+        path.recordResponse(move.peer, []);
         this.#skipped++;
       }
     }

@@ -64,7 +64,7 @@ export class LookupPeer {
   }
 
   /** Records another contact of the node, in case the current one has an old or false address. */
-  hear(contact: EncodedContact, by: LookupPeer | undefined): void {
+  addAlternative(contact: EncodedContact, by: LookupPeer | undefined): void {
     if (contact === this.contact || this.state === 'answered') return;
     this.#others ??= [];
     if (this.#others.length >= MAX_OTHERS || this.#others.some((other) => other.by === by)) return;
@@ -72,7 +72,7 @@ export class LookupPeer {
   }
 
   /** A new entry for this peer at its next untried address, if any. It takes over the remaining addresses. */
-  elsewhere(): LookupPeer | undefined {
+  atNextAddress(): LookupPeer | undefined {
     for (let other = this.#others?.shift(); other !== undefined; other = this.#others?.shift()) {
       if (this.wasTriedAt(other.contact)) continue;
       const next = new LookupPeer(other.contact, other.by, this.isLikely);
@@ -85,9 +85,9 @@ export class LookupPeer {
   }
 
   /** The entry for this peer at an earlier address, if its request is late and may still be answered. */
-  get lateBefore(): LookupPeer | undefined {
+  get earlierLateEntry(): LookupPeer | undefined {
     const before = this.#before;
-    return before?.state === 'late' ? before : before?.lateBefore;
+    return before?.state === 'late' ? before : before?.earlierLateEntry;
   }
 
   /** Whether this entry, or an earlier one for the same node, has the addresses of `contact`. */

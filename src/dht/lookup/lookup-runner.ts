@@ -37,16 +37,16 @@ export interface RunOptions {
   readonly count?: number;
   /** The maximum number of requests in flight. Default alpha. */
   readonly concurrency?: number;
-  /** Once the alpha closest have answered, asks all of the k closest at once. Default `oneWillDo`. */
+  /** Once the alpha closest have answered, asks all of the k closest at once. Default `isOneHolderEnough`. */
   readonly burst?: boolean;
   /** Ends once `count` nodes have answered, even if closer ones are late. Default false. */
   readonly skipsLate?: boolean;
   /** See `LookupOptions.patienceMs`. Ignored with several paths. */
   readonly patienceMs?: number;
   /** Set if one holder is enough. A likely holder is then asked alone first. Default false. */
-  readonly oneWillDo?: boolean;
+  readonly isOneHolderEnough?: boolean;
   /**
-   * Ends after this many holders respond "not found"; see `Holders.denials`. Requires `oneWillDo`, and is
+   * Ends after this many holders respond "not found"; see `Holders.denials`. Requires `isOneHolderEnough`, and is
    * ignored if a node has failed recently.
    */
   readonly denials?: number | undefined;
@@ -76,9 +76,9 @@ export interface LookupRunnerDeps extends OnBehalfDeps {
   };
   readonly bootstrap: {
     start(signal: Abortable): Promise<void>;
-    readonly tried: { readonly count: number; readonly fault: DisgoverError | undefined };
+    readonly seedSummary: { readonly count: number; readonly fault: DisgoverError | undefined };
   };
-  readonly peers: { start(target: Key, count: number): readonly EncodedContact[] };
+  readonly peers: { startNodes(target: Key, count: number): readonly EncodedContact[] };
   readonly pool: {
     get(contact: EncodedContact): { readonly isOpen: boolean } | undefined;
     roundTripOf(id: ContactId): { readonly lateMs: number; readonly ms?: number | undefined };
@@ -87,9 +87,15 @@ export interface LookupRunnerDeps extends OnBehalfDeps {
   readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
   readonly routing: Pick<
     Routing,
-    'size' | 'isCalm' | 'isQuarantined' | 'networkSize' | 'hasFullBucket' | 'settled' | 'lookedUp'
+    | 'size'
+    | 'hasNoRecentFailure'
+    | 'isQuarantined'
+    | 'networkSize'
+    | 'hasFullBucket'
+    | 'awaitAddressChecks'
+    | 'recordLookup'
   >;
-  readonly handOver?: { readonly share: { readonly isSettled: boolean } };
+  readonly handoff?: { readonly share: { readonly isSettled: boolean } };
   readonly dispatcher?: Pick<ClientEvents, 'onFailed'>;
   /** `toldBy` is the node that returned the contact. It is absent for a start node. */
   findNode(
@@ -152,8 +158,8 @@ export class LookupRunner {
    * would leave copies on nodes that are not holders, where withdrawals never reach them.
    */
   get knowsGroup(): boolean {
-    const { routing, self, handOver } = this.#deps;
-    const isSettled = self.contact.addresses.length > 0 && handOver?.share.isSettled === true;
+    const { routing, self, handoff } = this.#deps;
+    const isSettled = self.contact.addresses.length > 0 && handoff?.share.isSettled === true;
     return (
       isSettled &&
       this.#transports.isSingle &&
@@ -168,7 +174,7 @@ export class LookupRunner {
     // With several transports, the list needs extra room, or the nodes of one could crowd out the others.
     const capacity = this.#transports.isSingle ? count : this.#transports.count * limits.lookupCandidates;
     const nearest = new ClosestList<EncodedContact>(target, capacity);
-    for (const contact of this.#deps.peers.start(target, count)) nearest.add(contact);
+    for (const contact of this.#deps.peers.startNodes(target, count)) nearest.add(contact);
     return nearest;
   }
 
@@ -211,13 +217,13 @@ export class LookupRunner {
       stop.add({ onAbort: release });
       try {
         freeSlot = await this.#slots.acquire(stop);
-        lookup.hear(options.start ?? (await this.#awaitStartNodes(target, stop)));
-        this.#deps.routing.lookedUp(target);
+        lookup.addCandidates(options.start ?? (await this.#awaitStartNodes(target, stop)));
+        this.#deps.routing.recordLookup(target);
         let end = await this.#drive(lookup, query, target, options, stop, visit);
         if (end === 'no-nodes' && options.start === undefined) {
           // Dials that began during an outage fail even after it is over, so each node gets a second try.
           lookup = this.#createLookup(target, options);
-          lookup.hear(await this.#awaitStartNodes(target, stop));
+          lookup.addCandidates(await this.#awaitStartNodes(target, stop));
           end = await this.#drive(lookup, query, target, options, stop, visit);
         }
         if (end === 'no-nodes') throw this.#noNodesError(`${lookup.requests} asked, none answered`);
@@ -259,7 +265,7 @@ export class LookupRunner {
         // refused the announced contact is not replaced, or the spare could store it and bypass the refusal.
         if (step.type === 'failed' && !isContactRefused(step.error)) {
           asked = query;
-          lookup.hear([...spare, ...this.#deps.peers.start(target, this.k)]);
+          lookup.addCandidates([...spare, ...this.#deps.peers.startNodes(target, this.k)]);
         }
         return visit(step);
       });
@@ -276,7 +282,15 @@ export class LookupRunner {
 
   /** Builds the state machine of a lookup, with defaults and limits filled in. */
   #createLookup(target: Key, run: RunOptions): Lookup | DisjointLookup {
-    const { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials, skipsLate } = run;
+    const {
+      paths = 1,
+      count,
+      concurrency,
+      isOneHolderEnough,
+      burst = isOneHolderEnough,
+      denials,
+      skipsLate,
+    } = run;
     const transports = this.#transports;
     const { contact: self } = this.#deps.self;
     const options = {
@@ -290,7 +304,8 @@ export class LookupRunner {
       transportsOf: transports.transportsOf,
       // A node without an address is never a holder.
       own: self.addresses.length > 0 ? self.key : undefined,
-      holders: oneWillDo && paths === 1 && transports.isSingle ? this.#holders(target, denials) : undefined,
+      holders:
+        isOneHolderEnough && paths === 1 && transports.isSingle ? this.#holders(target, denials) : undefined,
     };
     return paths === 1 ? new Lookup(target, options) : new DisjointLookup(target, paths, options);
   }
@@ -301,7 +316,7 @@ export class LookupRunner {
     return {
       isLikely: likelyHolders(target, this.replicas, routing.networkSize),
       isConnected: (contact) => pool.get(contact)?.isOpen === true,
-      denials: routing.isCalm ? denials : undefined,
+      denials: routing.hasNoRecentFailure ? denials : undefined,
     };
   }
 
@@ -321,18 +336,18 @@ export class LookupRunner {
   /** The known nodes closest to the target. If there are none, tries the seeds first. @throws `ERR_NO_NODES`. */
   async #awaitStartNodes(target: Key, signal: Abortable): Promise<readonly EncodedContact[]> {
     const { peers, bootstrap, routing } = this.#deps;
-    const known = peers.start(target, this.k);
+    const known = peers.startNodes(target, this.k);
     if (known.length > 0) return known;
     // Nodes that have just dialled us enter the table once their address is verified, so wait for that too.
-    await Promise.all([bootstrap.start(signal), abortable(routing.settled(), signal)]);
+    await Promise.all([bootstrap.start(signal), abortable(routing.awaitAddressChecks(), signal)]);
     signal.throwIfAborted();
-    const found = peers.start(target, this.k);
+    const found = peers.startNodes(target, this.k);
     if (found.length > 0) return found;
     throw this.#noNodesError('no other node is known');
   }
 
   #noNodesError(detail: string): DisgoverError {
-    const { count, fault: cause } = this.#deps.bootstrap.tried;
+    const { count, fault: cause } = this.#deps.bootstrap.seedSummary;
     const seeds = count === 0 ? 'no seeds' : `${count} ${count === 1 ? 'seed' : 'seeds'} tried`;
     const why = cause === undefined ? '' : `, last: ${cause.message}`;
     return new DisgoverError('NO_NODES', `${seeds}, ${detail}${why}`, { cause });

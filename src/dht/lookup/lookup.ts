@@ -87,12 +87,12 @@ export class Lookup {
   }
 
   /** Adds nodes to ask. `toldBy` is the peer whose reply listed them, and is absent for the start nodes. */
-  hear(contacts: Iterable<EncodedContact>, toldBy?: LookupPeer): void {
+  addCandidates(contacts: Iterable<EncodedContact>, toldBy?: LookupPeer): void {
     for (const contact of contacts) {
       const known = this.#seen.get(contact.id);
       if (known === undefined) this.#add(contact, toldBy);
       else if (known.contact !== contact && !this.#hasFailedAtAddress(contact)) {
-        known.hear(contact, toldBy);
+        known.addAlternative(contact, toldBy);
         if (known.state === 'late') this.#tryElsewhere(known);
       }
     }
@@ -138,7 +138,7 @@ export class Lookup {
   }
 
   /** Records that the request was sent. From `lateAt` on, the peer counts as late. */
-  asked(peer: LookupPeer, lateAt: number): void {
+  recordRequest(peer: LookupPeer, lateAt: number): void {
     if (peer.state !== 'heard') return;
     peer.state = 'asked';
     peer.lateAt = lateAt;
@@ -150,7 +150,7 @@ export class Lookup {
    * Records a reply, even a late one. `all`: the nodes in the reply. `contacts`: those that may be asked.
    * Returns false if the peer has no request in flight.
    */
-  answered(
+  recordResponse(
     peer: LookupPeer,
     contacts: Iterable<EncodedContact>,
     hasTarget = false,
@@ -162,13 +162,13 @@ export class Lookup {
     if (this.#seen.get(peer.contact.id)?.state !== 'answered') this.#setCurrent(peer);
     if (peer.isLikely) this.#asksAlone = false;
     this.answers++;
-    this.hear(contacts, peer);
+    this.addCandidates(contacts, peer);
     peer.isHolder = this.#isHolder(peer, all);
     return true;
   }
 
   /** Makes a peer a candidate again, to ask for the neighbours that its first response omitted. */
-  again(peer: LookupPeer): void {
+  askAgain(peer: LookupPeer): void {
     peer.state = 'heard';
     this.answers--;
   }
@@ -177,7 +177,7 @@ export class Lookup {
    * Records a failure, and moves on to the node's next address, if any. `wasAsked` is false if the peer was not
    * even dialled. Returns false if the peer has no request in flight.
    */
-  failed(peer: LookupPeer, wasAsked = true): boolean {
+  recordFailure(peer: LookupPeer, wasAsked = true): boolean {
     if (!this.#inFlight.delete(peer)) return false;
     if (!wasAsked && this.#refundedRequests < this.#options.maxRequests) {
       this.#refundedRequests++;
@@ -189,7 +189,7 @@ export class Lookup {
     const isTriedElsewhere = this.#seen.get(contact.id) !== peer;
     if (isTriedElsewhere || this.#tryElsewhere(peer)) return true;
     // The node has no untried address. Keep it only if a late request to an earlier address is still in flight.
-    const { lateBefore } = peer;
+    const { earlierLateEntry: lateBefore } = peer;
     if (lateBefore !== undefined) this.#setCurrent(lateBefore);
     else {
       this.#peers.remove(peer.key);
@@ -204,7 +204,7 @@ export class Lookup {
 
   /** Makes the node's next untried address a candidate. Returns false if there is none. */
   #tryElsewhere(peer: LookupPeer): boolean {
-    const next = peer.elsewhere();
+    const next = peer.atNextAddress();
     if (next !== undefined) this.#setCurrent(next);
     return next !== undefined;
   }

@@ -17,7 +17,7 @@ export interface ReadOptions extends Omit<FindOptions, 'signal'> {
    * If true, the find can return an unresponsive host's copy even if fewer than half of the holders have it,
    * or if the host has never confirmed it. A claim needs this, because it must wait for any possible owner.
    */
-  readonly keepsSilent?: boolean;
+  readonly includesAllSilent?: boolean;
   /** If set, each request also subscribes to the id's next change. The search continues until this returns true. */
   readonly onAnswer?: ((step: AnsweredStep) => boolean) | undefined;
 }
@@ -34,7 +34,7 @@ export const reads = {
   /** Merges a set from this node and three other holders, because a new holder may lack some members. */
   wholeSet: { agree: 4 },
   /** Finds an id's owner for a claim. Asks two holders, so their waits for an unresponsive host overlap. */
-  owner: { fresh: true, agree: 2, keepsSilent: true },
+  owner: { fresh: true, agree: 2, includesAllSilent: true },
 } as const satisfies Record<string, ReadOptions>;
 
 /** A read with its defaults filled in. */
@@ -46,7 +46,7 @@ export interface Read extends Pick<ReadOptions, 'onAnswer'> {
   readonly agree: number;
   readonly paths: number;
   readonly onBehalf: boolean;
-  readonly keepsSilent: boolean;
+  readonly includesAllSilent: boolean;
   /** Whether to ask the k closest nodes, and not only the holders. */
   readonly isWide: boolean;
   /** Whether the search has already been retried because holders have left. */
@@ -62,6 +62,14 @@ export function readAgain(read: Read, how: Repetition): Read {
 }
 
 /** A string that is the same for two reads if they can share one search. */
-export function keyOfRead({ wanted, fresh, agree, paths, onBehalf, keepsSilent, onAnswer }: Read): string {
-  return `${wanted.maxAgeMs} ${wanted.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${keepsSilent} ${!onAnswer}`;
+export function keyOfRead({
+  wanted,
+  fresh,
+  agree,
+  paths,
+  onBehalf,
+  includesAllSilent,
+  onAnswer,
+}: Read): string {
+  return `${wanted.maxAgeMs} ${wanted.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${includesAllSilent} ${!onAnswer}`;
 }

@@ -15,8 +15,11 @@ import type { LookupPeer } from './lookup-peer.js';
 
 /** The methods that `Lookup` and `DisjointLookup` share. Only `Lookup` has `again`. */
 export interface LookupMachine
-  extends Pick<Lookup, 'next' | 'asked' | 'answered' | 'failed' | 'requests' | 'answers' | 'closest'> {
-  again?(peer: LookupPeer): void;
+  extends Pick<
+    Lookup,
+    'next' | 'recordRequest' | 'recordResponse' | 'recordFailure' | 'requests' | 'answers' | 'closest'
+  > {
+  askAgain?(peer: LookupPeer): void;
 }
 
 export interface DriverDeps {
@@ -128,11 +131,11 @@ class Driver implements Waiter {
 
   /** Reports a response or failure to the state machine, and then to `visit`, which can end the lookup. */
   #applyStep(step: QueryStep): void {
-    if (step.type === 'failed') this.#lookup.failed(step.peer, !wasNotDialled(step.error));
+    if (step.type === 'failed') this.#lookup.recordFailure(step.peer, !wasNotDialled(step.error));
     else {
       const { contacts, exact } = step.nodes;
       const eligible = contacts.filter(this.#deps.isEligible);
-      this.#lookup.answered(step.peer, eligible, exact !== undefined, contacts);
+      this.#lookup.recordResponse(step.peer, eligible, exact !== undefined, contacts);
     }
     // A node that shares no transport with us was never asked, so there is no step to report.
     if (step.type === 'failed' && step.error.code === 'ERR_NO_TRANSPORT_FOR') return;
@@ -141,13 +144,13 @@ class Driver implements Waiter {
     // the lookup to continue, so ask the peer again for its neighbours.
     const hasOmittedNeighbours =
       step.type === 'answered' && step.nodes.exact && step.nodes.contacts.length === 0;
-    if (hasOmittedNeighbours && step.peer.exactWillDo) this.#lookup.again?.(step.peer);
+    if (hasOmittedNeighbours && step.peer.exactWillDo) this.#lookup.askAgain?.(step.peer);
   }
 
   #ask(peer: LookupPeer): void {
     const { now, lateMs, findNode } = this.#deps;
     const sentAt = now();
-    this.#lookup.asked(peer, sentAt + lateMs(peer));
+    this.#lookup.recordRequest(peer, sentAt + lateMs(peer));
     this.#asked.set(peer, sentAt);
     findNode(peer, this.#requests).then(
       (nodes) => this.#arrive({ type: 'answered', peer, nodes, ms: now() - sentAt }),

@@ -36,7 +36,7 @@ export type Ending = 'complete' | 'outOfRequests' | 'stalled' | 'hurried' | 'una
 export interface Holders {
   readonly count: number;
   /** Holders that are unresponsive, or did not respond in time. */
-  readonly unheard: number;
+  readonly unanswered: number;
   /** Holders that left during the search. Their replacements may have responded before receiving the copy. */
   readonly replaced: number;
   /** Holders that have a copy from an unresponsive host. */
@@ -62,7 +62,7 @@ export interface Collected {
    * A holder returned a registration that has ended. A holder returns only its best copy, so it may still
    * have a valid one from another host.
    */
-  readonly hasDropped: boolean;
+  readonly hasSeenEndedCopy: boolean;
   /** A holder received a copy by handoff, and cannot confirm it because the host is unresponsive. */
   readonly hasUnconfirmed: boolean;
   /** A copy from an unresponsive host was seen, but ignored because fewer than half of the holders have it. */
@@ -74,7 +74,7 @@ export interface Collected {
 }
 
 /** The caller's requirements, and which kinds of retry are still available. */
-export interface Asking {
+export interface SearchContext {
   /** Whether the caller accepts only contacts whose hosts respond. */
   readonly alive: boolean;
   /** Whether this search already required a fresh confirmation of every copy. */
@@ -107,7 +107,7 @@ export type Verdict =
 export type Repetition = 'confirming' | 'wide' | 'replaced' | 'later';
 
 /** Decides whether a search yields a contact, "not found" or an error, or needs further requests. */
-export function verdictOf(collected: Collected, asking: Asking): Verdict {
+export function verdictOf(collected: Collected, asking: SearchContext): Verdict {
   const { value } = collected;
   const doubt = doubtOf(collected, asking);
   if (doubt !== undefined) return doubt;
@@ -117,14 +117,14 @@ export function verdictOf(collected: Collected, asking: Asking): Verdict {
 }
 
 /** The verdict when there is no contact to return: `absent`, unless the holders may have missed a copy. */
-function verdictWithoutValue(collected: Collected, asking: Asking): Verdict {
+function verdictWithoutValue(collected: Collected, asking: SearchContext): Verdict {
   if (collected.hasUnconfirmed && !asking.alive)
     return { type: 'unknown', why: 'a new holder has its contact, and its host does not answer' };
   // A find returns an unresponsive host's copy if half of the holders have it. If too few have it now, a
   // joining holder that is about to receive it could tip the balance.
   const mayGetCopy = collected.hasSilentCopy && !asking.alive;
-  const areChanging = ({ changing, count, unheard }: Holders) =>
-    changing > (count - unheard) / 2 || (changing > 0 && mayGetCopy);
+  const areChanging = ({ changing, count, unanswered }: Holders) =>
+    changing > (count - unanswered) / 2 || (changing > 0 && mayGetCopy);
   if (!collected.isAlone && collected.holders().some(areChanging))
     return asking.hasTime
       ? { type: 'again', how: 'later' }
@@ -133,8 +133,8 @@ function verdictWithoutValue(collected: Collected, asking: Asking): Verdict {
   // matters if most responses came from replacements or from joining or closing holders. It also matters if a
   // holder has an unresponsive host's copy. Retry only once, because a malicious node can keep listing nodes that
   // turn out to be gone.
-  const areReplaced = ({ replaced, changing, withSilentCopy, count, unheard }: Holders) =>
-    replaced > 0 && (replaced + changing > (count - unheard) / 2 || withSilentCopy > 0);
+  const areReplaced = ({ replaced, changing, withSilentCopy, count, unanswered }: Holders) =>
+    replaced > 0 && (replaced + changing > (count - unanswered) / 2 || withSilentCopy > 0);
   if (!asking.hasSeenReplaced && collected.holders().some(areReplaced))
     return asking.hasTime
       ? { type: 'again', how: 'replaced' }
@@ -142,21 +142,21 @@ function verdictWithoutValue(collected: Collected, asking: Asking): Verdict {
   // Two doubts remain: a holder returned an ended copy, or most holders are `young` (see `Holders`). Each is
   // worth a retry, but neither makes the find reject.
   if (!asking.hasTime) return { type: 'absent' };
-  if (collected.hasDropped && !asking.isConfirming) return { type: 'again', how: 'confirming' };
-  const areYoung = ({ young, count, unheard }: Holders) => young > (count - unheard) / 2;
+  if (collected.hasSeenEndedCopy && !asking.isConfirming) return { type: 'again', how: 'confirming' };
+  const areYoung = ({ young, count, unanswered }: Holders) => young > (count - unanswered) / 2;
   if (!asking.isWide && collected.holders().some(areYoung)) return { type: 'again', how: 'wide' };
   return { type: 'absent' };
 }
 
 /** Returns `unknown` or `askQuorum` if too few nodes responded to trust the result, otherwise `undefined`. */
-function doubtOf(collected: Collected, asking: Asking): Verdict | undefined {
-  const { value, ending, isSet, hasDropped, isAlone } = collected;
+function doubtOf(collected: Collected, asking: SearchContext): Verdict | undefined {
+  const { value, ending, isSet, hasSeenEndedCopy, isAlone } = collected;
 
   // 1. An empty result means nothing if the lookup stopped before it had asked the nodes that can respond.
   if (value === undefined) {
     // A stalled lookup was only waiting for unresponsive nodes, so its result normally counts. But a holder that
-    // returned an ended copy (`hasDropped`) may still have a valid one.
-    const lacksOnlySilentNodes = ending === 'stalled' && !hasDropped;
+    // returned an ended copy (`hasSeenEndedCopy`) may still have a valid one.
+    const lacksOnlySilentNodes = ending === 'stalled' && !hasSeenEndedCopy;
     if (isCutShort(ending) && !isAlone && !lacksOnlySilentNodes) return { type: 'unknown' };
     if (ending === 'outOfRequests') return { type: 'unknown', why: 'the lookup has used all its requests' };
   }
@@ -177,19 +177,22 @@ function doubtOf(collected: Collected, asking: Asking): Verdict | undefined {
 }
 
 /** Returns `unknown` or `askQuorum` if too few holders responded on some transport, otherwise `undefined`. */
-function doubtAboutHolders(collected: Collected, { alive, mayAskQuorum }: Asking): Verdict | undefined {
+function doubtAboutHolders(
+  collected: Collected,
+  { alive, mayAskQuorum }: SearchContext,
+): Verdict | undefined {
   // Without `alive`, a find returns an unresponsive host's contact if half of the holders have it. So "not
   // found" is unsafe if the holders that have it, plus those that did not respond, are a majority.
   const silentCopiesMatter = collected.value === undefined && !alive;
-  const hasTooFewResponses = ({ count, unheard, withSilentCopy }: Holders) =>
-    unheard > 0 && unheard + (silentCopiesMatter ? withSilentCopy : 0) > count / 2;
+  const hasTooFewResponses = ({ count, unanswered, withSilentCopy }: Holders) =>
+    unanswered > 0 && unanswered + (silentCopiesMatter ? withSilentCopy : 0) > count / 2;
   const transportsInDoubt = collected.holders().filter(hasTooFewResponses);
   if (transportsInDoubt.length === 0) return undefined;
 
   // If most of the k closest nodes respond (a quorum), then the missing holders are cut off, and we are not. One
   // responding holder is then enough, unless a holder has a copy that contradicts "not found".
-  const hasUsableResponse = ({ count, unheard, withSilentCopy }: Holders) =>
-    unheard < count && !(silentCopiesMatter && withSilentCopy > 0);
+  const hasUsableResponse = ({ count, unanswered, withSilentCopy }: Holders) =>
+    unanswered < count && !(silentCopiesMatter && withSilentCopy > 0);
   const wouldQuorumSuffice =
     mayAskQuorum && !isCutShort(collected.ending) && transportsInDoubt.every(hasUsableResponse);
   if (wouldQuorumSuffice && collected.hasQuorum === undefined) return { type: 'askQuorum' };

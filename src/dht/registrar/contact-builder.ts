@@ -93,7 +93,7 @@ export class ContactBuilder {
     });
     const refilled = this.fill(next.draft(), known);
     // Some arbiters do not increment the version. `refilled` is then older than `known`, so use `filled`.
-    return this.#deps.arbitration.keeps(known, refilled) ? filled : refilled;
+    return this.#deps.arbitration.prefersStored(known, refilled) ? filled : refilled;
   }
 
   /**
@@ -127,7 +127,7 @@ export class ContactBuilder {
     const { admission, claims, contacts } = this.#deps;
     const { id } = known;
     const isClaimed = claims?.ownerships.isEstablished(id) && known === contacts.registrations.own(id);
-    return isClaimed && admission?.screens(id) ? known.stamp : undefined;
+    return isClaimed && admission?.appliesTo(id) ? known.stamp : undefined;
   }
 
   /**

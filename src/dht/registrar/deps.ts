@@ -10,8 +10,8 @@ import type { Receipt } from './publish/acks.js';
 /** The parts of the node that the registrar uses. `Engine` creates all of them before the registrar. */
 export interface RegistrarDeps extends NodeDeps {
   readonly bridges: Bridges;
-  readonly selfLookup: { hurry(): Promise<void> };
-  readonly notices: { tell(rival: HostCopy): void };
+  readonly selfLookup: { runNow(): Promise<void> };
+  readonly notices: { notifyLoser(rival: HostCopy): void };
   readonly claims?: {
     isClaiming(id: ContactId): boolean;
     readonly ownerships: {

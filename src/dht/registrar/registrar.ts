@@ -39,7 +39,7 @@ import { times } from '../times.js';
 import { Announcer } from './announcer.js';
 import { type CallDeps, CallQueue } from './calls/call.js';
 import { Overlaps } from './calls/overlaps.js';
-import { RegisterCall, type Terms } from './calls/register-call.js';
+import { type ClaimSettings, RegisterCall } from './calls/register-call.js';
 import { UnregisterCall } from './calls/unregister-call.js';
 import { ContactBuilder } from './contact-builder.js';
 import type { RegistrarDeps } from './deps.js';
@@ -72,10 +72,10 @@ export class Registrar {
       isRegistering: (id) => overlaps.has(id),
       onDisplaced: (displacement) => {
         node.claims?.ownerships.onDisplaced(displacement);
-        reports.happened('displaced', displacement);
+        reports.emitAndCount('displaced', displacement);
       },
       onSilentRival: (rival) =>
-        isRelayedOnly(rival.contact) ? node.notices.tell(rival) : publisher.notifyLater(rival.contact),
+        isRelayedOnly(rival.contact) ? node.notices.notifyLoser(rival) : publisher.notifyLater(rival.contact),
     });
     const publisher = new Publisher(node, relays, relayed, winners);
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
@@ -89,7 +89,7 @@ export class Registrar {
   }
 
   /** Resolves to the current contact of the id. @throws as `Disgover.register`. */
-  register(contact: unknown, options: RegisterOptions, terms?: Terms): Promise<Contact> {
+  register(contact: unknown, options: RegisterOptions, terms?: ClaimSettings): Promise<Contact> {
     return this.#deps.calls.start(new RegisterCall(this.#deps, contact, options, terms));
   }
 
@@ -127,9 +127,9 @@ export class Registrar {
     return this.#deps.relays.connected;
   }
 
-  /** See `Relays.leave`. */
+  /** See `Relays.replaceClosing`. */
   leaveRelay(closing: EncodedContact): Promise<unknown> | undefined {
-    return this.#deps.relays.leave(closing);
+    return this.#deps.relays.replaceClosing(closing);
   }
 
   /** A node has entered the routing table. */
@@ -172,7 +172,7 @@ export class Registrar {
     const { relays, relayed, announcer } = this.#deps;
     return {
       relays: relays.size,
-      relaysFailed: relays.failed,
+      relaysFailed: relays.failedCount,
       relayedEntities: relayed.size,
       redeliveries: this.#publisher.redeliveries,
       ...announcer.sizes(),
@@ -191,9 +191,9 @@ export class Registrar {
     return new Relays({
       now: () => options.runtime.now(),
       alarms,
-      isNeeded: () => self.isDialOnly && contacts.registrations.size > 0,
-      meetNeighbours: () => selfLookup.hurry(),
-      candidates: () => bridges.aheadOf(routing.closest(key, options.k), key),
+      isNeeded: () => self.isClientOnly && contacts.registrations.size > 0,
+      meetNeighbours: () => selfLookup.runNow(),
+      candidates: () => bridges.bridgesFirst(routing.closest(key, options.k), key),
       isBridge: (node) => isBridging(self.transportNames, node),
       // The ping is a FIND-NODE for the relay's own id. Its response also says whether the relay is closing.
       ping: (relay) =>

@@ -63,7 +63,7 @@ export class RelayedEntities {
     const isStale =
       !isSameJson(own.contact.transport, transport) ||
       (this.#announced.has(own) && this.#looksLikeReplay(own));
-    const isOutdated = isStale && (!this.#deps.admission?.screens(id) || current === own);
+    const isOutdated = isStale && (!this.#deps.admission?.appliesTo(id) || current === own);
     own.forgetParsed(); // saves memory with many registrations
     return isOutdated;
   }
@@ -93,7 +93,7 @@ export class RelayedEntities {
     const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
     moved.stamp = own.stamp;
     // A signed contact is left as it is, because new addresses would break its signature.
-    if (!this.#deps.admission?.screens(id)) contacts.revise(moved);
+    if (!this.#deps.admission?.appliesTo(id)) contacts.replaceRegistration(moved);
   }
 
   /**

@@ -31,7 +31,7 @@ export class ExactVersions implements Versions, IdRules {
 
   /** Whether the arbiter checks the writer's permission for the id, as `signed()` does. */
   isScreened(id: string): boolean {
-    return this.#node.admission?.screens(id) === true;
+    return this.#node.admission?.appliesTo(id) === true;
   }
 
   /** Builds a proof: a contact with the id `statement`, signed by the arbiter of the id `about`. */
@@ -49,7 +49,7 @@ export class ExactVersions implements Versions, IdRules {
   }
 
   latest(id: ContactId): Contact | undefined {
-    return this.#deps.contacts.latest(id)?.contact;
+    return this.#deps.contacts.latestVersion(id)?.contact;
   }
 
   next(contact: ContactInput, known: Contact | undefined): PackedContact {
@@ -68,7 +68,7 @@ export class ExactVersions implements Versions, IdRules {
     // If the rival was not confirmed recently, check it again in the background.
     winners.onAsked(id, false);
     if (own === undefined) return undefined;
-    const rival = withWithdrawals ? contacts.displacerOf(own) : contacts.livingRival(id)?.contact;
+    const rival = withWithdrawals ? contacts.versionToBeat(own) : contacts.livingRival(id)?.contact;
     return rival?.contact;
   }
 
@@ -81,7 +81,7 @@ export class ExactVersions implements Versions, IdRules {
     const { contacts, builder } = this.#deps;
     const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
     // Replace the registration directly, because the arbiter might otherwise keep the previous version.
-    contacts.revise(contact);
+    contacts.replaceRegistration(contact);
     contacts.reinstate(contact.id);
     registerVersion(this.#deps, contact, {
       get given() {

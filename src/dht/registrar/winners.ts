@@ -41,13 +41,13 @@ export class Winners {
    * Calls `onDisplaced` if a new contact from another host now supersedes our registration. `isConfirmed` means
    * that the other host has just confirmed its contact. Otherwise a find checks the contact first.
    */
-  onRanked(id: ContactId, isConfirmed: boolean): void {
+  checkDisplacement(id: ContactId, isConfirmed: boolean): void {
     const { contacts, onDisplaced, isRegistering } = this.#deps;
     const own = contacts.registrations.own(id);
     const winner = this.winnerOver(id);
     if (own === undefined || winner === undefined || isRegistering(id)) return;
     if (contacts.registrations.rivalry(id).state === 'displaced') return;
-    if (!isConfirmed) return void this.review(id);
+    if (!isConfirmed) return void this.confirmWinner(id);
     contacts.registrations.apply(id, { type: 'confirmed' });
     onDisplaced({ own: own.contact, standing: winner.contact.contact });
   }
@@ -61,7 +61,8 @@ export class Winners {
     const { options, isRegistering } = this.#deps;
     const since = options.runtime.now() - (isNotice ? NOTICED_MS : limits.cacheMs);
     const winner = this.winnerOver(id);
-    if (winner !== undefined && !isConfirmedSince(winner, since) && !isRegistering(id)) void this.review(id);
+    if (winner !== undefined && !isConfirmedSince(winner, since) && !isRegistering(id))
+      void this.confirmWinner(id);
   }
 
   /** The last known contact from another host that supersedes our registration. */
@@ -76,7 +77,7 @@ export class Winners {
    */
   current(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.#deps;
-    if (this.winnerOver(id) === undefined) return contacts.hosted(id);
+    if (this.winnerOver(id) === undefined) return contacts.hostedContact(id);
     return contacts.registrations.rivalry(id).confirmed ?? contacts.registrations.own(id);
   }
 
@@ -84,20 +85,22 @@ export class Winners {
    * Whether we know of another host's contact for the id that supersedes ours, or is merged with ours into a
    * set. That contact could have been withdrawn since, and only a find can tell.
    */
-  needsReview(id: ContactId): boolean {
+  needsConfirmation(id: ContactId): boolean {
     const { contacts, arbitration } = this.#deps;
     // A part is one host's share of a set. When this node stores a new part as a holder, the id's cache entry is
     // cleared. So look at the stored replicas too.
     const cached = contacts.cache.get(id);
-    const other = cached?.status === 'unconfirmed' ? cached : contacts.held.of(id)[0];
-    return this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isPart(other.contact));
+    const other = cached?.status === 'unconfirmed' ? cached : contacts.held.copiesOf(id)[0];
+    return (
+      this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isLeasedSet(other.contact))
+    );
   }
 
   /**
    * Runs a find for an id that we have registered. Resolves to whether the contact of another running host
    * supersedes ours. Never rejects.
    */
-  review(id: ContactId): Promise<boolean> {
+  confirmWinner(id: ContactId): Promise<boolean> {
     const review = this.#reviews.get(id) ?? this.#review(id);
     this.#reviews.set(id, review);
     return review;
@@ -107,10 +110,10 @@ export class Winners {
    * Runs `review` at the end of a `register` call. Returns `undefined` if no review is needed. `replaced` is
    * the version that the call has replaced.
    */
-  reviewChange(id: ContactId, replaced: EncodedContact | undefined): Promise<boolean> | undefined {
+  confirmAfterRegister(id: ContactId, replaced: EncodedContact | undefined): Promise<boolean> | undefined {
     const isStale = () => replaced !== undefined && this.#hasOldPart(replaced);
-    if (!this.needsReview(id) && !isStale()) return undefined;
-    return this.review(id).then(async (isOutranked) => {
+    if (!this.needsConfirmation(id) && !isStale()) return undefined;
+    return this.confirmWinner(id).then(async (isOutranked) => {
       // The merged set still contains elements that we have removed. They may come from a former holder,
       // which no longer gets our announces. A fresh find makes that node ask us for the current version.
       if (isStale()) await this.#deps.finder.valueOf(id, reads.current).catch(() => {});
@@ -126,14 +129,14 @@ export class Winners {
     const includesOld = (set: EncodedContact | undefined) =>
       set !== undefined && arbitration.decide(set, old) === set;
     return (
-      arbitration.isPart(old) &&
-      includesOld(contacts.registered(old.id)) &&
+      arbitration.isLeasedSet(old) &&
+      includesOld(contacts.registeredValue(old.id)) &&
       !includesOld(contacts.registrations.own(old.id))
     );
   }
 
   /** Learns the holders' best contact for the id, without asking its host to confirm it. Never rejects. */
-  async survey(id: ContactId): Promise<void> {
+  async readFromHolders(id: ContactId): Promise<void> {
     const release = await this.#slots.acquire(new AbortScope());
     await this.#deps.finder.valueOf(id, reads.held).catch(() => {});
     release();
@@ -147,7 +150,7 @@ export class Winners {
     const stamp = own?.stamp;
     const previousWinner = this.winnerOver(id);
     // If our contact is part of a set, read the merged set. Otherwise look only for contacts of running hosts.
-    const read = own !== undefined && arbitration.isPart(own) ? reads.set : reads.living;
+    const read = own !== undefined && arbitration.isLeasedSet(own) ? reads.set : reads.living;
     const value = own && (await finder.valueOf(id, read).catch(() => undefined));
     release();
     this.#reviews.delete(id);
@@ -159,7 +162,7 @@ export class Winners {
       onSilentRival(previousWinner);
     const isConfirmed =
       isSameRegistration && this.winnerOver(id)?.contact.equals((value as Copy).contact) === true;
-    this.onRanked(id, isConfirmed);
+    this.checkDisplacement(id, isConfirmed);
     return isConfirmed;
   }
 }

@@ -47,7 +47,7 @@ export class RelayService {
       now: () => runtime.now(),
       alarms,
       randomBytes: (count) => runtime.randomBytes(count),
-      isBeyond: (host) => deps.routing.isBeyond(reachOf(host)),
+      isBeyond: (host) => deps.routing.hasNodeOutside(reachOf(host)),
       announce: (contact, host) => announceFor(contact, host, deps),
       withdraw: (contact, host) => withdraw(contact, deps, {}, host),
     });
@@ -62,7 +62,7 @@ export class RelayService {
    * Handles an accepted announce. If the contact names this relay, the announce is forwarded, and PINGs for the
    * id are routed to the session. But another host with a better contact keeps the route if it still responds.
    */
-  announced(contact: EncodedContact, session: Session): void {
+  handleAnnounce(contact: EncodedContact, session: Session): void {
     if (this.hosts.serves(contact, session)) this.#forwarder.add('announced', contact, session);
     const host = this.hosts.get(contact.id);
     const hasOtherHost = host !== undefined && host.session.peer?.id !== session.peer?.id;
@@ -72,7 +72,7 @@ export class RelayService {
   }
 
   /** Removes the id's route to the session, and forwards the withdrawal if this node is a relay for the contact. */
-  withdrawn(contact: EncodedContact, session: Session): void {
+  handleWithdrawal(contact: EncodedContact, session: Session): void {
     const wasRouted = this.hosts.remove(contact.id, session);
     if (wasRouted || this.hosts.serves(contact, session)) this.#forwarder.add('withdrawn', contact, session);
   }

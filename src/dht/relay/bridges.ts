@@ -30,18 +30,18 @@ export class Bridges {
    * Orders the candidates for this node's relays: the bridges, closest to `key` first, and then `others`. Bridges
    * make better relays, because more nodes can dial them.
    */
-  aheadOf(others: readonly EncodedContact[], key: Key): readonly EncodedContact[] {
+  bridgesFirst(others: readonly EncodedContact[], key: Key): readonly EncodedContact[] {
     const bridges = closestOf(key, this.#met.values(), limits.bridges);
     return [...bridges, ...others.filter(({ id }) => !this.#met.has(id))];
   }
 
   /** Remembers a node that has answered at its address if it is a bridge, and otherwise forgets it. */
-  met(contact: EncodedContact): void {
+  recordResponse(contact: EncodedContact): void {
     if (isBridging(this.#ownTransports, contact)) this.#met.set(contact.id, contact);
     else this.#met.delete(contact.id);
   }
 
-  failed(id: ContactId): void {
+  recordFailure(id: ContactId): void {
     this.#met.delete(id);
   }
 }

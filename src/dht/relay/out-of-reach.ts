@@ -13,7 +13,7 @@ export interface OutOfReachDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly alarms: Alarms;
   readonly self: { readonly transportNames: Reach };
-  readonly routing: { isBeyond(reach: Reach): boolean };
+  readonly routing: { hasNodeOutside(reach: Reach): boolean };
   readonly bridges: { readonly size: number; readonly contacts: readonly EncodedContact[] };
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }
@@ -39,11 +39,11 @@ export class OutOfReach {
   get isDivided(): boolean {
     const { self, routing } = this.#deps;
     const names = self.transportNames;
-    return names.size > 1 && [...names].every((name) => routing.isBeyond(new Set([name])));
+    return names.size > 1 && [...names].every((name) => routing.hasNodeOutside(new Set([name])));
   }
 
   /** Records whether a FIND-NODE response reports nodes that this node cannot dial (the flag `beyond`). */
-  heard({ beyond, exact, copy }: Nodes, from: EncodedContact): void {
+  recordResponse({ beyond, exact, copy }: Nodes, from: EncodedContact): void {
     const { options, self, bridges } = this.#deps;
     // A bridge's response without `beyond` means "no", with one exception. A peer that runs an older disgover
     // version omits the flag whenever it returns a contact. Such a response has `exact` but no `copy`.

@@ -81,7 +81,7 @@ export class Relays {
   }
 
   /** The number of failed relays that are remembered. */
-  get failed(): number {
+  get failedCount(): number {
     return this.#failed.size;
   }
 
@@ -120,7 +120,7 @@ export class Relays {
    * Replaces a relay that is closing. Resolves when the holders have our new relay addresses. Returns `undefined`
    * if the node is neither a current relay nor a failed one. Does not reject.
    */
-  leave({ id }: EncodedContact): Promise<unknown> | undefined {
+  replaceClosing({ id }: EncodedContact): Promise<unknown> | undefined {
     const relay = this.#relays.get(id);
     if (relay === undefined && !this.#failed.has(id)) return undefined;
     // A former relay may have restarted by now, and could be the replacement.
@@ -138,7 +138,7 @@ export class Relays {
   }
 
   /** Releases the relays when nothing is registered any more. Their sessions close once they are idle. */
-  rest(): void {
+  releaseAll(): void {
     this.#alarm?.cancel();
     this.#alarmAt = Number.POSITIVE_INFINITY;
     this.#relays.clear();
@@ -149,7 +149,7 @@ export class Relays {
 
   close(): void {
     this.#isClosed = true;
-    this.rest();
+    this.releaseAll();
   }
 
   /** Checks the relays, or joins the running check, and then schedules the next check. */
@@ -290,7 +290,7 @@ export class Relays {
     this.#alarm = this.#deps.alarms.at(moment, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
       if (this.#deps.isNeeded()) void this.#checkNow();
-      else this.rest();
+      else this.releaseAll();
     });
   }
 }

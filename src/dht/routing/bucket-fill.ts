@@ -104,9 +104,9 @@ export class BucketFill {
   }
 
   /** Takes candidates from a reply, and records which sub-ranges it covers. `by`: the key of its sender. */
-  answered(request: FillRequest, by: Key, contacts: readonly EncodedContact[]): void {
+  recordResponse(request: FillRequest, by: Key, contacts: readonly EncodedContact[]): void {
     if (!this.#inFlight.delete(request)) return;
-    for (const contact of contacts) this.hear(contact);
+    for (const contact of contacts) this.addCandidate(contact);
     if (!this.#contains(by)) return;
     // The sender is in this bucket and knows its neighbours, so its reply covers all keys from the target to the
     // furthest contact. If the reply is empty or reaches beyond the bucket, it covers every sub-range.
@@ -117,7 +117,7 @@ export class BucketFill {
   }
 
   /** Called when a request has failed. Undoes what `next` added to `taken` and `searches` for it. */
-  failed(request: FillRequest): void {
+  recordFailure(request: FillRequest): void {
     const range = this.#inFlight.get(request);
     if (!this.#inFlight.delete(request)) return;
     if (range !== undefined) {
@@ -128,7 +128,7 @@ export class BucketFill {
   }
 
   /** Offers a contact from a reply as a candidate. */
-  hear(contact: EncodedContact): void {
+  addCandidate(contact: EncodedContact): void {
     if (!this.#contains(contact.key)) return;
     const { candidates } = this.#rangeOf(contact.key);
     if (candidates.length >= MAX_CANDIDATES) return;

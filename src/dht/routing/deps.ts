@@ -15,7 +15,7 @@ export interface RoutingDeps extends RoutingTableOptions {
   readonly hintBytes: number;
   /** Whether the node sends extra requests to fill buckets that have room. */
   readonly fillsBuckets: boolean;
-  readonly isDialOnly: () => boolean;
+  readonly isClientOnly: () => boolean;
   readonly peers: RoutingPeers;
   readonly events: RoutingEvents;
 }

@@ -15,7 +15,7 @@ export interface FillerDeps extends Pick<RoutingDeps, 'own' | 'k' | 'runtime' | 
   readonly table: RoutingTable;
   /** The buckets to fill now, furthest first. */
   readonly due: () => readonly number[];
-  readonly state: Pick<RefreshState, 'wasFilled' | 'filled'>;
+  readonly state: Pick<RefreshState, 'wasFilled' | 'markFilled'>;
   /** Whether a contact from a reply may be asked: it is dialable, not in the table and not quarantined. */
   readonly isEligible: (contact: EncodedContact) => boolean;
   readonly peers: Pick<RoutingPeers, 'findNode'>;
@@ -98,7 +98,7 @@ export class Filler {
       }
       // If there is a request but nobody to send it to, every table entry has failed recently. Take the request
       // back, so that the bucket is tried again later.
-      if (request !== undefined) fill?.failed(request);
+      if (request !== undefined) fill?.recordFailure(request);
       else if (fill === undefined || fill.isDone) this.#markFilled(bucket);
     }
     return false;
@@ -106,7 +106,7 @@ export class Filler {
 
   #markFilled(bucket: number): void {
     this.#fills.delete(bucket);
-    this.#deps.state.filled(bucket, this.#deps.runtime.now());
+    this.#deps.state.markFilled(bucket, this.#deps.runtime.now());
   }
 
   /** Sends the request, and offers the nodes in the reply to every bucket that is being filled. */
@@ -114,10 +114,10 @@ export class Filler {
     this.#inFlight++;
     try {
       const named = await this.#deps.peers.findNode(peer, request.target);
-      fill.answered(request, peer.key, named);
-      for (const other of this.#fills.values()) for (const contact of named) other.hear(contact);
+      fill.recordResponse(request, peer.key, named);
+      for (const other of this.#fills.values()) for (const contact of named) other.addCandidate(contact);
     } catch {
-      fill.failed(request);
+      fill.recordFailure(request);
     } finally {
       this.#inFlight--;
     }

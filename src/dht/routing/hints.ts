@@ -83,12 +83,12 @@ export class Hints {
   }
 
   /** Adds an unverified hint from a reply. It replaces an existing hint only if that one is stale. */
-  heard(contact: EncodedContact, referrer: Key, now: number): void {
+  addUnverified(contact: EncodedContact, referrer: Key, now: number): void {
     this.#put(contact, referrer, now);
   }
 
   /** Adds a verified hint. */
-  answered(contact: EncodedContact, now: number): void {
+  addVerified(contact: EncodedContact, now: number): void {
     this.#put(contact, undefined, now);
   }
 

@@ -59,7 +59,7 @@ export class LostNodes {
    * Called when a node has responded. If it was lost, a partition has probably healed, so all other lost
    * nodes are probed at once.
    */
-  answered(node: EncodedContact): void {
+  recordResponse(node: EncodedContact): void {
     if (!this.#lost.delete(node.id)) return;
     this.#deps.onBack(node);
     if (this.#hasProbedAll) return;

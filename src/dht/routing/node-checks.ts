@@ -80,7 +80,7 @@ export class NodeChecks {
    * Called when a known node appears at a new address, but the arbiter prefers its old contact. Pings the old
    * address, and replaces the table entry with `newcomer` if that fails.
    */
-  async contest(incumbent: EncodedContact, newcomer: EncodedContact): Promise<void> {
+  async checkMovedNode(incumbent: EncodedContact, newcomer: EncodedContact): Promise<void> {
     const { id } = incumbent;
     if (this.#contested.has(id) || this.#contested.size >= limits.verifications) return;
     this.#contested.add(id);

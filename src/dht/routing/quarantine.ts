@@ -28,7 +28,7 @@ export class Quarantine {
    * Quarantines the id after a failure: for `firstMs` at first, and twice as long after each further failure
    * in a row. `contact` is the contact that failed, if it is known.
    */
-  strike(
+  recordFailure(
     id: ContactId,
     now: number,
     contact?: EncodedContact,
@@ -64,7 +64,7 @@ export class Quarantine {
   }
 
   /** Whether the id is in quarantine. */
-  holds(id: ContactId, now: number): boolean {
+  has(id: ContactId, now: number): boolean {
     const failed = this.#failed.get(id);
     return failed !== undefined && now < failed.until;
   }
@@ -75,8 +75,8 @@ export class Quarantine {
   }
 
   /** Whether exactly this contact is quarantined. False if a different contact of the same id has failed. */
-  holdsContact(contact: EncodedContact, now: number): boolean {
-    return this.holds(contact.id, now) && this.#failed.get(contact.id)?.contact?.equals(contact) === true;
+  hasContact(contact: EncodedContact, now: number): boolean {
+    return this.has(contact.id, now) && this.#failed.get(contact.id)?.contact?.equals(contact) === true;
   }
 
   get size(): number {

@@ -17,13 +17,13 @@ export class RefreshState {
   }
 
   /** Records a lookup of `target`, which postpones the next refresh of its bucket. */
-  lookedUp(target: Key, now: number): void {
+  recordLookup(target: Key, now: number): void {
     const bucket = bucketIndex(this.#own, target);
     if (bucket !== undefined) this.#lookedUpAt.set(bucket, now);
   }
 
   /** Records that no more nodes can be found for the bucket. */
-  filled(bucket: number, now: number): void {
+  markFilled(bucket: number, now: number): void {
     this.#filled.add(bucket);
     this.#lost.delete(bucket);
     this.#lookedUpAt.set(bucket, now);
@@ -35,7 +35,7 @@ export class RefreshState {
   }
 
   /** Records that the bucket has lost an entry and has no replacement. */
-  lost(bucket: number): void {
+  markUnfilled(bucket: number): void {
     this.#lost.add(bucket);
   }
 
@@ -48,7 +48,7 @@ export class RefreshState {
    * `nearest`, the bucket of our kth closest neighbour, because the lookup of our own key fills closer
    * buckets.
    */
-  stale(nearest: number, now: number, msOf: (bucket: number) => number): readonly number[] {
+  staleBuckets(nearest: number, now: number, msOf: (bucket: number) => number): readonly number[] {
     const stale: number[] = [];
     for (let bucket = 255; bucket >= nearest; bucket--) {
       const isFilled = this.#filled.has(bucket) && !this.#lost.has(bucket);

@@ -181,7 +181,7 @@ export class RoutingTable {
   }
 
   /** Whether the table has a node that cannot be dialled with the transports in `reach`. */
-  isBeyond(reach: Reach): boolean {
+  hasNodeOutside(reach: Reach): boolean {
     return !this.#kinds.areAllWithin(reach);
   }
 

@@ -102,7 +102,7 @@ export class Routing implements CheckedTable {
   }
 
   /** Whether no node has failed within CALM_MS. */
-  get isCalm(): boolean {
+  get hasNoRecentFailure(): boolean {
     return this.#deps.runtime.now() - this.#failedAt >= CALM_MS;
   }
 
@@ -130,17 +130,17 @@ export class Routing implements CheckedTable {
     this.#quarantine.clear(contact.id);
     const outcome = this.#table.add(contact, this.#deps.runtime.now());
     this.#networkSize = undefined;
-    this.#lost.answered(contact);
+    this.#lost.recordResponse(contact);
     if (outcome.type === 'added') this.#deps.events.onAdded(contact);
     // A live entry is never evicted. The newcomer waits until a check finds a dead one.
     if (outcome.type === 'full') {
       this.#replacements.add(contact);
-      this.#hints.answered(contact, this.#deps.runtime.now());
+      this.#hints.addVerified(contact, this.#deps.runtime.now());
     } else {
       this.#replacements.remove(contact);
       this.#hints.forget(contact.key);
     }
-    if (outcome.type === 'kept') void this.#checks.contest(outcome.incumbent, contact);
+    if (outcome.type === 'kept') void this.#checks.checkMovedNode(outcome.incumbent, contact);
     this.#tick ??= this.#scheduleTick();
     this.#nextCheck ??= this.#scheduleCheck();
   }
@@ -162,7 +162,7 @@ export class Routing implements CheckedTable {
    * Handles a node that has dialled us, and decides whether to verify its address now, later or not at all.
    * `isAtAsker`: as in `verify`. `isBeingAsked`: our own request to the node is in flight.
    */
-  called(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
+  onDialledBy(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
     const bucket = bucketIndex(this.#deps.own, contact.key);
     if (this.#isClosed || bucket === undefined || !this.#deps.isDialable(contact)) return;
     const entry = this.#table.at(contact.key);
@@ -182,12 +182,12 @@ export class Routing implements CheckedTable {
   }
 
   /** Checks the contact's address even if the node is known; see `NodeChecks.addUnverified`. */
-  askAtAddress(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
+  checkAddress(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
     return this.#isClosed ? undefined : this.#checks.addUnverified(contact, isAtAsker);
   }
 
   /** Resolves when the address checks that are pending now have ended. */
-  settled(): Promise<void> {
+  awaitAddressChecks(): Promise<void> {
     return this.#checks.settled();
   }
 
@@ -206,23 +206,23 @@ export class Routing implements CheckedTable {
   }
 
   /** Whether the table has the node under another address. */
-  isElsewhere(contact: EncodedContact): boolean {
+  hasOtherAddress(contact: EncodedContact): boolean {
     const known = this.known(contact);
     return known !== undefined && !haveSameAddresses(known, contact);
   }
 
   /** Caches the contacts that the node `referrer` has listed in a reply, as start nodes for later lookups. */
-  heard(contacts: readonly EncodedContact[], { key: referrer }: EncodedContact): void {
+  addHints(contacts: readonly EncodedContact[], { key: referrer }: EncodedContact): void {
     const { own, runtime, hintBytes } = this.#deps;
     if (hintBytes === 0 || this.#isClosed) return;
     const now = runtime.now();
     for (const contact of contacts)
-      if (!equalBytes(contact.key, own) && !this.#quarantine.holdsContact(contact, now))
-        this.#hints.heard(contact, referrer, now);
+      if (!equalBytes(contact.key, own) && !this.#quarantine.hasContact(contact, now))
+        this.#hints.addUnverified(contact, referrer, now);
   }
 
   /** Records a response, which resets the failure count of the node's table entry. */
-  answered(contact: EncodedContact): void {
+  recordResponse(contact: EncodedContact): void {
     if (this.#table.at(contact.key)?.failures) this.#networkSize = undefined;
     if (!this.#isClosed) this.#table.touch(contact, this.#deps.runtime.now());
   }
@@ -232,14 +232,14 @@ export class Routing implements CheckedTable {
    * entry, unless the entry has another address. `askedAt` is when the request was sent: requests that were
    * in flight together are treated as one failure.
    */
-  failed(asked: EncodedContact, askedAt = this.#deps.runtime.now()): void {
+  recordFailure(asked: EncodedContact, askedAt = this.#deps.runtime.now()): void {
     if (this.#isClosed) return;
     const now = this.#deps.runtime.now();
     this.#failedAt = now;
-    this.#quarantine.strike(asked.id, now, asked);
+    this.#quarantine.recordFailure(asked.id, now, asked);
     this.#hints.forget(asked.key);
     const entry = this.#table.at(asked.key);
-    if (entry === undefined || this.isElsewhere(asked)) return;
+    if (entry === undefined || this.hasOtherAddress(asked)) return;
     const isAlreadyCounted = entry.failures > 0 && askedAt < entry.failedAt;
     if (isAlreadyCounted) return;
     entry.failedAt = now;
@@ -263,7 +263,7 @@ export class Routing implements CheckedTable {
   }
 
   /** Removes a contact that this node is forbidden or unable to dial. The other node is not quarantined. */
-  denied(contact: EncodedContact): void {
+  removeUndiallable(contact: EncodedContact): void {
     this.#hints.forget(contact.key);
     if (this.known(contact)?.equals(contact)) this.remove(contact.id);
   }
@@ -287,14 +287,14 @@ export class Routing implements CheckedTable {
   }
 
   /** Removes a node that has said goodbye. An entry of the same id at another address stays. */
-  left(contact: EncodedContact): void {
+  onGoodbye(contact: EncodedContact): void {
     if (this.#isClosed) return;
     const { id, key } = contact;
     this.#checks.drop(contact);
-    if (this.isElsewhere(contact)) return;
+    if (this.hasOtherAddress(contact)) return;
     // Requests that failed when the node hung up may have started a shorter quarantine than a goodbye does.
     this.#quarantine.clear(id);
-    this.#quarantine.strike(id, this.#deps.runtime.now(), contact, limits.goodbyeMs);
+    this.#quarantine.recordFailure(id, this.#deps.runtime.now(), contact, limits.goodbyeMs);
     this.#hints.forget(key);
     this.#filler.forget(contact);
     this.#lost.forget(contact);
@@ -307,7 +307,7 @@ export class Routing implements CheckedTable {
   }
 
   /** Queues a liveness check if the node is in the table. */
-  doubt(contact: EncodedContact): void {
+  checkLiveness(contact: EncodedContact): void {
     const known = this.known(contact);
     if (!this.#isClosed && known !== undefined) this.#checks.add(known);
   }
@@ -315,7 +315,7 @@ export class Routing implements CheckedTable {
   /** Removes and quarantines a node that the application has reported as unreachable. */
   unreachable(id: ContactId): void {
     this.#hints.forget(keyOfId(id));
-    this.#quarantine.strike(id, this.#deps.runtime.now(), this.get(id));
+    this.#quarantine.recordFailure(id, this.#deps.runtime.now(), this.get(id));
     this.remove(id);
   }
 
@@ -336,9 +336,7 @@ export class Routing implements CheckedTable {
   /** Whether lookups skip the id. With `contact`, only a failure of exactly that contact counts. */
   isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
     const now = this.#deps.runtime.now();
-    return contact === undefined
-      ? this.#quarantine.holds(id, now)
-      : this.#quarantine.holdsContact(contact, now);
+    return contact === undefined ? this.#quarantine.has(id, now) : this.#quarantine.hasContact(contact, now);
   }
 
   /**
@@ -361,8 +359,8 @@ export class Routing implements CheckedTable {
   }
 
   /** Whether the table has a node that cannot be dialled with the transports in `reach`. */
-  isBeyond(reach: Reach): boolean {
-    return this.#table.isBeyond(reach);
+  hasNodeOutside(reach: Reach): boolean {
+    return this.#table.hasNodeOutside(reach);
   }
 
   /**
@@ -386,13 +384,13 @@ export class Routing implements CheckedTable {
     const closerThan = verified[FIRST_ASKED - 1]?.key;
     return this.#hints
       .closest(target, limits.hintsAWalk, now, closerThan)
-      .filter((contact) => !this.#quarantine.holdsContact(contact, now))
+      .filter((contact) => !this.#quarantine.hasContact(contact, now))
       .filter((contact) => reach === undefined || isWithin(reach, contact));
   }
 
   /** Records a lookup of `target`, which postpones the next refresh of its bucket. */
-  lookedUp(target: Key): void {
-    this.#refreshState.lookedUp(target, this.#deps.runtime.now());
+  recordLookup(target: Key): void {
+    this.#refreshState.recordLookup(target, this.#deps.runtime.now());
   }
 
   /** Starts to fill all buckets again. Called after this node has looked up its own key. */
@@ -440,7 +438,7 @@ export class Routing implements CheckedTable {
    */
   addressCheckFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void {
     if (isReplaced) this.#lost.forget(contact);
-    if (wasAsked) this.#quarantine.strike(contact.id, this.#deps.runtime.now(), contact);
+    if (wasAsked) this.#quarantine.recordFailure(contact.id, this.#deps.runtime.now(), contact);
     this.#checkReplacement(contact.key);
   }
 
@@ -495,7 +493,9 @@ export class Routing implements CheckedTable {
     const { own, k, runtime } = this.#deps;
     const nearest = this.#table.bucketOfNearest(k);
     if (nearest === undefined) return [];
-    return this.#refreshState.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
+    return this.#refreshState.staleBuckets(nearest, runtime.now(), (bucket) =>
+      refreshIntervalMs(own, bucket),
+    );
   }
 
   /**
@@ -505,7 +505,7 @@ export class Routing implements CheckedTable {
   #shouldProbeLost({ key }: EncodedContact, isRecent: boolean): boolean {
     if (isRecent) return this.#hasRoomFor(key);
     // No lookup passes through a client-only node, so it keeps probing only if it knows nobody else.
-    if (this.#deps.isDialOnly()) return this.size === 0;
+    if (this.#deps.isClientOnly()) return this.size === 0;
     // The entries of that bucket are closer to the lost node than we are. With so few, we are a close neighbour.
     return this.#table.sizeOf(bucketIndex(this.#deps.own, key) as number) < NEARLY_EMPTY;
   }
@@ -524,7 +524,7 @@ export class Routing implements CheckedTable {
     const bucket = bucketIndex(this.#deps.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
     const replacement = this.#replacements.take(key);
-    if (replacement === undefined) this.#refreshState.lost(bucket);
+    if (replacement === undefined) this.#refreshState.markUnfilled(bucket);
     else this.#checks.add(replacement);
   }
 

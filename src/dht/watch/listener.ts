@@ -30,7 +30,7 @@ const GAP_MS = 20;
 export class Listener {
   readonly node: EncodedContact;
   /** The holder's token for our subscriptions. If the holder no longer accepts it, the subscriptions are lost. */
-  readonly lease: number;
+  readonly token: number;
   // The ids that we watch at this holder. This set and `#ended` have at most one entry for each watch.
   readonly ids = new Set<ContactId>();
   /** The ids to unsubscribe from in the next poll. */
@@ -40,7 +40,7 @@ export class Listener {
 
   constructor(node: EncodedContact, lease: number, deps: ListenerDeps) {
     this.node = node;
-    this.lease = lease;
+    this.token = lease;
     this.heardAt = deps.now();
     void this.#run(deps);
   }
@@ -70,7 +70,7 @@ export class Listener {
     let number = Math.floor(now()) >>> 0;
     while ((await areHoldersEnough()) && this.ids.size > 0) {
       const gap = alarms.sleep(GAP_MS);
-      const poll = { lease: this.lease, number, ended: idsInPart(this.#ended) };
+      const poll = { lease: this.token, number, ended: idsInPart(this.#ended) };
       const news = await client.poll(this.node, poll, times.pollMs, signal).catch(() => undefined);
       if (!news?.isLeased) break;
       this.heardAt = now();

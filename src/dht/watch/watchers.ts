@@ -15,7 +15,7 @@ import type { Exact, News, Poll } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 import type { Confirmer } from '../confirm/confirmer.js';
 import type { HostChecks } from '../confirm/host-checks.js';
-import { type HostCopy, hostKeyOf, isHostCopy, isYoung } from '../contacts/copy.js';
+import { type HostCopy, hostKeyOf, isHostCopy, isUsableUnasked } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
 
@@ -182,13 +182,13 @@ export class Watchers {
       // and the routing table now has that node, the watchers must find it again.
       const hasNodeAppeared = watched.told === '' && routing.get(id) !== undefined;
       if (hasNodeAppeared || routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
-      const held = contacts.held.of(id).filter(isHostCopy);
+      const held = contacts.held.copiesOf(id).filter(isHostCopy);
       const haveAllHostsConfirmed = !(await Promise.all(held.map(doesHostConfirm))).includes(false);
       // Ask the hosts about copies that have not been confirmed recently, in case this node has missed a
       // withdrawal. There is no need to wait: `ask` removes a withdrawn copy, and that notifies the watchers.
       const since = options.runtime.now() - limits.cacheMs;
       if (haveAllHostsConfirmed) {
-        for (const copy of held) if (!isYoung(copy, since)) void hostChecks.ask(copy);
+        for (const copy of held) if (!isUsableUnasked(copy, since)) void hostChecks.ask(copy);
       }
       // Recompute the value. If a host has failed its check, `maxAgeMs: 0` demands a new confirmation of each
       // copy.
@@ -197,7 +197,7 @@ export class Watchers {
         waitMs: WAIT_MS,
         alive: true,
       };
-      const value = contacts.orKept(id, await confirmer.valueOf(contacts.copiesOf(id), needs));
+      const value = contacts.orListedDuringRestart(id, await confirmer.valueOf(contacts.copiesOf(id), needs));
       if (watched.told !== undefined)
         this.#notifyIfChanged(id, watched, textOf(value?.contact, value?.silent === 'host'));
     };
@@ -226,7 +226,7 @@ export class Watchers {
 
   #fingerprintOfCopies(id: ContactId): string {
     const { held, registrations } = this.#deps.contacts;
-    const contacts = [registrations.own(id), ...held.of(id).map(({ contact }) => contact)];
+    const contacts = [registrations.own(id), ...held.copiesOf(id).map(({ contact }) => contact)];
     return contacts
       .map((contact) => textOf(contact))
       .sort()

@@ -205,7 +205,7 @@ export class Watches {
       const contact = await finder.find(id, asked);
       signal.throwIfAborted();
       // If nothing was found, drop the id's cached result, which may be outdated.
-      if (contact === undefined) contacts.doubt(id);
+      if (contact === undefined) contacts.dropCached(id);
       this.#publishToReaders(watch, {
         contact,
         // True if no response had a copy (`exact`), not even one from a dead host.
@@ -235,7 +235,7 @@ export class Watches {
     const value = textOf(watch.value?.contact);
     const listenerOf = ({ peer, nodes }: AnsweredStep) => {
       const known = this.#listeners.get(peer.contact.id);
-      return known?.lease === nodes.lease ? known : undefined;
+      return known?.token === nodes.lease ? known : undefined;
     };
     const chosen = answers
       .filter(

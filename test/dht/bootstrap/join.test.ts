@@ -23,7 +23,7 @@ class Joining {
   readonly silent = new Set<string>();
   readonly known = new Set<string>();
   hasNewNeighbour = false;
-  sources = { waitedFor: 0, areHealthy: true };
+  sources = { pendingCount: 0, areHealthy: true };
   hasNodes = false;
   readonly named: string[] = [];
   selfLookups = 0;
@@ -37,7 +37,7 @@ class Joining {
     const selfLookup = new SelfLookup({
       options: { k: 20 },
       alarms,
-      self: { isDialOnly: false },
+      self: { isClientOnly: false },
       routing: {
         get size() {
           return Number(hasNodes());
@@ -45,7 +45,7 @@ class Joining {
         isNeighbour: () => false,
         newNeighbours: (named) => (this.hasNewNeighbour ? named : []),
         verify: () => {},
-        doubt: () => {},
+        checkLiveness: () => {},
         refill: () => undefined,
       },
       peers: {
@@ -59,7 +59,7 @@ class Joining {
       },
     });
     this.join = new Join({
-      isDialOnly: () => false,
+      isClientOnly: () => false,
       hasFewNodes: () => false,
       runtime: this.runtime,
       alarms,
@@ -84,7 +84,7 @@ class Joining {
       onSeedFailed: (_seed, { code }) => this.failed.push(code),
       ...deps,
     });
-    this.join.offer(
+    this.join.setSeeds(
       OPTION,
       seeds.map((host) => addressOf(host)),
     );
@@ -248,7 +248,7 @@ describe('Join', () => {
     for (const [title, deps, least, most] of [
       ['every ten seconds', {}, 55, 65],
       ['less often in a large group', { networkSize: () => 1_000 }, 3, 5],
-      ['only at first if it only dials', { isDialOnly: () => true, hasFewNodes: () => true }, 7, 7],
+      ['only at first if it only dials', { isClientOnly: () => true, hasFewNodes: () => true }, 7, 7],
     ] as const)
       it(`asks a seed that answers ${title}`, async () => {
         const joining = new Joining(['a'], deps);
@@ -311,7 +311,7 @@ describe('Join', () => {
     it('asks new seeds at once if it is isolated', async () => {
       const joining = new Joining(['a']).fail('a');
       await joining.run();
-      joining.join.offer(other, [addressOf('b')]);
+      joining.join.setSeeds(other, [addressOf('b')]);
       await joining.runtime.advance(50);
       expect([joining.asked, joining.states]).to.deep.equal([
         ['a', 'b'],
@@ -323,7 +323,7 @@ describe('Join', () => {
     it('no longer asks a node that no source names', async () => {
       const joining = new Joining(['a']).fail('a');
       await joining.run();
-      joining.join.offer(OPTION, []);
+      joining.join.setSeeds(OPTION, []);
       await joining.runtime.advance(300 * SECOND);
       expect([joining.asked, joining.join.state]).to.deep.equal([['a'], 'alone']);
       joining.join.close();
@@ -332,7 +332,7 @@ describe('Join', () => {
     it('finds its only peer again when that restarts after the list was emptied', async () => {
       const joining = new Joining(['a']);
       await joining.run();
-      joining.join.offer(OPTION, []);
+      joining.join.setSeeds(OPTION, []);
       await joining.runtime.advance(3_600 * SECOND);
       expect(joining.asked).to.deep.equal(['a']);
       joining.hasNodes = false;
@@ -348,8 +348,8 @@ describe('Join', () => {
     it('forgets a seed that is not named any more as soon as another one is', async () => {
       const joining = new Joining(['a']);
       await joining.run();
-      joining.join.offer(OPTION, []);
-      joining.join.offer(OPTION, [addressOf('b')]);
+      joining.join.setSeeds(OPTION, []);
+      joining.join.setSeeds(OPTION, [addressOf('b')]);
       expect(joining.join.seeds.all.map(({ target }) => target)).to.deep.equal([addressOf('b')]);
       joining.join.close();
     });
@@ -357,7 +357,7 @@ describe('Join', () => {
     it('stays joined when the list is emptied', async () => {
       const joining = new Joining(['a']);
       await joining.run();
-      joining.join.offer(OPTION, []);
+      joining.join.setSeeds(OPTION, []);
       await joining.runtime.advance(60 * SECOND);
       expect([joining.states, joining.selfLookups]).to.deep.equal([['joined'], 1]);
       joining.join.close();
@@ -366,7 +366,7 @@ describe('Join', () => {
     it('asks a seed once that two sources name, and the best of each source first', async () => {
       const joining = new Joining(['a', 'b', 'c']);
       for (const host of ['a', 'b', 'c', 'x', 'y']) joining.fail(host);
-      joining.join.offer(
+      joining.join.setSeeds(
         other,
         ['x', 'a', 'y'].map((host) => addressOf(host)),
       );
@@ -379,7 +379,7 @@ describe('Join', () => {
   context('while a source has not answered yet', () => {
     it('waits for it five seconds, and is isolated then', async () => {
       const joining = new Joining([]);
-      joining.sources = { waitedFor: 1, areHealthy: true };
+      joining.sources = { pendingCount: 1, areHealthy: true };
       const joined = joining.join.join();
       await joining.runtime.advance(4_900);
       expect(joining.join.state).to.equal('joining');
@@ -390,9 +390,9 @@ describe('Join', () => {
 
     it('is isolated at once when it fails', async () => {
       const joining = new Joining([]);
-      joining.sources = { waitedFor: 1, areHealthy: true };
+      joining.sources = { pendingCount: 1, areHealthy: true };
       const joined = joining.join.join();
-      joining.sources = { waitedFor: 0, areHealthy: false };
+      joining.sources = { pendingCount: 0, areHealthy: false };
       joining.join.update();
       await joining.runtime.run(joined);
       expect(joining.join.state).to.equal('isolated');
@@ -406,7 +406,7 @@ describe('Join', () => {
       await joining.run();
       await joining.runtime.advance(60 * SECOND);
       expect(joining.join.state).to.equal('joining');
-      joining.join.offer({ name: 'other' }, [addressOf('b')]);
+      joining.join.setSeeds({ name: 'other' }, [addressOf('b')]);
       await joining.runtime.advance(4.9 * SECOND);
       expect(joining.join.state).to.equal('joining');
       await joining.runtime.advance(SECOND);
@@ -420,15 +420,15 @@ describe('Join', () => {
       joining.fail('10.0.0.1', 'SELF_CONNECT');
       await joining.run();
       await joining.runtime.advance(60 * SECOND);
-      expect([joining.join.state, joining.join.seeds.otherNodes]).to.deep.equal(['joining', 1]);
+      expect([joining.join.state, joining.join.seeds.otherNodeCount]).to.deep.equal(['joining', 1]);
       joining.join.close();
     });
 
     it('counts a host name once, in capitals or not', () => {
       const seeds = ['n1.example', 'N1.Example'].map((host) => ({ type: 'tcp', host, port: 1 }));
       const { join } = new Joining([], { expected: 3 });
-      join.offer(OPTION, seeds);
-      expect(join.seeds.otherNodes).to.equal(1);
+      join.setSeeds(OPTION, seeds);
+      expect(join.seeds.otherNodeCount).to.equal(1);
     });
 
     it('has joined as soon as one answers', async () => {

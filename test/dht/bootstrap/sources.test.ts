@@ -32,7 +32,7 @@ describe('Sources', () => {
     );
     read.sources.start();
     await read.runtime.advance(10);
-    expect([read.sources.waitedFor, read.sources.areHealthy]).to.deep.equal([1, false]);
+    expect([read.sources.pendingCount, read.sources.areHealthy]).to.deep.equal([1, false]);
     expect([read.named, read.faults]).to.deep.equal([[1], ['ERR_DNS_TIMEOUT']]);
     void read.sources.close();
   });

@@ -43,10 +43,10 @@ class Voter extends AskedHosts {
     alarms: this.alarms,
     self: { contact: this.own },
     contacts: this.contacts,
-    routing: { isAmongClosest: () => true, hasAnsweredAt: () => false, askAtAddress() {} },
+    routing: { isAmongClosest: () => true, hasAnsweredAt: () => false, checkAddress() {} },
     claims: { isClaiming: () => this.isClaiming },
     extensions: { withheld() {} },
-    handOver: { receiver: { of: () => this.handedOff } },
+    handoff: { receiver: { unconfirmedCopiesOf: () => this.handedOff } },
     formerOwners: { onTakeOver: (_id: unknown, _by: unknown, stamp: number) => this.takeovers.push(stamp) },
   } as never);
 

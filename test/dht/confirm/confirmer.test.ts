@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
-import type { Needs } from '../../../src/dht/confirm/confirmer.js';
+import type { ConfirmOptions } from '../../../src/dht/confirm/confirmer.js';
 import { asUnconfirmed, type Copy } from '../../../src/dht/contacts/copy.js';
 import { AskedHosts, answerAbout, hostedAt, isLeased, union } from '../../support/asked-hosts.js';
 
 const usual = { maxAgeMs: 30_000, waitMs: 500, alive: false };
 const [backup, primary] = [hostedAt('backup', { clock: 1 }), hostedAt('primary', { clock: 2 })];
-const confirm = (world: AskedHosts, copies: readonly Copy[], needs: Partial<Needs> = {}) =>
+const confirm = (world: AskedHosts, copies: readonly Copy[], needs: Partial<ConfirmOptions> = {}) =>
   world.runtime.run(Promise.resolve(world.confirmer.valueOf(copies, { ...usual, ...needs })));
 const both = (world: AskedHosts) => [world.copy(backup), world.copy(primary)];
 

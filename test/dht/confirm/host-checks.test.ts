@@ -70,7 +70,7 @@ describe('HostChecks', () => {
 
     it('asks again once the host has announced', async () => {
       const world = await silent();
-      world.hostChecks.heardFrom(thing, encodedNodeOf('host'));
+      world.hostChecks.forgetFailure(thing, encodedNodeOf('host'));
       expect((await askWithin(world)).type).to.equal('confirmed');
     });
   });
@@ -90,7 +90,7 @@ describe('HostChecks', () => {
       meanwhile(world);
       await world.runtime.advance(1_000);
       return world.contacts.held
-        .of(thing.id)
+        .copiesOf(thing.id)
         .map(({ contact, seenAt }) => [contact.contact.clock, Number(seenAt) - askedAt]);
     };
 
@@ -105,7 +105,7 @@ describe('HostChecks', () => {
     it('drops a denied copy, unless its host has announced it since', async () => {
       expect(await askLate(answerAbout())).to.deep.equal([]);
       const announce = ({ contacts }: AskedHosts) =>
-        contacts.replicas.announced(thing, { from: encodedNodeOf('host'), isAddressProved: true });
+        contacts.replicas.storeAnnounced(thing, { from: encodedNodeOf('host'), isAddressProved: true });
       expect(await askLate(answerAbout(), announce)).to.have.length(1);
     });
   });

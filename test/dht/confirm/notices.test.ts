@@ -10,7 +10,7 @@ const loser = hostedAt('host');
 function told() {
   const world = new AskedHosts();
   const notices = new Notices({ ...world, options: world });
-  for (let i = 0; i < 2; i++) notices.tell(world.copy(loser));
+  for (let i = 0; i < 2; i++) notices.notifyLoser(world.copy(loser));
   return { world, notices };
 }
 
@@ -45,7 +45,7 @@ describe('Notices', () => {
   it('runs a bounded number at once', () => {
     const { world, notices } = told();
     for (let i = 0; i < limits.noticesAtOnce; i++)
-      notices.tell(world.copy(hostedAt('host', {}, `thing-${i}`)));
+      notices.notifyLoser(world.copy(hostedAt('host', {}, `thing-${i}`)));
     expect(notices.size).to.equal(limits.noticesAtOnce);
   });
 });

@@ -70,7 +70,7 @@ class Node {
   }
 
   get known(): EncodedContact | undefined {
-    return this.contacts.known(id);
+    return this.contacts.bestKnown(id);
   }
 }
 
@@ -110,7 +110,7 @@ describe('Contacts, with an admission', () => {
       const node = new Node();
       node.verdict = refused;
       expect(node.observe(version(1), how)).to.equal(refused);
-      expect([node.known, node.contacts.held.tombstones.of(id)]).to.deep.equal([undefined, undefined]);
+      expect([node.known, node.contacts.held.tombstones.get(id)]).to.deep.equal([undefined, undefined]);
     }
   });
 
@@ -201,7 +201,7 @@ describe('Contacts, with an admission', () => {
     const node = new Node();
     node.observe(version(1, own), { type: 'registered' });
     node.observe(version(1, own), { type: 'released', withdrawal });
-    expect(node.contacts.held.tombstones.of(id)).to.equal(withdrawal);
+    expect(node.contacts.held.tombstones.get(id)).to.equal(withdrawal);
   });
 
   context('when ours has given way to a version at another host of the same owner', () => {

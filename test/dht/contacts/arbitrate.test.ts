@@ -201,25 +201,27 @@ describe('Arbitration', () => {
 
   describe('keeps', () => {
     it('is true when the arbiter returns the stored contact', () => {
-      expect(guard((stored) => stored).arbitration.keeps(incumbent, candidate)).to.equal(true);
+      expect(guard((stored) => stored).arbitration.prefersStored(incumbent, candidate)).to.equal(true);
     });
 
     it('is false when it returns the other, or a merge of both', () => {
-      expect(guard((_stored, arrived) => arrived).arbitration.keeps(incumbent, candidate)).to.equal(false);
-      expect(guard(() => contactOf('a', { data: 3 })).arbitration.keeps(incumbent, candidate)).to.equal(
+      expect(guard((_stored, arrived) => arrived).arbitration.prefersStored(incumbent, candidate)).to.equal(
         false,
       );
+      expect(
+        guard(() => contactOf('a', { data: 3 })).arbitration.prefersStored(incumbent, candidate),
+      ).to.equal(false);
     });
 
     it('is false for the same contact, without asking', () => {
       const { arbitration, asked } = guard((stored) => stored);
-      expect(arbitration.keeps(incumbent, encodedOf('a', { data: 1 }))).to.equal(false);
+      expect(arbitration.prefersStored(incumbent, encodedOf('a', { data: 1 }))).to.equal(false);
       expect(asked.count).to.equal(0);
     });
 
     it('is true when the arbiter is at fault', () => {
       const stored: EncodedContact = incumbent;
-      expect(guard(() => undefined).arbitration.keeps(stored, candidate)).to.equal(true);
+      expect(guard(() => undefined).arbitration.prefersStored(stored, candidate)).to.equal(true);
     });
   });
 

@@ -45,35 +45,35 @@ describe('ContactCache', () => {
   it('forgets a deleted contact', () => {
     const { cache, set } = setUp();
     set(contact, 5_000);
-    cache.missed(idOf('b'));
+    cache.setNotFound(idOf('b'));
     cache.delete(contact.id);
     cache.delete(idOf('b'));
     expect(cache.get(contact.id)).to.equal(undefined);
-    expect(cache.isMissing(idOf('b'))).to.equal(false);
+    expect(cache.hasNotFound(idOf('b'))).to.equal(false);
   });
 
   context('when an id was not found', () => {
     it('remembers that for five seconds', () => {
       const { cache, clock } = setUp();
-      cache.missed(contact.id);
+      cache.setNotFound(contact.id);
       clock.now += limits.missMs;
-      expect(cache.isMissing(contact.id)).to.equal(true);
+      expect(cache.hasNotFound(contact.id)).to.equal(true);
       clock.now += 1;
-      expect(cache.isMissing(contact.id)).to.equal(false);
+      expect(cache.hasNotFound(contact.id)).to.equal(false);
     });
 
     it('forgets it as soon as the id is found', () => {
       const { cache, set } = setUp();
-      cache.missed(contact.id);
+      cache.setNotFound(contact.id);
       set(contact, 1_000);
-      expect(cache.isMissing(contact.id)).to.equal(false);
+      expect(cache.hasNotFound(contact.id)).to.equal(false);
     });
 
     it('remembers a thousand of them, the ones asked for last', () => {
       const { cache } = setUp();
-      for (let i = 0; i <= limits.misses; i++) cache.missed(idOf(`n${i}`));
+      for (let i = 0; i <= limits.misses; i++) cache.setNotFound(idOf(`n${i}`));
       expect(cache.misses).to.equal(limits.misses);
-      expect([cache.isMissing(idOf('n0')), cache.isMissing(idOf('n1'))]).to.deep.equal([false, true]);
+      expect([cache.hasNotFound(idOf('n0')), cache.hasNotFound(idOf('n1'))]).to.deep.equal([false, true]);
     });
   });
 

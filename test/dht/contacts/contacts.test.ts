@@ -64,7 +64,7 @@ class Node {
 
   register(contact: EncodedContact) {
     this.contacts.register(contact);
-    return this.contacts.registered(contact.id);
+    return this.contacts.registeredValue(contact.id);
   }
 
   /** Whether another host's contact beats the registration. */
@@ -74,7 +74,7 @@ class Node {
   }
 
   get known(): EncodedContact | undefined {
-    return this.contacts.known(id);
+    return this.contacts.bestKnown(id);
   }
 
   get workers(): string[] {
@@ -174,7 +174,7 @@ describe('Contacts', () => {
     it('only updates an id that it has, if it is no holder', () => {
       const node = new Node();
       const stray = (clock: number) =>
-        node.contacts.replicas.announced(version(clock), { from: host, isAddressProved: true }, true);
+        node.contacts.replicas.storeAnnounced(version(clock), { from: host, isAddressProved: true }, true);
       stray(1);
       expect(node.known).to.equal(undefined);
       node.announce(version(1));
@@ -295,9 +295,9 @@ describe('Contacts', () => {
         const node = new Node();
         const claim = encodedNodeOf('own', { vectorClock: Number.MAX_SAFE_INTEGER, data: 'mine' });
         node.observe(claim, { type, from: own });
-        expect(node.contacts.hosted(own.id)).to.equal(own);
+        expect(node.contacts.hostedContact(own.id)).to.equal(own);
         expect(node.conflicts).to.have.length(type === 'announced' ? 1 : 0);
-        expect(node.contacts.known(own.id)).to.equal(own);
+        expect(node.contacts.bestKnown(own.id)).to.equal(own);
       });
     }
 
@@ -312,7 +312,7 @@ describe('Contacts', () => {
     it('hosts it', () => {
       const node = new Node();
       expect(node.register(version(1, own))?.contact).to.deep.equal(version(1, own).contact);
-      expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
+      expect(node.contacts.hostedContact(id)?.equals(version(1, own))).to.equal(true);
       expect(served(node, id)?.ttlMs).to.equal(HOUR);
     });
 
@@ -326,7 +326,7 @@ describe('Contacts', () => {
       const node = new Node();
       node.register(version(1, own));
       node.announce(version(2));
-      expect(node.contacts.hosted(id)?.equals(version(2))).to.equal(true);
+      expect(node.contacts.hostedContact(id)?.equals(version(2))).to.equal(true);
     });
 
     it('is current again when the newer contact has not been announced for an hour', () => {
@@ -334,7 +334,7 @@ describe('Contacts', () => {
       node.register(version(1, own));
       node.announce(version(2));
       node.now = START + HOUR;
-      expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
+      expect(node.contacts.hostedContact(id)?.equals(version(1, own))).to.equal(true);
     });
 
     it('stays displaced as long as the newer contact is announced', () => {
@@ -395,7 +395,7 @@ describe('Contacts', () => {
       const node = new Node();
       node.register(version(2, own));
       node.announce(version(1));
-      expect(node.contacts.hosted(id)?.equals(version(2, own))).to.equal(true);
+      expect(node.contacts.hostedContact(id)?.equals(version(2, own))).to.equal(true);
       expect(node.claimsRefused).to.deep.equal([id]);
       expect(node.conflicts).to.have.length(1);
     });
@@ -419,10 +419,10 @@ describe('Contacts', () => {
       const node = new Node();
       node.register(version(1, own));
       node.observe(version(3), { type: 'withdrawn', from: host, isAddressProved: true });
-      expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
+      expect(node.contacts.hostedContact(id)?.equals(version(1, own))).to.equal(true);
       node.announce(version(2));
       node.observe(version(2), { type: 'withdrawn', from: host, isAddressProved: true });
-      expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
+      expect(node.contacts.hostedContact(id)?.equals(version(1, own))).to.equal(true);
     });
 
     it('follows the version that was held or found before', () => {
@@ -478,14 +478,17 @@ describe('Contacts', () => {
       node.register(version(1, own));
       node.observe(version(1, own), { type: 'released' });
       expect(node.known).to.equal(undefined);
-      expect(node.contacts.held.tombstones.of(id)).not.to.equal(undefined);
+      expect(node.contacts.held.tombstones.get(id)).not.to.equal(undefined);
     });
 
     it('says whether the arbiter keeps the known contact', () => {
       const node = new Node();
-      expect(node.contacts.isKept(version(4, own))).to.equal(false);
+      expect(node.contacts.hasNewerVersion(version(4, own))).to.equal(false);
       node.register(version(5, own));
-      expect([4, 5].map((clock) => node.contacts.isKept(version(clock, own)))).to.deep.equal([true, false]);
+      expect([4, 5].map((clock) => node.contacts.hasNewerVersion(version(clock, own)))).to.deep.equal([
+        true,
+        false,
+      ]);
     });
 
     it('can be registered anew, by the same contact', () => {
@@ -493,7 +496,7 @@ describe('Contacts', () => {
       node.register(version(1, own));
       node.observe(version(1, own), { type: 'released' });
       node.register(version(1, own));
-      expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
+      expect(node.contacts.hostedContact(id)?.equals(version(1, own))).to.equal(true);
       expect(node.contacts.held.tombstones.size).to.equal(0);
     });
 
@@ -525,7 +528,7 @@ describe('Contacts', () => {
       it(`counts after an announce of the ${what} version only once its host has confirmed it`, () => {
         const node = withdrawn();
         node.announce(version(clock));
-        expect(node.contacts.held.of(id).map(({ status }) => status)).to.deep.equal(['unconfirmed']);
+        expect(node.contacts.held.copiesOf(id).map(({ status }) => status)).to.deep.equal(['unconfirmed']);
       });
     }
 
@@ -533,7 +536,7 @@ describe('Contacts', () => {
       const node = withdrawn();
       const other = encodedNodeOf('other');
       node.observe(version(1, other), { type: 'announced', from: other, isAddressProved: true });
-      expect(node.contacts.held.of(id).map(({ seenAt }) => seenAt)).to.deep.equal([node.now]);
+      expect(node.contacts.held.copiesOf(id).map(({ seenAt }) => seenAt)).to.deep.equal([node.now]);
     });
 
     it('is brought back by a newer one', () => {
@@ -559,16 +562,16 @@ describe('Contacts', () => {
     it('displaces an older local registration', () => {
       const node = new Node();
       node.register(version(1, own));
-      expect(node.contacts.displacerOf(version(1, own))).to.equal(undefined);
+      expect(node.contacts.versionToBeat(version(1, own))).to.equal(undefined);
       node.observe(version(2), { type: 'buried' });
-      expect(node.contacts.displacerOf(version(1, own))?.equals(version(2))).to.equal(true);
+      expect(node.contacts.versionToBeat(version(1, own))?.equals(version(2))).to.equal(true);
     });
 
     it('does not displace a newer local registration', () => {
       const node = new Node();
       node.register(version(3, own));
       node.observe(version(2), { type: 'buried' });
-      expect(node.contacts.displacerOf(version(3, own))).to.equal(undefined);
+      expect(node.contacts.versionToBeat(version(3, own))).to.equal(undefined);
     });
 
     it('displaces by the newest tombstone, although another holder reports an older version', () => {
@@ -577,7 +580,7 @@ describe('Contacts', () => {
       node.observe(version(3), { type: 'buried' });
       node.observe(version(2), { type: 'buried' });
       node.observe(version(2), { type: 'reported', from: host, ttlMs: 60_000 });
-      expect(node.contacts.displacerOf(version(1, own))?.equals(version(3))).to.equal(true);
+      expect(node.contacts.versionToBeat(version(1, own))?.equals(version(3))).to.equal(true);
     });
   });
 

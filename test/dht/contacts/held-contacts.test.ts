@@ -23,7 +23,7 @@ class Holder {
   }
 
   get(id: ContactId) {
-    const [copy] = this.held.of(id);
+    const [copy] = this.held.copiesOf(id);
     return copy && { contact: copy.contact, ttlMs: copy.until - this.now };
   }
 }
@@ -62,14 +62,14 @@ describe('HeldContacts', () => {
   context('when several hosts have the id', () => {
     const { id } = contact;
     const [other, merged] = [encodedOf('a', { data: 2 }), encodedOf('a', { data: 3 })];
-    const dataIn = ({ held }: Holder) => held.of(id).map((copy) => copy.contact.contact.data);
+    const dataIn = ({ held }: Holder) => held.copiesOf(id).map((copy) => copy.contact.contact.data);
 
     it('keeps the copy of each with its age, its stamp and its host', () => {
       const holder = new Holder();
       const facts = { status: 'confirmed' as const, seenAt: -5, stamp: 7, host: idOf('host') };
       holder.held.set(id, [holder.copy(contact), { ...holder.copy(other), ...facts }]);
       expect([dataIn(holder), holder.held.size]).to.deep.equal([[1, 2], 2]);
-      expect(holder.held.of(id)[1]).to.include(facts);
+      expect(holder.held.copiesOf(id)[1]).to.include(facts);
     });
 
     it('ends each copy at its own time', () => {
@@ -99,9 +99,9 @@ describe('HeldContacts', () => {
       const holder = new Holder();
       holder.held.tombstones.add(contact);
       holder.now = HOUR - 1;
-      expect(holder.held.tombstones.of(contact.id)).to.equal(contact);
+      expect(holder.held.tombstones.get(contact.id)).to.equal(contact);
       holder.now = HOUR;
-      expect(holder.held.tombstones.of(contact.id)).to.equal(undefined);
+      expect(holder.held.tombstones.get(contact.id)).to.equal(undefined);
       holder.held.dropExpired();
       expect(holder.held.tombstones.size).to.equal(0);
     });
@@ -110,8 +110,8 @@ describe('HeldContacts', () => {
       const { held } = new Holder();
       for (let i = 0; i <= limits.tombstones; i++) held.tombstones.add(encodedOf(`n${i}`));
       expect(held.tombstones.size).to.equal(limits.tombstones);
-      expect(held.tombstones.of(idOf('n0'))).to.equal(undefined);
-      expect(held.tombstones.of(idOf('n1'))).not.to.equal(undefined);
+      expect(held.tombstones.get(idOf('n0'))).to.equal(undefined);
+      expect(held.tombstones.get(idOf('n1'))).not.to.equal(undefined);
     });
   });
 

@@ -114,7 +114,7 @@ describe('LocalRegistrations', () => {
       expect(changes(registrations, firstEnd - 1)).to.equal(undefined);
       expect(changes(registrations, firstEnd, 1)).to.deep.equal([[many.length + 3, many[1]?.id]]);
       expect(changes(registrations, 0, 1)).to.deep.equal([[many.length + 1, a]]);
-      expect(registrations.ended).to.equal(limits.endedRemembered);
+      expect(registrations.endedCount).to.equal(limits.endedRemembered);
     });
   });
 });

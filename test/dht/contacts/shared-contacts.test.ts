@@ -65,7 +65,7 @@ class Node {
   }
 
   get known(): string | undefined {
-    return workersIn(this.contacts.known(id));
+    return workersIn(this.contacts.bestKnown(id));
   }
 }
 
@@ -107,10 +107,10 @@ describe('Contacts, with a set that has leases', () => {
       const node = new Node();
       const successor = encodedOf('successor', { transport: grace.contact.transport });
       for (const host of [ada, grace]) node.announce(host, [host.id]);
-      node.contacts.replicas.replaced(ada);
+      node.contacts.replicas.removeSetMembersOf(ada);
       expect(node.answer).to.equal(grace.id);
       node.announce(successor, ['s']);
-      node.contacts.replicas.replaced(grace);
+      node.contacts.replicas.removeSetMembersOf(grace);
       expect(node.answer).to.equal('s');
     });
 
@@ -144,9 +144,9 @@ describe('Contacts, with a set that has leases', () => {
       node.observe(part(own, 'o'), { type: 'registered' });
       node.observe(part(ada, 'a', 'o'), { type: 'reported', ttlMs: HOUR, from: grace });
       expect(workersIn(node.contacts.registrations.own(id))).to.equal('o');
-      expect([workersIn(node.contacts.registered(id)), node.answer]).to.deep.equal(['a,o', 'o']);
+      expect([workersIn(node.contacts.registeredValue(id)), node.answer]).to.deep.equal(['a,o', 'o']);
       node.now += limits.cacheMs + 1;
-      expect(workersIn(node.contacts.registered(id))).to.equal('o');
+      expect(workersIn(node.contacts.registeredValue(id))).to.equal('o');
     });
 
     it('replaces its own part, and ends it alone', () => {

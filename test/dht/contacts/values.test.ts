@@ -26,14 +26,16 @@ const b = copyAt('b', { data: ['b'] }, { until: 200, seenAt: 10 });
 
 describe('Values', () => {
   it('returns the winning copy itself', () => {
-    expect(valuesBy().of([low, high, middle])).to.equal(high);
-    expect(valuesBy().of([])).to.equal(undefined);
+    expect(valuesBy().arbitrate([low, high, middle])).to.equal(high);
+    expect(valuesBy().arbitrate([])).to.equal(undefined);
   });
 
   it('gives the copies to the arbiter in the order of registration', () => {
     const [first, second] = [copyAt('z', {}, { stamp: 1 }), copyAt('a', {}, { stamp: 2 })];
-    expect(valuesBy().of([second, first])).to.equal(second);
-    expect(valuesBy((incumbent, candidate) => incumbent ?? candidate).of([second, first])).to.equal(first);
+    expect(valuesBy().arbitrate([second, first])).to.equal(second);
+    expect(valuesBy((incumbent, candidate) => incumbent ?? candidate).arbitrate([second, first])).to.equal(
+      first,
+    );
   });
 
   it('has one winner in any order of arrival, also among equal clocks and stamps', () => {
@@ -41,19 +43,19 @@ describe('Values', () => {
     const copies = Array.from({ length: 7 }, (_, i) =>
       copyAt(`host-${i}`, { clock: i % 2 }, { stamp: Number(i > 2) }),
     );
-    const winner = values.of(copies);
+    const winner = values.arbitrate(copies);
     const shuffled = fc.shuffledSubarray(copies, { minLength: copies.length });
-    fc.assert(fc.property(shuffled, (each) => values.of(each) === winner));
+    fc.assert(fc.property(shuffled, (each) => values.arbitrate(each) === winner));
   });
 
   it('calls a result that equals no copy a merge, as old as its oldest copy', () => {
-    const merge = valuesBy(union).of([a, b]);
+    const merge = valuesBy(union).arbitrate([a, b]);
     expect(merge).to.include({ isMerge: true, seenAt: 10, until: 200 });
     expect(merge?.contact.contact.data).to.deep.equal(['a', 'b']);
   });
 
   it('ends a set with leases with its first part', () => {
-    expect(valuesBy(union, isLeased).of([a, b])?.until).to.equal(100);
+    expect(valuesBy(union, isLeased).arbitrate([a, b])?.until).to.equal(100);
   });
 
   it('asks the arbiter once for the same copies, and again when one has changed', () => {
@@ -63,9 +65,9 @@ describe('Values', () => {
       return union(incumbent, candidate);
     });
     const c = copyAt('c', { data: ['c'] });
-    for (let i = 0; i < 3; i++) values.of([a, b, c]);
+    for (let i = 0; i < 3; i++) values.arbitrate([a, b, c]);
     expect(calls).to.equal(2);
-    expect(values.of([a, b, copyAt('c', { data: ['d'] })])?.contact.contact.data).to.deep.equal([
+    expect(values.arbitrate([a, b, copyAt('c', { data: ['d'] })])?.contact.contact.data).to.deep.equal([
       'a',
       'b',
       'd',
@@ -79,26 +81,29 @@ describe('Values', () => {
 
   context('when hosts are silent', () => {
     it('prefers a confirmed copy to a better one', () => {
-      expect(valuesBy().among([low], [high], false)).to.equal(low);
+      expect(valuesBy().arbitrateWithSilent([low], [high], false)).to.equal(low);
     });
 
     it('returns the best copy, marked, if all are silent', () => {
-      expect(valuesBy().among([], [low, high], false)).to.deep.equal({ ...high, silent: 'host' });
+      expect(valuesBy().arbitrateWithSilent([], [low, high], false)).to.deep.equal({
+        ...high,
+        silent: 'host',
+      });
     });
 
     it('does not fall back to an earlier version of a signed id', () => {
       const values = new Values({
         arbitration: new AskedHosts().arbitration,
-        admission: { hasOwner: () => true },
+        admission: { isSigned: () => true },
       });
-      expect(values.among([low], [high], false)).to.deep.equal({ ...high, silent: 'host' });
+      expect(values.arbitrateWithSilent([low], [high], false)).to.deep.equal({ ...high, silent: 'host' });
     });
 
     it('keeps their parts in a set, unless only living hosts are wanted', () => {
       const values = valuesBy(union, isLeased);
-      const set = values.among([a], [b], false);
+      const set = values.arbitrateWithSilent([a], [b], false);
       expect([set?.contact.contact.data, set?.silent, set?.seenAt]).to.deep.equal([['a', 'b'], 'parts', 20]);
-      expect(values.among([a], [b], true)).to.equal(a);
+      expect(values.arbitrateWithSilent([a], [b], true)).to.equal(a);
     });
   });
 });

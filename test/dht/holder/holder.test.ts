@@ -13,7 +13,7 @@ function holding(fields: Partial<HostCopy> = {}) {
   world.contacts.held.set(thing.id, [world.copy(thing, 60_000, fields)]);
   const holder = new Holder({ ...world, options: { runtime: world.runtime } } as unknown as HolderDeps);
   const exact = (wanted: Wanted = usual) =>
-    world.runtime.run(Promise.resolve(holder.exact(thing.id, wanted)));
+    world.runtime.run(Promise.resolve(holder.contactToServe(thing.id, wanted)));
   return { world, holder, exact };
 }
 
@@ -46,7 +46,7 @@ describe('Holder.exact', () => {
 
   it('leaves the confirmation to the asker when too many answers wait', () => {
     const { holder } = holding();
-    for (let i = 0; i < limits.answersWaiting; i++) void holder.exact(thing.id, usual);
-    expect(holder.exact(thing.id, usual)).to.have.nested.property('facts.ageMs', 60_000);
+    for (let i = 0; i < limits.answersWaiting; i++) void holder.contactToServe(thing.id, usual);
+    expect(holder.contactToServe(thing.id, usual)).to.have.nested.property('facts.ageMs', 60_000);
   });
 });

@@ -30,13 +30,13 @@ class ManualLookup {
       maxCandidates: 256,
       ...options,
     });
-    this.lookup.hear(this.network.all(...start));
+    this.lookup.addCandidates(this.network.all(...start));
   }
 
   ask(): number[] {
     const asked: number[] = [];
     for (let move = this.lookup.next(this.now); move.type === 'ask'; move = this.lookup.next(this.now)) {
-      this.lookup.asked(move.peer, this.now + 100);
+      this.lookup.recordRequest(move.peer, this.now + 100);
       const distance = this.network.distanceOf(move.peer.contact);
       this.peers.set(distance, move.peer);
       asked.push(distance);
@@ -48,7 +48,7 @@ class ManualLookup {
   answer(...distances: readonly number[]): void {
     for (const distance of distances) {
       const peer = this.peers.get(distance) as LookupPeer;
-      this.lookup.answered(peer, this.network.namedBy(peer.contact));
+      this.lookup.recordResponse(peer, this.network.namedBy(peer.contact));
     }
   }
 
@@ -117,15 +117,15 @@ describe('DisjointLookup', () => {
     const lookUp = (told: readonly [string, string], there: string) => {
       const lookup = new DisjointLookup(target, 2, { k: 3, alpha: 3, maxRequests: 128, maxCandidates: 256 });
       const { network } = new ManualLookup(2, [], {});
-      lookup.hear(network.all(8, 9));
+      lookup.addCandidates(network.all(8, 9));
       const asked: unknown[] = [];
       for (let move = lookup.next(0); move.type === 'ask'; move = lookup.next(0)) {
         const { peer } = move;
-        lookup.asked(peer, 100);
+        lookup.recordRequest(peer, 100);
         const i = asked.push(hostOf(peer)) - 1;
-        if (i < 2) lookup.answered(peer, [at(told[i] as string)]);
-        else if (hostOf(peer) === there) lookup.answered(peer, []);
-        else lookup.failed(peer);
+        if (i < 2) lookup.recordResponse(peer, [at(told[i] as string)]);
+        else if (hostOf(peer) === there) lookup.recordResponse(peer, []);
+        else lookup.recordFailure(peer);
       }
       return { asked: asked.slice(2), closest: lookup.closest.map(hostOf) };
     };
@@ -145,9 +145,9 @@ describe('DisjointLookup', () => {
     it('goes on with the next of its path', () => {
       const manual = new ManualLookup(2, [1, 2, 3, 4], {});
       manual.ask();
-      expect(manual.lookup.failed(manual.peers.get(1) as LookupPeer)).to.equal(true);
+      expect(manual.lookup.recordFailure(manual.peers.get(1) as LookupPeer)).to.equal(true);
       expect(manual.ask()).to.deep.equal([3]);
-      expect(manual.lookup.failed(manual.peers.get(1) as LookupPeer)).to.equal(false);
+      expect(manual.lookup.recordFailure(manual.peers.get(1) as LookupPeer)).to.equal(false);
     });
   });
 

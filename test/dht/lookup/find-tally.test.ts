@@ -22,7 +22,7 @@ describe('FindTally', () => {
   it('ends with the first confirmed copy, although closer nodes lack it', () => {
     const tally = tallyOf();
     expect(hear(tally, undefined, undefined, copy)).to.deep.equal([false, false, true]);
-    expect(tally.living()).to.deep.equal([copy]);
+    expect(tally.confirmedCopies()).to.deep.equal([copy]);
   });
 
   it('waits for three holders of a set', () => {
@@ -38,34 +38,38 @@ describe('FindTally', () => {
   it('takes the second answer of a holder whose host was silent at first', () => {
     const tally = tallyOf();
     expect([silent, copy].map((each) => tally.add(at(1), 'holder', each))).to.deep.equal([false, true]);
-    expect(tally.living()).to.deep.equal([copy]);
+    expect(tally.confirmedCopies()).to.deep.equal([copy]);
   });
 
   it('takes the copy of a node that is no holder as a hint', () => {
     const tally = tallyOf();
     expect(tally.add(at(9), 'other', copy)).to.equal(false);
-    expect([tally.living(), tally.strayCopies]).to.deep.equal([[], [copy]]);
+    expect([tally.confirmedCopies(), tally.strayCopies]).to.deep.equal([[], [copy]]);
   });
 
   it('keeps only the latest version of a host, even if the arbiter prefers an earlier one', () => {
     const tally = tallyOf({ agree: 2 });
     const later = { ...copy, stamp: 2 };
     hear(tally, world.copy(hostedAt('host', { clock: 9 }), 0, { stamp: 1 }), later);
-    expect(tally.living()).to.deep.equal([later]);
+    expect(tally.confirmedCopies()).to.deep.equal([later]);
   });
 
   it('takes our registration in place of the copies that holders have of it', () => {
     const own = world.copy(hostedAt('own'), 0);
     const tally = tallyOf();
     hear(tally, world.copy(hostedAt('own', { clock: 9 }), 0, { stamp: 5 }), copy);
-    expect(tally.living(own)).to.deep.equal([own, copy]);
+    expect(tally.confirmedCopies(own)).to.deep.equal([own, copy]);
   });
 
   it("keeps a silent host's copy only if half of the closest nodes hold it", () => {
     const [half, fewer] = [tallyOf(), tallyOf()];
     expect(hear(half, silent, undefined, undefined, silent, undefined)).not.to.include(true);
     hear(fewer, silent, undefined, undefined, undefined, silent);
-    expect([half.silent[0], half.living(), fewer.silent]).to.deep.equal([silent, [], []]);
+    expect([
+      half.widelyHeldSilentCopies[0],
+      half.confirmedCopies(),
+      fewer.widelyHeldSilentCopies,
+    ]).to.deep.equal([silent, [], []]);
   });
 
   it('does not expect the copy at nodes that its host cannot dial', () => {
@@ -74,14 +78,14 @@ describe('FindTally', () => {
     for (const i of [2, 3, 4])
       tally.add(contactAtDistance(copy.contact.key, i, { transport }), 'holder', undefined);
     hear(tally, silent);
-    expect(tally.silent).to.deep.equal([silent]);
+    expect(tally.widelyHeldSilentCopies).to.deep.equal([silent]);
   });
 
   it('takes the closest of the nodes that have answered or are silent for the holders', () => {
     const tally = tallyOf();
     for (const i of [1, 5, 6]) tally.add(at(i), 'holder', undefined);
     const lists = [[], [2, 3], [2, 3, 4], [1, 2, 3], [7, 8, 9, 10]];
-    expect(lists.map((list) => tally.holders(list.map(at), [], 'memory').unheard)).to.deep.equal([
+    expect(lists.map((list) => tally.countHolders(list.map(at), [], 'memory').unanswered)).to.deep.equal([
       0, 2, 3, 2, 1,
     ]);
   });
@@ -89,6 +93,10 @@ describe('FindTally', () => {
   it("counts the holders that have a silent host's copy", () => {
     const tally = tallyOf({ k: 3 });
     hear(tally, silent, undefined);
-    expect(tally.holders([at(3)], [], 'memory')).to.include({ count: 3, unheard: 1, withSilentCopy: 1 });
+    expect(tally.countHolders([at(3)], [], 'memory')).to.include({
+      count: 3,
+      unanswered: 1,
+      withSilentCopy: 1,
+    });
   });
 });

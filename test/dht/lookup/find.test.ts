@@ -228,7 +228,7 @@ describe('Finder', () => {
       const reported = () => {
         const finding = new Finding({ start: [1, 2] });
         finding.holds.set(1, thing.contact).set(2, thing.contact);
-        finding.unreachable.strike(finding.id, finding.runtime.now(), thing);
+        finding.unreachable.recordFailure(finding.id, finding.runtime.now(), thing);
         return finding;
       };
 
@@ -264,7 +264,7 @@ describe('Finder', () => {
       it('counts the local replica', async () => {
         const finding = new Finding({ start: [1, 2] }, union);
         const held = EncodedContact.from(finding.thing({ data: ['a'] }));
-        finding.contacts.replicas.announced(held, { from: encodedNodeOf('host') });
+        finding.contacts.replicas.storeAnnounced(held, { from: encodedNodeOf('host') });
         finding.holds.set(1, finding.thing({ data: ['b'] }));
         expect(await finding.find({ agree: 2 })).to.deep.equal(finding.thing({ data: ['a', 'b'] }));
       });

@@ -20,7 +20,10 @@ async function finish(network: LookupNetwork, options: RunOptions = {}): Promise
 }
 
 /** Seeds of which none answers. */
-const failed = (count: number, fault?: DisgoverError) => ({ start: async () => {}, tried: { count, fault } });
+const failed = (count: number, fault?: DisgoverError) => ({
+  start: async () => {},
+  seedSummary: { count, fault },
+});
 
 describe('LookupRunner', () => {
   context('when it knows nodes', () => {
@@ -55,7 +58,7 @@ describe('LookupRunner', () => {
         start: [],
         bootstrap: {
           start: async () => void network.table.push(1),
-          tried: { count: 1, fault: undefined },
+          seedSummary: { count: 1, fault: undefined },
         },
       });
       expect(await network.runtime.run(finish(network))).to.equal('closest');

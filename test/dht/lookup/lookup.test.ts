@@ -47,14 +47,14 @@ class ManualLookup {
             },
       ...options,
     });
-    this.lookup.hear(this.network.all(...start));
+    this.lookup.addCandidates(this.network.all(...start));
   }
 
   /** Asks the nodes that the lookup names now; `lateMs` later they count as slow. */
   ask(lateMs = 100): number[] {
     const asked: number[] = [];
     for (let move = this.lookup.next(this.now); move.type === 'ask'; move = this.lookup.next(this.now)) {
-      this.lookup.asked(move.peer, this.now + lateMs);
+      this.lookup.recordRequest(move.peer, this.now + lateMs);
       const distance = this.network.distanceOf(move.peer.contact);
       this.peers.set(distance, move.peer);
       asked.push(distance);
@@ -65,17 +65,18 @@ class ManualLookup {
   answer(...distances: readonly number[]): boolean[] {
     return distances.map((distance) => {
       const peer = this.peers.get(distance) as LookupPeer;
-      return this.lookup.answered(peer, this.network.namedBy(peer.contact));
+      return this.lookup.recordResponse(peer, this.network.namedBy(peer.contact));
     });
   }
 
   fail(...distances: readonly number[]): boolean[] {
-    return distances.map((distance) => this.lookup.failed(this.peers.get(distance) as LookupPeer));
+    return distances.map((distance) => this.lookup.recordFailure(this.peers.get(distance) as LookupPeer));
   }
 
   /** They were not asked: they may not be dialled. */
   deny(...distances: readonly number[]): void {
-    for (const distance of distances) this.lookup.failed(this.peers.get(distance) as LookupPeer, false);
+    for (const distance of distances)
+      this.lookup.recordFailure(this.peers.get(distance) as LookupPeer, false);
   }
 
   get move(): unknown {
@@ -103,7 +104,7 @@ describe('Lookup', () => {
       manual.ask();
       return [2, 4, 6].filter((distance) => {
         const peer = manual.peers.get(distance) as LookupPeer;
-        manual.lookup.answered(peer, [], true, manual.network.all(...named));
+        manual.lookup.recordResponse(peer, [], true, manual.network.all(...named));
         return peer.isHolder;
       });
     };
@@ -200,7 +201,7 @@ describe('Lookup', () => {
       manual.ask();
       manual.answer(3);
       const peer = manual.peers.get(3) as LookupPeer;
-      manual.lookup.again(peer);
+      manual.lookup.askAgain(peer);
       expect(manual.ask()).to.deep.equal([3]);
       expect(peer.exactWillDo).to.equal(false);
       manual.answer(3);
@@ -256,7 +257,7 @@ describe('Lookup', () => {
     it('asks all of the k closest where one of them has the target, and more is wanted', () => {
       const manual = new ManualLookup([1, 2, 3, 4, 5, 6, 7], {}, options);
       manual.ask();
-      manual.lookup.answered(manual.peers.get(1) as LookupPeer, [], true);
+      manual.lookup.recordResponse(manual.peers.get(1) as LookupPeer, [], true);
       manual.answer(2);
       expect(manual.ask()).to.deep.equal([3, 4, 5, 6]);
       manual.answer(3, 4, 5);
@@ -459,19 +460,19 @@ describe('Lookup', () => {
     const named = (...hosts: readonly string[]) => {
       const lookup = new Lookup(target, { k: 4, alpha: 4, maxRequests: 64, maxCandidates: 256 });
       const { network } = new ManualLookup([]);
-      lookup.hear(network.all(7, 8, 9));
+      lookup.addCandidates(network.all(7, 8, 9));
       const askedAt: string[] = [];
       const peers: LookupPeer[] = [];
       const ask = (now: number) => {
         for (let move = lookup.next(now); move.type === 'ask'; move = lookup.next(now)) {
-          lookup.asked(move.peer, now + 100);
+          lookup.recordRequest(move.peer, now + 100);
           peers.push(move.peer);
           askedAt.push(String(addressesOf(move.peer.contact)[0]?.host));
         }
         return askedAt.slice(3);
       };
       ask(0);
-      for (const [i, host] of hosts.entries()) lookup.answered(peers[i] as LookupPeer, [moved(host)]);
+      for (const [i, host] of hosts.entries()) lookup.recordResponse(peers[i] as LookupPeer, [moved(host)]);
       const at = (host: string) => peers[askedAt.indexOf(host)] as LookupPeer;
       return { lookup, ask, at, tellers: peers.slice(0, 3) };
     };
@@ -479,9 +480,9 @@ describe('Lookup', () => {
     it('asks at the next address when it fails at the first', () => {
       const { lookup, ask, at } = named('old', 'new', 'new');
       expect(ask(0)).to.deep.equal(['old']);
-      lookup.failed(at('old'));
+      lookup.recordFailure(at('old'));
       expect(ask(0)).to.deep.equal(['old', 'new']);
-      lookup.answered(at('new'), []);
+      lookup.recordResponse(at('new'), []);
       expect(lookup.next(0)).to.deep.equal(ended('closest'));
       expect(lookup.closest[0]).to.equal(at('new'));
     });
@@ -491,8 +492,8 @@ describe('Lookup', () => {
         const { lookup, ask, at } = named('old', 'new', 'new');
         ask(0);
         expect(ask(100)).to.deep.equal(['old', 'new']);
-        lookup.answered(at(first), []);
-        lookup.failed(at(first === 'old' ? 'new' : 'old'));
+        lookup.recordResponse(at(first), []);
+        lookup.recordFailure(at(first === 'old' ? 'new' : 'old'));
         expect(lookup.next(100)).to.deep.equal(ended('closest'));
         expect(lookup.closest[0]).to.equal(at(first));
       }
@@ -502,7 +503,7 @@ describe('Lookup', () => {
       const { lookup, ask, tellers } = named('old', 'old');
       ask(0);
       ask(100);
-      lookup.answered(tellers[2] as LookupPeer, [moved('new')]);
+      lookup.recordResponse(tellers[2] as LookupPeer, [moved('new')]);
       expect(ask(100)).to.deep.equal(['old', 'new']);
     });
 
@@ -510,18 +511,18 @@ describe('Lookup', () => {
       const { lookup, ask, at } = named('old', 'new', 'new');
       ask(0);
       ask(100);
-      lookup.failed(at('new'));
+      lookup.recordFailure(at('new'));
       expect(lookup.next(100)).to.deep.equal({ type: 'wait', until: undefined });
-      lookup.answered(at('old'), []);
+      lookup.recordResponse(at('old'), []);
       expect(lookup.closest[0]).to.equal(at('old'));
     });
 
     it('asks once at each address, and takes one other address from each referrer', () => {
       const { lookup, ask, at, tellers } = named('old', 'old');
-      lookup.answered(tellers[2] as LookupPeer, ['old', 'false 1', 'false 2', 'false 3'].map(moved));
+      lookup.recordResponse(tellers[2] as LookupPeer, ['old', 'false 1', 'false 2', 'false 3'].map(moved));
       for (const host of ['old', 'false 1']) {
         expect(ask(0).at(-1)).to.equal(host);
-        lookup.failed(at(host));
+        lookup.recordFailure(at(host));
       }
       expect(lookup.next(0)).to.deep.equal(ended('closest'));
       expect(lookup.requests).to.equal(5);
@@ -623,10 +624,10 @@ describe('Lookup', () => {
       const manual = new ManualLookup([1, 2, 3], { 3: [0] });
       const move = manual.lookup.next(0);
       if (move.type !== 'ask') return expect.fail('nobody to ask');
-      expect(manual.lookup.answered(move.peer, manual.network.all(0))).to.equal(false);
-      expect(manual.lookup.failed(move.peer)).to.equal(false);
-      manual.lookup.asked(move.peer, 10);
-      manual.lookup.asked(move.peer, 20);
+      expect(manual.lookup.recordResponse(move.peer, manual.network.all(0))).to.equal(false);
+      expect(manual.lookup.recordFailure(move.peer)).to.equal(false);
+      manual.lookup.recordRequest(move.peer, 10);
+      manual.lookup.recordRequest(move.peer, 20);
       expect([manual.lookup.requests, move.peer.lateAt]).to.deep.equal([1, 10]);
     });
   });

@@ -29,7 +29,7 @@ class Driven {
 
   constructor(start: readonly number[], knows: Topology = {}, deps: Partial<DriverDeps> = {}) {
     this.network = topology(target, knows);
-    this.lookup.hear(this.network.all(...start));
+    this.lookup.addCandidates(this.network.all(...start));
     this.deps = {
       now: () => this.runtime.now(),
       alarms: new Alarms(this.runtime),

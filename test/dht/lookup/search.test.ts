@@ -53,7 +53,7 @@ describe('Search', () => {
   it('answers from its own replica only while it is a holder', async () => {
     for (const isTooFar of [false, true]) {
       const finding = Object.assign(new Finding({ start: [1] }), { isTooFar });
-      finding.contacts.replicas.announced(thing, { from: encodedNodeOf('host'), isAddressProved: true });
+      finding.contacts.replicas.storeAnnounced(thing, { from: encodedNodeOf('host'), isAddressProved: true });
       finding.holds.set(1, hostedAt('other', { clock: 2 }).contact);
       expect(await finding.find()).to.include({ clock: isTooFar ? 2 : 1 });
     }
@@ -118,7 +118,7 @@ describe('Search', () => {
       const after = (code: 'TIMEOUT' | 'DIAL_FAILED') => {
         const finding = new Finding({ start: [3] });
         for (const node of finding.network.all(1, 2))
-          finding.liveness.failed(node, new DisgoverError(code, 'x'), true);
+          finding.liveness.recordFailure(node, new DisgoverError(code, 'x'), true);
         return finding;
       };
       expect(await after('DIAL_FAILED').find()).to.equal(undefined);

@@ -1,20 +1,33 @@
 import { expect } from 'chai';
 import { asConfirmed, type Copy, unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
-import { type Asking, type Collected, type Holders, verdictOf } from '../../../src/dht/lookup/verdict.js';
+import {
+  type Collected,
+  type Holders,
+  type SearchContext,
+  verdictOf,
+} from '../../../src/dht/lookup/verdict.js';
 import { hostedAt } from '../../support/asked-hosts.js';
 
 const living = asConfirmed(unconfirmedCopy(hostedAt('host'), Infinity), 0);
 const silent: Copy = { ...living, silent: 'host' };
 
-type Given = Partial<Omit<Collected, 'holders'> & Holders & Asking>;
+type Given = Partial<Omit<Collected, 'holders'> & Holders & SearchContext>;
 
 /** By default, three settled holders have denied the id. */
 function outcomeOf(given: Given): string {
-  const holders = { count: 3, unheard: 0, replaced: 0, withSilentCopy: 0, changing: 0, young: 0, ...given };
+  const holders = {
+    count: 3,
+    unanswered: 0,
+    replaced: 0,
+    withSilentCopy: 0,
+    changing: 0,
+    young: 0,
+    ...given,
+  };
   const flags = {
     isSet: false,
     hasUnsearchedSide: false,
-    hasDropped: false,
+    hasSeenEndedCopy: false,
     hasUnconfirmed: false,
     hasSilentCopy: false,
     isAlone: false,
@@ -41,16 +54,20 @@ function outcomeOf(given: Given): string {
 describe('the verdict of a find', () => {
   const cases: [when: string, given: Given, outcome: string][] = [
     ['all holders deny', {}, 'absent'],
-    ['one holder has a confirmed contact', { value: living, unheard: 2 }, 'found'],
+    ['one holder has a confirmed contact', { value: living, unanswered: 2 }, 'found'],
     ['most holders have the copy of a silent host', { value: silent, withSilentCopy: 2 }, 'found'],
     ['the host is silent, and a living one is wanted', { value: silent, alive: true }, 'absent'],
-    ['one holder of three is silent', { unheard: 1 }, 'absent'],
-    ['most holders are silent', { unheard: 2 }, 'askQuorum'],
-    ['most holders are silent on the larger side', { unheard: 2, hasQuorum: true }, 'absent'],
-    ['most holders are silent on the smaller side', { unheard: 2, hasQuorum: false }, 'unknown'],
-    ['most of k holders are silent', { unheard: 2, mayAskQuorum: false }, 'unknown'],
-    ['all holders are silent, also on the larger side', { unheard: 3, hasQuorum: true }, 'unknown'],
-    ['a silent holder may complete the half that has a copy', { unheard: 1, withSilentCopy: 1 }, 'unknown'],
+    ['one holder of three is silent', { unanswered: 1 }, 'absent'],
+    ['most holders are silent', { unanswered: 2 }, 'askQuorum'],
+    ['most holders are silent on the larger side', { unanswered: 2, hasQuorum: true }, 'absent'],
+    ['most holders are silent on the smaller side', { unanswered: 2, hasQuorum: false }, 'unknown'],
+    ['most of k holders are silent', { unanswered: 2, mayAskQuorum: false }, 'unknown'],
+    ['all holders are silent, also on the larger side', { unanswered: 3, hasQuorum: true }, 'unknown'],
+    [
+      'a silent holder may complete the half that has a copy',
+      { unanswered: 1, withSilentCopy: 1 },
+      'unknown',
+    ],
     ['one holder of three is joining', { changing: 1 }, 'absent'],
     [
       'a joining holder may yet get the copy of a silent host',
@@ -58,7 +75,11 @@ describe('the verdict of a find', () => {
       'again: later',
     ],
     ['most holders are joining or closing', { changing: 2 }, 'again: later'],
-    ['the only holder that answers is joining', { changing: 1, unheard: 2, hasQuorum: true }, 'again: later'],
+    [
+      'the only holder that answers is joining',
+      { changing: 1, unanswered: 2, hasQuorum: true },
+      'again: later',
+    ],
     ['most holders have left during the search', { replaced: 2 }, 'again: replaced'],
     ['that has happened again', { replaced: 2, hasSeenReplaced: true }, 'absent'],
     [
@@ -69,8 +90,8 @@ describe('the verdict of a find', () => {
     ['holders still change when the time is up', { changing: 2, hasTime: false }, 'unknown'],
     ['a holder was handed the copy of a silent host', { hasUnconfirmed: true }, 'unknown'],
     ['such a copy is not wanted', { hasUnconfirmed: true, alive: true }, 'absent'],
-    ["a holder's best copy has ended", { hasDropped: true }, 'again: confirming'],
-    ['holders have confirmed all other copies', { hasDropped: true, isConfirming: true }, 'absent'],
+    ["a holder's best copy has ended", { hasSeenEndedCopy: true }, 'again: confirming'],
+    ['holders have confirmed all other copies', { hasSeenEndedCopy: true, isConfirming: true }, 'absent'],
     ['most holders are young nodes of 0.4.0', { young: 2 }, 'again: wide'],
     ['the k closest nodes have denied it, too', { young: 2, isWide: true }, 'absent'],
     ['no bridge has searched', { hasUnsearchedSide: true }, 'unknown'],

@@ -82,8 +82,10 @@ describe('AnnounceQueue', () => {
   it('reports the ack level of each id', async () => {
     const fixture = new Fixture();
     await fixture.runtime.run(fixture.joinAll());
-    const unheard = fixture.sweeps[0]?.[1];
-    expect(fixture.done.filter(([, ackLevel]) => ackLevel !== 'enough')).to.deep.equal([[unheard, 'none']]);
+    const unanswered = fixture.sweeps[0]?.[1];
+    expect(fixture.done.filter(([, ackLevel]) => ackLevel !== 'enough')).to.deep.equal([
+      [unanswered, 'none'],
+    ]);
     expect(fixture.done.map(([id]) => id)).to.have.members(fixture.ids);
   });
 

@@ -246,10 +246,10 @@ describe('Announcer', () => {
       const announcing = new Announcing();
       await announcing.announce('heard');
       announcing.ackLevel = 'none';
-      await announcing.announce('unheard');
+      await announcing.announce('unanswered');
       announcing.ackLevel = 'enough';
       await announcing.runtime.advance(12 * SECOND);
-      expect(announcing.timesOf('unheard')).to.have.length(2);
+      expect(announcing.timesOf('unanswered')).to.have.length(2);
       expect(announcing.timesOf('heard')).to.have.length(1);
     });
   });

@@ -26,10 +26,11 @@ function triggersWith(tableSize: number) {
 async function republishesAfter(failed: string[], { known = 20, ms = 20_000 } = {}): Promise<number> {
   const { runtime, triggers, republishAll } = triggersWith(known);
   const liveness = new Liveness(runtime);
-  for (const name of failed) liveness.failed(encodedNodeOf(name), new DisgoverError('TIMEOUT', 'x'), true);
+  for (const name of failed)
+    liveness.recordFailure(encodedNodeOf(name), new DisgoverError('TIMEOUT', 'x'), true);
   await runtime.advance(ms);
   for (const name of ['a', 'b']) {
-    const outage = liveness.answered(encodedNodeOf(name), runtime.now());
+    const outage = liveness.recordResponse(encodedNodeOf(name), runtime.now());
     if (outage !== undefined) triggers.onOutageEnded(outage);
   }
   return republishAll.callCount;

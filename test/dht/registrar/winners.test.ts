@@ -33,7 +33,7 @@ class Host extends Finding {
       type: 'ranked',
       rival: copy && this.hosts.copy(rival, 0, copy),
     });
-    this.winners.onRanked(this.id, isConfirmed);
+    this.winners.checkDisplacement(this.id, isConfirmed);
     await this.runtime.advance(10_000);
   }
 }
@@ -70,7 +70,7 @@ describe('Winners', () => {
   it('does not report the winner over a version that was replaced during the find', async () => {
     const host = new Host();
     host.holds.set(1, rival.contact);
-    const review = host.winners.review(host.id);
+    const review = host.winners.confirmWinner(host.id);
     await host.runtime.advance(5);
     host.contacts.register(hostedAt('own', { clock: 3 }));
     await host.runtime.run(review);

@@ -13,17 +13,17 @@ describe('Bridges', () => {
   it('are nodes with a transport that this node lacks, the most recent first', () => {
     const met = bridges();
     for (const node of [nodeOf('a', 'tcp', 'ws'), nodeOf('b', 'tcp'), nodeOf('c', 'ws', 'tcp')])
-      met.met(node);
+      met.recordResponse(node);
     expect(idsOf(met)).to.deep.equal([idOf('c'), idOf('a')]);
-    met.met(nodeOf('a', 'tcp', 'ws'));
+    met.recordResponse(nodeOf('a', 'tcp', 'ws'));
     expect(idsOf(met)).to.deep.equal([idOf('a'), idOf('c')]);
   });
 
   it('drop a node that has failed, or has lost its other transport', () => {
     const met = bridges();
-    for (const name of ['a', 'b', 'c']) met.met(nodeOf(name, 'tcp', 'ws'));
-    met.failed(idOf('a'));
-    met.met(nodeOf('b', 'tcp'));
+    for (const name of ['a', 'b', 'c']) met.recordResponse(nodeOf(name, 'tcp', 'ws'));
+    met.recordFailure(idOf('a'));
+    met.recordResponse(nodeOf('b', 'tcp'));
     expect(idsOf(met)).to.deep.equal([idOf('c')]);
   });
 
@@ -31,18 +31,18 @@ describe('Bridges', () => {
     const met = bridges();
     const nodes = ['a', 'b', 'c'].map((name) => nodeOf(name, 'tcp', 'ws'));
     const others = [nodeOf('d', 'tcp'), nodes[1] as (typeof nodes)[0], nodeOf('e', 'tcp')];
-    for (const node of nodes) met.met(node);
-    for (const node of nodes) expect(met.aheadOf(others, node.key)[0]?.id).to.equal(node.id);
+    for (const node of nodes) met.recordResponse(node);
+    for (const node of nodes) expect(met.bridgesFirst(others, node.key)[0]?.id).to.equal(node.id);
     const { key } = nodeOf('own', 'tcp');
-    const ids = met.aheadOf(others, key).map(({ id }) => id);
+    const ids = met.bridgesFirst(others, key).map(({ id }) => id);
     expect(ids.slice(0, 3)).to.have.members(nodes.map(({ id }) => id));
     expect(ids.slice(3)).to.deep.equal([idOf('d'), idOf('e')]);
-    expect(bridges().aheadOf(others, key)).to.deep.equal(others);
+    expect(bridges().bridgesFirst(others, key)).to.deep.equal(others);
   });
 
   it('are limited to the most recent ones', () => {
     const met = bridges();
-    for (let i = 0; i < 1_000; i++) met.met(nodeOf(`n${i}`, 'tcp', 'ws'));
+    for (let i = 0; i < 1_000; i++) met.recordResponse(nodeOf(`n${i}`, 'tcp', 'ws'));
     expect([met.size, idsOf(met)[0]]).to.deep.equal([limits.bridges, idOf('n999')]);
   });
 });

@@ -23,7 +23,7 @@ function setUp(answer?: Nodes, deps: Partial<OutOfReachDeps> = {}) {
     options: { runtime },
     alarms: new Alarms(runtime),
     self: { transportNames: new Set(['memory']) },
-    routing: { isBeyond: () => false },
+    routing: { hasNodeOutside: () => false },
     bridges: { size: 1, contacts: [bridge] },
     findNode: (to) => {
       asked.push(to);
@@ -53,9 +53,9 @@ describe('OutOfReach', () => {
 
   it('believes a "yes" for a minute, although another bridge denies it', async () => {
     const { runtime, outOfReach, hasNodes } = setUp(nodes());
-    outOfReach.heard(nodes({ beyond: true }), bridge);
+    outOfReach.recordResponse(nodes({ beyond: true }), bridge);
     await runtime.advance(59_000);
-    outOfReach.heard(nodes(), bridge);
+    outOfReach.recordResponse(nodes(), bridge);
     expect(await hasNodes()).to.equal(true);
     await runtime.advance(1_000);
     expect(await hasNodes()).to.equal(false);
@@ -63,8 +63,8 @@ describe('OutOfReach', () => {
 
   it('ignores the answers of a plain node, and of a bridge of an earlier release that has the id', async () => {
     const { outOfReach, hasNodes } = setUp(nodes({ beyond: true }));
-    outOfReach.heard(nodes(), encodedNodeOf('plain'));
-    outOfReach.heard(nodes({ exact: { contact: encodedOf('thing'), ttlSeconds: 1 } }), bridge);
+    outOfReach.recordResponse(nodes(), encodedNodeOf('plain'));
+    outOfReach.recordResponse(nodes({ exact: { contact: encodedOf('thing'), ttlSeconds: 1 } }), bridge);
     expect(await hasNodes()).to.equal(true);
   });
 
@@ -77,8 +77,8 @@ describe('OutOfReach', () => {
 
   it('is divided if none of its transports reaches all known nodes', () => {
     const self = { transportNames: new Set(['memory', 'ws']) };
-    const isDivided = (isBeyond: OutOfReachDeps['routing']['isBeyond']) =>
-      setUp(undefined, { self, routing: { isBeyond } }).outOfReach.isDivided;
+    const isDivided = (isBeyond: OutOfReachDeps['routing']['hasNodeOutside']) =>
+      setUp(undefined, { self, routing: { hasNodeOutside: isBeyond } }).outOfReach.isDivided;
     expect([isDivided(() => true), isDivided((reach) => reach.has('ws'))]).to.deep.equal([true, false]);
   });
 });

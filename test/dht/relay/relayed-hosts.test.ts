@@ -45,11 +45,11 @@ async function relayWorld(options: PeerOptions = {}) {
   const hosts = new RelayedHosts(relayId);
   const relay = await world.peer('relay', {
     passOn: (id, asker) => hosts.ping(id, asker),
-    announced: (contact, session) => {
+    handleAnnounce: (contact, session) => {
       hosts.add(contact, session);
       return [];
     },
-    withdrawn: (contact, session) => void hosts.remove(contact.id, session),
+    handleWithdrawal: (contact, session) => void hosts.remove(contact.id, session),
     ...options,
   });
   const asker = await world.peer('asker');

@@ -51,7 +51,7 @@ function run(fill: BucketFill, all: readonly EncodedContact[], named = 20) {
     requests++;
     const peer = request.peer ?? (closestOf(request.target, all, 1)[0] as EncodedContact);
     met.add(peer);
-    fill.answered(request, peer.key, closestOf(request.target, all, named));
+    fill.recordResponse(request, peer.key, closestOf(request.target, all, named));
   }
   return { met, requests };
 }
@@ -66,9 +66,9 @@ describe('BucketFill', () => {
   it('asks a named node, for a key elsewhere in the range', () => {
     const fill = fillOf();
     const named = inPlace(3);
-    fill.hear(named);
+    fill.addCandidate(named);
     const first = fill.next() as FillRequest;
-    fill.failed(first);
+    fill.recordFailure(first);
     const places = new Set<number>();
     for (let request: FillRequest | undefined = first; request !== undefined; request = fill.next()) {
       if (request.peer === undefined) continue;
@@ -81,7 +81,7 @@ describe('BucketFill', () => {
   it('asks no node that has left since it was named', () => {
     const fill = fillOf();
     const [gone, there] = [inPlace(3), inPlace(4)];
-    for (const named of [gone, there]) fill.hear(named);
+    for (const named of [gone, there]) fill.addCandidate(named);
     fill.forget(gone);
     const asked: unknown[] = [];
     for (let request = fill.next(); request !== undefined; request = fill.next()) asked.push(request.peer);
@@ -95,7 +95,7 @@ describe('BucketFill', () => {
 
   it('asks for no more than the bucket takes', () => {
     const fill = fillOf(Array.from({ length: 19 }, (_, place) => inPlace(place)));
-    for (let place = 19; place < 32; place++) fill.hear(inPlace(place));
+    for (let place = 19; place < 32; place++) fill.addCandidate(inPlace(place));
     expect(fill.next()?.peer).not.to.equal(undefined);
     expect(fill.next()).to.equal(undefined);
     expect(fill.isDone).to.equal(false);
@@ -109,9 +109,9 @@ describe('BucketFill', () => {
   it('asks another node if one does not answer', () => {
     const fill = fillOf(Array.from({ length: 31 }, (_, place) => inPlace(place)).slice(0, 19));
     const named = [inPlace(31, 1), inPlace(31, 2)];
-    for (const contact of named) fill.hear(contact);
+    for (const contact of named) fill.addCandidate(contact);
     const first = fill.next() as FillRequest;
-    fill.failed(first);
+    fill.recordFailure(first);
     const second = fill.next() as FillRequest;
     expect([first.peer, second.peer]).to.deep.equal(named);
   });
@@ -121,10 +121,10 @@ describe('BucketFill', () => {
     const fill = fillOf([], { isEligible: (contact) => contact !== bad });
     const asked: EncodedContact[] = [];
     for (let i = 0; i < 44; i++) {
-      for (const contact of [good, bad]) fill.hear(contact);
+      for (const contact of [good, bad]) fill.addCandidate(contact);
       const request = fill.next();
       if (request?.peer !== undefined) asked.push(request.peer);
-      if (request !== undefined) fill.failed(request);
+      if (request !== undefined) fill.recordFailure(request);
     }
     expect(asked).to.deep.equal([good]);
   });
@@ -133,15 +133,15 @@ describe('BucketFill', () => {
     const fill = fillOf();
     let requests = 0;
     for (let request = fill.next(); request !== undefined; request = fill.next(), requests++)
-      fill.failed(request);
+      fill.recordFailure(request);
     expect([requests, fill.isDone]).to.deep.equal([44, true]);
   });
 
   it('ignores an answer to a request that has failed', () => {
     const fill = fillOf();
     const request = fill.next() as FillRequest;
-    fill.failed(request);
-    fill.answered(request, inPlace(0).key, [inPlace(1)]);
+    fill.recordFailure(request);
+    fill.recordResponse(request, inPlace(0).key, [inPlace(1)]);
     const { peer } = fill.next() as FillRequest;
     expect(peer).to.equal(undefined);
   });

@@ -31,7 +31,7 @@ async function requestsIn(seconds: number, lateMs: number, lateForMs = 60_000): 
     } as Alarms,
     table,
     due: () => [255],
-    state: { wasFilled: () => false, filled: () => {} },
+    state: { wasFilled: () => false, markFilled: () => {} },
     isEligible: () => true,
     peers: { findNode: async () => [farthest(++requests)] },
   });

@@ -19,7 +19,7 @@ describe('healthReport', () => {
       table.add(contactAtDistance(own, distance), at);
     }
     const refresh = new RefreshState(own);
-    refresh.lookedUp(keyAtDistance(own, 1n << 5n), 40);
+    refresh.recordLookup(keyAtDistance(own, 1n << 5n), 40);
     const report = healthReport(table, refresh, 100);
     expect(report.buckets).to.deep.equal([
       { index: 255, size: 1, doubtful: 0, verifiedMsAgo: 96 },

@@ -16,7 +16,7 @@ const closestFirst = (contacts: readonly EncodedContact[]) =>
   [...contacts].sort((a, b) => (distanceOf(target, a.key) < distanceOf(target, b.key) ? -1 : 1));
 /** With a key of its own for each, so that no teller has more than its share. */
 const hearAll = (hints: Hints, contacts: readonly EncodedContact[], now = 0) => {
-  for (const contact of contacts) hints.heard(contact, contact.key, now);
+  for (const contact of contacts) hints.addUnverified(contact, contact.key, now);
 };
 
 describe('Hints', () => {
@@ -33,7 +33,7 @@ describe('Hints', () => {
   it('gives the bytes that were heard', () => {
     const hints = new Hints(budget);
     const [contact] = nodes(1) as [EncodedContact];
-    hints.heard(contact, referrer, 0);
+    hints.addUnverified(contact, referrer, 0);
     expect(hints.closest(target, 1, 0)[0]?.bytes).to.deep.equal(contact.bytes);
   });
 
@@ -63,8 +63,8 @@ describe('Hints', () => {
 
     it('keeps the first contact, and renews it', () => {
       const hints = new Hints(budget);
-      hints.heard(contact, referrer, 0);
-      hints.heard(moved, referrer, limits.hintHeardMs);
+      hints.addUnverified(contact, referrer, 0);
+      hints.addUnverified(moved, referrer, limits.hintHeardMs);
       expect(hints.closest(target, 1, 2 * limits.hintHeardMs)[0]?.bytes).to.deep.equal(contact.bytes);
       expect(hints.closest(target, 1, 2 * limits.hintHeardMs + 1_000)).to.deep.equal([]);
       expect(hints.size).to.equal(0);
@@ -72,17 +72,17 @@ describe('Hints', () => {
 
     it('replaces a second-hand contact by one that has answered', () => {
       const hints = new Hints(budget);
-      hints.heard(contact, referrer, 0);
-      hints.answered(moved, 0);
+      hints.addUnverified(contact, referrer, 0);
+      hints.addVerified(moved, 0);
       expect(hints.closest(target, 1, limits.hintAnsweredMs)[0]?.bytes).to.deep.equal(moved.bytes);
     });
 
     it('replaces a contact that has answered by a second-hand one only when it is old', () => {
       const hints = new Hints(budget);
-      hints.answered(contact, 0);
-      hints.heard(moved, referrer, limits.hintAnsweredMs);
+      hints.addVerified(contact, 0);
+      hints.addUnverified(moved, referrer, limits.hintAnsweredMs);
       expect(hints.closest(target, 1, limits.hintAnsweredMs)[0]?.bytes).to.deep.equal(contact.bytes);
-      hints.heard(moved, referrer, limits.hintAnsweredMs + 1_000);
+      hints.addUnverified(moved, referrer, limits.hintAnsweredMs + 1_000);
       expect(hints.closest(target, 1, limits.hintAnsweredMs + 1_000)[0]?.bytes).to.deep.equal(moved.bytes);
     });
   });
@@ -102,14 +102,14 @@ describe('Hints', () => {
     it('evicts second-hand contacts before those that have answered', () => {
       const hints = new Hints(50_000);
       const good = closestFirst(nodes(100, 'good'));
-      for (const contact of good) hints.answered(contact, 0);
+      for (const contact of good) hints.addVerified(contact, 0);
       hearAll(hints, nodes(5_000, 'heard'), 1_000);
       for (const contact of good) expect(hints.closest(contact.key, 1, 1_000)[0]?.id).to.equal(contact.id);
     });
 
     it('evicts the oldest when all have answered', () => {
       const hints = new Hints(10_000);
-      for (const [i, contact] of nodes(1_000).entries()) hints.answered(contact, 1_000 * i);
+      for (const [i, contact] of nodes(1_000).entries()) hints.addVerified(contact, 1_000 * i);
       const last = nodes(1_000).at(-1) as EncodedContact;
       expect(hints.size).to.equal(hints.maxSize);
       expect(hints.closest(last.key, 1, 1_000_000)[0]?.id).to.equal(last.id);
@@ -121,14 +121,14 @@ describe('Hints', () => {
     hearAll(none, nodes(1));
     expect([none.size, none.bytes, none.maxSize]).to.deep.equal([0, 0, 0]);
     const hints = new Hints(budget);
-    hints.heard(encodedNodeOf('long', { data: 'x'.repeat(limits.hintContactBytes) }), referrer, 0);
+    hints.addUnverified(encodedNodeOf('long', { data: 'x'.repeat(limits.hintContactBytes) }), referrer, 0);
     expect(hints.size).to.equal(0);
   });
 
   context('when one referrer lists thousands of nodes', () => {
     it('gives it a sixteenth of the space, and keeps the hints of other referrers', () => {
       const hints = new Hints(budget);
-      for (const contact of nodes(3_000, 'fake')) hints.heard(contact, referrer, 0);
+      for (const contact of nodes(3_000, 'fake')) hints.addUnverified(contact, referrer, 0);
       expect(hints.size).to.equal(Math.ceil(hints.maxSize / 16));
       hearAll(hints, nodes(100));
       expect(hints.size).to.be.at.least(Math.ceil(hints.maxSize / 16) + 98);
@@ -140,11 +140,11 @@ describe('Hints', () => {
       const hints = new Hints(budget);
       hearAll(hints, nodes(3_000));
       const [good] = closestFirst(nodes(3_000)) as [EncodedContact];
-      hints.answered(good, 0);
+      hints.addVerified(good, 0);
       const fakes = nodes(500, 'fake');
       for (const [i, contact] of fakes.entries()) {
         Object.defineProperty(contact, 'key', { value: keyAtDistance(target, BigInt(i + 1) << 200n) });
-        hints.heard(contact, keyOfName(`teller-${i}`), 0);
+        hints.addUnverified(contact, keyOfName(`teller-${i}`), 0);
       }
       const near = hints.closest(target, 1_000, 0, keyAtDistance(target, 1n << 210n));
       expect(near.length).to.be.at.most(32);

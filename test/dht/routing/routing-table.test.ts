@@ -191,7 +191,7 @@ describe('RoutingTable', () => {
       });
 
       it('says whether any entry is outside a reach', () => {
-        const isBeyond = (...types: readonly string[]) => table.isBeyond(new Set(types));
+        const isBeyond = (...types: readonly string[]) => table.hasNodeOutside(new Set(types));
         expect([isBeyond('tcp'), isBeyond('ws'), isBeyond('tcp', 'ws')]).to.deep.equal([true, true, false]);
       });
 

@@ -44,7 +44,7 @@ class Table {
       isDialable: (contact) => addressesOf(contact).length > 0,
       hintBytes: 100_000,
       fillsBuckets: true,
-      isDialOnly: () => false,
+      isClientOnly: () => false,
       peers: {
         ping: this.#ping,
         pingAddress: this.addressPings.ping,
@@ -78,7 +78,7 @@ class Table {
     try {
       return await this.pings.ping(contact);
     } catch (error) {
-      this.routing.failed(contact);
+      this.routing.recordFailure(contact);
       throw error;
     }
   };
@@ -90,7 +90,7 @@ describe('Routing', () => {
       const table = new Table();
       const contact = encodedNodeOf('a');
       table.add(contact);
-      table.routing.denied(contact);
+      table.routing.removeUndiallable(contact);
       expect(table.removed).to.deep.equal([contact.id]);
       expect(table.routing.isQuarantined(contact.id)).to.equal(false);
     });
@@ -98,7 +98,9 @@ describe('Routing', () => {
     it('keeps it if it has answered under another contact', () => {
       const table = new Table();
       table.add(encodedNodeOf('a'));
-      table.routing.denied(encodedOf('a', { transport: { type: 'memory', host: 'elsewhere', port: 1 } }));
+      table.routing.removeUndiallable(
+        encodedOf('a', { transport: { type: 'memory', host: 'elsewhere', port: 1 } }),
+      );
       expect(table.removed).to.deep.equal([]);
     });
   });
@@ -130,7 +132,7 @@ describe('Routing', () => {
     it('ends its quarantine', () => {
       const table = new Table();
       const contact = encodedNodeOf('a');
-      table.routing.failed(contact);
+      table.routing.recordFailure(contact);
       expect(table.routing.isQuarantined(contact.id)).to.equal(true);
       table.add(contact);
       expect(table.routing.isQuarantined(contact.id)).to.equal(false);
@@ -189,7 +191,7 @@ describe('Routing', () => {
       const table = new Table();
       const [a, b] = [encodedNodeOf('a'), encodedNodeOf('b')];
       table.add(a, b);
-      table.routing.failed(a);
+      table.routing.recordFailure(a);
       expect(table.routing.closest(a.key, 2)).to.deep.equal([b]);
       await table.settle();
       expect(table.pings.pinged).to.deep.equal([a]);
@@ -201,7 +203,7 @@ describe('Routing', () => {
       const a = encodedNodeOf('a');
       table.add(a);
       table.pings.dead.add(a.id);
-      table.routing.failed(a);
+      table.routing.recordFailure(a);
       await table.settle();
       expect(table.removed).to.deep.equal([a.id]);
       expect(table.routing.size).to.equal(0);
@@ -214,7 +216,7 @@ describe('Routing', () => {
       table.add(a);
       const askedAt = table.runtime.now();
       await table.settle(500);
-      for (let i = 0; i < 3; i++) table.routing.failed(a, askedAt);
+      for (let i = 0; i < 3; i++) table.routing.recordFailure(a, askedAt);
       await table.settle();
       expect([table.removed, table.pings.pinged]).to.deep.equal([[], [a]]);
     });
@@ -232,7 +234,7 @@ describe('Routing', () => {
       const table = new Table();
       const a = encodedNodeOf('a');
       table.add(a);
-      table.routing.failed(a);
+      table.routing.recordFailure(a);
       expect(table.routing.start(a.key, 3)).to.deep.equal([a]);
       expect(table.routing.closest(a.key, 3)).to.deep.equal([]);
     });
@@ -241,7 +243,7 @@ describe('Routing', () => {
       const table = new Table();
       const node = encodedNodeOf('a');
       const { id } = node;
-      table.routing.failed(node);
+      table.routing.recordFailure(node);
       expect(table.routing.isQuarantined(id)).to.equal(true);
       await table.settle(limits.quarantineFirstMs);
       expect(table.routing.isQuarantined(id)).to.equal(false);
@@ -254,7 +256,7 @@ describe('Routing', () => {
       for (const node of nodes) {
         table.pings.dead.add(node.id);
         table.addressPings.dead.add(node.id);
-        table.routing.failed(node);
+        table.routing.recordFailure(node);
       }
       await table.settle(2_000);
     };
@@ -289,7 +291,7 @@ describe('Routing', () => {
       const { routing, runtime } = new Table();
       const node = encodedNodeOf('a');
       for (let i = 0; i < 8; i++) {
-        routing.failed(node);
+        routing.recordFailure(node);
         await runtime.advance(15_000);
         expect(routing.isQuarantined(node.id)).to.equal(false);
       }
@@ -299,11 +301,11 @@ describe('Routing', () => {
   it('is calm until a node fails, and again after five minutes', async () => {
     const table = new Table();
     table.add(encodedNodeOf('a'));
-    expect(table.routing.isCalm).to.equal(true);
-    table.routing.failed(encodedNodeOf('a'));
-    expect(table.routing.isCalm).to.equal(false);
+    expect(table.routing.hasNoRecentFailure).to.equal(true);
+    table.routing.recordFailure(encodedNodeOf('a'));
+    expect(table.routing.hasNoRecentFailure).to.equal(false);
     await table.settle(5 * MINUTE);
-    expect(table.routing.isCalm).to.equal(true);
+    expect(table.routing.hasNoRecentFailure).to.equal(true);
   });
 
   context('when a bucket is full', () => {
@@ -330,7 +332,7 @@ describe('Routing', () => {
       const { table, a, d } = await setUp();
       table.pings.dead.add(a.id);
       table.add(d);
-      table.routing.failed(a);
+      table.routing.recordFailure(a);
       await table.settle();
       // One failure is not enough: it was asked again.
       expect(table.pings.pinged).to.deep.equal([a]);
@@ -344,7 +346,7 @@ describe('Routing', () => {
       const { table, a, b, d, e } = await setUp();
       for (const { id } of [a, b]) table.pings.dead.add(id);
       table.add(d, e);
-      table.routing.failed(a);
+      table.routing.recordFailure(a);
       await table.settle();
       expect([...table.routing.contacts()]).to.include.members([d, e]);
       expect([...table.routing.contacts()]).not.to.include(b);
@@ -364,7 +366,7 @@ describe('Routing', () => {
       await table.settle();
       expect(table.addressPings.pinged).to.deep.equal([]);
       // So many are to be checked that the next is not asked for the place.
-      for (const node of near) table.routing.failed(node);
+      for (const node of near) table.routing.recordFailure(node);
       table.routing.unreachable(first.id);
       table.routing.verify(waiting);
       await table.settle();
@@ -514,7 +516,7 @@ describe('Routing', () => {
   context('when a node has dialled this one', () => {
     const called = (table: Table, contact: EncodedContact) => {
       const before = table.addressPings.pinged.length;
-      table.routing.called(contact, true);
+      table.routing.onDialledBy(contact, true);
       return table.addressPings.pinged.length > before;
     };
 
@@ -529,7 +531,7 @@ describe('Routing', () => {
     it('does not ask one that is being asked already', async () => {
       const table = new Table();
       const caller = encodedNodeOf('a');
-      table.routing.called(caller, true, true);
+      table.routing.onDialledBy(caller, true, true);
       expect(table.addressPings.pinged).to.deep.equal([]);
       table.add(caller);
       await table.settle(2 * MINUTE);
@@ -542,7 +544,7 @@ describe('Routing', () => {
       const [visitor, guest] = nodes.splice(0, 2) as [EncodedContact, EncodedContact];
       table.add(...nodes);
       expect([visitor, guest].map((contact) => called(table, contact))).to.deep.equal([false, false]);
-      table.routing.left(visitor);
+      table.routing.onGoodbye(visitor);
       await table.settle(2 * MINUTE);
       expect(table.addressPings.pinged).to.deep.equal([guest]);
       expect(table.routing.get(guest.id)).to.equal(guest);
@@ -565,7 +567,7 @@ describe('Routing', () => {
       expect(called(table, contact)).to.equal(false);
       expect(called(table, elsewhere('b'))).to.equal(true);
       await table.settle(2 * MINUTE);
-      table.routing.failed(contact);
+      table.routing.recordFailure(contact);
       expect(called(table, contact)).to.equal(true);
     });
   });
@@ -640,7 +642,7 @@ describe('Routing', () => {
     const setUp = (options: Partial<RoutingDeps> = {}) => {
       const table = new Table(options);
       table.add(referrer);
-      table.routing.heard(named, referrer);
+      table.routing.addHints(named, referrer);
       return table;
     };
 
@@ -667,16 +669,16 @@ describe('Routing', () => {
     it('leaves out a node that did not answer, though others name it again', () => {
       const { routing } = setUp();
       const [first] = closestNamed as [EncodedContact];
-      routing.failed(first);
+      routing.recordFailure(first);
       expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
-      routing.heard([first], referrer);
+      routing.addHints([first], referrer);
       expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
     });
 
     it('leaves out nodes that may not be dialled, and those that the application calls unreachable', () => {
       const { routing } = setUp();
       const [a, b] = closestNamed as [EncodedContact, EncodedContact];
-      routing.denied(a);
+      routing.removeUndiallable(a);
       routing.unreachable(b.id);
       expect(routing.sizes().hints).to.equal(9);
     });
@@ -686,10 +688,10 @@ describe('Routing', () => {
         const table = setUp();
         const { routing } = table;
         const [gone] = closestNamed as [EncodedContact];
-        if (when !== '') routing.failed(gone);
-        routing.left(gone);
+        if (when !== '') routing.recordFailure(gone);
+        routing.onGoodbye(gone);
         await table.settle(limits.goodbyeMs - 1);
-        routing.heard([gone], referrer);
+        routing.addHints([gone], referrer);
         await table.settle(1);
         expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(gone.id);
       });
@@ -703,7 +705,7 @@ describe('Routing', () => {
 
     it('does not start from hints alone when the table is empty', () => {
       const table = new Table();
-      table.routing.heard(named, referrer);
+      table.routing.addHints(named, referrer);
       expect(table.routing.start(target, 3)).to.deep.equal([]);
     });
 
@@ -722,7 +724,7 @@ describe('Routing', () => {
       table.routing.close();
       table.add(encodedNodeOf('b'));
       table.routing.verify(encodedNodeOf('c'));
-      table.routing.failed(encodedNodeOf('a'));
+      table.routing.recordFailure(encodedNodeOf('a'));
       expect(table.routing.size).to.equal(1);
       expect(table.runtime.pendingTimers).to.equal(0);
     });
@@ -733,9 +735,9 @@ describe('Routing', () => {
       const table = new Table();
       const far = fillBucket(table.routing, own, 255, 2);
       fillBucket(table.routing, own, 252, 1);
-      table.routing.lookedUp(far[0]?.key as Key);
+      table.routing.recordLookup(far[0]?.key as Key);
       await table.settle(1_000);
-      table.routing.failed(far[0] as EncodedContact);
+      table.routing.recordFailure(far[0] as EncodedContact);
       expect(table.routing.health()).to.deep.equal({
         size: 3,
         doubtful: 1,
@@ -756,7 +758,7 @@ describe('Routing', () => {
     const table = new Table();
     const a = encodedNodeOf('a');
     table.add(a);
-    table.routing.failed(encodedNodeOf('b'));
+    table.routing.recordFailure(encodedNodeOf('b'));
     expect([...table.routing.contacts()]).to.deep.equal([a]);
     expect(table.routing.sizes()).to.deep.equal({
       table: 1,

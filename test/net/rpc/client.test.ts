@@ -36,12 +36,12 @@ describe('RpcClient', () => {
     const seen: string[] = [];
     const thing = encodedOf('thing');
     const { world, far, client } = await setUp({
-      announced: (contact) => {
+      handleAnnounce: (contact) => {
         seen.push(`announced ${contact.id}`);
         return [];
       },
-      withdrawn: (contact) => void seen.push(`withdrawn ${contact.id}`),
-      exact: () => confirmedExact(thing, 60_000),
+      handleWithdrawal: (contact) => void seen.push(`withdrawn ${contact.id}`),
+      contactToServe: () => confirmedExact(thing, 60_000),
       closest: () => [encodedNodeOf('other')],
     });
     const query = { target: { id: idBytesOf(thing.id) }, announced: [thing], withdrawn: [encodedOf('gone')] };
@@ -54,7 +54,7 @@ describe('RpcClient', () => {
   it('says that the exact contact suffices, and gets no other nodes', async () => {
     const thing = encodedOf('thing');
     const { world, far, client } = await setUp({
-      exact: () => confirmedExact(thing, 60_000),
+      contactToServe: () => confirmedExact(thing, 60_000),
       closest: () => [encodedNodeOf('other')],
     });
     const query = { target: { id: thing.idBytes }, exactWillDo: true };
@@ -237,7 +237,7 @@ describe('RpcClient', () => {
   context('when the target refuses an announced contact', () => {
     for (const code of ['BAD_SIGNATURE', 'ID_KEY_MISMATCH', 'STALE_SEQ', 'RATE_LIMITED'] as const) {
       it(`rejects with ${code}, and counts it as an answer`, async () => {
-        const { world, far, client, failed } = await setUp({ announced: () => new Refusal(code, 'no') });
+        const { world, far, client, failed } = await setUp({ handleAnnounce: () => new Refusal(code, 'no') });
         const query = { target: { id: idBytesOf(idOf('t')) }, announced: [encodedOf('t')] };
         await expectCode(world.run(client.findNode(far.contact, query)), `ERR_${code}`);
         expect(failed).to.deep.equal([]);

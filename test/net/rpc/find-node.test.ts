@@ -62,7 +62,7 @@ describe('answerFindNode', () => {
     nodesOf(
       { announced: [announced] },
       {
-        announced: (contact) => {
+        handleAnnounce: (contact) => {
           parsed = contact.parse();
           return [];
         },
@@ -76,7 +76,7 @@ describe('answerFindNode', () => {
     const reply = nodesOf(
       { target: { key: keyOfName('thing') } },
       {
-        exact: () => expect.fail('a key has no contact'),
+        contactToServe: () => expect.fail('a key has no contact'),
         closest: (key) => {
           asked.push(key);
           return [];
@@ -90,7 +90,7 @@ describe('answerFindNode', () => {
   it('returns a known contact with its TTL in whole seconds', () => {
     const reply = nodesOf(
       {},
-      { exact: (id) => (id === thing.id ? confirmedExact(thing, 1_999) : undefined) },
+      { contactToServe: (id) => (id === thing.id ? confirmedExact(thing, 1_999) : undefined) },
     );
     expect(reply.exact).to.deep.equal({ contact: thing, ttlSeconds: 1 });
   });
@@ -133,9 +133,10 @@ describe('answerFindNode', () => {
     const reply = nodesOf(
       { announced: before },
       {
-        exact: () => confirmedExact(EncodedContact.from(contactOfLength(limits.contactBytes, 'thing')), 1),
+        contactToServe: () =>
+          confirmedExact(EncodedContact.from(contactOfLength(limits.contactBytes, 'thing')), 1),
         closest: () => long,
-        announced: () => before.slice(i, ++i),
+        handleAnnounce: () => before.slice(i, ++i),
       },
     );
     expect(encode(reply).length).to.be.at.most(limits.frameBytes);
@@ -148,12 +149,12 @@ describe('answerFindNode', () => {
     const reply = nodesOf(
       { announced: [encodedOf('a')], withdrawn: [encodedOf('w')] },
       {
-        withdrawn: () => void order.push('withdrawn'),
-        announced: () => {
+        handleWithdrawal: () => void order.push('withdrawn'),
+        handleAnnounce: () => {
           order.push('announced');
           return [];
         },
-        exact: () => {
+        contactToServe: () => {
           order.push('exact');
           return confirmedExact(thing, 5_000);
         },
@@ -165,7 +166,7 @@ describe('answerFindNode', () => {
 
   it('returns the contact that an announce replaced', () => {
     const before = encodedOf('thing', { data: 'old' });
-    const reply = nodesOf({ announced: [thing] }, { announced: () => [before] });
+    const reply = nodesOf({ announced: [thing] }, { handleAnnounce: () => [before] });
     expect(reply.conflicts).to.deep.equal([before]);
   });
 
@@ -175,12 +176,14 @@ describe('answerFindNode', () => {
       asked.push(args);
       return true;
     };
-    expect(nodesOf({}, { isBeyond }).beyond).to.equal(true);
+    expect(nodesOf({}, { hasNodeOutside: isBeyond }).beyond).to.equal(true);
     expect(asked).to.deep.equal([[new Set(['memory'])]]);
     expect(nodesOf({})).not.to.have.property('beyond');
     const exact = () => confirmedExact(thing, 1);
-    expect(nodesOf({}, { isBeyond, exact }).beyond).to.equal(true);
-    expect(nodesOf({ target: { key: thing.key } }, { isBeyond })).not.to.have.property('beyond');
+    expect(nodesOf({}, { hasNodeOutside: isBeyond, contactToServe: exact }).beyond).to.equal(true);
+    expect(nodesOf({ target: { key: thing.key } }, { hasNodeOutside: isBeyond })).not.to.have.property(
+      'beyond',
+    );
   });
 
   it('names the announced contacts for which it has no room', () => {
@@ -195,12 +198,12 @@ describe('answerFindNode', () => {
     const waits: unknown[] = [];
     const wanted = { maxAgeMs: 0, waitMs: 900, alive: true };
     for (const request of [{ wanted }, {}, { announced: [thing] }])
-      nodesOf(request, { exact: (_id, each) => void waits.push(each) });
+      nodesOf(request, { contactToServe: (_id, each) => void waits.push(each) });
     expect(waits).to.deep.equal([wanted, { maxAgeMs: 30_000, waitMs: 250, alive: false }, undefined]);
   });
 
   it('says that it has waited, so that the asker measures no round trip', async () => {
-    expect(await answer({}, { exact: async () => undefined })).to.include({ waited: true });
+    expect(await answer({}, { contactToServe: async () => undefined })).to.include({ waited: true });
     expect(nodesOf({})).not.to.have.property('waited');
   });
 
@@ -209,19 +212,21 @@ describe('answerFindNode', () => {
     const closest = () => nodes(2);
 
     it('names no other nodes if it has the contact', () => {
-      const reply = nodesOf(exactWillDo, { closest, exact: () => confirmedExact(thing, 1_000) });
+      const reply = nodesOf(exactWillDo, { closest, contactToServe: () => confirmedExact(thing, 1_000) });
       expect([reply.exact?.contact.id, reply.contacts]).to.deep.equal([thing.id, []]);
     });
 
     it('still names nodes when k others are closer, because the entity may have moved', () => {
       const exact = () => confirmedExact(thing, 1_000);
-      expect(nodesOf(exactWillDo, { closest, exact, isTooFarToHold: () => true }).contacts).to.have.length(2);
+      expect(
+        nodesOf(exactWillDo, { closest, contactToServe: exact, isTooFarToHold: () => true }).contacts,
+      ).to.have.length(2);
     });
 
     it('still names nodes if the host is silent, because they may know a living one', () => {
       const { facts, ...exact } = confirmedExact(thing, 1_000);
       const silent = { ...exact, facts: { ...facts, silence: 'all' } } as const;
-      expect(nodesOf(exactWillDo, { closest, exact: () => silent }).contacts).to.have.length(2);
+      expect(nodesOf(exactWillDo, { closest, contactToServe: () => silent }).contacts).to.have.length(2);
     });
 
     it('names the closest nodes if it lacks the contact', () => {
@@ -275,7 +280,7 @@ describe('answerFindNode', () => {
     nodesOf(
       { announced: [thing] },
       {
-        announced: (_contact, { peer }) => {
+        handleAnnounce: (_contact, { peer }) => {
           hosts.push(String(peer?.id));
           return [];
         },

@@ -70,7 +70,7 @@ describe('Receiver', () => {
     }
 
     it('hides errors of its own arbiter from the peer', async () => {
-      const { tell, peer } = await greeted({ announced: () => new Refusal('ARBITER_THREW', 'odd') });
+      const { tell, peer } = await greeted({ handleAnnounce: () => new Refusal('ARBITER_THREW', 'odd') });
       const [reply] = await tell(findNode(1, { announced: [encodedOf('x')] }));
       expect(reply).to.deep.equal({ type: 'error', requestId: 1, code: 'INTERNAL' });
       expect(peer.codes).to.deep.equal(['ARBITER_THREW']);
@@ -78,7 +78,7 @@ describe('Receiver', () => {
 
     it('sends the code of a refusal by the handler', async () => {
       const announced = () => new Refusal('FOREIGN_TRANSPORT', 'elsewhere');
-      const { tell } = await greeted({ announced });
+      const { tell } = await greeted({ handleAnnounce: announced });
       const [reply] = await tell(findNode(1, { announced: [encodedOf('x')] }));
       expect(reply).to.deep.equal({ type: 'error', requestId: 1, code: 'FOREIGN_TRANSPORT' });
     });

@@ -38,11 +38,11 @@ class Scene {
       this.session,
       receiveDeps(encodedNodeOf('holder'), {
         turn: () => this.tickBudget.next(),
-        announced: ({ id }) => {
+        handleAnnounce: ({ id }) => {
           this.taken.push(id);
           return [];
         },
-        withdrawn: ({ id }) => void this.taken.push(id),
+        handleWithdrawal: ({ id }) => void this.taken.push(id),
         ...deps,
       }),
     );
@@ -83,7 +83,7 @@ describe('takeAnnounced', () => {
     const announced = contacts('a', 3 * part);
     const isLast = ({ id }: EncodedContact) => id === announced[part]?.id;
     const taken = scene.take(announced, [], {
-      announced: (contact) => (isLast(contact) ? new Refusal('BAD_SIGNATURE', 'x') : []),
+      handleAnnounce: (contact) => (isLast(contact) ? new Refusal('BAD_SIGNATURE', 'x') : []),
     });
     const refusal = await scene.runtime.run(taken as Promise<Taken>);
     expect(refusal).to.be.instanceOf(Refusal).with.property('detail', `announced[${part}]: x`);

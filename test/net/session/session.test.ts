@@ -115,7 +115,7 @@ describe('Session', () => {
         {},
         {
           ...keyed(),
-          announced: (contact) => {
+          handleAnnounce: (contact) => {
             announced.push(contact);
             return [];
           },
@@ -241,7 +241,7 @@ describe('Session', () => {
         const announced: EncodedContact[] = [];
         const { world, a, b } = await pair(options(), {
           ...options(),
-          announced: (contact) => {
+          handleAnnounce: (contact) => {
             announced.push(contact);
             return [];
           },
@@ -507,7 +507,7 @@ describe('Session', () => {
       const { world, a, b } = await pair(keyed(), {
         ...keyed(),
         admit,
-        announced: (contact) => {
+        handleAnnounce: (contact) => {
           announced.push(contact);
           return [];
         },

@@ -7,7 +7,7 @@ import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
-import type { Order } from '../../contacts/contacts.js';
+import type { StampOptions } from '../../contacts/contacts.js';
 import type { Caller } from '../announce-queue.js';
 import { Call, type CallDeps } from './call.js';
 import type { Overlap } from './overlaps.js';
@@ -17,14 +17,14 @@ export interface Registering extends Caller {
   /** The contact as the application wrote it. */
   readonly given: EncodedContact;
   readonly lifetimeSeconds: number | undefined;
-  readonly terms?: Terms | undefined;
+  readonly terms?: ClaimSettings | undefined;
 }
 
 /**
  * Extra settings for a registration made by a claim. An owner that updates its contact sets `keepsStamp`, to keep
  * the original time of registration. Such an update does not retry when holders report a conflicting contact.
  */
-export interface Terms extends Order {
+export interface ClaimSettings extends StampOptions {
   /** An ended version, such as a dead owner's contact. The new version must still supersede it. */
   readonly follows?: EncodedContact | undefined;
   readonly leaseMs?: number | undefined;
@@ -39,7 +39,7 @@ export function registerVersion(deps: CallDeps, contact: EncodedContact, call: R
   const own = contacts.register(contact, call.terms);
   own.lifetimeSeconds = call.lifetimeSeconds;
   own.leaseMs = call.terms?.leaseMs ?? own.leaseMs;
-  if (self.isDialOnly) relayed.keep(call.given);
+  if (self.isClientOnly) relayed.keep(call.given);
   announcer.announce(id, call);
 }
 
@@ -51,7 +51,7 @@ const ATTEMPTS = 3;
 
 export class RegisterCall extends Call<Contact> implements Registering {
   readonly lifetimeSeconds: number | undefined;
-  readonly terms: Terms | undefined;
+  readonly terms: ClaimSettings | undefined;
   /** The application's argument; after `ContactBuilder.read`, its encoded form. */
   #given: unknown;
   /** Shared by all running calls for this id. `firstStep` sets it, and numbers this call among them. */
@@ -66,7 +66,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   #hasStartedReview = false;
   #isRivalConfirmed = false;
 
-  constructor(deps: CallDeps, contact: unknown, { signal, ttlMs }: RegisterOptions, terms?: Terms) {
+  constructor(deps: CallDeps, contact: unknown, { signal, ttlMs }: RegisterOptions, terms?: ClaimSettings) {
     super(deps, signal);
     this.terms = terms;
     this.#given = contact;
@@ -88,7 +88,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   protected firstStep(): Contact | undefined {
     this.#overlap = this.deps.overlaps.begin(this.given.id);
     this.#sequenceNumber = this.#overlap.last;
-    if (!this.deps.self.isDialOnly) return this.#announceFirst();
+    if (!this.deps.self.isClientOnly) return this.#announceFirst();
     // A client-only node needs relays first, because the contact contains their addresses.
     this.deps.relays.ready().then(
       () => this.onDone(),
@@ -111,7 +111,9 @@ export class RegisterCall extends Call<Contact> implements Registering {
       this.terms?.check?.();
       return this.#announce(next);
     }
-    const review = this.#hasStartedReview ? undefined : winners.reviewChange(announced.id, this.#replaced);
+    const review = this.#hasStartedReview
+      ? undefined
+      : winners.confirmAfterRegister(announced.id, this.#replaced);
     if (review === undefined) return this.#currentContact(announced);
     this.#hasStartedReview = true;
     void review.then((isConfirmed) => {
@@ -127,7 +129,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
    */
   #versionAfter(announced: EncodedContact): EncodedContact | undefined {
     const { contacts, builder } = this.deps;
-    const rival = contacts.displacerOf(announced);
+    const rival = contacts.versionToBeat(announced);
     const next = rival && builder.nextAgainst(rival, this.given);
     // Announcing an identical contact again helps only if the arbiter lets the later registration win a tie.
     return next?.equals(announced) && !contacts.wouldWinLater(announced) ? undefined : next;
@@ -147,7 +149,10 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const hasFailedToCreate = hasFailed && this.#replaced === undefined && this.#isLatest;
     if (haveAllFailed || hasFailedToCreate) this.#rollBack(overlap.id);
     this.deps.overlaps.end(overlap);
-    this.deps.winners.onRanked(overlap.id, this.#hasStartedReview && this.#isRivalConfirmed && !hasFailed);
+    this.deps.winners.checkDisplacement(
+      overlap.id,
+      this.#hasStartedReview && this.#isRivalConfirmed && !hasFailed,
+    );
   }
 
   /** True until a later call changes the registration. */
@@ -178,7 +183,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const { contacts } = this.deps;
     // An update of a claim builds on our own version, so that it does not take the id back from a new owner.
     if (this.terms?.keepsStamp) return contacts.registrations.own(id);
-    return contacts.latest(id, this.terms?.follows);
+    return contacts.latestVersion(id, this.terms?.follows);
   }
 
   /** Stores and announces the version, or fails the call if the node has closed. */
@@ -202,7 +207,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
 
   /** The id's current contact, or `version` if a later call has unregistered the id. */
   #currentContact(version: EncodedContact): Contact {
-    const current = this.deps.contacts.registered(version.id) ?? version;
+    const current = this.deps.contacts.registeredValue(version.id) ?? version;
     const { contact } = current;
     current.forgetParsed(); // saves memory with many registrations (bench: `memory`)
     return contact;

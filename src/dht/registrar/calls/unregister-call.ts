@@ -26,7 +26,7 @@ export function endRegistration(
   const { id } = contact;
   const registered = contacts.registrations.own(id);
   const withdrawal = registered && self.withdrawalOf(registered);
-  if (id === self.contact.id || (how === 'unregister' && contacts.isKept(contact))) return false;
+  if (id === self.contact.id || (how === 'unregister' && contacts.hasNewerVersion(contact))) return false;
   contacts.release(id, withdrawal);
   relayed.forget(id);
   announcer.withdraw(id, withdrawal, caller);
@@ -65,7 +65,7 @@ export class UnregisterCall extends Call<boolean> {
   /** Runs once the withdrawal is sent. A node without registrations no longer needs its relays. */
   protected nextStep(): boolean {
     const { contacts, overlaps, relays } = this.deps;
-    if (contacts.registrations.size + overlaps.size === 0) relays.rest();
+    if (contacts.registrations.size + overlaps.size === 0) relays.releaseAll();
     return true;
   }
 

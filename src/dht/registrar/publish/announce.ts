@@ -126,10 +126,10 @@ async function sendToHolders(
   options: ConvergeOptions,
   { onNodes, onRefused, onMissed }: Listeners = {},
 ): Promise<AckLevel> {
-  const isOwn = (id: ContactId) => contacts.hosted(id) !== undefined;
+  const isOwn = (id: ContactId) => contacts.hostedContact(id) !== undefined;
   const acks = new AckCounter(keyOf(query.target.id), lookupRunner.replicas, isOwn);
   const gone = new Set<ContactId>(); // at most one entry per request of the lookup
-  const onNamed = (nodes: readonly EncodedContact[]) => acks.add(nodes);
+  const onNodesListed = (nodes: readonly EncodedContact[]) => acks.add(nodes);
   // Counts the acks. Always returns false, because true would end the lookup early.
   const visit = (step: QueryStep) => {
     const { contact } = step.peer;
@@ -150,7 +150,7 @@ async function sendToHolders(
     return false;
   };
   try {
-    await converge(lookupRunner, query, { ...options, onNamed }, visit);
+    await converge(lookupRunner, query, { ...options, onNodesListed }, visit);
   } catch (error) {
     // The lookup throws if some nodes are late, or if all refuse the contact. But one ack is enough for the send
     // to succeed. A holder that refuses the contact has received it, so that counts as an ack too.

@@ -90,10 +90,11 @@ export class Publisher {
     const { options, self, routing, contacts } = this.#deps;
     // A client-only host may need new relays for each announce, so it announces ids one by one. It can sweep once
     // it has no registrations left, because only withdrawals remain.
-    if (count <= limits.announcesAtOnce || (self.isDialOnly && contacts.registrations.size > 0)) return false;
+    if (count <= limits.announcesAtOnce || (self.isClientOnly && contacts.registrations.size > 0))
+      return false;
     // If some nodes lack one of our transports, each transport has its own holders. A sweep cannot handle
     // that.
-    if ([...self.transportNames].some((name) => routing.isBeyond(new Set([name])))) return false;
+    if ([...self.transportNames].some((name) => routing.hasNodeOutside(new Set([name])))) return false;
     return count * options.replicas >= MIN_IDS_PER_REGION * routing.networkSize;
   }
 
@@ -102,7 +103,7 @@ export class Publisher {
    */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
     const { contacts, self, arbitration, options } = this.#deps;
-    if (self.isDialOnly) await this.#renewRelayed(id, signal);
+    if (self.isClientOnly) await this.#renewRelayed(id, signal);
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted) return 'none';
     const sentAt = options.runtime.now();
@@ -111,13 +112,14 @@ export class Publisher {
     // not enough, because each transport has its own holders.
     const start = self.transportNames.size === 1 ? this.#deps.claims?.ownerships.holdersOf(id) : undefined;
     const [ackLevel] = await Promise.all([announce(own, this.#sendDeps, { signal, start }), toRelays]);
-    if (self.isDialOnly) this.#relayed.onAnnounced(own);
+    if (self.isClientOnly) this.#relayed.onAnnounced(own);
     const hasUndiallableNodes = await this.#findRivalsViaBridges([id]);
     // If no rival has shown up, record the time of the announce. For a while, finds on this node can then return
     // our contact without a lookup. A part of a set is excluded, because a find needs the other hosts' parts too.
-    const isUnrivalled = !hasUndiallableNodes && ackLevel === 'enough' && !this.#winners.needsReview(id);
-    if (isUnrivalled && contacts.registrations.own(id) === own && !arbitration.isPart(own))
-      contacts.announced(id, sentAt);
+    const isUnrivalled =
+      !hasUndiallableNodes && ackLevel === 'enough' && !this.#winners.needsConfirmation(id);
+    if (isUnrivalled && contacts.registrations.own(id) === own && !arbitration.isLeasedSet(own))
+      contacts.onAnnounceAcked(id, sentAt);
     return ackLevel;
   }
 
@@ -178,7 +180,7 @@ export class Publisher {
     const { self, admission } = this.#deps;
     // A closing node can withdraw all its contacts from a holder with one request. That does not work if
     // withdrawals must be signed, or forwarded by a relay.
-    if (this.withdrawsAll && admission === undefined && !self.isDialOnly)
+    if (this.withdrawsAll && admission === undefined && !self.isClientOnly)
       return this.#lastSweep.run(task, this.#deps.routing.networkSize, signal);
     return new Sweep(task, this.#sendDeps, signal).run();
   }
@@ -218,7 +220,9 @@ export class Publisher {
       // find would make us forget a rival that was withdrawn.
       if (own === undefined || this.#winners.winnerOver(id)) return undefined;
       // Both calls run a find. A set needs its parts confirmed; otherwise the holders' best contact is enough.
-      return arbitration.isPart(own) ? this.#winners.review(id) : this.#winners.survey(id);
+      return arbitration.isLeasedSet(own)
+        ? this.#winners.confirmWinner(id)
+        : this.#winners.readFromHolders(id);
     });
     await Promise.all(asked);
     return true;
@@ -244,7 +248,7 @@ export class Publisher {
     const { contacts, claims, reports } = this.#deps;
     const reported = this.#reportedRefusals.get(own) ?? new Set();
     // Another key pair owns the id. Remember that even if no event is emitted.
-    if (code === 'ID_KEY_MISMATCH') contacts.disowned(own);
+    if (code === 'ID_KEY_MISMATCH') contacts.markOwnedByOtherKey(own);
     if (code === 'RATE_LIMITED' || reported.has(code)) return;
     if (contacts.registrations.own(own.id) !== own || this.#winners.winnerOver(own.id)) return;
     this.#reportedRefusals.set(own, reported.add(code));

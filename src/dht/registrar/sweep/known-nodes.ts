@@ -22,7 +22,7 @@ interface Sorted {
 
 export class KnownNodes {
   /**
-   * The usable nodes. Each region's responses add to them, and `leaveBehind` trims them to limits.sweepNodes.
+   * The usable nodes. Each region's responses add to them, and `trimAround` trims them to limits.sweepNodes.
    */
   readonly #byId = new Map<ContactId, EncodedContact>();
   // The contact at which each node has failed. The node may still answer at another address.
@@ -47,19 +47,19 @@ export class KnownNodes {
   }
 
   /** Drops a node whose request has failed, and keeps `add` from accepting the same contact again. */
-  fail(contact: EncodedContact): void {
+  dropFailed(contact: EncodedContact): void {
     if (this.#byId.delete(contact.id)) this.#sorted = undefined;
     this.#failed.set(contact.id, contact);
-    this.miss(contact);
+    this.markUnavailable(contact);
   }
 
-  /** Counts the node as unavailable, for `missingIn`. */
-  miss(contact: EncodedContact): void {
+  /** Counts the node as unavailable, for `unavailableIn`. */
+  markUnavailable(contact: EncodedContact): void {
     this.#missing.set(contact.id, contact);
   }
 
   /** The number of unavailable nodes in the region. */
-  missingIn({ first, last }: Region): number {
+  unavailableIn({ first, last }: Region): number {
     let count = 0;
     for (const { id, key } of this.#missing.values()) {
       const prefix = prefixOf(key);
@@ -92,7 +92,7 @@ export class KnownNodes {
   }
 
   /** Called when the sweep moves on to `key`. If too many nodes are known, drops those furthest from it. */
-  leaveBehind(key: Key): void {
+  trimAround(key: Key): void {
     if (this.#byId.size <= limits.sweepNodes) return;
     const near = closestOf(key, this.#byId.values(), limits.sweepNodes);
     this.#byId.clear();

@@ -32,7 +32,7 @@ export interface SweepDeps {
   readonly runtime: Runtime;
   readonly lookupRunner: LookupRunner;
   readonly alarms: Alarms;
-  readonly contacts: { hosted(id: ContactId): EncodedContact | undefined };
+  readonly contacts: { hostedContact(id: ContactId): EncodedContact | undefined };
   readonly findNode: (contact: EncodedContact, query: NodesQuery, signal: Abortable) => Promise<Nodes>;
   /** Counts a swept region or a lookup in the metrics. */
   readonly count: (what: 'sweepRegion' | 'sweepLookup') => void;
@@ -133,7 +133,7 @@ export class Sweep {
     for (let position = start; position < end; ) {
       this.#signal.throwIfAborted();
       const key = keyOfId(idAt(position));
-      known.leaveBehind(key);
+      known.trimAround(key);
       if (!(await this.#discover(key, known))) {
         if (++failedLookups === MAX_FAILED_LOOKUPS) return;
         await onSwept([idAt(position++)], 'none');
@@ -202,12 +202,12 @@ export class Sweep {
         unfinished.delete(node);
       });
       await (this.#task.isUrgent ? this.#waitForMost(sends) : Promise.all(sends));
-      for (const node of unfinished) known.fail(node);
+      for (const node of unfinished) known.dropFailed(node);
     }
     const { onSwept } = this.#task;
     const nodes = known.in(region).length;
     if (state.acked.size > 0)
-      await onSwept([...state.acked], ackLevelOf(nodes, nodes + known.missingIn(region)));
+      await onSwept([...state.acked], ackLevelOf(nodes, nodes + known.unavailableIn(region)));
     const unacked = ids.filter((id) => !state.acked.has(id));
     if (unacked.length > 0) await onSwept(unacked, 'none');
   }
@@ -231,7 +231,7 @@ export class Sweep {
     const { lookupRunner, contacts } = this.#deps;
     known.add(nodes.filter((node) => lookupRunner.isEligible(node)));
     for (const node of nodes)
-      if (!lookupRunner.isEligible(node) && !contacts.hosted(node.id)) known.miss(node);
+      if (!lookupRunner.isEligible(node) && !contacts.hostedContact(node.id)) known.markUnavailable(node);
   }
 
   /** The contact to send for each id. Runs in time slices, since each withdrawal may have to be signed. */
@@ -248,7 +248,7 @@ export class Sweep {
   ): Promise<void> {
     for (const frame of framesOf(contacts)) {
       if (await this.#send(node, { key: target }, frame, state)) continue;
-      state.known.fail(node);
+      state.known.dropFailed(node);
       this.#task.onMissed?.(node, contacts);
       return;
     }

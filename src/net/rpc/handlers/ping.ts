@@ -24,17 +24,17 @@ export interface PingDeps {
     };
   };
   readonly pool: { msSinceFrameOf(node: EncodedContact): number | undefined };
-  readonly handOver: { isAnnounced(digest: Digest): boolean };
+  readonly handoff: { isAnnounced(digest: Digest): boolean };
   readonly watchers: { poll(poll: Poll, watcher: Session): Promise<News> };
 }
 
 export function answerPing(
   { requestId, id, digests, question, poll, suspect }: Ping,
   asker: Session,
-  { self, registrar, relayService, handOver, watchers, pool }: PingDeps,
+  { self, registrar, relayService, handoff, watchers, pool }: PingDeps,
 ): Pong | Refusal | Promise<Pong> {
   if (digests !== undefined)
-    return { type: 'pong', requestId, confirmed: digests.map((digest) => handOver.isAnnounced(digest)) };
+    return { type: 'pong', requestId, confirmed: digests.map((digest) => handoff.isAnnounced(digest)) };
   if (poll !== undefined)
     return watchers.poll(poll, asker).then((news) => ({ type: 'pong', requestId, news }));
   if (suspect !== undefined) return { type: 'pong', requestId, heardMs: pool.msSinceFrameOf(suspect) };

@@ -12,11 +12,11 @@ type Turn = Promise<void> | undefined;
 
 export interface TakeDeps {
   readonly holder: {
-    ready(request: FindNode, session: Session): Turn;
-    announced(contact: EncodedContact, session: Session, request: FindNode): Taken;
-    withdrawn(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined;
+    awaitDialBack(request: FindNode, session: Session): Turn;
+    handleAnnounce(contact: EncodedContact, session: Session, request: FindNode): Taken;
+    handleWithdrawal(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined;
   };
-  readonly peers: { ready(request: FindNode, session: Session): Turn };
+  readonly peers: { delayReplyToJoiner(request: FindNode, session: Session): Turn };
   readonly tickBudget: { next(): Turn };
 }
 
@@ -26,7 +26,7 @@ export type Taken = readonly EncodedContact[] | Refusal;
 /** Stores the request's contacts. While the work waits, the session is paused (backpressure). */
 export function takeAnnounced(request: FindNode, session: Session, deps: TakeDeps): Taken | Promise<Taken> {
   const { holder, peers, tickBudget } = deps;
-  const ready = holder.ready(request, session) ?? peers.ready(request, session);
+  const ready = holder.awaitDialBack(request, session) ?? peers.delayReplyToJoiner(request, session);
   if (request.withdrawn.length + request.announced.length === 0) return ready?.then(() => []) ?? [];
   const others: EncodedContact[] = [];
   const batches = takeInBatches(request, session, holder, others);
@@ -65,13 +65,13 @@ function* takeInBatches(
   const isBatchFull = () => count > 0 && count % limits.contactsInPart === 0;
   for (const [i, contact] of request.withdrawn.entries()) {
     if (isBatchFull()) yield;
-    const refusal = holder.withdrawn(contact, session, request);
+    const refusal = holder.handleWithdrawal(contact, session, request);
     if (refusal !== undefined) return refusal.within(`withdrawn[${i}]`);
     count++;
   }
   for (const [i, contact] of request.announced.entries()) {
     if (isBatchFull()) yield;
-    const outcome = holder.announced(contact, session, request);
+    const outcome = holder.handleAnnounce(contact, session, request);
     // Keep only the bytes: 3 KB of empty arrays take 40 KB when parsed.
     contact.forgetParsed();
     if (outcome instanceof Refusal) return outcome.within(`announced[${i}]`);

@@ -38,7 +38,7 @@ export function drive(
     if (move.type === 'end') break;
     if (move.type === 'ask') {
       const named = ask(move.peer.contact);
-      lookup.asked(move.peer, now + late);
+      lookup.recordRequest(move.peer, now + late);
       arrivals.push({ at: now + (rounds ? 1 : roundTrip(named !== undefined)), peer: move.peer, named });
       continue;
     }
@@ -50,10 +50,10 @@ export function drive(
     }
     for (const { at, peer, named } of arrivals.splice(0, rounds ? arrivals.length : 1)) {
       now = at;
-      if (named === undefined) lookup.failed(peer);
+      if (named === undefined) lookup.recordFailure(peer);
       else {
         onAnswer(peer, named, now);
-        lookup.answered(peer, named);
+        lookup.recordResponse(peer, named);
       }
     }
   }

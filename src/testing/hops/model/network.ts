@@ -93,7 +93,7 @@ export class Network {
     const lookup = this.#newLookup(keyOfPoint(point));
     // What the replies of holders differ by from those of other nodes.
     let extraBytes = 0;
-    lookup.hear(start);
+    lookup.addCandidates(start);
     let find = hasTarget(asker, start) ? LOCAL : undefined;
     const time = drive(lookup, {
       ask: (contact) => {
@@ -127,7 +127,7 @@ export class Network {
     return { outcome, lookup, asker, point, time, bytes };
   }
 
-  #newLookup(key: Key): LookupMachine & Pick<Lookup, 'hear'> {
+  #newLookup(key: Key): LookupMachine & Pick<Lookup, 'addCandidates'> {
     const { alpha, paths, target, nodes, plain, rounds, denials } = this.#cell;
     const k = holdersOf(this.#cell);
     const options = { k, alpha, maxCandidates: limits.lookupCandidates, maxRequests: limits.lookupRequests };

@@ -127,9 +127,9 @@ describe('announce', () => {
       const announced = new Announced({ start: [1] });
       announced.holds.set(1, announced.version(2, 'elsewhere').contact);
       await announced.announce();
-      expect(announced.contacts.hosted(announced.id)?.equals(announced.version(2, 'elsewhere'))).to.equal(
-        true,
-      );
+      expect(
+        announced.contacts.hostedContact(announced.id)?.equals(announced.version(2, 'elsewhere')),
+      ).to.equal(true);
       expect(announced.told).to.deep.equal([]);
     });
   });
@@ -141,7 +141,7 @@ describe('announce', () => {
       announced.conflicts.set(1, [announced.version(0, 'elsewhere')]);
       await announced.announce();
       expect(announced.told.map(({ contact }) => contact.transport)).to.deep.equal([addressOf('elsewhere')]);
-      expect(announced.contacts.hosted(announced.id)).to.equal(announced.own);
+      expect(announced.contacts.hostedContact(announced.id)).to.equal(announced.own);
     });
   });
 
@@ -155,7 +155,7 @@ describe('announce', () => {
           announced.holds.set(holder, newer.contact);
         }
         expect(await announced.announce()).to.equal('enough');
-        expect(announced.contacts.hosted(announced.id)?.equals(newer)).to.equal(true);
+        expect(announced.contacts.hostedContact(announced.id)?.equals(newer)).to.equal(true);
         expect(announced.tellees, 'nobody is told twice').to.have.members([1, 2, 3]);
         expect(announced.refusals).to.deep.equal([]);
       });
@@ -165,7 +165,7 @@ describe('announce', () => {
       const announced = new Announced({ start: [1] });
       announced.refuses.set(1, 'STALE_SEQ');
       expect(await announced.announce()).to.equal('enough');
-      expect(announced.contacts.hosted(announced.id)).to.equal(announced.own);
+      expect(announced.contacts.hostedContact(announced.id)).to.equal(announced.own);
     });
 
     it('does not count a rate-limited request as an ack', async () => {
@@ -182,7 +182,7 @@ describe('announce', () => {
       announced.conflicts.set(1, [encodedNodeOf('other')]);
       await announced.announce();
       expect([announced.told, announced.refusals]).to.deep.equal([[], []]);
-      expect(announced.contacts.known(encodedNodeOf('other').id)).to.equal(undefined);
+      expect(announced.contacts.bestKnown(encodedNodeOf('other').id)).to.equal(undefined);
     });
   });
 

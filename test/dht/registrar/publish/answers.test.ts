@@ -65,14 +65,18 @@ describe('Answers', () => {
     const { contacts, a, b, hear, toHosts } = announced();
     const newer = version('a', 9, 'elsewhere');
     hear({ conflicts: [newer] });
-    expect([contacts.hosted(a.id), contacts.hosted(b.id), toHosts]).to.deep.equal([newer, b, []]);
+    expect([contacts.hostedContact(a.id), contacts.hostedContact(b.id), toHosts]).to.deep.equal([
+      newer,
+      b,
+      [],
+    ]);
   });
 
   it('takes the contact for a tombstone if the holder has nothing of the id', () => {
     const { contacts, a, hear } = announced();
     const withdrawn = version('a', 9, 'own');
     hear({ conflicts: [withdrawn] }, true);
-    expect([contacts.hosted(a.id), contacts.displacerOf(a)]).to.deep.equal([a, withdrawn]);
+    expect([contacts.hostedContact(a.id), contacts.versionToBeat(a)]).to.deep.equal([a, withdrawn]);
   });
 
   it('ignores the answer for an id that was registered again meanwhile', () => {

@@ -45,7 +45,7 @@ describe('RegionSweep', () => {
     const { sweep, known, due } = setUp(nodes);
     const first = toldOf(sweep);
     const failed = closestOf(due[0] as (typeof keys)[number], nodes, 1)[0] as (typeof nodes)[number];
-    known.fail(failed);
+    known.dropFailed(failed);
     const second = toldOf(sweep);
     expect(second.get(0)).to.have.length(1);
     for (const [index, ids] of second) expect(first.get(index)).to.not.include.members(ids);
@@ -69,7 +69,7 @@ describe('KnownNodes', () => {
     const known = new KnownNodes();
     const [node] = nodes as [(typeof nodes)[number]];
     known.add([node]);
-    known.fail(node);
+    known.dropFailed(node);
     known.add([node]);
     expect(known.size).to.equal(0);
     known.add([encodedNodeOf('node-0', { data: 'moved' })]);
@@ -81,7 +81,7 @@ describe('KnownNodes', () => {
     const known = new KnownNodes();
     known.add(many);
     const [key] = keys as [(typeof keys)[number]];
-    known.leaveBehind(key);
+    known.trimAround(key);
     expect(known.size).to.equal(limits.sweepNodes);
     const near = known.regionAround(prefixOf(key), 20);
     expect(known.in(near).length).to.be.at.least(20);

@@ -14,7 +14,7 @@ class Sweeping {
   readonly contacts: Map<ContactId, EncodedContact>;
   readonly stop = new AbortScope();
   readonly heard: ContactId[] = [];
-  readonly unheard: ContactId[] = [];
+  readonly unanswered: ContactId[] = [];
   readonly heardByFew: ContactId[] = [];
   readonly refused: ContactId[] = [];
 
@@ -37,7 +37,7 @@ class Sweeping {
         onAnswer: () => {},
         onRefused: ({ id }) => this.refused.push(id),
         onSwept: async (swept, ackLevel) => {
-          (ackLevel === 'none' ? this.unheard : this.heard).push(...swept);
+          (ackLevel === 'none' ? this.unanswered : this.heard).push(...swept);
           if (ackLevel === 'few') this.heardByFew.push(...swept);
         },
       },
@@ -77,7 +77,7 @@ describe('Sweep', () => {
           expect(new Set(told).size).to.equal(told.length);
         }
         expect(sweeping.heard).to.have.members([...sweeping.contacts.keys()]);
-        expect(sweeping.unheard).to.deep.equal([]);
+        expect(sweeping.unanswered).to.deep.equal([]);
       });
     });
   }
@@ -128,7 +128,7 @@ describe('Sweep', () => {
     sweeping.contacts.delete(gone);
     await sweeping.sweep(ids);
     expect(sweeping.network.told(gone)).to.deep.equal([]);
-    expect(sweeping.unheard).to.deep.equal([gone]);
+    expect(sweeping.unanswered).to.deep.equal([gone]);
   });
 
   context('when a quarter of the nodes are dead', () => {
@@ -160,7 +160,7 @@ describe('Sweep', () => {
       for (const node of sweeping.network.nodes) sweeping.network.dead.add(node);
       await sweeping.sweep();
       expect(sweeping.heard).to.deep.equal([]);
-      expect(sweeping.unheard).to.have.length.within(1, 10);
+      expect(sweeping.unanswered).to.have.length.within(1, 10);
     });
 
     it('also gives up if the nodes fail at the first announce', async () => {
@@ -173,7 +173,7 @@ describe('Sweep', () => {
       look();
       await sweeping.sweep();
       expect(sweeping.heard).to.deep.equal([]);
-      expect(sweeping.unheard).to.have.length.below(4_500);
+      expect(sweeping.unanswered).to.have.length.below(4_500);
     });
   });
 

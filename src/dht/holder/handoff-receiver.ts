@@ -10,15 +10,15 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HandedOver } from '../../base/wire/messages.js';
 import {
   type Confirmation,
+  copyToStore,
   type HostCopy,
   hasOwnAddress,
   hostKeyOf,
-  keptOf,
   unconfirmedCopy,
 } from '../contacts/copy.js';
 import { times } from '../times.js';
 
-export interface HandOverReceiverDeps {
+export interface HandoffReceiverDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly heldBytes?: number | undefined;
@@ -71,10 +71,10 @@ const SMALL_SHARE_BYTES = limits.handedBytes / 8;
 /** A find can have a host asked ahead of the queue. That is rate-limited, with bursts of this many hosts. */
 const HURRIED_AT_ONCE = 100;
 
-export class HandOverReceiver {
+export class HandoffReceiver {
   /** The capacity for unconfirmed replicas. It scales with the option `heldBytes`. */
   readonly maxBytes: number;
-  readonly #deps: HandOverReceiverDeps;
+  readonly #deps: HandoffReceiverDeps;
   // The hosts with waiting replicas, by `hostKeyOf`. Those replicas take at most `maxBytes` in all.
   readonly #hosts = new LazyMap<string, Host>();
   // The queue of hosts to ask: a subset of `#hosts`.
@@ -87,7 +87,7 @@ export class HandOverReceiver {
   #gathering: Alarm | undefined;
   #isClosed = false;
 
-  constructor(deps: HandOverReceiverDeps) {
+  constructor(deps: HandoffReceiverDeps) {
     this.#deps = deps;
     this.maxBytes = limits.handedBytes * Math.max(1, (deps.heldBytes ?? 0) / limits.heldBytes);
   }
@@ -102,7 +102,7 @@ export class HandOverReceiver {
   }
 
   /** The unconfirmed replicas of the id. */
-  of(id: ContactId): readonly HostCopy[] {
+  unconfirmedCopiesOf(id: ContactId): readonly HostCopy[] {
     return this.#copiesAt(this.#hostsOf.get(id) ?? [], id);
   }
 
@@ -145,12 +145,12 @@ export class HandOverReceiver {
    * Queues replicas for confirmation, except those without an address. Returns false, and takes none, if there is no
    * room for them all.
    */
-  take(handedOver: readonly HandedOver[], isFromClosingNode = false): boolean {
+  enqueue(handedOver: readonly HandedOver[], isFromClosingNode = false): boolean {
     if (!this.#makeRoom(handedOver.reduce((sum, { contact }) => sum + memoryBytesOf(contact), 0)))
       return false;
     for (const [i, { contact, ttlSeconds, origin }] of handedOver.entries()) {
       const until = this.#deps.now() + Math.min(1_000 * ttlSeconds, limits.registrationMs);
-      const isWaiting = this.of(contact.id).some((copy) => copy.contact.equals(contact));
+      const isWaiting = this.unconfirmedCopiesOf(contact.id).some((copy) => copy.contact.equals(contact));
       if (!isWaiting && this.#deps.isWanted(contact, isFromClosingNode)) {
         // No host has registered a merged set, so its stamp (time of registration) is 0. Older disgover versions
         // send no stamps. They list the merge first, so the sign is that the next contact has the same id.
@@ -281,7 +281,7 @@ export class HandOverReceiver {
       return false;
     }
     host.silentSince = undefined;
-    if (confirmation.type === 'confirmed' && !this.#isClosed) this.#deps.hold(keptOf(confirmation));
+    if (confirmation.type === 'confirmed' && !this.#isClosed) this.#deps.hold(copyToStore(confirmation));
     if (host.waiting.get(id) === copy) this.#forgetReplica(host, id);
     return true;
   }

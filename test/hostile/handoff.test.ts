@@ -22,7 +22,7 @@ describe('a neighbour that hands over contacts', () => {
     await Promise.all([victim.close(), host.close()]);
   });
 
-  const handOver = (...contacts: Contact[]) =>
+  const handOff = (...contacts: Contact[]) =>
     neighbour.found({
       target: { id: victim.node.id },
       handedOver: contacts.map((contact) => ({ contact, ttlSeconds: 3_000 })),
@@ -35,7 +35,7 @@ describe('a neighbour that hands over contacts', () => {
       await host.node.register({ id: idOf('changed') }),
     ];
     const made = { ...real, id: idOf('made up') };
-    await handOver(made, { ...changed, data: 'other' }, real);
+    await handOff(made, { ...changed, data: 'other' }, real);
     await victim.until(() => victim.sizes.held === 2);
     const held = await heldOf(real.id);
     expect(held?.contact).to.deep.equal(real);
@@ -66,7 +66,7 @@ describe('a neighbour that hands over contacts', () => {
     const ended = await host.node.register({ id: idOf('ended') });
     const real = await host.node.register({ id: idOf('real') });
     await host.node.unregister(ended.id);
-    await handOver(ended, real);
+    await handOff(ended, real);
     await victim.until(() => victim.sizes.held === 1);
     expect(await heldOf(ended.id)).to.equal(undefined);
   });
@@ -74,7 +74,7 @@ describe('a neighbour that hands over contacts', () => {
   it('cannot plant a contact whose host does not answer', async () => {
     const real = await host.node.register({ id: idOf('real') });
     const nowhere = { id: idOf('nowhere'), transport: { ...host.address, port: 1 } };
-    await handOver(nowhere, real);
+    await handOff(nowhere, real);
     await victim.until(() => victim.sizes.held === 1);
     expect(await heldOf(nowhere.id)).to.equal(undefined);
   });

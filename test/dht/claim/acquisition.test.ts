@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
-import { Taking, type Win } from '../../../src/dht/claim/taking.js';
+import { Acquisition, type Win } from '../../../src/dht/claim/acquisition.js';
 import type { Receipt } from '../../../src/dht/registrar/publish/acks.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { hostedAt } from '../../support/asked-hosts.js';
@@ -31,7 +31,7 @@ function isHeld({
     options: { runtime, replicas: 3 },
     alarms: new Alarms(runtime),
     roundTrip: { deadlineMs: 500 },
-    quorum: { isAlone: false, reachesMost: async () => reachesMost },
+    quorum: { isAlone: false, reachesMajority: async () => reachesMost },
     registrar: { triggers: { onDeferred: () => receive(repeated) } },
   };
   const win: Win = {
@@ -41,7 +41,7 @@ function isHeld({
     at: runtime.now(),
     voteAgain: async () => isGrantedAgain,
   };
-  const taking = new Taking(deps as never, win);
+  const taking = new Acquisition(deps as never, win);
   const announce = runtime.sleep(announceMs).then(() => receive(first));
   return runtime.run(() => taking.isHeldAfter(announce, contact, new AbortController().signal));
 }

@@ -8,9 +8,9 @@
 // - A joining node fetches its share, the copies that it should now hold, from its neighbours (`share.ts`).
 // - A closing node sends its copies to the closest remaining nodes before it stops (`departure.ts`).
 // - After a crash, the surviving holders send their copies to the next closest node (`fellow-holders.ts`,
-//   `hand-over-sender.ts`).
+//   `handoff-sender.ts`).
 // - The receiver has each copy confirmed by its host, because any peer can hand off any contact
-//   (`hand-over-receiver.ts`).
+//   (`handoff-receiver.ts`).
 //
 // Invariant: a node says "not found" or grants a claim only if it would have the id's copy. Otherwise it
 // marks its response as `unsure`, and finds and claims retry while most responses carry that mark.
@@ -41,20 +41,20 @@ import type { HostChecks } from '../confirm/host-checks.js';
 import { times } from '../times.js';
 import { Departure, type DepartureDeps, NEIGHBOURS } from './departure.js';
 import { FellowHolders } from './fellow-holders.js';
-import { HandOverReceiver } from './hand-over-receiver.js';
-import { HandOverSender, type HandOverSenderDeps } from './hand-over-sender.js';
-import { type Holder, MAYBE_DEAD } from './holder.js';
+import { HandoffReceiver } from './handoff-receiver.js';
+import { HandoffSender, type HandoffSenderDeps } from './handoff-sender.js';
+import { HOLDER_MARGIN, type Holder } from './holder.js';
 import { Holdings } from './holdings.js';
 import { SetCompletion, type SetCompletionDeps } from './set-completion.js';
 import { Share, type ShareDeps } from './share.js';
 import { ShareSender } from './share-sender.js';
 import { StandIn } from './stand-in.js';
 
-/** `Engine` creates some of these parts after `HandOver`, so the constructor must not rely on all of them. */
-export interface HandOverDeps extends HandOverSenderDeps, SetCompletionDeps, ShareDeps, DepartureDeps {
+/** `Engine` creates some of these parts after `Handoff`, so the constructor must not rely on all of them. */
+export interface HandoffDeps extends HandoffSenderDeps, SetCompletionDeps, ShareDeps, DepartureDeps {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
   readonly pool: Pick<SessionPool, 'get' | 'msSinceFrameOf'>;
-  readonly holder: Pick<Holder, 'isArriving'>;
+  readonly holder: Pick<Holder, 'hasQueuedAnnounce'>;
 }
 
 /** Why this node may still lack the requested copies after trying to get them, or `undefined` if it is sure. */
@@ -63,10 +63,10 @@ type Prepared = Unsure | undefined | Promise<Unsure | undefined>;
 /** A node that closes this soon after its start and holds nothing was only a short-lived client. */
 const VISIT_MS = 30_000;
 
-export class HandOver {
-  readonly #deps: HandOverDeps;
-  readonly sender: HandOverSender;
-  readonly receiver: HandOverReceiver;
+export class Handoff {
+  readonly #deps: HandoffDeps;
+  readonly sender: HandoffSender;
+  readonly receiver: HandoffReceiver;
   readonly share: Share;
   readonly shareSender: ShareSender;
   readonly #holdings: Holdings;
@@ -76,14 +76,14 @@ export class HandOver {
   readonly #startedAt: number;
   #departure: Departure | undefined;
 
-  constructor(deps: HandOverDeps) {
+  constructor(deps: HandoffDeps) {
     this.#deps = deps;
     const { alarms, options } = deps;
     const now = () => options.runtime.now();
     this.#startedAt = now();
     this.#sets = new SetCompletion(deps);
     this.#fellows = new FellowHolders(deps);
-    this.receiver = new HandOverReceiver({
+    this.receiver = new HandoffReceiver({
       now,
       alarms,
       heldBytes: options.heldBytes,
@@ -97,20 +97,20 @@ export class HandOver {
       ask: (copy) => deps.hostChecks.ask(copy),
       askWithin: (copy, waitMs) => deps.hostChecks.askWithin(copy, waitMs, 0),
       hold: (copy) => {
-        deps.contacts.replicas.handedOver(copy);
+        deps.contacts.replicas.storeFromHost(copy);
         this.#sets.onHeld(copy.contact.id);
         this.#fellows.onHeld();
       },
     });
     this.#holdings = new Holdings(deps, this.receiver);
     this.#standIn = new StandIn(deps, this.#holdings);
-    this.sender = new HandOverSender(deps, this.receiver, (node) => this.shareSender.hasAsked(node));
+    this.sender = new HandoffSender(deps, this.receiver, (node) => this.shareSender.hasAsked(node));
     this.share = new Share(deps);
     this.shareSender = new ShareSender(deps, this.#holdings);
   }
 
   /** Why this node may lack copies that it should hold, or `undefined` if it has them all. */
-  get unsure(): Unsure | undefined {
+  get whyUnsure(): Unsure | undefined {
     if (this.#departure !== undefined) return 'closing';
     return this.share.isSettled ? undefined : 'joining';
   }
@@ -120,11 +120,11 @@ export class HandOver {
    * join, it fetches these ids first, and waits up to `waitMs`. Returns the `unsure` field for the response.
    */
   fetchAhead(ids: readonly ContactId[], waitMs: number): Prepared {
-    const fetching = this.unsure === 'joining' ? this.share.fetchAhead(ids) : undefined;
-    if (fetching === undefined) return this.unsure;
+    const fetching = this.whyUnsure === 'joining' ? this.share.fetchAhead(ids) : undefined;
+    if (fetching === undefined) return this.whyUnsure;
     const fetched = Promise.race([fetching, this.#deps.alarms.sleep(waitMs)]);
     // With all their copies here, this node is sure about these ids, unless it has begun to close meanwhile.
-    return fetched.then((hasAll) => (hasAll && this.unsure === 'joining' ? undefined : this.unsure));
+    return fetched.then((hasAll) => (hasAll && this.whyUnsure === 'joining' ? undefined : this.whyUnsure));
   }
 
   /**
@@ -134,10 +134,10 @@ export class HandOver {
   prepareAnswer(id: ContactId, waitMs: number): Prepared {
     // If an announce of the id is waiting for a dial-back, even a settled node says `joining`. The requester then
     // does not rely on its "not found".
-    const fetched = this.#deps.holder.isArriving(id)
-      ? (this.unsure ?? 'joining')
+    const fetched = this.#deps.holder.hasQueuedAnnounce(id)
+      ? (this.whyUnsure ?? 'joining')
       : this.fetchAhead([id], waitMs);
-    const isReady = !(fetched instanceof Promise) && this.receiver.of(id).length === 0;
+    const isReady = !(fetched instanceof Promise) && this.receiver.unconfirmedCopiesOf(id).length === 0;
     return isReady ? fetched : this.#confirmAfter(fetched, id, waitMs);
   }
 
@@ -156,21 +156,21 @@ export class HandOver {
   /**
    * The nodes to list when a joining node asks for settled nodes: those that have already fetched their replicas.
    */
-  settledAround(newcomer: EncodedContact, reach: Reach): readonly EncodedContact[] {
-    if (this.share.isSettled) return this.shareSender.settledAround(newcomer, reach);
-    return closestOf(newcomer.key, this.share.elders, this.#deps.options.k);
+  settledNodesNear(newcomer: EncodedContact, reach: Reach): readonly EncodedContact[] {
+    if (this.share.isSettled) return this.shareSender.settledNodesNear(newcomer, reach);
+    return closestOf(newcomer.key, this.share.nodesToRecommend, this.#deps.options.k);
   }
 
   /** Called when a copy arrives by announce or handoff. Forwards it if the id's holders are changing. */
-  onArrived(id: ContactId): void {
+  onCopyArrived(id: ContactId): void {
     this.#fellows.onHeld();
-    this.shareSender.passOn(id);
+    this.shareSender.forwardToNewcomers(id);
     this.#departure?.onArrived(id);
   }
 
   /** Called when a closing node has handed off a copy of the id to this node. */
   #onInherited(id: ContactId): void {
-    this.onArrived(id);
+    this.onCopyArrived(id);
     this.#standIn.onInherited(id);
   }
 
@@ -193,7 +193,7 @@ export class HandOver {
     const { routing, self } = this.#deps;
     const newcomers = () => this.shareSender.newcomers;
     const hasNeighbours = routing.size + newcomers().length > 0;
-    if (self.isDialOnly || !hasNeighbours || (this.#holdings.size === 0 && others === undefined))
+    if (self.isClientOnly || !hasNeighbours || (this.#holdings.size === 0 && others === undefined))
       return others;
     this.#departure = new Departure(this.#deps, this.#holdings, newcomers, patience);
     return this.#departure.run(others ?? Promise.resolve());
@@ -221,7 +221,7 @@ export class HandOver {
     const { alarms, options, self, routing, contacts, client, pool } = this.#deps;
     const isVisitor = contacts.held.size === 0 && options.runtime.now() - this.#startedAt < VISIT_MS;
     // A client-only node is in nobody's routing table, so it needs no goodbye.
-    if ((isVisitor && !hasHosted) || self.isDialOnly || routing.size === 0) return undefined;
+    if ((isVisitor && !hasHosted) || self.isClientOnly || routing.size === 0) return undefined;
     // The goodbye goes out over open sessions, so dial those of the NEIGHBOURS closest nodes that have none. A
     // connected node needs a request only if there is something to withdraw.
     const nodes = routing
@@ -255,7 +255,7 @@ export class HandOver {
   #isWanted(contact: EncodedContact, isFromClosingNode: boolean): boolean {
     const { routing, contacts } = this.#deps;
     if (contacts.held.has(contact) || contacts.registrations.own(contact.id)?.equals(contact)) return false;
-    if (!isFromClosingNode && routing.isTooFarToHold(contact.key, undefined, MAYBE_DEAD)) return false;
+    if (!isFromClosingNode && routing.isTooFarToHold(contact.key, undefined, HOLDER_MARGIN)) return false;
     return !(contact.parse() instanceof Refusal);
   }
 }

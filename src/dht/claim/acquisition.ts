@@ -17,10 +17,10 @@ import type { NodeDeps } from '../deps.js';
 import type { Quorum } from '../liveness/quorum.js';
 import type { Receipt } from '../registrar/publish/acks.js';
 import { times } from '../times.js';
-import { type Dead, isTransient } from './rounds.js';
+import { type DeadOwner, isTransient } from './rounds.js';
 
 export interface TakingDeps extends Pick<NodeDeps, 'options' | 'alarms'> {
-  readonly quorum: Pick<Quorum, 'isAlone' | 'reachesMost'>;
+  readonly quorum: Pick<Quorum, 'isAlone' | 'reachesMajority'>;
   readonly roundTrip: { readonly deadlineMs: number };
   readonly registrar: { readonly triggers: { onDeferred(id: ContactId): void } };
 }
@@ -28,7 +28,7 @@ export interface TakingDeps extends Pick<NodeDeps, 'options' | 'alarms'> {
 /** A won ballot. */
 export interface Win {
   readonly type: 'win';
-  readonly dead: Dead;
+  readonly dead: DeadOwner;
   /** The closest other nodes. `undefined` if this node is alone. */
   readonly holders: readonly EncodedContact[] | undefined;
   /** When the ballot started. */
@@ -40,7 +40,7 @@ export interface Win {
 /** The wait after each retry of the announce, while most holders are still verifying this node's address. */
 const REPEATS_MS = [250, 250, 500, 1_000, 2_000];
 
-export class Taking {
+export class Acquisition {
   /** The ballot that was won. `undefined` if the node claims its own registration, which needs no ballot. */
   readonly win: Win | undefined;
   /**
@@ -92,7 +92,7 @@ export class Taking {
     if (this.#receipts.size === 0 || this.#isDeferredByMost) return false;
     if (this.win !== undefined && this.isOverdue) return this.win.voteAgain();
     // A prompt announce after a ballot shows that this node is not cut off. Otherwise check for a majority.
-    return (isPrompt && this.win?.holders !== undefined) || quorum.reachesMost(key, [], []);
+    return (isPrompt && this.win?.holders !== undefined) || quorum.reachesMajority(key, [], []);
   }
 
   /**

@@ -11,11 +11,11 @@ import type { HandedOver } from '../../base/wire/messages.js';
 import { lifetimeMsOf } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
-import { handedOverOf, sendCopies } from './hand-over-frames.js';
-import type { HandOverReceiver } from './hand-over-receiver.js';
+import { handedOverOf, sendCopies } from './handoff-frames.js';
+import type { HandoffReceiver } from './handoff-receiver.js';
 import { type Changes, newHoldersOf } from './new-holders.js';
 
-export type HandOverSenderDeps = Pick<
+export type HandoffSenderDeps = Pick<
   NodeDeps,
   'alarms' | 'options' | 'self' | 'routing' | 'contacts' | 'client'
 >;
@@ -52,9 +52,9 @@ const MIN_LIFETIME_LEFT = 0.5;
 /** Replicas that are scanned in one turn of the event loop. */
 const SLICE = 256;
 
-export class HandOverSender {
-  readonly #deps: HandOverSenderDeps;
-  readonly #unconfirmed: HandOverReceiver;
+export class HandoffSender {
+  readonly #deps: HandoffSenderDeps;
+  readonly #unconfirmed: HandoffReceiver;
   readonly #hasAsked: (node: EncodedContact) => boolean;
   // When each recent newcomer joined. Holds at most limits.changesRemembered nodes. Further newcomers get their
   // replicas when the hosts republish.
@@ -71,8 +71,8 @@ export class HandOverSender {
    * `hasAsked`: whether a joining node has requested its replicas itself, in which case `ShareSender` sends them.
    */
   constructor(
-    deps: HandOverSenderDeps,
-    unconfirmed: HandOverReceiver,
+    deps: HandoffSenderDeps,
+    unconfirmed: HandoffReceiver,
     hasAsked: (node: EncodedContact) => boolean,
   ) {
     this.#deps = deps;
@@ -81,7 +81,7 @@ export class HandOverSender {
   }
 
   /** Called when the node says that it is joining, or enters the routing table. */
-  joined(node: EncodedContact): void {
+  onNodeJoined(node: EncodedContact): void {
     // Ignore joins while there is nothing to send. A node that has just started gets here for every peer that
     // enters its table. If those peers were recorded, one that rejoined within SERVED_MS would be sent nothing.
     if (this.#deps.contacts.held.size + this.#unconfirmed.size === 0) return;
@@ -95,7 +95,7 @@ export class HandOverSender {
   }
 
   /** Called when a node has left. If it was a neighbour, schedules a handoff to the nodes that replace it. */
-  left(node: EncodedContact): void {
+  onNodeLeft(node: EncodedContact): void {
     const { self, options, routing } = this.#deps;
     if (this.#gone.size >= limits.changesRemembered) return;
     if (!routing.isAmongClosest(self.contact.key, AROUND * options.replicas, node.key)) return;
@@ -158,7 +158,7 @@ export class HandOverSender {
     const lists = new Map<EncodedContact, HandedOver[]>();
     let scanned = 0;
     for (const id of this.#ids()) {
-      const copies = [...contacts.held.of(id), ...this.#unconfirmed.inDoubt(id)];
+      const copies = [...contacts.held.copiesOf(id), ...this.#unconfirmed.inDoubt(id)];
       const senderCount = copies.length > 1 ? SENDERS_OF_SET : 1;
       for (const copy of copies) {
         const { contact, until } = copy;

@@ -5,7 +5,7 @@ import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { HandedOver } from '../../../src/base/wire/messages.js';
 import { SILENT } from '../../../src/dht/confirm/questions.js';
 import type { Confirmation, HostCopy } from '../../../src/dht/contacts/copy.js';
-import { HandOverReceiver } from '../../../src/dht/holder/hand-over-receiver.js';
+import { HandoffReceiver } from '../../../src/dht/holder/handoff-receiver.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 
@@ -19,13 +19,13 @@ const hostedAt = ({ id, contact: { transport } }: EncodedContact, count: number)
     ttlSeconds: 3_000,
   }));
 
-describe('HandOverReceiver', () => {
+describe('HandoffReceiver', () => {
   /** `answer`: what the host says to each question, in their order. */
   const world = (answer: (question: number, copy: HostCopy) => Confirmation, heldBytes?: number) => {
     const runtime = new VirtualRuntime({ seed: 1 });
     const asked: { readonly at: number }[] = [];
     const held: { readonly contact: EncodedContact; readonly ttlMs: number }[] = [];
-    const receiver = new HandOverReceiver({
+    const receiver = new HandoffReceiver({
       now: () => runtime.now(),
       alarms: new Alarms(runtime),
       heldBytes,
@@ -40,7 +40,7 @@ describe('HandOverReceiver', () => {
 
   it('asks a host of many contacts about all of them at once', async () => {
     const { runtime, asked, held, receiver } = world(all);
-    receiver.take(hostedAt(host, 1_000));
+    receiver.enqueue(hostedAt(host, 1_000));
     await runtime.advance(MINUTE);
     expect(held).to.have.length(1_000);
     expect(new Set(asked.map(({ at }) => at)).size).to.equal(1);
@@ -50,7 +50,7 @@ describe('HandOverReceiver', () => {
     const { runtime, held, receiver } = world((question, copy) =>
       question < 3 ? SILENT : all(question, copy),
     );
-    receiver.take(hostedAt(host, 1));
+    receiver.enqueue(hostedAt(host, 1));
     await runtime.advance(MINUTE);
     // The pauses are of 5 and 10 seconds.
     expect(held).to.have.length(1);
@@ -59,7 +59,7 @@ describe('HandOverReceiver', () => {
 
   it('gives up a host that never answers', async () => {
     const { runtime, asked, receiver } = world(() => SILENT);
-    receiver.take(hostedAt(host, 1));
+    receiver.enqueue(hostedAt(host, 1));
     await runtime.advance(10 * MINUTE);
     expect(asked).to.have.length(6);
     expect(receiver.size).to.equal(0);
@@ -67,7 +67,7 @@ describe('HandOverReceiver', () => {
 
   it('drops the replicas of a host that it may not dial', async () => {
     const { runtime, asked, receiver } = world(() => ({ type: 'trusted' }));
-    receiver.take(hostedAt(host, 1));
+    receiver.enqueue(hostedAt(host, 1));
     await runtime.advance(MINUTE);
     expect(asked).to.have.length(1);
     expect(receiver.size).to.equal(0);
@@ -75,7 +75,7 @@ describe('HandOverReceiver', () => {
 
   it('asks no more hosts in a second than it dials for others', async () => {
     const { runtime, asked, receiver } = world(all);
-    for (let i = 0; i < 100; i++) receiver.take(hostedAt(encodedNodeOf(`host-${i}`), 1));
+    for (let i = 0; i < 100; i++) receiver.enqueue(hostedAt(encodedNodeOf(`host-${i}`), 1));
     await runtime.advance(MINUTE);
     expect(asked).to.have.length(100);
     const inOneSecond = asked.map(
@@ -88,7 +88,7 @@ describe('HandOverReceiver', () => {
     it(`keeps no more than it has room for, with ${times} times the default heldBytes`, async () => {
       const { receiver } = world(() => SILENT, times * limits.heldBytes);
       const hosts = Array.from({ length: 45 }, (_, i) => encodedNodeOf(`host-${i}`));
-      const taken = hosts.filter((one) => receiver.take(hostedAt(one, 1_000)));
+      const taken = hosts.filter((one) => receiver.enqueue(hostedAt(one, 1_000)));
       expect(receiver.size).to.equal(1_000 * taken.length);
       const most = (times * limits.handedBytes) / limits.heldEntryOverheadBytes;
       expect(receiver.size).to.be.within(most / 2, most);
