@@ -114,6 +114,21 @@ describe('the documents', () => {
     expect(await linesOf(inline(`${arbiter}\n${using}`))).to.deep.equal(['{ priority: 2 }']);
   });
 
+  it('have an adapter for prom-client that records a find', async () => {
+    const using = `
+      import { Disgover, idOf } from 'disgover';
+      import { tcp } from 'disgover/transports/tcp';
+      import { register } from 'prom-client';
+      const host = await Disgover.start({ transport: tcp() });
+      const node = await Disgover.start({ transport: tcp(), seeds: [host.contact], metrics });
+      await node.find(idOf('billing'));
+      console.log(await register.metrics());
+      await Promise.all([node.close(), host.close()]);`;
+    const printed = await linesOf(inline(sample('prom-client') + using));
+    expect(printed).to.include('disgover_duration_seconds_count{name="find"} 1');
+    expect(printed.join()).to.include('disgover_events_total{name="signatureMade"}');
+  });
+
   it('have a receptionist that finds the mailbox of an actor', async () => {
     const printed = await linesOf(inline(sample('receptionist')));
     expect(printed).to.deep.equal(["[ 'http://10.0.0.7:9000/1' ]"]);
