@@ -89,7 +89,10 @@ export function compose(options: ComposeOptions): Arbiter {
     for (const { name, path } of parts) {
       const inTheWay = obstacle(contact, path);
       if (inTheWay === undefined) continue;
-      return new Refusal('BAD_CONTACT', `${name}: expected an object on the way, got ${typeName(inTheWay)}`);
+      return new Refusal(
+        'BAD_CONTACT',
+        `${name}: expected an object along the path, got ${typeName(inTheWay)}`,
+      );
     }
     // Let `rest` normalise the contact first, so that fields that it drops do not count towards the size.
     const bare = rest.arbiter(

@@ -133,7 +133,10 @@ export function signed(options: SignedOptions = {}): Required<Arbiter> {
   function checkNode(node: Identity | undefined): void {
     servedId ??= node?.id;
     if (node === undefined || node.id === servedId) return;
-    throw new DisgoverError('BAD_OPTION', 'signed: one instance serves one node, make one for each');
+    throw new DisgoverError(
+      'BAD_OPTION',
+      'signed: one instance serves one node, so create a new one for each node',
+    );
   }
 
   function admit(candidate: Contact, read: Signed, context: AdmissionContext): Verdict | Refusal {

@@ -61,7 +61,7 @@ export function readSigned(contact: Contact): Signed | Refusal {
     return new Refusal('BAD_SIGNATURE', `no ${name}`);
   }
   if (withdrawn !== undefined && withdrawn !== true) {
-    return new Refusal('BAD_SIGNATURE', 'withdrawn is neither true nor absent');
+    return new Refusal('BAD_SIGNATURE', 'withdrawn must be true or absent');
   }
   const isWithdrawal = withdrawn === true;
   const bytes = signedBytes({ ...rest, seq, key, ...(isWithdrawal && { withdrawn }) } as Contact);

@@ -41,7 +41,10 @@ export class MemoryTransport implements Transport {
   async listen(onLink: (link: Link) => void): Promise<TransportInfo | undefined> {
     if (this.#isClosed) throw closed();
     if (this.#wasListened)
-      throw new DisgoverError('BAD_OPTION', 'memory: one instance serves one node, make one for each');
+      throw new DisgoverError(
+        'BAD_OPTION',
+        'memory: one instance serves one node, so create a new one for each node',
+      );
     this.#wasListened = true;
     if (!this.#doesListen) return undefined;
     const address = free(this.#network, this.#address);

@@ -2,7 +2,7 @@
 import { DisgoverError, typeName, unknownName } from '../../src/plugin.js';
 
 /** Refuses a second `listen`: closing one node would close the other node's transport too. */
-export const ONE_NODE = 'one instance serves one node, make one for each';
+export const ONE_NODE = 'one instance serves one node, so create a new one for each node';
 
 /** `option` is the full path, such as `tcp: advertise.host`. */
 export function refuseOption(option: string, wanted: string): never {

@@ -41,7 +41,10 @@ export class WsTransport implements Transport {
   async listen(): Promise<undefined> {
     if (this.#isClosed) throw closed();
     if (this.#wasListened)
-      throw new DisgoverError('BAD_OPTION', 'ws: one instance serves one node, make one for each');
+      throw new DisgoverError(
+        'BAD_OPTION',
+        'ws: one instance serves one node, so create a new one for each node',
+      );
     this.#wasListened = true;
   }
 

@@ -106,7 +106,7 @@ export const keys = {
   }),
   roles: list(text, {
     flag: '--role <name>',
-    about: 'What this member does, in words of your choice. Other members see it.',
+    about: 'A label of your choice for what this member does. Other members see it.',
     example: '["printer"]',
   }),
   requires: list(text, {
@@ -395,7 +395,7 @@ export const keys = {
   }),
   'dns.lookups_per_second': one(integer(1, 10_000), {
     flag: '--dns-lookups-per-second <number>',
-    about: 'Most lookups in the network per second, for names that the cluster does not list.',
+    about: 'Maximum number of lookups in the network per second, for names that the cluster does not list.',
     default: `\`${limits.dns.lookupsPerSecond}\``,
     example: '100',
   }),
@@ -406,25 +406,37 @@ export const keys = {
     example: '["172.17.0.0/16"]',
   }),
 
-  'limits.body_bytes': ofHttp('bodyBytes', 4_096, 'Largest body of a request, in bytes.'),
-  'limits.header_bytes': ofHttp('headerBytes', 1_024, 'Largest size of all headers of a request, in bytes.'),
+  'limits.body_bytes': ofHttp('bodyBytes', 4_096, 'Maximum size of a request body, in bytes.'),
+  'limits.header_bytes': ofHttp('headerBytes', 1_024, 'Maximum size of all headers of a request, in bytes.'),
   'limits.headers': ofHttp('headers', 16, 'Most headers of a request.'),
-  'limits.headers_ms': ofHttp('headersMs', 100, 'Longest time until the headers of a request have arrived.'),
-  'limits.request_ms': ofHttp('requestMs', 100, 'Longest time until the whole request has arrived.'),
-  'limits.keep_alive_ms': ofHttp('keepAliveMs', 100, 'Longest time that an idle connection stays open.'),
-  'limits.requests_per_connection': ofHttp('requestsPerConnection', 1, 'Most requests on one connection.'),
-  'limits.connections': ofHttp('connections', 1, 'Most connections, in addition to those of watchers.'),
-  'limits.connections_per_client': ofHttp('connectionsPerClient', 1, 'Most connections from one other host.'),
-  'limits.watchers': ofHttp('watchers', 1, 'Most requests that watch for changes.'),
+  'limits.headers_ms': ofHttp('headersMs', 100, 'Maximum time until the headers of a request have arrived.'),
+  'limits.request_ms': ofHttp('requestMs', 100, 'Maximum time until the whole request has arrived.'),
+  'limits.keep_alive_ms': ofHttp('keepAliveMs', 100, 'Maximum time that an idle connection stays open.'),
+  'limits.requests_per_connection': ofHttp(
+    'requestsPerConnection',
+    1,
+    'Maximum number of requests on one connection.',
+  ),
+  'limits.connections': ofHttp(
+    'connections',
+    1,
+    'Maximum number of connections, in addition to those of watchers.',
+  ),
+  'limits.connections_per_client': ofHttp(
+    'connectionsPerClient',
+    1,
+    'Maximum number of connections from one other host.',
+  ),
+  'limits.watchers': ofHttp('watchers', 1, 'Maximum number of requests that watch for changes.'),
   'limits.watchers_per_token': ofHttp(
     'watchersPerToken',
     1,
-    'Most requests that watch for changes with one token.',
+    'Maximum number of requests that watch for changes with one token.',
   ),
   'limits.writes_per_second': ofHttp(
     'writesPerSecond',
     1,
-    'Most registrations and other changes per second with one token.',
+    'Maximum number of registrations and other changes per second with one token.',
   ),
 
   'log.level': one(choice(LOG_LEVELS), {

@@ -26,7 +26,7 @@ export interface DnsOptions extends DnsAddress {
   readonly txt?: boolean;
   /** Addresses and networks of resolvers, which have no rate limit. Loopback never has one. */
   readonly resolvers?: readonly string[];
-  /** Most lookups in the network per second, for names that are not listed. Default 10. */
+  /** Maximum number of lookups in the network per second, for names that are not listed. Default 10. */
   readonly lookupsPerSecond?: number;
 }
 

@@ -14,12 +14,12 @@ import type { Stage } from './stage.js';
 /** Returns the text to show for the expected contact, and undefined for any other. */
 export type Expected = (contact: Contact) => string | undefined;
 
-/** Longest time until a change has reached all agents. */
+/** Maximum time until a change has reached all agents. */
 const SOON_MS = 2_000;
-/** Longest time until the next check has failed and all agents know it. */
+/** Maximum time until the next check has failed and all agents know it. */
 const CHECKED_MS = 5_000;
 const PAUSE_MS = 20;
-/** Longest time until a dead agent is listed as dead. Normally it takes at most three seconds. */
+/** Maximum time until a dead agent is listed as dead. Normally it takes at most three seconds. */
 const LISTED_MS = 10_000;
 
 export class Scene {

@@ -267,7 +267,7 @@ describe('answerFindNode', () => {
       const reply = answer(
         { [list]: [encodedOf('good'), refused] },
         {
-          [list]: (contact: EncodedContact) =>
+          [list === 'announced' ? 'handleAnnounce' : 'handleWithdrawal']: (contact: EncodedContact) =>
             contact === refused ? new Refusal('BAD_JSON', 'x') : list === 'announced' ? [] : undefined,
         },
       );
