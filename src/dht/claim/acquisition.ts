@@ -19,113 +19,120 @@ import type { Receipt } from '../registrar/publish/acks.js';
 import { times } from '../times.js';
 import { type DeadOwner, isTransient } from './rounds.js';
 
-export interface TakingDeps extends Pick<NodeDeps, 'options' | 'alarms'> {
+export interface AcquisitionDeps extends Pick<NodeDeps, 'options' | 'alarms'> {
   readonly quorum: Pick<Quorum, 'isAlone' | 'reachesMajority'>;
   readonly roundTrip: { readonly deadlineMs: number };
   readonly registrar: { readonly triggers: { onDeferred(id: ContactId): void } };
 }
 
-/** A won ballot. */
+/** The result of a ballot in which the holders have reserved the id for this node. */
 export interface Win {
   readonly type: 'win';
   readonly dead: DeadOwner;
   /** The closest other nodes. `undefined` if this node is alone. */
   readonly holders: readonly EncodedContact[] | undefined;
-  /** When the ballot started. */
-  readonly at: number;
+  readonly ballotStartedAt: number;
   /** Repeats the ballot. Resolves to whether the holders still grant the id. */
   voteAgain(): Promise<boolean>;
 }
 
 /** The wait after each retry of the announce, while most holders are still verifying this node's address. */
-const REPEATS_MS = [250, 250, 500, 1_000, 2_000];
+const RETRY_PAUSES_MS = [250, 250, 500, 1_000, 2_000];
 
 export class Acquisition {
   /** The ballot that was won. `undefined` if the node claims its own registration, which needs no ballot. */
   readonly win: Win | undefined;
-  /**
-   * Set if a running host's contact supersedes ours during the announce. The claim then loses to that
-   * contact.
-   */
-  winner: Contact | undefined;
+  /** Another running host's contact, if it beat ours during the announce. The claim then loses. */
+  supersededBy: Contact | undefined;
   /**
    * Why the contact was refused, if it was. `CLAIM_LOST` means a takeover or an expired lease, and causes a
    * retry. Any other code fails the claim.
    */
   refusal: FaultCode | undefined;
-  readonly #deps: TakingDeps;
+  readonly #deps: AcquisitionDeps;
   // The latest receipt from each node. Only nodes that were sent the announce have an entry.
   readonly #receipts = new Map<ContactId, Receipt>();
   readonly #storedByHalf = withResolvers<void>();
 
-  constructor(deps: TakingDeps, win: Win | undefined) {
+  constructor(deps: AcquisitionDeps, win: Win | undefined) {
     this.#deps = deps;
     this.win = win;
   }
 
-  /** Whether the holders may have given the reservations to a rival. */
-  get isOverdue(): boolean {
-    return this.win !== undefined && this.#deps.options.runtime.now() - this.win.at >= times.reservedMs;
+  /** The holders keep an id reserved only briefly. After that, they may grant it to another claimant. */
+  get mayHaveLostReservations(): boolean {
+    if (this.win === undefined) return false;
+    return this.#deps.options.runtime.now() - this.win.ballotStartedAt >= times.reservedMs;
   }
 
+  /** Records a holder's response to our announce. */
   onReceipt(from: ContactId, receipt: Receipt): void {
     const { replicas } = this.#deps.options;
-    const holders = Math.min(this.win?.holders?.length ?? replicas, replicas);
+    const holderCount = Math.min(this.win?.holders?.length ?? replicas, replicas);
     this.#receipts.set(from, receipt);
-    if (this.#count('stored') >= holders / 2) this.#storedByHalf.resolve();
+    if (this.#countReceipts('stored') >= holderCount / 2) this.#storedByHalf.resolve();
   }
 
   /** Resolves to whether the announce made this node the owner. @throws the announce's error, unless transient. */
-  async isHeldAfter(
+  async isOwnerAfter(
     announce: Promise<unknown>,
     { id, key }: EncodedContact,
     lost: AbortSignal,
   ): Promise<boolean> {
     const { quorum, registrar, alarms } = this.#deps;
-    const isPrompt = await this.#awaitAnnounce(announce);
+    const finishedInTime = await this.#awaitAnnounce(announce);
     if (quorum.isAlone) return true;
-    for (const ms of REPEATS_MS) {
-      if (!this.#isDeferredByMost || this.refusal !== undefined || lost.aborted) break;
+    for (const pauseMs of RETRY_PAUSES_MS) {
+      if (!this.#shouldRepeatAnnounce(lost)) break;
       registrar.triggers.onDeferred(id);
-      await Promise.race([this.#storedByHalf.promise, alarms.sleep(ms)]);
+      await Promise.race([this.#storedByHalf.promise, alarms.sleep(pauseMs)]);
     }
-    if (this.#receipts.size === 0 || this.#isDeferredByMost) return false;
-    if (this.win !== undefined && this.isOverdue) return this.win.voteAgain();
-    // A prompt announce after a ballot shows that this node is not cut off. Otherwise check for a majority.
-    return (isPrompt && this.win?.holders !== undefined) || quorum.reachesMajority(key, [], []);
+    if (this.#receipts.size === 0 || this.#areMostHoldersVerifyingUs) return false;
+    if (this.win !== undefined && this.mayHaveLostReservations) return this.win.voteAgain();
+    // If other nodes have just voted and the announce was quick, this node cannot be cut off from the group.
+    if (finishedInTime && this.win?.holders !== undefined) return true;
+    return quorum.reachesMajority(key, [], []);
+  }
+
+  #shouldRepeatAnnounce(lost: AbortSignal): boolean {
+    const hasClaimFailed = this.refusal !== undefined || lost.aborted;
+    return !hasClaimFailed && this.#areMostHoldersVerifyingUs;
+  }
+
+  /** How long to wait for all holders. It is shorter after a takeover, because the dead owner is often a holder. */
+  get #waitForAllHoldersMs(): number {
+    const replacesDeadOwner = this.win?.dead.owner !== undefined;
+    return this.#deps.roundTrip.deadlineMs * (replacesDeadOwner ? 0.25 : 2);
   }
 
   /**
-   * Waits for the announce, which unresponsive holders can delay. After `patienceMs`, it is enough that half
-   * of the holders have stored the contact. Resolves to whether the announce finished within `patienceMs`.
+   * Waits for the announce, and resolves to whether it finished in time. If it is late, the wait ends as soon
+   * as half of the holders have stored the contact.
    */
   async #awaitAnnounce(announce: Promise<unknown>): Promise<boolean> {
-    const { alarms, roundTrip } = this.#deps;
-    // Wait less after a takeover, because the dead owner is often one of the holders.
-    const patienceMs = roundTrip.deadlineMs * (this.win?.dead.owner === undefined ? 2 : 0.25);
-    const enough = withResolvers<void>();
-    let isPrompt = true;
-    const alarm = alarms.after(patienceMs, () => {
-      isPrompt = false;
-      void this.#storedByHalf.promise.then(enough.resolve);
+    const stopWaiting = withResolvers<void>();
+    let finishedInTime = true;
+    const alarm = this.#deps.alarms.after(this.#waitForAllHoldersMs, () => {
+      finishedInTime = false;
+      void this.#storedByHalf.promise.then(stopWaiting.resolve);
     });
     try {
-      await Promise.race([announce, enough.promise]);
+      await Promise.race([announce, stopWaiting.promise]);
     } catch (error) {
       const isLost = error instanceof DisgoverError && error.code === 'ERR_CLAIM_LOST';
       if (!isLost && !isTransient(error)) throw error;
     } finally {
       alarm.cancel();
     }
-    return isPrompt;
+    return finishedInTime;
   }
 
   /** Whether most of the responding holders are still verifying our address before they accept the contact. */
-  get #isDeferredByMost(): boolean {
-    return this.#count('deferred') > this.#receipts.size / 2;
+  get #areMostHoldersVerifyingUs(): boolean {
+    return this.#countReceipts('deferred') > this.#receipts.size / 2;
   }
 
-  #count(kind: Receipt): number {
+  #countReceipts(kind: Receipt): number {
     return [...this.#receipts.values()].filter((receipt) => receipt === kind).length;
   }
 }

@@ -35,43 +35,43 @@ export interface FormerOwnersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 
 }
 
 interface FormerOwner {
-  /**
-   * The host's taken-over copies, each with how often the host was told and still kept the claim. Has at most
-   * limits.takenOver entries.
-   */
-  readonly taken: Map<HostCopy, number>;
+  /** How often the host was told about each copy that it has lost. Has at most limits.takenOver entries. */
+  readonly noticeCounts: Map<HostCopy, number>;
   /** When one of these registrations was last taken over, or announced again by the host. */
   activeAt: number;
-  isBeingAsked: boolean;
+  isBeingNotified: boolean;
 }
 
 /** The pause between two rounds of PINGs to a former owner. */
-const PAUSE_MS = 4_000;
+const NOTICE_PAUSE_MS = 4_000;
 /**
  * How often a former owner is told of a takeover. If it still keeps its claim, it evidently reaches no holder
  * that knows of the takeover, and this node gives up.
  */
 const MAX_NOTICES = 5;
 /** The most ids to ask a host about at once. Confirmations for finds queue behind them. */
-const ASKED_AT_ONCE = 96;
+const NOTICES_PER_BATCH = 96;
 
 export class FormerOwners {
   readonly #deps: FormerOwnersDeps;
-  // Keyed by host. Has at most limits.takenOver entries.
-  readonly #owners = new LazyMap<string, FormerOwner>();
+  // Has at most limits.takenOver entries.
+  readonly #ownersByKey = new LazyMap<string, FormerOwner>();
 
   constructor(deps: FormerOwnersDeps) {
     this.#deps = deps;
   }
 
   /**
-   * Called when a claim has won by declaring the copies up to `deadStamp` dead. `held` lists the copies from
-   * before the successor's announce.
+   * Called when a claim has taken the id over. Drops the copies of former owners that do not respond.
+   * @param deadStamp The successor counts the hosts that registered up to this time as dead.
+   * @param heldCopies The copies that this node had before the successor's announce.
    */
-  onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, held: readonly Copy[]): void {
+  onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, heldCopies: readonly Copy[]): void {
     const { contacts, handoff } = this.#deps;
     const isDead = (copy: Copy) => !copy.isMerge && copy.stamp <= deadStamp && !isHostedAt(copy, successor);
-    const copies = [...held, ...handoff.receiver.unconfirmedCopiesOf(id)].filter(isHostCopy).filter(isDead);
+    const copies = [...heldCopies, ...handoff.receiver.unconfirmedCopiesOf(id)]
+      .filter(isHostCopy)
+      .filter(isDead);
     if (copies.length === 0) return;
     contacts.replicas.requireConfirmation(id, isDead);
     for (const copy of copies) void this.#retireIfSilent(copy);
@@ -83,26 +83,35 @@ export class FormerOwners {
     const isNew = contacts.takenOver.add(copy);
     contacts.replicas.removeDenied(copy, this.#now);
     handoff.receiver.drop(copy.contact.id, (other) => other.contact.equals(copy.contact));
-    if (!isNew) return;
-    const owner = this.#owners.get(keyOf(copy)) ?? { taken: new Map(), activeAt: 0, isBeingAsked: false };
-    this.#owners.set(keyOf(copy), owner);
-    owner.taken.set(copy, 0);
-    this.#startAsking(keyOf(copy), owner);
+    if (isNew) this.#queueNotice(copy);
+  }
+
+  /** Adds the copy to the takeovers that its host has yet to be told about. */
+  #queueNotice(copy: HostCopy): void {
+    const key = ownerKeyOf(copy);
+    const owner = this.#ownersByKey.get(key) ?? {
+      noticeCounts: new Map(),
+      activeAt: 0,
+      isBeingNotified: false,
+    };
+    this.#ownersByKey.set(key, owner);
+    owner.noticeCounts.set(copy, 0);
+    this.#startNotifying(key, owner);
   }
 
   /** Resumes notifying a host that has announced a taken-over registration again. */
-  onBack(taken: HostCopy): void {
-    const owner = this.#owners.get(keyOf(taken));
-    if (owner !== undefined) this.#startAsking(keyOf(taken), owner);
+  onBack(takenOverCopy: HostCopy): void {
+    const owner = this.#ownersByKey.get(ownerKeyOf(takenOverCopy));
+    if (owner !== undefined) this.#startNotifying(ownerKeyOf(takenOverCopy), owner);
   }
 
   /** Forgets the registrations whose copies have expired everywhere. */
   dropExpired(): void {
     const now = this.#now;
-    for (const [key, owner] of this.#owners) {
-      if (owner.isBeingAsked || now - owner.activeAt < limits.registrationMs) continue;
-      for (const copy of owner.taken.keys()) this.#forget(owner, copy);
-      this.#owners.delete(key);
+    for (const [key, owner] of this.#ownersByKey) {
+      if (owner.isBeingNotified || now - owner.activeAt < limits.registrationMs) continue;
+      for (const copy of owner.noticeCounts.keys()) this.#forgetTakeOver(owner, copy);
+      this.#ownersByKey.delete(key);
     }
   }
 
@@ -123,73 +132,77 @@ export class FormerOwners {
     if (confirmation.type === 'silent') this.retire(copy);
   }
 
-  #startAsking(key: string, owner: FormerOwner): void {
+  #startNotifying(key: string, owner: FormerOwner): void {
     owner.activeAt = this.#now;
-    if (!owner.isBeingAsked) void this.#keepAsking(key, owner);
+    if (!owner.isBeingNotified) void this.#keepNotifying(key, owner);
   }
 
   /**
    * Pings the former owner until it has been told of every takeover, for up to times.awayMs. A host that is
    * away for longer notices its own absence, and republishes its ids.
    */
-  async #keepAsking(key: string, owner: FormerOwner): Promise<void> {
-    owner.isBeingAsked = true;
-    while (owner.taken.size > 0 && this.#now - owner.activeAt < times.awayMs) {
-      await this.#askAll(owner);
-      if (owner.taken.size > 0) await this.#deps.alarms.sleep(PAUSE_MS);
+  async #keepNotifying(key: string, owner: FormerOwner): Promise<void> {
+    owner.isBeingNotified = true;
+    while (owner.noticeCounts.size > 0 && this.#now - owner.activeAt < times.awayMs) {
+      await this.#sendAllNotices(owner);
+      if (owner.noticeCounts.size > 0) await this.#deps.alarms.sleep(NOTICE_PAUSE_MS);
     }
-    owner.isBeingAsked = false;
-    if (owner.taken.size === 0) this.#owners.delete(key);
+    owner.isBeingNotified = false;
+    if (owner.noticeCounts.size === 0) this.#ownersByKey.delete(key);
   }
 
-  /**
-   * Tells the host about all its takeovers, and stops if it does not respond. The first batch is a single id,
-   * to test whether the host is back.
-   */
-  async #askAll(owner: FormerOwner): Promise<void> {
-    const all = [...owner.taken.keys()];
-    for (let start = 0, count = 1; start < all.length; start += count, count = ASKED_AT_ONCE) {
-      const answers = await Promise.all(
-        all.slice(start, start + count).map((copy) => this.#askAbout(owner, copy)),
-      );
-      if (answers.includes(false)) return;
+  /** Tells the host about all the ids that it has lost. Stops if it does not respond. */
+  async #sendAllNotices(owner: FormerOwner): Promise<void> {
+    const copies = [...owner.noticeCounts.keys()];
+    for (let start = 0; start < copies.length; ) {
+      // Begin with a single id, to test whether the host is back.
+      const batchSize = start === 0 ? 1 : NOTICES_PER_BATCH;
+      const batch = copies.slice(start, start + batchSize);
+      const results = await Promise.all(batch.map((copy) => this.#sendNotice(owner, copy)));
+      if (results.includes('unreachable')) return;
+      start += batchSize;
     }
   }
 
-  /**
-   * Tells the host about one takeover, and updates our records from its response. Resolves to false if the
-   * host is still unresponsive, or to true if it has responded or exited.
-   */
-  async #askAbout(owner: FormerOwner, copy: HostCopy): Promise<boolean> {
-    const { hostChecks, contacts } = this.#deps;
-    const confirmation = await hostChecks.ask(copy, true);
-    if (confirmation.type === 'silent') {
-      const hasExited = confirmation.isRefused && hasOwnAddress(copy.contact);
-      if (!hasExited) return false;
-    }
-    const notices = (owner.taken.get(copy) ?? 0) + 1;
-    if (isStillOwner(confirmation, copy) && notices < MAX_NOTICES) {
-      owner.taken.set(copy, notices);
-      return true;
-    }
-    this.#forget(owner, copy);
+  /** Tells the host about one takeover, and updates our records from its response. */
+  async #sendNotice(owner: FormerOwner, copy: HostCopy): Promise<'done' | 'unreachable'> {
+    const isOutranked = true;
+    const confirmation = await this.#deps.hostChecks.ask(copy, isOutranked);
+    if (isSilentButMayBeRunning(confirmation, copy)) return 'unreachable';
+    const noticeCount = (owner.noticeCounts.get(copy) ?? 0) + 1;
+    const needsAnotherNotice = isStillOwner(confirmation, copy) && noticeCount < MAX_NOTICES;
+    if (needsAnotherNotice) owner.noticeCounts.set(copy, noticeCount);
+    else this.#acceptFinalAnswer(owner, copy, confirmation);
+    return 'done';
+  }
+
+  /** Forgets the takeover. If the host still has a registration of the id, stores it as an ordinary replica. */
+  #acceptFinalAnswer(owner: FormerOwner, copy: HostCopy, confirmation: Confirmation): void {
+    const { contacts } = this.#deps;
+    this.#forgetTakeOver(owner, copy);
     if (confirmation.type === 'confirmed') contacts.replicas.storeFromHost(copyToStore(confirmation));
     else contacts.replicas.removeDenied(copy, this.#now);
-    return true;
   }
 
-  #forget(owner: FormerOwner, copy: HostCopy): void {
-    owner.taken.delete(copy);
+  #forgetTakeOver(owner: FormerOwner, copy: HostCopy): void {
+    owner.noticeCounts.delete(copy);
     this.#deps.contacts.takenOver.delete(copy);
   }
 }
 
+function isSilentButMayBeRunning(confirmation: Confirmation, copy: HostCopy): boolean {
+  if (confirmation.type !== 'silent') return false;
+  // A refused connection shows that the host has exited, unless the address belongs to a relay.
+  const hasExited = confirmation.isRefused && hasOwnAddress(copy.contact);
+  return !hasExited;
+}
+
 /** Whether the host still has the claim that was taken over. */
-function isStillOwner(confirmation: Confirmation, taken: HostCopy): boolean {
+function isStillOwner(confirmation: Confirmation, takenOverCopy: HostCopy): boolean {
   return (
     confirmation.type === 'confirmed' &&
     confirmation.isOwner === true &&
-    confirmation.copy.stamp <= taken.stamp
+    confirmation.copy.stamp <= takenOverCopy.stamp
   );
 }
 
@@ -197,6 +210,6 @@ function isStillOwner(confirmation: Confirmation, taken: HostCopy): boolean {
  * Identifies a host by its addresses. A client-only host can change its relays, so its node id is used
  * instead.
  */
-function keyOf({ contact, host }: HostCopy): string {
+function ownerKeyOf({ contact, host }: HostCopy): string {
   return hasOwnAddress(contact) || host === undefined ? placeOf(contact) : host;
 }

@@ -33,35 +33,36 @@ export interface LeasesDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'self'
 export type EndClaims = (leaseMs: number, wonUntil: number) => number;
 
 /** All claims with the same `leaseMs`. */
-interface Group {
+interface LeaseGroup {
   count: number;
   /** None of these claims was won before this time. */
-  wonAt: number;
+  earliestWonAt: number;
 }
 
 /** The owner gives up after this fraction of a lease. The margin allows for late timers and clock drift. */
-const GIVEN_UP_AFTER = 0.9;
-/** After this fraction of a lease, the owner renews it by pinging just enough witnesses. */
-const RENEWED_AFTER = 0.25;
-/** After this further fraction without success, the owner retries by pinging all witnesses. */
-const REPEATED_AFTER = 0.125;
+const GIVE_UP_FRACTION = 0.9;
+/** After this fraction of a lease, the owner renews it by pinging just enough of its closest nodes. */
+const RENEW_FRACTION = 0.25;
+/** If a renewal has not succeeded within this fraction of a lease, the owner pings all its closest nodes. */
+const RETRY_FRACTION = 0.125;
 /** The longest pause before a failed renewal is retried. */
-const REPEAT_MS = 30_000;
+const MAX_RETRY_PAUSE_MS = 30_000;
 /** A lower bound on k. With fewer nodes, the owner alone would be half of them, and could always renew. */
-const LEAST_NODES = 3;
+const MIN_NODES = 3;
+const NEVER = Number.NEGATIVE_INFINITY;
 
 export class Leases {
   readonly #deps: LeasesDeps;
   readonly #endClaims: EndClaims;
-  // Keyed by `leaseMs`. Has at most one entry for each owned id.
-  readonly #groups = new LazyMap<number, Group>();
+  // Has at most one entry for each owned id.
+  readonly #groupsByLeaseMs = new LazyMap<number, LeaseGroup>();
+  /** The nodes whose responses renew our leases, most recently reached first. */
   #witnesses: readonly EncodedContact[] = [];
   /** When we sent the latest requests that half of the witnesses responded to. */
-  #reachedAt = Number.NEGATIVE_INFINITY;
-  /** When the last round started. */
-  #askedAt = Number.NEGATIVE_INFINITY;
+  #renewedAt = NEVER;
+  #lastPingedAt = NEVER;
   #alarm: Alarm | undefined;
-  #reviewAt = Number.POSITIVE_INFINITY;
+  #nextCheckAt = Number.POSITIVE_INFINITY;
 
   constructor(deps: LeasesDeps, endClaims: EndClaims) {
     this.#deps = deps;
@@ -70,23 +71,23 @@ export class Leases {
 
   /** Starts renewing the lease of a claim that was won at `wonAt`. */
   add(leaseMs: number, wonAt: number): void {
-    const group = this.#groups.get(leaseMs);
+    const group = this.#groupsByLeaseMs.get(leaseMs);
     if (group !== undefined) {
       group.count++;
-      group.wonAt = Math.min(group.wonAt, wonAt);
+      group.earliestWonAt = Math.min(group.earliestWonAt, wonAt);
       return;
     }
-    // Witnesses are not tracked while there are no claims. Start with the unresponsive nodes: the routing
-    // table may have dropped them, but they belong to the total of which the owner must reach half.
-    if (this.#groups.size === 0) this.#witnesses = this.#deps.liveness.recentlySilentNodes();
-    this.#groups.set(leaseMs, { count: 1, wonAt });
+    // A renewal needs half of our closest nodes. Count the unresponsive ones from the first claim on, even if
+    // the routing table has already dropped them.
+    if (this.#groupsByLeaseMs.size === 0) this.#witnesses = this.#deps.liveness.recentlySilentNodes();
+    this.#groupsByLeaseMs.set(leaseMs, { count: 1, earliestWonAt: wonAt });
     this.renewOrExpire();
   }
 
   remove(leaseMs: number): void {
-    const group = this.#groups.get(leaseMs);
-    if (group !== undefined && --group.count === 0) this.#groups.delete(leaseMs);
-    if (this.#groups.size === 0) this.#alarm?.cancel();
+    const group = this.#groupsByLeaseMs.get(leaseMs);
+    if (group !== undefined && --group.count === 0) this.#groupsByLeaseMs.delete(leaseMs);
+    if (this.#groupsByLeaseMs.size === 0) this.#alarm?.cancel();
   }
 
   /**
@@ -95,81 +96,110 @@ export class Leases {
    */
   renewOrExpire(): void {
     this.#alarm?.cancel();
-    if (this.#groups.size === 0) return;
+    if (this.#groupsByLeaseMs.size === 0) return;
     const now = this.#deps.options.runtime.now();
-    this.#updateWitnessesAndReachedAt();
-    let nextAt = Number.POSITIVE_INFINITY;
-    for (const [leaseMs, group] of this.#groups) {
-      const lastsMs = GIVEN_UP_AFTER * leaseMs;
-      // A lease runs from the last renewal or from the win, whichever is later. So a group's newer claims can
-      // outlast its older ones.
-      if (Math.max(this.#reachedAt, group.wonAt) <= now - lastsMs)
-        group.wonAt = this.#endClaims(leaseMs, now - lastsMs);
+    this.#chooseWitnesses();
+    this.#renewFromResponses();
+    let nextCheckAt = Number.POSITIVE_INFINITY;
+    for (const [leaseMs, group] of this.#groupsByLeaseMs) {
+      this.#endExpiredClaims(group, leaseMs, now);
       if (group.count === 0) continue;
-      const renewedAt = Math.max(this.#reachedAt, group.wonAt);
-      // If a round of PINGs has started since the last renewal, it has not succeeded yet, so the next is a
-      // retry.
-      const isRepeat = this.#askedAt > renewedAt;
-      const repeatMs = Math.min(REPEATED_AFTER * leaseMs, REPEAT_MS);
-      const dueAt = isRepeat ? this.#askedAt + repeatMs : renewedAt + RENEWED_AFTER * leaseMs;
-      if (dueAt <= now) this.#pingWitnesses(now, isRepeat);
-      nextAt = Math.min(nextAt, renewedAt + lastsMs, dueAt <= now ? now + repeatMs : dueAt);
+      const expiresAt = this.#leaseStartOf(group) + GIVE_UP_FRACTION * leaseMs;
+      const nextPingAt = this.#pingIfDue(group, leaseMs, now);
+      nextCheckAt = Math.min(nextCheckAt, expiresAt, nextPingAt);
     }
-    this.#reviewAt = nextAt;
-    if (this.#groups.size > 0) this.#alarm = this.#deps.alarms.at(nextAt, () => this.renewOrExpire());
+    this.#nextCheckAt = nextCheckAt;
+    if (this.#groupsByLeaseMs.size > 0)
+      this.#alarm = this.#deps.alarms.at(nextCheckAt, () => this.renewOrExpire());
   }
 
-  /** Runs `review` now if its timer is overdue, as it is after the process was paused. */
+  /** Checks the leases now if their timer is overdue, as it is after the process was paused. */
   renewOrExpireIfDue(): void {
-    if (this.#deps.options.runtime.now() > this.#reviewAt) this.renewOrExpire();
+    if (this.#deps.options.runtime.now() > this.#nextCheckAt) this.renewOrExpire();
   }
 
-  /** 1 if this node counts as one of its own k closest nodes, or 0 if it is client-only. */
+  /** A lease runs from its last renewal or from when the claim was won, whichever is later. */
+  #leaseStartOf(group: LeaseGroup): number {
+    return Math.max(this.#renewedAt, group.earliestWonAt);
+  }
+
+  #endExpiredClaims(group: LeaseGroup, leaseMs: number, now: number): void {
+    const cutoff = now - GIVE_UP_FRACTION * leaseMs;
+    // Claims that were won after the cutoff survive, even if they were never renewed.
+    if (this.#leaseStartOf(group) <= cutoff) group.earliestWonAt = this.#endClaims(leaseMs, cutoff);
+  }
+
+  /** Pings the closest nodes if it is time to renew these leases. Returns when the next PINGs are due. */
+  #pingIfDue(group: LeaseGroup, leaseMs: number, now: number): number {
+    const leaseStart = this.#leaseStartOf(group);
+    // If the last PINGs had succeeded, they would have restarted the lease.
+    const isRetry = this.#lastPingedAt > leaseStart;
+    const retryMs = Math.min(RETRY_FRACTION * leaseMs, MAX_RETRY_PAUSE_MS);
+    const dueAt = isRetry ? this.#lastPingedAt + retryMs : leaseStart + RENEW_FRACTION * leaseMs;
+    if (dueAt > now) return dueAt;
+    this.#pingWitnessesAndRelays(isRetry ? this.#witnesses : this.#witnessesForFirstTry(), now);
+    return now + retryMs;
+  }
+
+  /** Enough nodes to renew a lease, plus a spare. The first ones responded last, so their sessions are open. */
+  #witnessesForFirstTry(): readonly EncodedContact[] {
+    return this.#witnesses.slice(0, this.#witnessesNeeded + 1);
+  }
+
+  #pingWitnessesAndRelays(witnesses: readonly EncodedContact[], now: number): void {
+    this.#lastPingedAt = now;
+    for (const node of [...witnesses, ...this.#deps.registrar.relays]) void this.#deps.quorum.ping(node);
+  }
+
+  /** This node counts as one of its own k closest nodes, unless it is client-only. */
   get #selfCount(): number {
-    return Number(!this.#deps.self.isClientOnly);
+    return this.#deps.self.isClientOnly ? 0 : 1;
   }
 
-  /** How many witnesses must respond to renew a lease: half of the nodes, less this node if it counts as one. */
+  /** How many other nodes must respond to renew a lease. */
   get #witnessesNeeded(): number {
-    return Math.max(Math.ceil((this.#witnesses.length + this.#selfCount) / 2), 1) - this.#selfCount;
+    const nodeCount = this.#witnesses.length + this.#selfCount;
+    const halfOfNodes = Math.max(Math.ceil(nodeCount / 2), 1);
+    return halfOfNodes - this.#selfCount;
   }
 
-  /** When this client-only node last reached one of its relays. Infinity for a node that needs no relay. */
-  get #relayedAt(): number {
-    const { self, registrar, liveness } = this.#deps;
-    if (!self.isClientOnly) return Number.POSITIVE_INFINITY;
-    return Math.max(...registrar.relays.map((relay) => liveness.reachedAt(relay)));
-  }
-
-  /** Chooses the current witnesses, and advances `#reachedAt` to when enough of them were last reached. */
-  #updateWitnessesAndReachedAt(): void {
+  /** Chooses the nodes whose responses renew our leases: those closest to this node. */
+  #chooseWitnesses(): void {
     const { self, routing, liveness, options } = this.#deps;
     const { key } = self.contact;
-    const count = Math.max(options.k, LEAST_NODES) - this.#selfCount;
-    const hasLeft = (node: EncodedContact) =>
-      options.expected === 1 ? liveness.isGone(node) : liveness.isSurelyGone(node);
-    const stays = (node: EncodedContact) =>
-      !hasLeft(node) && !liveness.isSilentTooLong(node, this.#reachedAt);
-    const nodes = closestOf(key, [...routing.closest(key, count), ...this.#witnesses.filter(stays)], count);
+    const count = Math.max(options.k, MIN_NODES) - this.#selfCount;
+    const closestInTable = routing.closest(key, count);
+    const remainingWitnesses = this.#witnesses.filter((node) => !this.#hasLeftGroup(node));
+    const nodes = closestOf(key, [...closestInTable, ...remainingWitnesses], count);
     for (const node of nodes) liveness.track(node);
     // Most recently reached first. `|| 0` replaces the NaN from two nodes that were never reached.
     this.#witnesses = nodes.sort((a, b) => Math.sign(liveness.reachedAt(b) - liveness.reachedAt(a)) || 0);
-    const lastNeeded = this.#witnesses[this.#witnessesNeeded - 1];
-    // An owner that needs no witness renews just by starting a round. If its process is paused, it starts none,
-    // and the lease expires. That is intended: new nodes may have joined and taken over in the meantime.
-    const halfReachedAt =
-      this.#witnessesNeeded === 0 ? this.#askedAt : lastNeeded && liveness.reachedAt(lastNeeded);
-    if (halfReachedAt !== undefined)
-      this.#reachedAt = Math.max(this.#reachedAt, Math.min(halfReachedAt, this.#relayedAt));
   }
 
-  /**
-   * Pings our relays, and either all witnesses or the needed number plus a spare. Prefers the witnesses that
-   * responded most recently, because their sessions are still open.
-   */
-  #pingWitnesses(now: number, asksAll: boolean): void {
-    this.#askedAt = now;
-    const witnesses = asksAll ? this.#witnesses : this.#witnesses.slice(0, this.#witnessesNeeded + 1);
-    for (const node of [...witnesses, ...this.#deps.registrar.relays]) void this.#deps.quorum.ping(node);
+  #hasLeftGroup(node: EncodedContact): boolean {
+    const { liveness, options } = this.#deps;
+    const mayRunAlone = options.expected === 1;
+    // A refused connection can mean an exit or a firewall. Only a node that may run alone assumes an exit.
+    const hasExited = mayRunAlone ? liveness.isGone(node) : liveness.isSurelyGone(node);
+    return hasExited || liveness.isSilentTooLong(node, this.#renewedAt);
+  }
+
+  #renewFromResponses(): void {
+    const { self, registrar, liveness } = this.#deps;
+    let reachedAt = this.#enoughWitnessesReachedAt();
+    // Claimants can probe a client-only owner only through its relays, so it must reach one of those too.
+    if (self.isClientOnly) {
+      const relayReachedAt = Math.max(...registrar.relays.map((relay) => liveness.reachedAt(relay)));
+      reachedAt = Math.min(reachedAt, relayReachedAt);
+    }
+    this.#renewedAt = Math.max(this.#renewedAt, reachedAt);
+  }
+
+  #enoughWitnessesReachedAt(): number {
+    // An owner that needs no response renews just by trying. So its lease still expires if its process is
+    // paused, during which new nodes may have joined and taken over.
+    if (this.#witnessesNeeded === 0) return this.#lastPingedAt;
+    const lastNeededWitness = this.#witnesses[this.#witnessesNeeded - 1];
+    return lastNeededWitness === undefined ? NEVER : this.#deps.liveness.reachedAt(lastNeededWitness);
   }
 }

@@ -1,35 +1,43 @@
-// The decisions of a claim, as pure functions of the responses. `contest.ts` and `ballots.ts` act on them.
+// The decisions of a claim, as pure functions of the responses. `contest.ts` and `ballot.ts` act on them.
 
 import { DisgoverError } from '../../base/errors.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HostCopy } from '../contacts/copy.js';
 
+/** In ballots and votes, this timestamp means "no registration". */
+export const NO_STAMP = 0;
+/** Stands in for a missing timestamp: hosts that run an older version of disgover send none. */
+export const OLDEST_STAMP = 1;
+
 /** What a find has shown about the present owner. */
-export type Sighting =
+export type OwnerStatus =
   | { readonly type: 'none' }
   | { readonly type: 'living'; readonly contact: EncodedContact }
-  /** `since`: when the host stopped responding to probes. */
-  | { readonly type: 'silent'; readonly copy: HostCopy; readonly since: number }
+  | { readonly type: 'silent'; readonly copy: HostCopy; readonly silentSince: number }
   /**
    * No host has confirmed the contact, but the cluster lists it, or keeps the id for a host that is unhealthy
    * or restarting.
    */
   | { readonly type: 'listed'; readonly contact: EncodedContact };
 
-export interface Timing {
-  /** When the find started. */
-  readonly askedAt: number;
-  readonly deadAfterMs: number;
-  /** The latest stamp reported by a voter or a find (0 if none), and when the claim first saw that stamp. */
-  readonly met: { readonly stamp: number; readonly at: number };
+/** The newest registration of an id that a claim has heard of, from a voter or from a find. */
+export interface NewestRegistration {
+  /** The registration's timestamp, or NO_STAMP if the claim has heard of none. */
+  readonly stamp: number;
+  readonly firstSeenAt: number;
 }
 
-/**
- * What a ballot asks the voters to ignore: all copies with stamps up to `stamp` (0 for none), because their
- * hosts count as dead. `owner` is the copy whose host this node has probed.
- */
+export interface Timing {
+  readonly findStartedAt: number;
+  readonly deadAfterMs: number;
+  readonly newestRegistration: NewestRegistration;
+}
+
+/** The registrations that a claim wants to replace, because their hosts count as dead. */
 export interface DeadOwner {
+  /** Voters ignore the registrations up to this timestamp. NO_STAMP if the claim replaces none. */
   readonly stamp: number;
+  /** The dead owner's copy, if this node has probed that host. */
   readonly owner?: HostCopy | undefined;
 }
 
@@ -39,43 +47,51 @@ export type AfterFind =
   | { readonly type: 'awaitHost'; readonly copy: HostCopy; readonly until: number }
   | { readonly type: 'findAgain' };
 
-/** Decides what follows a find. A takeover needs a find that *started* after the wait for the host was over. */
-export function afterFind(sighting: Sighting, { askedAt, deadAfterMs, met }: Timing): AfterFind {
-  // If voters report a copy that finds do not return, there is no host to probe. Such a copy counts as dead
-  // after `deadAfterMs`.
-  const isOverdue = askedAt >= met.at + deadAfterMs;
-  switch (sighting.type) {
+/** Chooses a claim's next step from what a find has shown about the id's owner. */
+export function afterFind(status: OwnerStatus, timing: Timing): AfterFind {
+  switch (status.type) {
     case 'living':
-      return { type: 'lose', owner: sighting.contact };
+      return { type: 'lose', owner: status.contact };
     case 'listed':
-      return isOverdue ? { type: 'lose', owner: sighting.contact } : { type: 'findAgain' };
-    case 'none':
-      return { type: 'ballot', dead: { stamp: isOverdue ? met.stamp : 0 } };
-    case 'silent': {
-      const { copy, since } = sighting;
-      const until = since + waitMsOf(copy, deadAfterMs);
-      if (askedAt < until) return { type: 'awaitHost', copy, until };
-      const stamp = ballotStampOf(copy);
-      // The claim has heard of a newer registration than this copy. Look for it until it counts as dead too.
-      if (met.stamp > stamp && !isOverdue) return { type: 'findAgain' };
-      return { type: 'ballot', dead: { stamp: Math.max(stamp, met.stamp), owner: copy } };
+      return hasSearchedLongEnough(timing) ? { type: 'lose', owner: status.contact } : { type: 'findAgain' };
+    case 'none': {
+      const stamp = hasSearchedLongEnough(timing) ? timing.newestRegistration.stamp : NO_STAMP;
+      return { type: 'ballot', dead: { stamp } };
     }
+    case 'silent':
+      return afterFindingSilentOwner(status.copy, status.silentSince, timing);
   }
 }
 
+function afterFindingSilentOwner(copy: HostCopy, silentSince: number, timing: Timing): AfterFind {
+  const { findStartedAt, deadAfterMs, newestRegistration } = timing;
+  const waitEndsAt = silentSince + takeoverWaitMsOf(copy, deadAfterMs);
+  // Only a find that *started* after the wait shows that the owner was unresponsive for all of it.
+  if (findStartedAt < waitEndsAt) return { type: 'awaitHost', copy, until: waitEndsAt };
+  const registeredAt = ballotStampOf(copy);
+  const hasMissedNewerOwner = newestRegistration.stamp > registeredAt;
+  if (hasMissedNewerOwner && !hasSearchedLongEnough(timing)) return { type: 'findAgain' };
+  return { type: 'ballot', dead: { stamp: Math.max(registeredAt, newestRegistration.stamp), owner: copy } };
+}
+
 /**
- * The copy's stamp as voters report it. A host that runs an older version of disgover sends no stamp (0).
- * Voters report 1 instead, because a `deadStamp` of 0 means that a claim is not a takeover.
+ * Voters can report a registration that no find returns, so there is no host to probe. The claim searches for
+ * it for `deadAfterMs`, and then counts its host as dead.
  */
-export function ballotStampOf(copy: HostCopy): number {
-  return Math.max(copy.stamp, 1);
+function hasSearchedLongEnough({ findStartedAt, deadAfterMs, newestRegistration }: Timing): boolean {
+  return findStartedAt >= newestRegistration.firstSeenAt + deadAfterMs;
+}
+
+/** The copy's timestamp for use in a ballot. It is never 0, which would mean "no registration" there. */
+export function ballotStampOf(copy: Pick<HostCopy, 'stamp'>): number {
+  return Math.max(copy.stamp, OLDEST_STAMP);
 }
 
 /**
  * How long the copy's host must be unresponsive before a takeover. The wait covers the host's lease, during
  * which a host that is cut off still acts as the owner.
  */
-export function waitMsOf({ leaseMs = 0 }: HostCopy, deadAfterMs: number): number {
+export function takeoverWaitMsOf({ leaseMs = 0 }: HostCopy, deadAfterMs: number): number {
   return Math.max(deadAfterMs, leaseMs);
 }
 
@@ -84,34 +100,43 @@ export function waitMsOf({ leaseMs = 0 }: HostCopy, deadAfterMs: number): number
  * - `unsure`: the voter grants the id, but may lack its copy because it is joining or closing.
  * - `abstains`: the voter is full, or its release does not support claims.
  */
-export type Voice = 'grants' | 'unsure' | 'abstains' | 'silent';
+export type VoteKind = 'grants' | 'unsure' | 'abstains' | 'silent';
 
 /**
+ * The result of counting the votes on a claim.
  * - `needsQuorum`: granted if most of the k closest nodes answer.
  * - `changing`: most grants come from joining or closing voters, so the claim should retry soon.
  */
-export type Count = 'granted' | 'needsQuorum' | 'changing' | 'undecided';
+export type Tally = 'granted' | 'needsQuorum' | 'changing' | 'undecided';
 
-/**
- * Counts a ballot that nobody refused. `isTakeOver`: the claim replaces an unresponsive owner. `doAllVote`: all
- * k closest nodes are voters, so the ballot doubles as the quorum check.
- */
-export function countVoices(voices: readonly Voice[], isTakeOver: boolean, doAllVote: boolean): Count {
-  const countOf = (kind: Voice) => voices.filter((voice) => voice === kind).length;
-  const sure = countOf('grants');
-  const unsure = countOf('unsure');
-  const silent = countOf('silent');
-  // A voter that abstains would not block a rival, so grants must outnumber abstentions.
-  if (sure + unsure <= countOf('abstains')) return 'undecided';
-  // Without responses from a majority, this node may be on the smaller side of a partition.
-  if (doAllVote && silent >= voices.length / 2) return 'undecided';
-  if (sure < unsure) return 'changing';
-  return !doAllVote && (silent > 0 || isTakeOver) ? 'needsQuorum' : 'granted';
+interface CountOptions {
+  /** Whether the claim replaces an unresponsive owner. */
+  readonly isTakeOver: boolean;
+  /** Whether all k closest nodes vote. Their votes then show whether this node reaches a majority. */
+  readonly allClosestNodesVote: boolean;
 }
 
-const TRANSIENT: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT', 'ERR_BUSY']);
+/** Counts the votes on a claim that no voter has refused. */
+export function countVotes(
+  votes: readonly VoteKind[],
+  { isTakeOver, allClosestNodesVote }: CountOptions,
+): Tally {
+  const countOf = (kind: VoteKind) => votes.filter((vote) => vote === kind).length;
+  const sureGrants = countOf('grants');
+  const unsureGrants = countOf('unsure');
+  const silentVoters = countOf('silent');
+  // A voter that abstains would not block another claimant, so grants must outnumber abstentions.
+  if (sureGrants + unsureGrants <= countOf('abstains')) return 'undecided';
+  // Without responses from a majority, this node may be on the smaller side of a partition.
+  if (allClosestNodesVote && silentVoters >= votes.length / 2) return 'undecided';
+  if (sureGrants < unsureGrants) return 'changing';
+  if (allClosestNodesVote) return 'granted';
+  return silentVoters > 0 || isTakeOver ? 'needsQuorum' : 'granted';
+}
 
-/** Whether the next round may succeed after this failure. */
+const TRANSIENT_CODES: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT', 'ERR_BUSY']);
+
+/** Whether a claim that has run into this error may succeed if it retries. */
 export function isTransient(error: unknown): error is DisgoverError {
-  return error instanceof DisgoverError && TRANSIENT.has(error.code);
+  return error instanceof DisgoverError && TRANSIENT_CODES.has(error.code);
 }

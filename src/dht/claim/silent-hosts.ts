@@ -28,7 +28,7 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { HostChecksDeps } from '../confirm/host-checks.js';
 import { askAbout } from '../confirm/questions.js';
-import { type HostCopy, hasOwnAddress, hostKeyOf } from '../contacts/copy.js';
+import { type Confirmation, type HostCopy, hasOwnAddress, hostKeyOf } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import type { Liveness } from '../liveness/liveness.js';
 import type { Quorum } from '../liveness/quorum.js';
@@ -42,24 +42,25 @@ export type SilentHostsDeps = HostChecksDeps &
   };
 
 interface SilentHost {
+  readonly key: string;
   /** When the host's silence began, or was last restarted. */
-  since: number;
+  silentSince: number;
   /** The longest lease among the host's copies that claims have seen. */
-  leaseMs: number;
-  /** The latest stamp among those copies. Registrations up to this stamp predate the silence. */
-  stamp: number;
+  longestLeaseMs: number;
+  /** The timestamp of the host's newest registration that claims have seen. */
+  lastRegisteredAt: number;
   /** When a new process at the host's address first reported that it is starting. */
   restartedAt?: number;
-  /** A witness that has just reported hearing from the host. */
+  /** Another node that has just reported hearing from the host. */
   heardBy?: EncodedContact | undefined;
   /** When a claim last needed the record. */
-  usedAt: number;
+  lastNeededAt: number;
   /** False if this node is forbidden or unable to dial the host. Claims then probe it through their finds. */
   canProbe: boolean;
   /** The final check that the host is unresponsive while a majority responds. Cleared if the check fails. */
   finalCheck?: Promise<boolean> | undefined;
   /** One wake-up callback for each claim that is waiting for this host. */
-  readonly waiting: Set<() => void>;
+  readonly waitingClaims: Set<() => void>;
 }
 
 /**
@@ -67,21 +68,19 @@ interface SilentHost {
  * later claims should not have to wait again.
  */
 const LINGER_MS = 30_000;
-/**
- * After this much silence, `finalCheck` starts. It overlaps with the wait of the claims, and so adds no delay.
- */
+/** The last check that a host is dead starts this early, so that it adds nothing to the wait of the claims. */
 const FINAL_CHECK_AFTER_MS = limits.claimDeadMs / 2;
 /** The usual pause between two checks that this node reaches most nodes. */
-const MAJORITY_MS = 3 * times.probeMs;
-/** Replaces LINGER_MS for a host that we cannot probe. Only repeated finds show that it is still unresponsive. */
-const UNPROBED_MS = 6 * times.probeMs;
+const MAJORITY_CHECK_PAUSE_MS = 3 * times.probeMs;
+/** An unused record expires sooner if we cannot ping the host: without finds, we would miss its return. */
+const UNPROBED_LINGER_MS = 6 * times.probeMs;
 
 /**
  * Waiting claims resume in random order within this time, so that their first finds are spread over all
  * holders. Each holder needs a second to detect that the host is unresponsive, and this way they do so in
  * parallel.
  */
-const SPREAD_MS = 200;
+const WAKE_JITTER_MS = 200;
 
 export class SilentHosts {
   readonly #deps: SilentHostsDeps;
@@ -98,219 +97,262 @@ export class SilentHosts {
 
   /** Starts or continues probing the host of a copy that a find returned. Returns when its silence began. */
   startProbing(copy: HostCopy): number {
-    const key = keyOf(copy);
-    const known = this.#hosts.get(key);
-    const host = known ?? {
-      since: this.#now,
-      leaseMs: 0,
-      stamp: 0,
-      usedAt: 0,
+    const key = hostKeyOfCopy(copy);
+    const existingHost = this.#hosts.get(key);
+    const host = existingHost ?? this.#addHost(key);
+    this.#updateFromCopy(host, copy);
+    if (existingHost === undefined) {
+      void this.#keepProbing(host, copy);
+      void this.#watchForPartition(host, copy);
+    }
+    return host.silentSince;
+  }
+
+  #addHost(key: string): SilentHost {
+    const host: SilentHost = {
+      key,
+      silentSince: this.#now,
+      longestLeaseMs: 0,
+      lastRegisteredAt: 0,
+      lastNeededAt: 0,
       canProbe: true,
-      waiting: new Set(),
+      waitingClaims: new Set(),
     };
-    host.usedAt = this.#now;
-    host.leaseMs = Math.max(host.leaseMs, copy.leaseMs ?? 0);
     this.#hosts.set(key, host);
-    // A copy that was confirmed after the silence began shows that the host was running. But a bridge (a node
-    // that connects two transports) reports every copy as just confirmed, so the stamp must be new too.
-    if (copy.stamp > host.stamp && (copy.seenAt ?? host.since) > host.since) this.#restartSilence(host);
-    host.stamp = Math.max(host.stamp, copy.stamp);
-    if (known !== undefined) return host.since;
-    void this.#keepProbing(key, host, copy);
-    void this.#followMajority(key, host, copy);
-    return host.since;
+    return host;
+  }
+
+  #updateFromCopy(host: SilentHost, copy: HostCopy): void {
+    host.lastNeededAt = this.#now;
+    host.longestLeaseMs = Math.max(host.longestLeaseMs, copy.leaseMs ?? 0);
+    if (wasRegisteredDuringSilence(copy, host)) this.#restartSilence(host);
+    host.lastRegisteredAt = Math.max(host.lastRegisteredAt, copy.stamp);
   }
 
   /** Stops probing the copy's host, because it has responded to a holder. */
   stopProbing(copy: HostCopy): void {
-    if (this.size > 0) this.#stopProbing(keyOf(copy));
+    if (this.size > 0) this.#forgetHostAndWakeClaims(hostKeyOfCopy(copy));
   }
 
   /** Whether a new process at the host's address has reported that it is starting. */
   hasRestarted(copy: HostCopy): boolean {
-    return this.#hosts.get(keyOf(copy))?.restartedAt !== undefined;
+    return this.#hosts.get(hostKeyOfCopy(copy))?.restartedAt !== undefined;
   }
 
   /** Whether a restarted host's grace period for registering its ids is over. A crash loop does not extend it. */
   isRestartGraceOver(copy: HostCopy): boolean {
-    const restartedAt = this.#hosts.get(keyOf(copy))?.restartedAt;
+    const restartedAt = this.#hosts.get(hostKeyOfCopy(copy))?.restartedAt;
     return restartedAt !== undefined && this.#now >= restartedAt + times.startingMs;
   }
 
-  /**
-   * Waits until the host responds or `until` is reached, and resolves to whether it responded. If we cannot
-   * probe the host, the wait ends early so that the claim can run another find.
-   */
+  /** Waits for the host to respond, at most until about the given time. Resolves to whether it responded. */
   async awaitResponse(copy: HostCopy, until: number, signal: Abortable): Promise<boolean> {
-    const key = keyOf(copy);
-    const host = this.#hosts.get(key);
+    const host = this.#hosts.get(hostKeyOfCopy(copy));
     if (host === undefined) return true;
-    const spreadMs = host.waiting.size > 0 ? SPREAD_MS * randomFraction(this.#deps.options.runtime) : 0;
-    const ms = Math.min(
-      until + spreadMs - this.#now,
-      host.canProbe ? Number.POSITIVE_INFINITY : times.probeMs,
-    );
     const { promise: woken, resolve: wake } = withResolvers();
-    const alarm = this.#deps.alarms.after(ms, wake);
-    host.waiting.add(wake);
+    const alarm = this.#deps.alarms.after(this.#waitMsFor(host, until), wake);
+    host.waitingClaims.add(wake);
     try {
       await abortable(woken, signal);
     } finally {
       alarm.cancel();
-      host.waiting.delete(wake);
+      host.waitingClaims.delete(wake);
     }
-    host.usedAt = this.#now;
-    return this.#hosts.get(key) !== host;
+    host.lastNeededAt = this.#now;
+    return !this.#isStillProbing(host);
+  }
+
+  #waitMsFor(host: SilentHost, until: number): number {
+    const jitterMs =
+      host.waitingClaims.size > 0 ? WAKE_JITTER_MS * randomFraction(this.#deps.options.runtime) : 0;
+    const remainingMs = until + jitterMs - this.#now;
+    // If we cannot ping the host ourselves, wake the claim early so that it checks on the host with a find.
+    return host.canProbe ? remainingMs : Math.min(remainingMs, times.probeMs);
   }
 
   /**
-   * Whether the copy's host has been unresponsive for `ms` while most of the id's closest nodes answered.
+   * Whether the copy's host has been unresponsive for `minSilenceMs` while most of the id's closest nodes answered.
    * Never rejects.
    */
-  async isDead(copy: HostCopy, ms: number): Promise<boolean> {
-    const key = keyOf(copy);
-    const host = this.#hosts.get(key);
+  async isDead(copy: HostCopy, minSilenceMs: number): Promise<boolean> {
+    const host = this.#hosts.get(hostKeyOfCopy(copy));
     if (host === undefined) return false;
-    host.finalCheck ??= this.#runFinalCheck(key, host, copy);
+    host.finalCheck ??= this.#runFinalCheck(host, copy);
     const hasPassed = await host.finalCheck;
     if (!hasPassed) host.finalCheck = undefined;
-    // While we waited, the silence may have restarted, or a response may have deleted the host's record.
-    return host.finalCheck !== undefined && this.#hosts.get(key) === host && this.#now >= host.since + ms;
+    // The check has failed, or was discarded because the host's silence restarted while it ran.
+    if (host.finalCheck === undefined) return false;
+    return this.#isStillProbing(host) && this.#now >= host.silentSince + minSilenceMs;
   }
 
   /**
    * Probes the host over a new dial. Resolves to whether a majority responded both before and after the probe.
    * If the host itself responds, the probe deletes its record.
    */
-  async #runFinalCheck(key: string, host: SilentHost, copy: HostCopy): Promise<boolean> {
+  async #runFinalCheck(host: SilentHost, copy: HostCopy): Promise<boolean> {
     const { quorum, alarms, liveness } = this.#deps;
-    if (!(await this.#reachesMost(copy))) return false;
-    // The host may also be a voter, and a ballot's quorum check pings an unresponsive voter once more. Send
-    // that PING now, so that the ballots can reuse its result.
-    void this.#reachesMost(
-      copy,
-      liveness.recentlySilentNodes().filter(({ id }) => id === copy.host),
-    );
-    await Promise.race([this.#probe(key, host, copy, true), alarms.sleep(quorum.pingMs)]);
-    return this.#reachesMost(copy);
+    if (!(await this.#reachesMajority(copy))) return false;
+    const hostAsVoter = liveness.recentlySilentNodes().filter(({ id }) => id === copy.host);
+    // Before a ballot ignores an unresponsive voter, it pings that voter once more. The host may be such a
+    // voter, so send that PING now, and the ballots can reuse the result.
+    void this.#reachesMajority(copy, hostAsVoter);
+    await Promise.race([this.#probe(host, copy, { overNewDial: true }), alarms.sleep(quorum.pingMs)]);
+    return this.#reachesMajority(copy);
   }
 
-  /**
-   * Keeps checking that this node reaches a majority, and that no witness hears from the host. Each failed
-   * check restarts the host's silence, and so does the first successful check after a failure.
-   */
-  async #followMajority(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
-    for (let hadMajority = true; this.#hosts.get(key) === host; ) {
+  /** Keeps restarting the host's silence for as long as a network partition could be the cause of it. */
+  async #watchForPartition(host: SilentHost, copy: HostCopy): Promise<void> {
+    let hadMajority = true;
+    while (this.#isStillProbing(host)) {
       const { heardBy } = host;
       host.heardBy = undefined;
-      // Ask the witnesses while the host's lease may be running, unless we are cut off. If one of them heard
-      // from the host last time (`heardBy`), ask only that one.
-      if ((hadMajority || heardBy) && this.#now < host.since + host.leaseMs)
-        this.#askWitnesses(host, copy, heardBy);
-      // While a witness hears from the host, the silence restarts anyway, so skip the majority check.
-      const hasMajority = heardBy === undefined && (await this.#reachesMost(copy));
+      const isHeardByOthers = heardBy !== undefined;
+      const canReachOthers = hadMajority || isHeardByOthers;
+      if (canReachOthers && this.#mayStillHaveLease(host)) this.#askWitnesses(host, copy, heardBy);
+      // While another node hears from the host, the silence restarts anyway, so skip the majority check.
+      const hasMajority = !isHeardByOthers && (await this.#reachesMajority(copy));
+      // The time between two checks counts as silence only if both of them reached a majority.
       if (!hasMajority || !hadMajority) this.#restartSilence(host);
       hadMajority = hasMajority;
-      const isCutOff = !hasMajority && heardBy === undefined;
-      await this.#deps.alarms.sleep(this.#pauseBeforeCheck(isCutOff ? times.probeMs : MAJORITY_MS, host));
+      const isCutOff = !hasMajority && !isHeardByOthers;
+      await this.#deps.alarms.sleep(
+        this.#pauseBeforeCheck(isCutOff ? times.probeMs : MAJORITY_CHECK_PAUSE_MS, host),
+      );
     }
   }
 
+  #mayStillHaveLease(host: SilentHost): boolean {
+    return this.#now < host.silentSince + host.longestLeaseMs;
+  }
+
   /**
-   * The pause before the next check. A check pings k nodes, so the pause grows when the group is slow, up to
-   * a quarter of the lease.
+   * The pause before the next majority check. A check pings k nodes, so the pause grows when the group is
+   * slow, up to a quarter of the lease.
    */
-  #pauseBeforeCheck(usualMs: number, { leaseMs }: SilentHost): number {
+  #pauseBeforeCheck(usualMs: number, host: SilentHost): number {
     const slowness = this.#deps.roundTrip.pauseMs / limits.requestFloorMs;
-    return Math.max(usualMs, Math.min(slowness * usualMs, leaseMs / 4));
+    return Math.max(usualMs, Math.min(slowness * usualMs, host.longestLeaseMs / 4));
   }
 
   #restartSilence(host: SilentHost): void {
-    host.since = this.#now;
+    host.silentSince = this.#now;
     host.finalCheck = undefined;
   }
 
   /**
-   * Asks the host's closest nodes, or just the node `only`, when they last heard from the host. A time later
-   * than `host.since` restarts the silence.
+   * Asks the host's closest nodes when they last heard from it, and restarts its silence if one of them has.
+   * @param soleWitness The node that heard from the host last time, if any. Only that node is asked.
    */
-  #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy, only?: EncodedContact): void {
+  #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy, soleWitness?: EncodedContact): void {
     const { routing, options, client } = this.#deps;
     // A client-only host cannot renew its lease without a relay, and the probes already ask its relays.
     if (id === undefined || !hasOwnAddress(contact)) return;
-    const suspect = EncodedContact.from({ id, transport: addressesOf(contact) });
+    const hostContact = EncodedContact.from({ id, transport: addressesOf(contact) });
     const askedAt = this.#now;
-    const { since } = host;
+    const { silentSince } = host;
     const ask = async (witness: EncodedContact) => {
-      const heardMs = await client.askWitness(witness, suspect).catch(() => undefined);
-      if (heardMs === undefined || askedAt - heardMs <= since) return;
-      host.since = Math.max(host.since, askedAt);
+      const heardMsAgo = await client.askWitness(witness, hostContact).catch(() => undefined);
+      const wasHeardDuringSilence = heardMsAgo !== undefined && askedAt - heardMsAgo > silentSince;
+      if (!wasHeardDuringSilence) return;
+      host.silentSince = Math.max(host.silentSince, askedAt);
       host.heardBy ??= witness;
     };
-    for (const witness of only ? [only] : routing.closest(suspect.key, options.k))
-      if (witness.id !== id) void ask(witness);
+    const witnesses = soleWitness ? [soleWitness] : routing.closest(hostContact.key, options.k);
+    for (const witness of witnesses) if (witness.id !== id) void ask(witness);
   }
 
-  /** Whether most of the id's k closest nodes respond, while the nodes in `unanswered` still do not. */
-  #reachesMost(copy: HostCopy, unanswered: readonly EncodedContact[] = []): Promise<boolean> {
-    return this.#deps.quorum.reachesMajority(copy.contact.key, [], unanswered);
+  /** Whether most of the id's k closest nodes respond, while the nodes in `silentNodes` still do not. */
+  #reachesMajority(copy: HostCopy, silentNodes: readonly EncodedContact[] = []): Promise<boolean> {
+    return this.#deps.quorum.reachesMajority(copy.contact.key, [], silentNodes);
   }
 
   get #now(): number {
     return this.#deps.options.runtime.now();
   }
 
-  #stopProbing(key: string): void {
+  #isStillProbing(host: SilentHost): boolean {
+    return this.#hosts.get(host.key) === host;
+  }
+
+  #forgetHostAndWakeClaims(key: string): void {
     const host = this.#hosts.get(key);
     this.#hosts.delete(key);
-    for (const wake of host?.waiting ?? []) wake();
+    for (const wake of host?.waitingClaims ?? []) wake();
   }
 
   /** Probes the host every times.probeMs, until it responds or no claim needs its record any more. */
-  async #keepProbing(key: string, host: SilentHost, copy: HostCopy): Promise<void> {
-    while (this.#hosts.get(key) === host) {
-      void this.#probe(key, host, copy);
-      if (host.waiting.size > 0 && this.#now - host.since >= FINAL_CHECK_AFTER_MS) void this.isDead(copy, 0);
-      // Keep the host quarantined, so that lookups skip it. The host is also a holder of some of its own ids,
-      // and each find of those ids would otherwise wait for it.
-      if (copy.host !== undefined) this.#deps.routing.onProbed(copy.host, copy.contact, 2 * times.probeMs);
+  async #keepProbing(host: SilentHost, copy: HostCopy): Promise<void> {
+    while (this.#isStillProbing(host)) {
+      void this.#probe(host, copy, { overNewDial: false });
+      this.#startFinalCheckIfDue(host, copy);
+      this.#keepOutOfLookups(copy);
       const dueAt = this.#now + times.probeMs;
       await this.#deps.alarms.sleep(times.probeMs);
-      // If this process was stalled, it sent no probes, so subtract that time from the host's silence.
-      const lateMs = this.#now - dueAt;
-      if (lateMs > times.probeMs) host.since = Math.min(host.since + lateMs, this.#now);
-      const isUnused =
-        host.waiting.size === 0 && this.#now - host.usedAt > (host.canProbe ? LINGER_MS : UNPROBED_MS);
-      if (isUnused && this.#hosts.get(key) === host) this.#stopProbing(key);
+      this.#discountOwnStall(host, this.#now - dueAt);
+      if (!this.#isNeededByClaims(host) && this.#isStillProbing(host))
+        this.#forgetHostAndWakeClaims(host.key);
     }
   }
 
-  /**
-   * Pings the host once, over a new dial if `anew` is set. A response ends the probing, unless the host is
-   * still starting, which only restarts its silence.
-   */
-  async #probe(key: string, host: SilentHost, copy: HostCopy, anew = false): Promise<void> {
+  /** Starts the last check that the host is dead while claims are still waiting. They reuse its result. */
+  #startFinalCheckIfDue(host: SilentHost, copy: HostCopy): void {
+    if (host.waitingClaims.size === 0) return;
+    if (this.#now - host.silentSince >= FINAL_CHECK_AFTER_MS) void this.isDead(copy, 0);
+  }
+
+  /** An unresponsive host is also a holder of some of its own ids. Finds of those ids should not wait for it. */
+  #keepOutOfLookups(copy: HostCopy): void {
+    if (copy.host !== undefined) this.#deps.routing.onProbed(copy.host, copy.contact, 2 * times.probeMs);
+  }
+
+  /** While this process was stalled it sent no probes, so that time does not count against the host. */
+  #discountOwnStall(host: SilentHost, stalledMs: number): void {
+    if (stalledMs > times.probeMs) host.silentSince = Math.min(host.silentSince + stalledMs, this.#now);
+  }
+
+  #isNeededByClaims(host: SilentHost): boolean {
+    if (host.waitingClaims.size > 0) return true;
+    const lingerMs = host.canProbe ? LINGER_MS : UNPROBED_LINGER_MS;
+    return this.#now - host.lastNeededAt <= lingerMs;
+  }
+
+  async #probe(host: SilentHost, copy: HostCopy, { overNewDial }: { overNewDial: boolean }): Promise<void> {
+    const isOutranked = false;
+    // Even a late response shows that the host is running, so `extraMs` extends the request's timeout.
+    const pingOptions = { extraMs: limits.requestCeilingMs, anew: overNewDial };
     try {
-      // Even a late response shows that the host is running, so `extraMs` extends the request's timeout.
-      const confirmation = await askAbout(copy, false, this.#deps, this.#now, {
-        extraMs: limits.requestCeilingMs,
-        anew,
-      });
-      if (this.#hosts.get(key) !== host) return;
-      if (confirmation.type !== 'silent') this.#stopProbing(key);
-      else if (confirmation.isStarting) {
-        host.since = this.#now;
-        host.restartedAt ??= this.#now;
-      }
+      const confirmation = await askAbout(copy, isOutranked, this.#deps, this.#now, pingOptions);
+      if (this.#isStillProbing(host)) this.#onProbeResult(host, confirmation);
     } catch (error) {
-      if (!(error instanceof DisgoverError)) return this.#deps.reports.fault(error);
-      if (!wasNotDialled(error) || !host.canProbe) return;
-      host.canProbe = false;
-      for (const wake of host.waiting) wake();
+      if (!(error instanceof DisgoverError)) this.#deps.reports.fault(error);
+      else if (wasNotDialled(error)) this.#onCannotDial(host);
     }
+  }
+
+  /** A response ends the probing, unless the host is still starting, which only restarts its silence. */
+  #onProbeResult(host: SilentHost, confirmation: Confirmation): void {
+    if (confirmation.type !== 'silent') this.#forgetHostAndWakeClaims(host.key);
+    else if (confirmation.isStarting) {
+      host.silentSince = this.#now;
+      host.restartedAt ??= this.#now;
+    }
+  }
+
+  /** Wakes the waiting claims, which from now on have to check on the host with finds. */
+  #onCannotDial(host: SilentHost): void {
+    if (!host.canProbe) return;
+    host.canProbe = false;
+    for (const wake of host.waitingClaims) wake();
   }
 }
 
-function keyOf({ contact, host }: HostCopy): string {
+/** Whether the copy shows that its host was running while it did not respond to us. */
+function wasRegisteredDuringSilence(copy: HostCopy, host: SilentHost): boolean {
+  const wasConfirmedDuringSilence = (copy.seenAt ?? host.silentSince) > host.silentSince;
+  // A node that links two transports reports every copy as just confirmed, so the registration must be new too.
+  return wasConfirmedDuringSilence && copy.stamp > host.lastRegisteredAt;
+}
+
+function hostKeyOfCopy({ contact, host }: HostCopy): string {
   return hostKeyOf(contact, host);
 }

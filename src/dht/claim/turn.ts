@@ -25,7 +25,7 @@ export interface Deadline {
   readonly deadAfterMs: number;
   readonly signal: Abortable | undefined;
   /** Creates the error for a claim that has timed out after `ms`. */
-  readonly reason: (ms: number) => unknown;
+  readonly timeoutError: (ms: number) => unknown;
 }
 
 export class Turn {
@@ -33,8 +33,8 @@ export class Turn {
   readonly signal = new AbortScope();
   readonly #deps: TurnDeps;
   readonly #deadline: Deadline;
-  readonly #forgetSignal: () => void;
-  #releaseBallotSlot: (() => void) | undefined;
+  readonly #removeAbortListener: () => void;
+  #releaseSlot: (() => void) | undefined;
   #timeoutMs: number;
   /** How much of the timeout was used up when the clock last stopped. */
   #usedMs = 0;
@@ -45,54 +45,61 @@ export class Turn {
     this.#deps = deps;
     this.#deadline = deadline;
     this.#timeoutMs = timeoutMs ?? limits.lookupMs + deadAfterMs;
-    this.#forgetSignal = onAbort(signal, () => this.signal.abort(signal?.reason));
+    this.#removeAbortListener = onAbort(signal, () => this.signal.abort(signal?.reason));
   }
 
-  /** Waits for a slot in `ballots`. Returns `undefined` if one is free. @throws the signal's reason. */
+  /**
+   * Takes a slot in the queue of ballots, and then starts the claim's timeout.
+   * @returns a promise only if the claim has to wait. It rejects if the claim is aborted.
+   */
   begin(): Promise<void> | undefined {
     const { ballots } = this.#deps;
-    this.#releaseBallotSlot = ballots.tryAcquire();
-    if (this.#releaseBallotSlot !== undefined) return void this.#startClock();
+    this.#releaseSlot = ballots.tryAcquire();
+    if (this.#releaseSlot !== undefined) {
+      this.#startClock();
+      return undefined;
+    }
     return ballots.acquire(this.signal).then((release) => {
-      this.#releaseBallotSlot = release;
+      this.#releaseSlot = release;
       this.#startClock();
     });
   }
 
-  /** Runs a find when the `finds` queue has room. */
+  /** Runs a find when the `finds` queue has room. The claim's timeout is paused until then. */
   async find<Result>(run: () => Promise<Result>): Promise<Result> {
     const { finds } = this.#deps;
-    this.leaveQueue();
+    this.releaseBallotSlot();
     this.#stopClock();
     const release = finds.tryAcquire() ?? (await finds.acquire(this.signal));
     this.#startClock();
     return run().finally(release);
   }
 
-  /** Frees this claim's slot in the `ballots` queue. */
-  leaveQueue(): void {
-    this.#releaseBallotSlot?.();
+  releaseBallotSlot(): void {
+    this.#releaseSlot?.();
   }
 
   /** Extends the default deadline to cover a wait of `ms` for the owner's lease or restart. */
   extendDeadline(ms: number): void {
-    if (this.#deadline.timeoutMs !== undefined || limits.lookupMs + ms <= this.#timeoutMs) return;
+    const isSetByApplication = this.#deadline.timeoutMs !== undefined;
+    const neededMs = limits.lookupMs + ms;
+    if (isSetByApplication || neededMs <= this.#timeoutMs) return;
     this.#stopClock();
-    this.#timeoutMs = limits.lookupMs + ms;
+    this.#timeoutMs = neededMs;
     this.#startClock();
   }
 
   /** Releases the claim's slot and timer. */
   end(): void {
     this.#stopClock();
-    this.#forgetSignal();
-    this.leaveQueue();
+    this.#removeAbortListener();
+    this.releaseBallotSlot();
   }
 
   #startClock(): void {
     const { runtime, alarms } = this.#deps;
     const alarm = alarms.after(this.#timeoutMs - this.#usedMs, () =>
-      this.signal.abort(this.#deadline.reason(this.#timeoutMs)),
+      this.signal.abort(this.#deadline.timeoutError(this.#timeoutMs)),
     );
     this.#clock = { startedAt: runtime.now(), alarm };
   }

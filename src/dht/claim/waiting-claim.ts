@@ -25,65 +25,73 @@ export type WaitingDeps = AskingDeps &
   };
 
 /** The backoff after losing to an owner that watches do not show, such as an agent's entry in maintenance mode. */
-const FIRST_PAUSE_MS = 50;
-const LAST_PAUSE_MS = 2_000;
+const MIN_BACKOFF_MS = 50;
+const MAX_BACKOFF_MS = 2_000;
 /**
  * All waiters learn at the same moment that the owner is gone, and simultaneous ballots would split the vote.
  * So each waiter delays its claim by a random time of up to this long.
  */
-const SPREAD_MS = 300;
+const RETRY_JITTER_MS = 300;
 
-/** Resolves when this node owns the id. `closed` aborts with the node. @throws as `Disgover.claim`. */
+/** Resolves when this node owns the id. @throws the errors of `Disgover.claim`. */
 export function claimWhenFree(
   deps: WaitingDeps,
-  given: EncodedContact,
-  { timeoutMs: ms, signal, ...terms }: ClaimOptions,
-  closed: Abortable,
+  contact: EncodedContact,
+  { timeoutMs, signal, ...claimOptions }: ClaimOptions,
+  nodeClosed: Abortable,
 ): Promise<ClaimResult> {
   const reason = () =>
-    new DisgoverError('CLAIM_UNDECIDED', `this node has not got ${quoteId(given.id)} in ${ms} ms`);
-  return withTimeout({ timers: deps.alarms, ms, signal, reason }, (stop) => {
-    const forget = onAbort(closed, () => stop.abort(closed.reason));
-    return claimUntilWon(deps, given, terms, stop.toSignal()).finally(forget);
+    new DisgoverError('CLAIM_UNDECIDED', `this node has not got ${quoteId(contact.id)} in ${timeoutMs} ms`);
+  return withTimeout({ timers: deps.alarms, ms: timeoutMs, signal, reason }, (stop) => {
+    const removeCloseListener = onAbort(nodeClosed, () => stop.abort(nodeClosed.reason));
+    return claimUntilWon(deps, contact, claimOptions, stop.toSignal()).finally(removeCloseListener);
   });
 }
 
 async function claimUntilWon(
   deps: WaitingDeps,
-  given: EncodedContact,
-  terms: ClaimOptions,
+  contact: EncodedContact,
+  claimOptions: ClaimOptions,
   signal: AbortSignal,
 ): Promise<ClaimResult> {
   const { runtime } = deps.options;
-  for (let pauseMs = 0; ; signal.throwIfAborted()) {
-    const result = await deps.claims.claim(given, { ...terms, signal }).catch((error) => {
+  let backoffMs = 0;
+  for (;;) {
+    const result = await deps.claims.claim(contact, { ...claimOptions, signal }).catch((error) => {
       if (signal.aborted || error?.code !== 'ERR_CLAIM_UNDECIDED') throw error;
     });
     if (result?.isMine && !result.lost.aborted) return result;
-    const hadOwner = result !== undefined && (await outlastOwners(deps, given.id, signal));
-    pauseMs = hadOwner ? 0 : Math.min(Math.max(2 * pauseMs, FIRST_PAUSE_MS), LAST_PAUSE_MS);
-    await sleep(runtime, hadOwner ? SPREAD_MS * randomFraction(runtime) : pauseMs, signal);
+    const sawOwnerLeave = result !== undefined && (await waitUntilFree(deps, contact.id, signal));
+    backoffMs = sawOwnerLeave ? 0 : nextBackoffMs(backoffMs);
+    const pauseMs = sawOwnerLeave ? RETRY_JITTER_MS * randomFraction(runtime) : backoffMs;
+    await sleep(runtime, pauseMs, signal);
+    signal.throwIfAborted();
   }
 }
 
+function nextBackoffMs(backoffMs: number): number {
+  return Math.min(Math.max(2 * backoffMs, MIN_BACKOFF_MS), MAX_BACKOFF_MS);
+}
+
 /** Waits until no other running host has the id. Resolves to whether the watch saw such a host. */
-async function outlastOwners(deps: WaitingDeps, id: ContactId, signal: AbortSignal): Promise<boolean> {
-  let link: AbortScope | undefined;
+async function waitUntilFree(deps: WaitingDeps, id: ContactId, signal: AbortSignal): Promise<boolean> {
+  let keepAlive: AbortScope | undefined;
   try {
     for await (const owner of deps.watches.watch(id, signal)) {
       if (owner === undefined || deps.contacts.registrations.own(id)?.equals(owner)) break;
-      link?.abort(undefined);
-      link = new AbortScope();
-      void keepLink(deps, owner, link);
+      keepAlive?.abort(undefined);
+      keepAlive = new AbortScope();
+      void keepSessionOpen(deps, owner, keepAlive);
     }
-    return link !== undefined;
+    const sawOwner = keepAlive !== undefined;
+    return sawOwner;
   } finally {
-    link?.abort(undefined);
+    keepAlive?.abort(undefined);
   }
 }
 
 /** Keeps a session with the owner open. If its process is killed, the broken link tells the watch at once. */
-async function keepLink(deps: WaitingDeps, owner: EncodedContact, stop: Abortable): Promise<void> {
+async function keepSessionOpen(deps: WaitingDeps, owner: EncodedContact, stop: Abortable): Promise<void> {
   while (!stop.aborted) {
     await askHost(owner, deps, undefined, () => {}).catch(() => {});
     await sleep(deps.options.runtime, limits.idleMs / 2, stop);

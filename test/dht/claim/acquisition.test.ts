@@ -11,39 +11,39 @@ interface Story {
   readonly first: readonly Receipt[];
   readonly repeated?: readonly Receipt[];
   readonly announceMs?: number;
-  readonly reachesMost?: boolean;
+  readonly reachesMajority?: boolean;
   readonly isGrantedAgain?: boolean;
 }
 
-function isHeld({
+function isOwner({
   first,
   repeated = first,
   announceMs = 10,
-  reachesMost = false,
+  reachesMajority = false,
   isGrantedAgain = false,
 }: Story) {
   const runtime = new VirtualRuntime();
   const contact = hostedAt('claimant');
   const receive = (receipts: readonly Receipt[]) => {
-    for (const [i, receipt] of receipts.entries()) taking.onReceipt(idOf(`holder-${i}`), receipt);
+    for (const [i, receipt] of receipts.entries()) acquisition.onReceipt(idOf(`holder-${i}`), receipt);
   };
   const deps = {
     options: { runtime, replicas: 3 },
     alarms: new Alarms(runtime),
     roundTrip: { deadlineMs: 500 },
-    quorum: { isAlone: false, reachesMajority: async () => reachesMost },
+    quorum: { isAlone: false, reachesMajority: async () => reachesMajority },
     registrar: { triggers: { onDeferred: () => receive(repeated) } },
   };
   const win: Win = {
     type: 'win',
     dead: { stamp: 0 },
     holders: [contact, contact, contact],
-    at: runtime.now(),
+    ballotStartedAt: runtime.now(),
     voteAgain: async () => isGrantedAgain,
   };
-  const taking = new Acquisition(deps as never, win);
+  const acquisition = new Acquisition(deps as never, win);
   const announce = runtime.sleep(announceMs).then(() => receive(first));
-  return runtime.run(() => taking.isHeldAfter(announce, contact, new AbortController().signal));
+  return runtime.run(() => acquisition.isOwnerAfter(announce, contact, new AbortController().signal));
 }
 
 describe('a claim that has won its ballot', () => {
@@ -51,13 +51,13 @@ describe('a claim that has won its ballot', () => {
   const one = ['stored', 'deferred', 'deferred'] as const;
   const cases: [when: string, story: Story, expected: boolean][] = [
     ['all holders store its contact', { first: all }, true],
-    ['no holder answers', { first: [], reachesMost: true }, false],
+    ['no holder answers', { first: [], reachesMajority: true }, false],
     ['one holder defers it', { first: ['stored', 'stored', 'deferred'] }, true],
-    ['most holders keep deferring it', { first: one, reachesMost: true }, false],
+    ['most holders keep deferring it', { first: one, reachesMajority: true }, false],
     ['they store it when it is repeated', { first: one, repeated: all }, true],
     [
       'two holders are silent on the larger side',
-      { first: ['stored'], announceMs: 3_000, reachesMost: true },
+      { first: ['stored'], announceMs: 3_000, reachesMajority: true },
       true,
     ],
     ['two holders are silent on the smaller side', { first: ['stored'], announceMs: 3_000 }, false],
@@ -66,10 +66,14 @@ describe('a claim that has won its ballot', () => {
       { first: all, announceMs: 6_000, isGrantedAgain: true },
       true,
     ],
-    ['a rival has got its expired reservations', { first: all, announceMs: 6_000, reachesMost: true }, false],
+    [
+      'a rival has got its expired reservations',
+      { first: all, announceMs: 6_000, reachesMajority: true },
+      false,
+    ],
   ];
   for (const [when, story, expected] of cases)
-    it(`is ${expected ? 'held' : 'not held'} if ${when}`, async () => {
-      expect(await isHeld(story)).to.equal(expected);
+    it(`${expected ? 'owns' : 'does not own'} the id if ${when}`, async () => {
+      expect(await isOwner(story)).to.equal(expected);
     });
 });

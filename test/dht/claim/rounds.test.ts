@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { afterFind, type Count, countVoices, type Voice } from '../../../src/dht/claim/rounds.js';
+import { afterFind, countVotes, type Tally, type VoteKind } from '../../../src/dht/claim/rounds.js';
 import { type HostCopy, unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
 import { hostedAt } from '../../support/asked-hosts.js';
 
@@ -7,10 +7,14 @@ const contact = hostedAt('host');
 const copyOf = (stamp: number, leaseMs?: number): HostCopy =>
   unconfirmedCopy(contact, Infinity, { stamp, leaseMs });
 /** The host has been silent since the time 0, and voters have named `stamp` then. */
-const at = (askedAt: number, stamp = 7) => ({ askedAt, deadAfterMs: 5_000, met: { stamp, at: 0 } });
+const at = (findStartedAt: number, stamp = 7) => ({
+  findStartedAt,
+  deadAfterMs: 5_000,
+  newestRegistration: { stamp, firstSeenAt: 0 },
+});
 
 describe('the step of a claim after a find', () => {
-  const silent = (copy: HostCopy) => ({ type: 'silent', copy, since: 0 }) as const;
+  const silent = (copy: HostCopy) => ({ type: 'silent', copy, silentSince: 0 }) as const;
 
   it('is to lose to a living owner', () => {
     expect(afterFind({ type: 'living', contact }, at(60_000))).to.deep.equal({
@@ -34,7 +38,7 @@ describe('the step of a claim after a find', () => {
   });
 
   it('is to find again if voters have just named a later copy than that of the dead host', () => {
-    const timing = { ...at(5_000), met: { stamp: 8, at: 4_000 } };
+    const timing = { ...at(5_000), newestRegistration: { stamp: 8, firstSeenAt: 4_000 } };
     expect(afterFind(silent(copyOf(7)), timing)).to.deep.equal({ type: 'findAgain' });
   });
 
@@ -50,7 +54,7 @@ describe('the step of a claim after a find', () => {
 });
 
 describe('the count of a ballot', () => {
-  const cases: [voices: string, how: '' | 'of a take-over' | 'of the k closest', count: Count][] = [
+  const cases: [votes: string, kindOfBallot: '' | 'of a take-over' | 'of the k closest', tally: Tally][] = [
     ['grants grants grants', '', 'granted'],
     ['grants grants grants', 'of a take-over', 'needsQuorum'],
     ['grants grants silent', '', 'needsQuorum'],
@@ -64,9 +68,13 @@ describe('the count of a ballot', () => {
     ['grants grants silent', 'of the k closest', 'granted'],
     ['grants grants silent silent', 'of the k closest', 'undecided'],
   ];
-  for (const [voices, how, count] of cases)
-    it(`${how} is ${count} with: ${voices}`.trim(), () => {
-      const given = voices.split(' ') as Voice[];
-      expect(countVoices(given, how === 'of a take-over', how === 'of the k closest')).to.equal(count);
+  for (const [votes, kindOfBallot, tally] of cases)
+    it(`${kindOfBallot} is ${tally} with: ${votes}`.trim(), () => {
+      const voteKinds = votes.split(' ') as VoteKind[];
+      const options = {
+        isTakeOver: kindOfBallot === 'of a take-over',
+        allClosestNodesVote: kindOfBallot === 'of the k closest',
+      };
+      expect(countVotes(voteKinds, options)).to.equal(tally);
     });
 });

@@ -1,0 +1,266 @@
+// A ballot asks the holders of an id, the voters, to reserve it.
+//
+// If the routing table has nodes close enough to the id, they are asked directly. A lookup follows only if a
+// voter reports that it knows closer nodes than the claimant does.
+
+import { type ClosestList, closestOf } from '../../base/id/closest-list.js';
+import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
+import { compareDistance } from '../../base/id/distance.js';
+import { type Key, keyOf } from '../../base/id/key.js';
+import { type Abortable, abortable } from '../../base/runtime/abort.js';
+import type { Alarm } from '../../base/runtime/alarms.js';
+import { withResolvers } from '../../base/runtime/with-resolvers.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Reserve, Unsure } from '../../base/wire/messages.js';
+import { isYoungRelease } from '../confirm/released.js';
+import type { NodeDeps } from '../deps.js';
+import type { Liveness } from '../liveness/liveness.js';
+import type { Quorum } from '../liveness/quorum.js';
+import { approach } from '../lookup/converge.js';
+import { likelyHolders } from '../lookup/holders.js';
+import { countVotes, NO_STAMP, type Tally, type VoteKind } from './rounds.js';
+
+import { type Answer, isVote, type VoteRequests } from './vote-requests.js';
+
+export interface BallotDeps
+  extends Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing' | 'lookupRunner'> {
+  readonly quorum: Pick<Quorum, 'reachesMajority'>;
+  readonly handoff: { readonly whyUnsure: Unsure | undefined };
+  readonly roundTrip: { readonly deadlineMs: number };
+  readonly liveness: Pick<Liveness, 'recentlySilentNodes' | 'isSilentTooLong' | 'isGone'>;
+}
+
+export type BallotOutcome =
+  /** The id is reserved for us. `holders` lists the other nodes near the id, closest first. */
+  | { readonly type: 'granted'; readonly holders?: readonly EncodedContact[] }
+  /** The id already has a host. `stamp` is the time of the newest registration that the voters know of. */
+  | { readonly type: 'taken'; readonly stamp: number }
+  /** Another claimant has reserved the id. We `yield` if it has priority over us, and `retry` otherwise. */
+  | { readonly type: 'yield' | 'retry' }
+  | { readonly type: Exclude<Tally, 'granted' | 'needsQuorum'> };
+
+/** With fewer voters, one dead owner among them would leave no majority. */
+const MIN_VOTERS = 3;
+/** A ballot needs another round whenever a lookup finds new voters, or a voter has left and is replaced. */
+const MAX_ROUNDS = 8;
+/** A single one of these votes decides the ballot. */
+const REFUSALS_BY_PRECEDENCE = ['taken', 'yield', 'retry'] as const;
+
+export class Ballot {
+  readonly #deps: BallotDeps;
+  readonly #voteRequests: VoteRequests;
+  readonly #claim: Omit<Reserve, 'closer'>;
+  readonly #target: { readonly id: Uint8Array };
+  readonly #key: Key;
+  /** Has an entry for each node that was asked to vote. The entry is `silent` until the node responds. */
+  readonly #answers = new Map<ContactId, Answer>();
+  /** Every node that a lookup has heard of, whether or not it responded. */
+  readonly #nodesFromLookups: EncodedContact[] = [];
+  /** Lookups skip these nodes even if they recover meanwhile, but the ballot must still count them as voters. */
+  readonly #nodesSilentAtStart: readonly EncodedContact[];
+  readonly #isNearId: (node: EncodedContact) => boolean;
+  readonly #votesToCount: number;
+  #votersToAsk: number;
+  /** The other nodes near the id, closest first. */
+  #candidates: readonly EncodedContact[];
+  #hasLookedUp = false;
+
+  constructor(deps: BallotDeps, voteRequests: VoteRequests, claim: Omit<Reserve, 'closer'>) {
+    const { options, routing, lookupRunner, liveness } = deps;
+    this.#deps = deps;
+    this.#voteRequests = voteRequests;
+    this.#claim = claim;
+    this.#target = { id: bytesOfContactId(claim.id) };
+    this.#key = keyOf(this.#target.id);
+    this.#votesToCount = Math.max(options.replicas, MIN_VOTERS);
+    this.#votersToAsk = this.#votesToCount;
+    const candidateCount = 2 * this.#votesToCount;
+    // The count is doubled because `likelyHolders` accepts only about the closer half of that many nodes.
+    this.#isNearId = likelyHolders(this.#key, 2 * candidateCount, routing.networkSize);
+    this.#candidates = lookupRunner.nearest(this.#key, candidateCount).items;
+    this.#nodesSilentAtStart = liveness.recentlySilentNodes();
+  }
+
+  /** Asks the id's closest nodes to reserve it. When no new voter turns up, counts their votes. */
+  async run(signal: Abortable): Promise<BallotOutcome> {
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      if (this.#needsLookup()) this.#candidates = (await this.#lookUpCandidates(signal)).items;
+      const holders = this.#closestCandidates();
+      const voters = this.#votersAmong(holders);
+
+      if (!this.#hasAskedAll(voters)) {
+        await abortable(this.#askNewVoters(voters), signal);
+        const refusal = refusalAmong(this.#answers.values());
+        if (refusal !== undefined) return refusal;
+        this.#widenIfVotersLackCopies();
+        continue;
+      }
+
+      const { tally, silentVoters } = this.#tallyVotes(voters);
+      if (tally === 'changing' || tally === 'undecided') return { type: tally };
+      const isGranted = tally === 'granted' || (await this.#reachesMajorityWithout(silentVoters, signal));
+      const lateRefusal = refusalAmong(this.#answers.values());
+      if (lateRefusal !== undefined) return lateRefusal;
+      if (isGranted) return { type: 'granted', holders };
+      if (this.#areStillSilent(silentVoters)) break;
+    }
+    return { type: 'undecided' };
+  }
+
+  #needsLookup(): boolean {
+    if (this.#hasLookedUp) return false;
+    const furthestVoter = this.#closestCandidates()[this.#votesToCount - 1];
+    const knowsEnoughNodesNearId = furthestVoter !== undefined && this.#isNearId(furthestVoter);
+    return !knowsEnoughNodesNearId || this.#receivedVotes().some((vote) => vote.knowsCloser);
+  }
+
+  #lookUpCandidates(signal: Abortable): Promise<ClosestList<EncodedContact>> {
+    this.#hasLookedUp = true;
+    const candidateCount = this.#votesToCount + this.#votersToAsk;
+    return approach(this.#deps.lookupRunner, this.#target, candidateCount, {
+      signal,
+      onNodesListed: (nodes) => this.#nodesFromLookups.push(...nodes),
+    });
+  }
+
+  #closestCandidates(): readonly EncodedContact[] {
+    return this.#candidates.filter(({ id }) => this.#answers.get(id) !== 'gone').slice(0, this.#votersToAsk);
+  }
+
+  /**
+   * Leaves out the furthest node if this node takes its place among the id's holders. A node that is not a
+   * holder may have an outdated copy.
+   */
+  #votersAmong(closestNodes: readonly EncodedContact[]): readonly EncodedContact[] {
+    const furthestNode = closestNodes[this.#votersToAsk - 1];
+    const isSelfVoter = furthestNode !== undefined && this.#isSelfCloserThan(furthestNode);
+    return isSelfVoter ? closestNodes.slice(0, -1) : closestNodes;
+  }
+
+  #isSelfCloserThan(node: EncodedContact): boolean {
+    const { self } = this.#deps;
+    return !self.isClientOnly && compareDistance(this.#key, self.contact.key, node.key) < 0;
+  }
+
+  #hasAskedAll(voters: readonly EncodedContact[]): boolean {
+    return voters.every(({ id }) => this.#answers.has(id));
+  }
+
+  /** Asks the voters that were not asked yet. Once half have responded, the rest get one request timeout. */
+  #askNewVoters(voters: readonly EncodedContact[]): Promise<void> {
+    const { alarms, roundTrip } = this.#deps;
+    const { promise, resolve } = withResolvers<void>();
+    let pendingCount = 0;
+    let isClaimRefused = false;
+    let deadline: Alarm | undefined;
+    const onAnswer = (answer: Answer) => {
+      pendingCount--;
+      const verdict = isVote(answer) ? answer.verdict : undefined;
+      if (verdict === 'retry' || verdict === 'taken') isClaimRefused = true;
+      const haveHalfResponded = pendingCount <= voters.length / 2;
+      const hasEnoughAnswers = pendingCount === 0 || (haveHalfResponded && isClaimRefused);
+      // Stop at the first `yield`: while we wait, our reservations block the claimant that has priority.
+      if (hasEnoughAnswers || verdict === 'yield') {
+        deadline?.cancel();
+        resolve();
+      } else if (haveHalfResponded) deadline ??= alarms.after(roundTrip.deadlineMs, resolve);
+    };
+    for (const [rank, voter] of voters.entries()) {
+      if (this.#answers.has(voter.id)) continue;
+      pendingCount++;
+      this.#requestVote(voter, rank, onAnswer);
+    }
+    return promise;
+  }
+
+  #requestVote(voter: EncodedContact, rankByDistance: number, onAnswer: (answer: Answer) => void): void {
+    const { id, deadStamp } = this.#claim;
+    this.#answers.set(voter.id, 'silent');
+    // Tell the voter how many nodes we know that are closer to the id than it is. It reports if it knows more.
+    const closer = this.#isSelfCloserThan(voter) ? rankByDistance + 1 : rankByDistance;
+    this.#voteRequests.enqueue(voter, {
+      reserve: { id, deadStamp, closer },
+      onAnswer: (answer) => {
+        this.#answers.set(voter.id, answer);
+        onAnswer(answer);
+      },
+    });
+  }
+
+  /**
+   * Nodes of release 0.4.0 do not fetch existing copies when they join. If most voters are such newcomers,
+   * this widens the ballot to the k closest nodes, which include the former holders.
+   */
+  #widenIfVotersLackCopies(): void {
+    const { lookupRunner } = this.#deps;
+    if (this.#votersToAsk >= lookupRunner.k) return;
+    const votes = this.#receivedVotes();
+    if (votes.filter(isYoungRelease).length <= votes.length / 2) return;
+    this.#votersToAsk = lookupRunner.k;
+    this.#candidates = lookupRunner.nearest(this.#key, this.#votesToCount + this.#votersToAsk).items;
+    this.#hasLookedUp = false;
+  }
+
+  #receivedVotes(): readonly Exclude<Answer, string>[] {
+    return [...this.#answers.values()].filter(isVote);
+  }
+
+  #tallyVotes(askedVoters: readonly EncodedContact[]): { tally: Tally; silentVoters: EncodedContact[] } {
+    const voters = this.#votersThatCount(askedVoters);
+    const silentVoters = voters.filter((voter) => this.#voteOf(voter) === 'silent');
+    if (askedVoters.length === 0) return { tally: 'undecided', silentVoters };
+    const votes = voters.map((voter) => this.#voteOf(voter));
+    const tally = countVotes(votes, {
+      isTakeOver: this.#claim.deadStamp > NO_STAMP,
+      allClosestNodesVote: this.#votesToCount >= this.#deps.options.k,
+    });
+    return { tally, silentVoters };
+  }
+
+  /** The nodes closest to the id. They can include this node, and unresponsive nodes that were never asked. */
+  #votersThatCount(askedVoters: readonly EncodedContact[]): readonly EncodedContact[] {
+    const { self, liveness } = this.#deps;
+    const nodesSilentNow = liveness.recentlySilentNodes(this.#nodesFromLookups);
+    const nodes = [...askedVoters, ...this.#nodesSilentAtStart, ...nodesSilentNow];
+    if (!self.isClientOnly) nodes.push(self.contact);
+    const nodesInGroup = nodes.filter((node) => !this.#hasLeftGroup(node));
+    return closestOf(this.#key, nodesInGroup, this.#votesToCount);
+  }
+
+  #hasLeftGroup(node: EncodedContact): boolean {
+    const { liveness } = this.#deps;
+    if (this.#voteOf(node) !== 'silent') return false;
+    return liveness.isSilentTooLong(node) || liveness.isGone(node);
+  }
+
+  /** How the node's answer counts in a ballot that nobody has refused. */
+  #voteOf(node: EncodedContact): VoteKind {
+    const { self, handoff } = this.#deps;
+    if (node === self.contact) return handoff.whyUnsure === undefined ? 'grants' : 'unsure';
+    const answer = this.#answers.get(node.id);
+    if (answer === undefined || !isVote(answer)) return 'silent';
+    if (answer.verdict !== 'granted') return 'abstains';
+    return answer.unsure === undefined ? 'grants' : 'unsure';
+  }
+
+  /**
+   * Whether a majority of the id's closest nodes responds while these voters still do not. They are pinged
+   * again because one of them may be the only node that knows of an earlier owner.
+   */
+  #reachesMajorityWithout(silentVoters: readonly EncodedContact[], signal: Abortable): Promise<boolean> {
+    const { quorum } = this.#deps;
+    return abortable(quorum.reachesMajority(this.#key, this.#nodesFromLookups, silentVoters), signal);
+  }
+
+  #areStillSilent(voters: readonly EncodedContact[]): boolean {
+    return voters.every(({ id }) => (this.#answers.get(id) ?? 'silent') === 'silent');
+  }
+}
+
+/** The refusal with the highest precedence, or `undefined` if no voter has refused. */
+export function refusalAmong(answers: Iterable<Answer>): BallotOutcome | undefined {
+  const votes = [...answers].filter(isVote);
+  const type = REFUSALS_BY_PRECEDENCE.find((refusal) => votes.some(({ verdict }) => verdict === refusal));
+  if (type === 'taken') return { type, stamp: Math.max(...votes.map(({ stamp }) => stamp)) };
+  return type === undefined ? undefined : { type };
+}
