@@ -8,13 +8,13 @@ import type { LookupPeer } from './lookup-peer.js';
 export type TransportsOf = (contact: EncodedContact) => readonly string[];
 
 /**
- * Tells a lookup which of its peers are among the k closest. The lookup passes its peers to `take`, closest
- * first, and each peer takes one of k places until none is left.
+ * Tells a lookup which of its peers are among the k closest. The lookup passes its peers to `takePlace`,
+ * closest first, and each peer takes one of k places until none is left.
  */
 export class ClosestQuota {
   readonly #k: number;
   readonly #transportsOf: TransportsOf | undefined;
-  #taken: Map<string, number> | undefined; // by transport
+  #countByTransport: Map<string, number> | undefined;
   #count = 0;
 
   constructor(k: number, transportsOf: TransportsOf | undefined) {
@@ -31,15 +31,15 @@ export class ClosestQuota {
    * Gives the peer one of the k places, and returns false if none is left. If this node has several transports,
    * each has k places, and the peer takes one in each of its transports that has room.
    */
-  take(peer: LookupPeer): boolean {
+  takePlace(peer: LookupPeer): boolean {
     if (this.#transportsOf === undefined) return this.#count++ < this.#k;
     let isPlaced = false;
-    this.#taken ??= new Map();
+    this.#countByTransport ??= new Map();
     peer.transports ??= this.#transportsOf(peer.contact);
     for (const transport of peer.transports) {
-      const taken = this.#taken.get(transport) ?? 0;
-      if (taken >= this.#k) continue;
-      this.#taken.set(transport, taken + 1);
+      const count = this.#countByTransport.get(transport) ?? 0;
+      if (count >= this.#k) continue;
+      this.#countByTransport.set(transport, count + 1);
       isPlaced = true;
     }
     return isPlaced;

@@ -1,6 +1,6 @@
 // Reaches the k closest nodes in two steps. The approach is a normal lookup that ends when the alpha closest
-// have responded. The burst then asks all k at once, which takes 1 round trip instead of 9 to 10 with alpha
-// 3.
+// have responded. The burst then asks all k at once. That takes 1 round trip, instead of 9 to 10 when asking 3
+// nodes at a time.
 //
 // Only the burst carries announces and withdrawals. Otherwise nodes along the way would store replicas that
 // the next announce does not update.
@@ -42,15 +42,14 @@ export async function converge(
 ): Promise<void> {
   const { count = lookupRunner.replicas, signal, timeoutMs = limits.lookupMs, onNodesListed } = options;
   const { target } = query;
-  const width = Math.max(count, lookupRunner.k);
-  const known =
-    options.start ??
-    (lookupRunner.knowsGroup ? lookupRunner.nearest(keyOfTarget(target), width).items : undefined);
+  const countWithSpares = Math.max(count, lookupRunner.k);
+  const knownClosest = options.start ?? closestFromTable(lookupRunner, target, countWithSpares);
   const nodes =
-    known ?? (await approach(lookupRunner, target, width, { approachMs: timeoutMs, ...options })).items;
+    knownClosest ??
+    (await approach(lookupRunner, target, countWithSpares, { approachMs: timeoutMs, ...options })).items;
   const eligible = nodes.length > count ? nodes.filter((node) => lookupRunner.isEligible(node)) : nodes;
-  if (known !== undefined) onNodesListed?.(known.slice(0, count));
-  const burst = {
+  if (knownClosest !== undefined) onNodesListed?.(knownClosest.slice(0, count));
+  const askAllAtOnce = {
     signal,
     timeoutMs,
     count,
@@ -58,7 +57,17 @@ export async function converge(
     start: eligible.slice(0, count),
     spare: eligible.slice(count),
   };
-  await lookupRunner.run(query, burst, visit);
+  await lookupRunner.run(query, askAllAtOnce, visit);
+}
+
+/** The closest nodes, if the routing table is complete enough to know them without a lookup. */
+function closestFromTable(
+  lookupRunner: LookupRunner,
+  target: Target,
+  count: number,
+): readonly EncodedContact[] | undefined {
+  if (!lookupRunner.knowsGroup) return undefined;
+  return lookupRunner.nearest(keyOfTarget(target), count).items;
 }
 
 function keyOfTarget(target: Target): Key {

@@ -19,13 +19,15 @@ import type { RoundTrip } from '../../net/session/round-trip.js';
 import type { ResolvedOptions } from '../options.js';
 import type { Routing } from '../routing/routing.js';
 import { DisjointLookup } from './disjoint-lookup.js';
-import { type Holders, likelyHolders } from './holders.js';
+import { type LikelyHolders, likelyHolders } from './holders.js';
 import { Lookup, type LookupEnd } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
 import { type BridgeNeed, OnBehalf, type OnBehalfDeps } from './on-behalf.js';
 import { type OwnTransports, ownTransports } from './own-transports.js';
 import { type DriverDeps, type QueryStep, runLookup, type Visit } from './run-lookup.js';
 import { stepsOf } from './steps.js';
+
+type ResponseCheck = (nodes: Nodes, from: EncodedContact) => Promise<void> | undefined;
 
 export interface RunOptions {
   /** Default limits.lookupMs. */
@@ -41,12 +43,12 @@ export interface RunOptions {
   readonly burst?: boolean;
   /** Ends once `count` nodes have answered, even if closer ones are late. Default false. */
   readonly skipsLate?: boolean;
-  /** See `LookupOptions.patienceMs`. Ignored with several paths. */
+  /** How long to wait for a late node once half of the closest have responded. Ignored with several paths. */
   readonly patienceMs?: number;
   /** Set if one holder is enough. A likely holder is then asked alone first. Default false. */
   readonly isOneHolderEnough?: boolean;
   /**
-   * Ends after this many holders respond "not found"; see `Holders.denials`. Requires `isOneHolderEnough`, and is
+   * Ends after this many holders respond "not found". Requires `isOneHolderEnough`, and is
    * ignored if a node has failed recently.
    */
   readonly denials?: number | undefined;
@@ -60,7 +62,7 @@ export interface RunOptions {
   /** If set, the search continues on the transports that this node lacks, if any; see `on-behalf.ts`. */
   readonly onBehalf?: BridgeNeed | undefined;
   /** Inspects each response first. If it returns a promise, the lookup gets the response once that resolves. */
-  readonly check?: (nodes: Nodes, from: EncodedContact) => Promise<void> | undefined;
+  readonly checkResponse?: ResponseCheck;
 }
 
 export interface LookupRunnerDeps extends OnBehalfDeps {
@@ -113,13 +115,17 @@ const CONFIRM_ROUND_TRIPS = DIAL_ROUND_TRIPS + 1;
 /** The round trips allowed for the request to a peer that is asked alone: one, plus one as a margin. */
 const ALONE_ROUND_TRIPS = 2;
 /**
- * For `knowsGroup`, the routing table must hold this fraction of the estimated number of nodes. The estimate
- * is usually within 25 %.
+ * The routing table counts as nearly complete if it has this fraction of the estimated number of nodes. The
+ * estimate is usually within 25 %.
  */
 const KNOWN_FRACTION = 0.8;
 
 /** The error codes of a lookup that ended before enough nodes had responded. */
 export const INCOMPLETE_LOOKUP: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
+
+export function isIncompleteLookup(error: unknown): error is DisgoverError {
+  return error instanceof DisgoverError && INCOMPLETE_LOOKUP.has(error.code);
+}
 
 export class LookupRunner {
   readonly k: number;
@@ -127,11 +133,11 @@ export class LookupRunner {
   readonly alpha: number;
   readonly #deps: LookupRunnerDeps;
   readonly #transports: OwnTransports;
-  readonly #driver: Omit<DriverDeps, 'findNode' | 'lateMs'>;
+  readonly #sharedDriverDeps: Omit<DriverDeps, 'findNode' | 'lateMs'>;
   readonly #slots = new Semaphore(limits.lookups, limits.lookupsQueued, 'lookups');
   // The running and queued lookups, for `close` to abort. At most limits.lookups plus limits.lookupsQueued.
-  readonly #running = new Set<AbortScope>();
-  #closed: DisgoverError | undefined;
+  readonly #activeLookups = new Set<AbortScope>();
+  #closeReason: DisgoverError | undefined;
 
   constructor(deps: LookupRunnerDeps) {
     const { k, replicas = k, alpha, runtime, transports } = deps.options;
@@ -140,7 +146,7 @@ export class LookupRunner {
     this.replicas = replicas;
     this.alpha = alpha;
     this.#transports = ownTransports(transports);
-    this.#driver = {
+    this.#sharedDriverDeps = {
       now: () => runtime.now(),
       alarms: deps.alarms,
       isEligible: (contact) => this.isEligible(contact),
@@ -149,24 +155,20 @@ export class LookupRunner {
   }
 
   get size(): number {
-    return this.#running.size;
+    return this.#activeLookups.size;
   }
 
   /**
-   * Whether the routing table has nearly all nodes of the group, and therefore the closest nodes of any key.
-   * False if any bucket is full, because the estimate of the group's size can be far too low. A wrong `true`
-   * would leave copies on nodes that are not holders, where withdrawals never reach them.
+   * Whether the routing table has nearly all nodes of the group, and therefore the closest nodes of any key. A
+   * wrong `true` would leave copies on nodes that are not holders, where withdrawals never reach them.
    */
   get knowsGroup(): boolean {
     const { routing, self, handoff } = this.#deps;
-    const isSettled = self.contact.addresses.length > 0 && handoff?.share.isSettled === true;
-    return (
-      isSettled &&
-      this.#transports.isSingle &&
-      routing.networkSize > 0 &&
-      routing.size >= KNOWN_FRACTION * routing.networkSize &&
-      !routing.hasFullBucket
-    );
+    const hasJoinedAsHolder = self.contact.addresses.length > 0 && handoff?.share.isSettled === true;
+    if (!hasJoinedAsHolder || !this.#transports.isSingle) return false;
+    const knowsMostNodes = routing.networkSize > 0 && routing.size >= KNOWN_FRACTION * routing.networkSize;
+    // The estimate of the group's size can be far too low, and a full bucket may have turned nodes away.
+    return knowsMostNodes && !routing.hasFullBucket;
   }
 
   /** Creates a list for the start nodes of a lookup, and fills it from the routing table. */
@@ -195,11 +197,12 @@ export class LookupRunner {
   }
 
   /**
-   * Runs a lookup and passes each response and failure to `visit`. Resolves as `runLookup`.
+   * Runs a lookup and passes each response and failure to `visit`.
+   * @returns why the lookup ended, or `undefined` if `visit` ended it.
    * @throws `ERR_NO_NODES`, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; the signal's reason.
    */
   async run(query: NodesQuery, options: RunOptions, visit: Visit): Promise<LookupEnd | undefined> {
-    if (this.#closed !== undefined) throw this.#closed;
+    if (this.#closeReason !== undefined) throw this.#closeReason;
     options.signal?.throwIfAborted();
     const { timeoutMs: ms = limits.lookupMs, signal } = options;
     const target = 'key' in query.target ? query.target.key : keyOf(query.target.id);
@@ -207,24 +210,24 @@ export class LookupRunner {
     const reason = () =>
       new DisgoverError('LOOKUP_TIMEOUT', `${ms} ms, ${lookup.requests} asked, ${lookup.answers} answered`);
     return await withTimeout({ timers: this.#deps.alarms, ms, signal, reason }, async (stop) => {
-      this.#running.add(stop);
+      this.#activeLookups.add(stop);
       let freeSlot = () => {};
       const release = () => {
         freeSlot();
-        this.#running.delete(stop);
+        this.#activeLookups.delete(stop);
       };
-      // Free the slot as soon as the lookup aborts. A caller that iterates over `steps` may have stopped reading.
+      // Free the slot as soon as the lookup aborts. A caller that iterates over the steps may have stopped reading.
       stop.add({ onAbort: release });
       try {
         freeSlot = await this.#slots.acquire(stop);
         lookup.addCandidates(options.start ?? (await this.#awaitStartNodes(target, stop)));
         this.#deps.routing.recordLookup(target);
-        let end = await this.#drive(lookup, query, target, options, stop, visit);
+        let end = await this.#runAttempt(lookup, query, target, options, stop, visit);
         if (end === 'no-nodes' && options.start === undefined) {
           // Dials that began during an outage fail even after it is over, so each node gets a second try.
           lookup = this.#createLookup(target, options);
           lookup.addCandidates(await this.#awaitStartNodes(target, stop));
-          end = await this.#drive(lookup, query, target, options, stop, visit);
+          end = await this.#runAttempt(lookup, query, target, options, stop, visit);
         }
         if (end === 'no-nodes') throw this.#noNodesError(`${lookup.requests} asked, none answered`);
         return end;
@@ -235,49 +238,75 @@ export class LookupRunner {
   }
 
   close(reason: DisgoverError): void {
-    this.#closed = reason;
-    for (const stop of this.#running) stop.abort(reason);
+    this.#closeReason = reason;
+    for (const stop of this.#activeLookups) stop.abort(reason);
   }
 
-  /** Runs one attempt of a lookup that already has its start nodes. Resolves as `runLookup`. */
-  async #drive(
+  /** Runs a lookup that already has its start nodes. If needed, then has other nodes search their transports. */
+  async #runAttempt(
     lookup: Lookup | DisjointLookup,
     query: NodesQuery,
     target: Key,
-    { onBehalf, check, start, spare }: RunOptions,
+    options: RunOptions,
     stop: AbortScope,
     visit: Visit,
   ): Promise<LookupEnd | undefined> {
-    const checked = (answer: Promise<Nodes>, from: EncodedContact) =>
-      check === undefined ? answer : answer.then((nodes) => check(nodes, from)?.then(() => nodes) ?? nodes);
-    // Tell peers which nodes we already know, so that their responses can omit them.
-    const listsKnown = spare !== undefined && this.#transports.isSingle;
-    let asked = listsKnown ? { ...query, known: start?.map(({ key }) => prefixOf(key)) } : query;
-    const findNode: DriverDeps['findNode'] = ({ contact, toldBy, exactWillDo }, signal) => {
-      const request = exactWillDo ? { ...asked, exactWillDo } : asked;
-      return checked(this.#deps.findNode(contact, request, { signal }, toldBy?.contact), contact);
-    };
-    const lateMs = (peer: LookupPeer) => this.#lateMs(peer, peer.isLikely && check !== undefined);
-    const deps = { ...this.#driver, findNode, lateMs };
-    if (spare !== undefined)
-      return runLookup(lookup, deps, stop, (step) => {
-        // Replace a failed holder with a spare node, and ask for complete responses from now on. A holder that
-        // refused the announced contact is not replaced, or the spare could store it and bypass the refusal.
-        if (step.type === 'failed' && !isContactRefused(step.error)) {
-          asked = query;
-          lookup.addCandidates([...spare, ...this.#deps.peers.startNodes(target, this.k)]);
-        }
-        return visit(step);
-      });
+    const { onBehalf, checkResponse, spare } = options;
+    if (spare !== undefined) return this.#runWithSpareNodes(lookup, query, target, options, stop, visit);
+    const deps = this.#driverDeps(() => query, checkResponse);
     if (onBehalf === undefined) return runLookup(lookup, deps, stop, visit);
-    const otherSides = new OnBehalf(this.#deps, this.#driver, { target, query, need: onBehalf, checked });
+
+    const bridgeSearch = new OnBehalf(this.#deps, this.#sharedDriverDeps, {
+      target,
+      query,
+      need: onBehalf,
+      afterCheck: (response, from) => afterCheck(response, from, checkResponse),
+    });
     const end = await runLookup(lookup, deps, stop, (step) => {
-      otherSides.recordStep(step);
+      bridgeSearch.recordStep(step);
       return visit(step);
     });
-    if (!otherSides.isNeededAfter(end)) return end;
-    const isEndedByVisit = await otherSides.search(stop, visit);
+    if (!bridgeSearch.isNeededAfter(end)) return end;
+    const isEndedByVisit = await bridgeSearch.search(stop, visit);
     return isEndedByVisit ? undefined : end;
+  }
+
+  /** Runs a lookup that starts at the presumed holders, and replaces those that fail with spare nodes. */
+  #runWithSpareNodes(
+    lookup: Lookup | DisjointLookup,
+    query: NodesQuery,
+    target: Key,
+    { checkResponse, start, spare = [] }: RunOptions,
+    stop: AbortScope,
+    visit: Visit,
+  ): Promise<LookupEnd | undefined> {
+    // Until a holder fails, tell peers which nodes we already know, so that their responses can omit them.
+    let currentQuery = this.#transports.isSingle
+      ? { ...query, known: start?.map(({ key }) => prefixOf(key)) }
+      : query;
+    const deps = this.#driverDeps(() => currentQuery, checkResponse);
+    return runLookup(lookup, deps, stop, (step) => {
+      // A holder that refused our contact is not replaced, or the spare could store it and bypass the refusal.
+      if (step.type === 'failed' && !isContactRefused(step.error)) {
+        currentQuery = query;
+        lookup.addCandidates([...spare, ...this.#deps.peers.startNodes(target, this.k)]);
+      }
+      return visit(step);
+    });
+  }
+
+  /** The functions with which one lookup sends its requests and times them. */
+  #driverDeps(currentQuery: () => NodesQuery, checkResponse: ResponseCheck | undefined): DriverDeps {
+    const findNode: DriverDeps['findNode'] = ({ contact, toldBy, exactWillDo }, signal) => {
+      const request = exactWillDo ? { ...currentQuery(), exactWillDo } : currentQuery();
+      const response = this.#deps.findNode(contact, request, { signal }, toldBy?.contact);
+      return afterCheck(response, contact, checkResponse);
+    };
+    const lateMs = (peer: LookupPeer) => {
+      const mayAskHost = peer.isLikelyHolder && checkResponse !== undefined;
+      return this.#lateMs(peer, mayAskHost ? CONFIRM_ROUND_TRIPS : 0);
+    };
+    return { ...this.#sharedDriverDeps, findNode, lateMs };
   }
 
   /** Builds the state machine of a lookup, with defaults and limits filled in. */
@@ -293,6 +322,7 @@ export class LookupRunner {
     } = run;
     const transports = this.#transports;
     const { contact: self } = this.#deps.self;
+    const asksOneHolderFirst = isOneHolderEnough && paths === 1 && transports.isSingle;
     const options = {
       k: count ?? this.k,
       alpha: concurrency ?? this.alpha,
@@ -303,15 +333,14 @@ export class LookupRunner {
       maxRequests: transports.count * (paths === 1 ? limits.lookupRequests : limits.lookupPathsRequests),
       transportsOf: transports.transportsOf,
       // A node without an address is never a holder.
-      own: self.addresses.length > 0 ? self.key : undefined,
-      holders:
-        isOneHolderEnough && paths === 1 && transports.isSingle ? this.#holders(target, denials) : undefined,
+      ownKey: self.addresses.length > 0 ? self.key : undefined,
+      holders: asksOneHolderFirst ? this.#likelyHolders(target, denials) : undefined,
     };
     return paths === 1 ? new Lookup(target, options) : new DisjointLookup(target, paths, options);
   }
 
   /** Tells a lookup which nodes probably hold the target, and when it can stop early. */
-  #holders(target: Key, denials: number | undefined): Holders {
+  #likelyHolders(target: Key, denials: number | undefined): LikelyHolders {
     const { pool, routing } = this.#deps;
     return {
       isLikely: likelyHolders(target, this.replicas, routing.networkSize),
@@ -320,36 +349,50 @@ export class LookupRunner {
     };
   }
 
-  /** The time after which a request counts as late. `mayConfirm`: the peer may first dial and ask a host. */
-  #lateMs({ contact, isAskedAlone }: LookupPeer, mayConfirm: boolean): number {
+  /** The time after which a request counts as late. It allows the peer `confirmTrips` to ask a host. */
+  #lateMs({ contact, isAskedAlone }: LookupPeer, confirmTrips: number): number {
     const { pool, roundTrip } = this.#deps;
-    const { lateMs, ms = 0 } = pool.roundTripOf(contact.id);
+    const { lateMs, ms: roundTripMs = 0 } = pool.roundTripOf(contact.id);
     const dialTrips = pool.get(contact)?.isOpen ? 0 : DIAL_ROUND_TRIPS;
-    const confirmTrips = mayConfirm ? CONFIRM_ROUND_TRIPS : 0;
-    const moreTrips = dialTrips + confirmTrips;
-    // A peer that is asked alone holds up the whole lookup, just to save requests. So its time limit is based
-    // on the fastest recent round trip to any peer, even if this peer is known to be slower.
-    const maxMs = isAskedAlone ? roundTrip.fewMs(ALONE_ROUND_TRIPS + moreTrips) : Infinity;
-    return Math.min(lateMs + moreTrips * ms, maxMs);
+    const extraTrips = dialTrips + confirmTrips;
+    const usualLimitMs = lateMs + extraTrips * roundTripMs;
+    if (!isAskedAlone) return usualLimitMs;
+    // The lookup asks no other node while it waits for this peer, just to save requests. So the time limit is
+    // based on the fastest recent round trip to any peer, even if this peer is known to be slower.
+    return Math.min(usualLimitMs, roundTrip.fewMs(ALONE_ROUND_TRIPS + extraTrips));
   }
 
   /** The known nodes closest to the target. If there are none, tries the seeds first. @throws `ERR_NO_NODES`. */
   async #awaitStartNodes(target: Key, signal: Abortable): Promise<readonly EncodedContact[]> {
     const { peers, bootstrap, routing } = this.#deps;
-    const known = peers.startNodes(target, this.k);
-    if (known.length > 0) return known;
+    const knownNodes = peers.startNodes(target, this.k);
+    if (knownNodes.length > 0) return knownNodes;
     // Nodes that have just dialled us enter the table once their address is verified, so wait for that too.
     await Promise.all([bootstrap.start(signal), abortable(routing.awaitAddressChecks(), signal)]);
     signal.throwIfAborted();
-    const found = peers.startNodes(target, this.k);
-    if (found.length > 0) return found;
+    const newNodes = peers.startNodes(target, this.k);
+    if (newNodes.length > 0) return newNodes;
     throw this.#noNodesError('no other node is known');
   }
 
   #noNodesError(detail: string): DisgoverError {
     const { count, fault: cause } = this.#deps.bootstrap.seedSummary;
-    const seeds = count === 0 ? 'no seeds' : `${count} ${count === 1 ? 'seed' : 'seeds'} tried`;
-    const why = cause === undefined ? '' : `, last: ${cause.message}`;
-    return new DisgoverError('NO_NODES', `${seeds}, ${detail}${why}`, { cause });
+    const noun = count === 1 ? 'seed' : 'seeds';
+    const seeds = count === 0 ? 'no seeds' : `${count} ${noun} tried`;
+    const lastFailure = cause === undefined ? '' : `, last: ${cause.message}`;
+    return new DisgoverError('NO_NODES', `${seeds}, ${detail}${lastFailure}`, { cause });
   }
+}
+
+/** Resolves to the response once its check, if there is one, has finished. */
+function afterCheck(
+  response: Promise<Nodes>,
+  from: EncodedContact,
+  checkResponse: ResponseCheck | undefined,
+): Promise<Nodes> {
+  if (checkResponse === undefined) return response;
+  return response.then((nodes) => {
+    const pendingCheck = checkResponse(nodes, from);
+    return pendingCheck === undefined ? nodes : pendingCheck.then(() => nodes);
+  });
 }

@@ -15,7 +15,7 @@ import type { Key } from '../../base/id/key.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { ClosestQuota, type TransportsOf } from './closest-quota.js';
-import type { Holders } from './holders.js';
+import type { LikelyHolders } from './holders.js';
 import { LookupPeer } from './lookup-peer.js';
 
 export interface LookupOptions {
@@ -33,9 +33,9 @@ export interface LookupOptions {
   /** How long to wait for a late node once half of the k closest have responded. Default: until it fails. */
   readonly patienceMs?: number | undefined;
   /** Set if one holder's response is enough. It tells the lookup which nodes probably hold the target. */
-  readonly holders?: Holders | undefined;
+  readonly holders?: LikelyHolders | undefined;
   /** Our own key, if we can be a holder ourselves. */
-  readonly own?: Key | undefined;
+  readonly ownKey?: Key | undefined;
   readonly maxRequests: number;
   /** The most candidates to keep. The furthest are dropped first. */
   readonly maxCandidates: number;
@@ -51,8 +51,16 @@ export type LookupMove =
   | { readonly type: 'wait'; readonly until: number | undefined }
   | { readonly type: 'end'; readonly reason: LookupEnd };
 
-/** `closest`: the k closest have answered. `requests`: the budget is spent. `no-nodes`: no node answered. */
-export type LookupEnd = 'closest' | 'requests' | 'no-nodes';
+export type LookupEnd =
+  /** The k closest nodes have answered. */
+  | 'closest'
+  /** The lookup has sent as many requests as it may. */
+  | 'requests'
+  /** No node has answered. */
+  | 'no-nodes';
+
+/** A request can fail before its node is even dialled. It then costs no traffic. */
+export type FailureKind = 'requestFailed' | 'notDialled';
 
 export class Lookup {
   readonly target: Key;
@@ -61,23 +69,23 @@ export class Lookup {
   readonly #options: LookupOptions;
   // The candidates and the nodes that have answered, closest first. At most maxCandidates.
   readonly #peers: ClosestList<LookupPeer>;
-  // The nodes in `#peers` and all nodes that were asked. At most maxCandidates plus maxRequests.
-  readonly #seen = new Map<ContactId, LookupPeer>();
+  // The candidates and all nodes that were asked. At most maxCandidates plus maxRequests.
+  readonly #peerById = new Map<ContactId, LookupPeer>();
   // Failed addresses by node. A node that has moved may still answer elsewhere. At most 2 × maxRequests.
-  readonly #failed = new Map<ContactId, EncodedContact[]>();
-  // The peers whose responses are pending. At most alpha (k in a burst), plus the late ones.
+  readonly #failedAddresses = new Map<ContactId, EncodedContact[]>();
+  // The peers whose responses are pending. At most alpha (k in the final phase), plus the late ones.
   readonly #inFlight = new Set<LookupPeer>();
   /** How many requests were refunded to the budget because their node was never dialled. At most maxRequests. */
   #refundedRequests = 0;
   /** While true, a request to a likely holder blocks further requests. False once one answers or is late. */
-  #asksAlone: boolean;
+  #asksOneHolderFirst: boolean;
   /** Whether a reply has contained the target. */
   #hasSeenTarget = false;
 
   constructor(target: Key, options: LookupOptions) {
     this.target = target;
     this.#options = options;
-    this.#asksAlone = options.holders !== undefined;
+    this.#asksOneHolderFirst = options.holders !== undefined;
     this.#peers = new ClosestList(target, options.maxCandidates);
   }
 
@@ -89,23 +97,27 @@ export class Lookup {
   /** Adds nodes to ask. `toldBy` is the peer whose reply listed them, and is absent for the start nodes. */
   addCandidates(contacts: Iterable<EncodedContact>, toldBy?: LookupPeer): void {
     for (const contact of contacts) {
-      const known = this.#seen.get(contact.id);
-      if (known === undefined) this.#add(contact, toldBy);
-      else if (known.contact !== contact && !this.#hasFailedAtAddress(contact)) {
-        known.addAlternative(contact, toldBy);
-        if (known.state === 'late') this.#tryElsewhere(known);
-      }
+      const knownPeer = this.#peerById.get(contact.id);
+      if (knownPeer === undefined) this.#addNewPeer(contact, toldBy);
+      else this.#addAlternativeAddress(knownPeer, contact, toldBy);
     }
   }
 
-  #add(contact: EncodedContact, toldBy: LookupPeer | undefined): void {
+  /** Remembers another contact of a known node. If the node's response is late, tries that address at once. */
+  #addAlternativeAddress(peer: LookupPeer, contact: EncodedContact, toldBy: LookupPeer | undefined): void {
+    if (peer.contact === contact || this.#hasFailedAtAddress(contact)) return;
+    peer.addAlternative(contact, toldBy);
+    if (peer.state === 'late') this.#tryNextAddress(peer);
+  }
+
+  #addNewPeer(contact: EncodedContact, toldBy: LookupPeer | undefined): void {
     if (this.#hasFailedAtAddress(contact)) return;
     const peer = new LookupPeer(contact, toldBy, this.#options.holders?.isLikely(contact));
     // A full list evicts its furthest peer, which can be the new one.
     const evicted = this.#peers.add(peer);
     if (evicted === peer) return;
-    this.#seen.set(contact.id, peer);
-    if (evicted !== undefined && evicted.state === 'heard') this.#seen.delete(evicted.contact.id);
+    this.#peerById.set(contact.id, peer);
+    if (evicted !== undefined && evicted.state === 'unasked') this.#peerById.delete(evicted.contact.id);
   }
 
   /**
@@ -114,17 +126,20 @@ export class Lookup {
    */
   next(now: number): LookupMove {
     this.#markLatePeers(now);
-    const candidate = this.#candidate();
-    if (candidate !== undefined && this.requests < this.#options.maxRequests) {
-      if (!this.#hasRoom()) return { type: 'wait', until: this.#nextLateAt() };
-      candidate.isAskedAlone = this.#asksAlone && candidate.isLikely;
-      return { type: 'ask', peer: candidate };
-    }
-    if (this.#hasEnoughDenials() || this.#haveClosestAnswered())
+    const candidate = this.#nextCandidate();
+    if (candidate === undefined || this.requests >= this.#options.maxRequests) return this.#endOrWait(now);
+    if (!this.#maySendRequest()) return { type: 'wait', until: this.#nextLateAt() };
+    candidate.isAskedAlone = this.#asksOneHolderFirst && candidate.isLikelyHolder;
+    return { type: 'ask', peer: candidate };
+  }
+
+  /** The next move when there is no node to ask, or the limit on requests is reached. */
+  #endOrWait(now: number): LookupMove {
+    if (this.#isAbsenceConfirmed() || this.#haveClosestAnswered())
       return { type: 'end', reason: this.answers === 0 ? 'no-nodes' : 'closest' };
     if (this.#inFlight.size === 0) return { type: 'end', reason: 'requests' };
     const until = this.#nextLateAt();
-    return until === undefined ? this.#awaitLate(now) : { type: 'wait', until };
+    return until === undefined ? this.#waitOrGiveUp(now) : { type: 'wait', until };
   }
 
   /** Marks overdue peers as late, and makes their next addresses candidates. */
@@ -132,14 +147,14 @@ export class Lookup {
     for (const peer of this.#inFlight) {
       if (peer.state !== 'asked' || peer.lateAt > now) continue;
       peer.state = 'late';
-      if (peer.isLikely) this.#asksAlone = false;
-      this.#tryElsewhere(peer);
+      if (peer.isLikelyHolder) this.#asksOneHolderFirst = false;
+      this.#tryNextAddress(peer);
     }
   }
 
   /** Records that the request was sent. From `lateAt` on, the peer counts as late. */
   recordRequest(peer: LookupPeer, lateAt: number): void {
-    if (peer.state !== 'heard') return;
+    if (peer.state !== 'unasked') return;
     peer.state = 'asked';
     peer.lateAt = lateAt;
     this.#inFlight.add(peer);
@@ -147,205 +162,208 @@ export class Lookup {
   }
 
   /**
-   * Records a reply, even a late one. `all`: the nodes in the reply. `contacts`: those that may be asked.
-   * Returns false if the peer has no request in flight.
+   * Records a reply, even a late one. Returns false if the peer has no request in flight.
+   * @param contacts The nodes in the reply that the lookup may ask.
+   * @param listedNodes All nodes in the reply.
    */
   recordResponse(
     peer: LookupPeer,
     contacts: Iterable<EncodedContact>,
     hasTarget = false,
-    all: readonly EncodedContact[] = [],
+    listedNodes: readonly EncodedContact[] = [],
   ): boolean {
     if (!this.#inFlight.delete(peer)) return false;
-    this.#hasSeenTarget ||= hasTarget;
+    if (hasTarget) this.#hasSeenTarget = true;
     peer.state = 'answered';
-    if (this.#seen.get(peer.contact.id)?.state !== 'answered') this.#setCurrent(peer);
-    if (peer.isLikely) this.#asksAlone = false;
+    if (this.#peerById.get(peer.contact.id)?.state !== 'answered') this.#setCurrentEntry(peer);
+    if (peer.isLikelyHolder) this.#asksOneHolderFirst = false;
     this.answers++;
     this.addCandidates(contacts, peer);
-    peer.isHolder = this.#isHolder(peer, all);
+    peer.isHolder = this.#isHolder(peer, listedNodes);
     return true;
   }
 
   /** Makes a peer a candidate again, to ask for the neighbours that its first response omitted. */
   askAgain(peer: LookupPeer): void {
-    peer.state = 'heard';
+    peer.state = 'unasked';
     this.answers--;
   }
 
   /**
-   * Records a failure, and moves on to the node's next address, if any. `wasAsked` is false if the peer was not
-   * even dialled. Returns false if the peer has no request in flight.
+   * Records a failure, and moves on to the node's next address, if any. Returns false if the peer has no request in
+   * flight.
    */
-  recordFailure(peer: LookupPeer, wasAsked = true): boolean {
+  recordFailure(peer: LookupPeer, kind: FailureKind = 'requestFailed'): boolean {
     if (!this.#inFlight.delete(peer)) return false;
-    if (!wasAsked && this.#refundedRequests < this.#options.maxRequests) {
-      this.#refundedRequests++;
-      this.requests--;
-    }
+    if (kind === 'notDialled') this.#refundRequest();
     peer.state = 'failed';
     const { contact } = peer;
-    this.#failed.set(contact.id, [...(this.#failed.get(contact.id) ?? []), contact]);
-    const isTriedElsewhere = this.#seen.get(contact.id) !== peer;
-    if (isTriedElsewhere || this.#tryElsewhere(peer)) return true;
-    // The node has no untried address. Keep it only if a late request to an earlier address is still in flight.
-    const { earlierLateEntry: lateBefore } = peer;
-    if (lateBefore !== undefined) this.#setCurrent(lateBefore);
-    else {
-      this.#peers.remove(peer.key);
-      this.#seen.delete(contact.id);
-    }
+    this.#failedAddresses.set(contact.id, [...(this.#failedAddresses.get(contact.id) ?? []), contact]);
+    const isCurrentAddress = this.#peerById.get(contact.id) === peer;
+    if (isCurrentAddress) this.#switchAddressOrDrop(peer);
     return true;
   }
 
+  /** Takes an unsent request off the count. Refunds are limited too, so that every lookup ends. */
+  #refundRequest(): void {
+    if (this.#refundedRequests >= this.#options.maxRequests) return;
+    this.#refundedRequests++;
+    this.requests--;
+  }
+
+  /** Drops a failed node, unless it has an untried address or may still answer a request to an earlier one. */
+  #switchAddressOrDrop(peer: LookupPeer): void {
+    const replacement = peer.atNextAddress() ?? peer.earlierLateEntry;
+    if (replacement !== undefined) {
+      this.#setCurrentEntry(replacement);
+      return;
+    }
+    this.#peers.remove(peer.key);
+    this.#peerById.delete(peer.contact.id);
+  }
+
   #hasFailedAtAddress(contact: EncodedContact): boolean {
-    return this.#failed.get(contact.id)?.some((failed) => haveSameAddresses(failed, contact)) ?? false;
+    return (
+      this.#failedAddresses.get(contact.id)?.some((failed) => haveSameAddresses(failed, contact)) ?? false
+    );
   }
 
-  /** Makes the node's next untried address a candidate. Returns false if there is none. */
-  #tryElsewhere(peer: LookupPeer): boolean {
+  /** Makes the node's next untried address a candidate, if it has one. */
+  #tryNextAddress(peer: LookupPeer): void {
     const next = peer.atNextAddress();
-    if (next !== undefined) this.#setCurrent(next);
-    return next !== undefined;
+    if (next !== undefined) this.#setCurrentEntry(next);
   }
 
-  /**
-   * A node has one `LookupPeer` for each address that is tried. This makes `peer` the one that the lookup
-   * uses.
-   */
-  #setCurrent(peer: LookupPeer): void {
-    this.#seen.set(peer.contact.id, peer);
+  /** A node has one entry for each address that is tried. This makes `peer` the one that the lookup uses. */
+  #setCurrentEntry(peer: LookupPeer): void {
+    this.#peerById.set(peer.contact.id, peer);
     // Replace the node's entry only if it has one. Closer nodes may have evicted it from the list.
     if (this.#peers.remove(peer.key)) this.#peers.add(peer);
   }
 
-  /** The closest unasked node among the k closest. Late nodes do not count among the k, except in a burst. */
-  #candidate(): LookupPeer | undefined {
-    const isBurst = this.#isBurst();
-    const denials = this.#denials;
-    if (isBurst && denials !== undefined) return this.#candidateForDenials(denials);
-    const quota = this.#quota();
+  /** The closest unasked node among the k closest. */
+  #nextCandidate(): LookupPeer | undefined {
+    const isFinalPhase = this.#isFinalPhase();
+    const notFoundsNeeded = this.#notFoundsNeeded;
+    if (isFinalPhase && notFoundsNeeded !== undefined)
+      return this.#candidateToConfirmAbsence(notFoundsNeeded);
+    const quota = this.#newQuota();
     for (const peer of this.#peers.items) {
-      if (peer.state === 'late' && !isBurst) continue;
+      // Until the final phase, a late node leaves its place among the k closest to the next node.
+      if (peer.state === 'late' && !isFinalPhase) continue;
       if (quota.isFull) break;
-      if (quota.take(peer) && peer.state === 'heard') return this.#preferConnected(peer);
+      if (quota.takePlace(peer) && peer.state === 'unasked') return this.#preferConnected(peer);
     }
     return undefined;
   }
 
   /** How many "not found" responses end the lookup early. `undefined` if all k closest nodes must answer. */
-  get #denials(): number | undefined {
+  get #notFoundsNeeded(): number | undefined {
     return this.#hasSeenTarget ? undefined : this.#options.holders?.denials;
   }
 
-  /**
-   * Picks the next node for a lookup that ends after `denials` "not found" responses. Returns `undefined` if that
-   * many nodes have been asked already. Connected nodes come first. Next come nodes with a new referrer (the peer
-   * that listed them), so that no single peer chooses all the nodes that we ask.
-   */
-  #candidateForDenials(denials: number): LookupPeer | undefined {
+  /** Picks the next node for a lookup that ends after a number of "not found" responses, until enough are asked. */
+  #candidateToConfirmAbsence(notFoundsNeeded: number): LookupPeer | undefined {
     const closest = this.#peers.items.slice(0, this.#options.k);
-    const asked = closest.filter(({ state }) => state === 'answered' || state === 'asked');
-    if (asked.length >= denials) return undefined;
-    const heard = closest.filter(({ state }) => state === 'heard');
-    const referrers = new Set(asked.map(({ toldBy }) => toldBy));
-    return (
-      heard.find(({ contact }) => this.#options.holders?.isConnected(contact)) ??
-      heard.find(({ toldBy }) => !referrers.has(toldBy)) ??
-      heard[0]
-    );
+    const askedPeers = closest.filter(({ state }) => state === 'answered' || state === 'asked');
+    if (askedPeers.length >= notFoundsNeeded) return undefined;
+    const unaskedPeers = closest.filter(({ state }) => state === 'unasked');
+    const connectedPeer = unaskedPeers.find(({ contact }) => this.#options.holders?.isConnected(contact));
+    if (connectedPeer !== undefined) return connectedPeer;
+    // Prefer a node that a different peer told us about, so that no single peer chooses all the nodes that we ask.
+    const referrers = new Set(askedPeers.map(({ toldBy }) => toldBy));
+    return unaskedPeers.find(({ toldBy }) => !referrers.has(toldBy)) ?? unaskedPeers[0];
   }
 
   /** Whether enough nodes have answered without the target. */
-  #hasEnoughDenials(): boolean {
+  #isAbsenceConfirmed(): boolean {
     const { k, alpha } = this.#options;
-    const denials = this.#denials;
-    if (denials === undefined || !this.#haveClosestAnswered(alpha)) return false;
-    const answered = this.#peers.items.slice(0, k).filter(({ state }) => state === 'answered');
-    return answered.length >= denials;
+    const notFoundsNeeded = this.#notFoundsNeeded;
+    if (notFoundsNeeded === undefined || !this.#haveClosestAnswered(alpha)) return false;
+    const answeredPeers = this.#peers.items.slice(0, k).filter(({ state }) => state === 'answered');
+    return answeredPeers.length >= notFoundsNeeded;
   }
 
-  /** The closest likely holder with an open session, or else `first`. */
-  #preferConnected(first: LookupPeer): LookupPeer {
+  /** The closest likely holder with an open session, or else `fallback`. */
+  #preferConnected(fallback: LookupPeer): LookupPeer {
     const { holders } = this.#options;
-    if (!this.#asksAlone || holders === undefined) return first;
+    if (!this.#asksOneHolderFirst || holders === undefined) return fallback;
     for (const peer of this.#peers.items) {
-      if (!peer.isLikely) break;
-      if (peer.state === 'heard' && holders.isConnected(peer.contact)) return peer;
+      if (!peer.isLikelyHolder) break;
+      if (peer.state === 'unasked' && holders.isConnected(peer.contact)) return peer;
     }
-    return first;
+    return fallback;
   }
 
   /** Whether another request may be sent now. */
-  #hasRoom(): boolean {
-    let awaited = 0;
-    let likely = 0;
-    for (const { state, isLikely } of this.#inFlight) {
+  #maySendRequest(): boolean {
+    let pendingRequests = 0;
+    let pendingAtHolders = 0;
+    for (const { state, isLikelyHolder } of this.#inFlight) {
       if (state !== 'asked') continue;
-      awaited++;
-      if (isLikely) likely++;
+      pendingRequests++;
+      if (isLikelyHolder) pendingAtHolders++;
     }
-    if (this.#asksAlone && likely > 0) return false;
-    return awaited < (this.#isBurst() ? this.#options.k : this.#options.alpha);
+    if (this.#asksOneHolderFirst && pendingAtHolders > 0) return false;
+    return pendingRequests < (this.#isFinalPhase() ? this.#options.k : this.#options.alpha);
   }
 
   /** Whether the `count` closest have all answered. */
   #haveClosestAnswered(count = this.#options.k): boolean {
-    const quota = this.#quota(count);
+    const quota = this.#newQuota(count);
     for (const peer of this.#peers.items) {
       if (quota.isFull) break;
       // With `skipsLate`, a late peer gives up its place to the next closest once `count` nodes have answered.
       if (peer.state === 'late' && this.#options.skipsLate && this.answers >= count) continue;
-      if (quota.take(peer) && peer.state !== 'answered') return false;
+      if (quota.takePlace(peer) && peer.state !== 'answered') return false;
     }
     return true;
   }
 
-  /**
-   * Whether the peer is among the k closest nodes. It is not if we know k closer nodes, or if its reply (`named`)
-   * lists k closer nodes, even ones that have left. If our own node is closer, it counts as one of those k.
-   */
-  #isHolder(peer: LookupPeer, named: readonly EncodedContact[]): boolean {
-    const { own, k, transportsOf } = this.#options;
+  /** Whether the peer is among the k closest nodes, both by what we know and by the nodes listed in its reply. */
+  #isHolder(peer: LookupPeer, listedNodes: readonly EncodedContact[]): boolean {
+    const { ownKey, k, transportsOf } = this.#options;
     const isCloser = (key: Key) => compareDistance(this.target, key, peer.key) < 0;
-    const count = own !== undefined && isCloser(own) ? k - 1 : k;
-    // With several transports, closer nodes prove nothing: they may be the holders of another transport.
-    const isCrowdedOut =
-      transportsOf === undefined && named.filter(({ key }) => isCloser(key)).length >= count;
-    return !isCrowdedOut && this.#isAmongClosest(peer, count);
+    // If our own node is closer than the peer, it takes one of the k places.
+    const places = ownKey !== undefined && isCloser(ownKey) ? k - 1 : k;
+    // With several transports, closer nodes in the reply prove nothing: they may be another transport's holders.
+    if (transportsOf === undefined) {
+      // Every closer node in the reply counts, even one that has since left.
+      const closerNodes = listedNodes.filter(({ key }) => isCloser(key));
+      if (closerNodes.length >= places) return false;
+    }
+    return this.#isAmongClosest(peer, places);
   }
 
   #isAmongClosest(peer: LookupPeer, count: number): boolean {
-    const quota = this.#quota(count);
+    const quota = this.#newQuota(count);
     for (const other of this.#peers.items) {
       if (quota.isFull) return false;
-      const isPlaced = quota.take(other);
+      const isPlaced = quota.takePlace(other);
       if (other === peer) return isPlaced;
     }
     return false;
   }
 
   /** A counter that admits the first `count` peers that it is offered. */
-  #quota(count = this.#options.k): ClosestQuota {
+  #newQuota(count = this.#options.k): ClosestQuota {
     return new ClosestQuota(count, this.#options.transportsOf);
   }
 
   /** Whether the lookup has reached its final phase, in which it asks the remaining closest nodes all at once. */
-  #isBurst(): boolean {
+  #isFinalPhase(): boolean {
     const { alpha, burst } = this.#options;
     return burst === true && this.#haveClosestAnswered(alpha);
   }
 
-  /**
-   * The move when only late requests are in flight. If most nodes are late, the delay may be on our side, so
-   * the lookup does not give up on any of them.
-   */
-  #awaitLate(now: number): LookupMove {
+  /** When only late requests are in flight, decides whether to keep waiting or to give up on the oldest. */
+  #waitOrGiveUp(now: number): LookupMove {
     const { k, patienceMs } = this.#options;
     const closest = this.#peers.items.slice(0, k);
-    const late = closest.filter(({ state }) => state === 'late');
-    if (patienceMs === undefined || late.length > closest.length / 2)
-      return { type: 'wait', until: undefined };
+    const latePeers = closest.filter(({ state }) => state === 'late');
+    // If most nodes are late, the delay may be on our side, so the lookup gives up on none of them.
+    const areMostLate = latePeers.length > closest.length / 2;
+    if (patienceMs === undefined || areMostLate) return { type: 'wait', until: undefined };
     const oldest = this.#inFlight.values().next().value as LookupPeer;
     const until = oldest.lateAt + patienceMs;
     return until <= now ? { type: 'giveUp', peer: oldest } : { type: 'wait', until };

@@ -42,7 +42,7 @@ interface DelegatedFind {
   readonly query: NodesQuery;
   readonly need: BridgeNeed;
   /** Validates a bridge's response in the same way as the responses of the lookup. */
-  readonly checked: (response: Promise<Nodes>, from: EncodedContact) => Promise<Nodes>;
+  readonly afterCheck: (response: Promise<Nodes>, from: EncodedContact) => Promise<Nodes>;
 }
 
 type Driver = Pick<DriverDeps, 'now' | 'alarms' | 'isEligible'>;
@@ -60,7 +60,7 @@ export class OnBehalf {
   /** The closest bridges that have reported nodes that we cannot dial. */
   readonly #reportingBridges: ClosestList<LookupPeer>;
   /** The nodes that each reply listed. At most one entry per request. */
-  readonly #named: (readonly EncodedContact[])[] = [];
+  readonly #listedNodes: (readonly EncodedContact[])[] = [];
   /** Whether any bridge has responded during the lookup. */
   #hasReachedBridge = false;
 
@@ -74,15 +74,16 @@ export class OnBehalf {
   /** Collects the bridges to ask from a step of the lookup. */
   recordStep(step: QueryStep): void {
     if (step.type !== 'answered') return;
-    // `beyond`: the responding node knows nodes that we cannot dial.
-    if (step.nodes.beyond) this.#reportingBridges.add(step.peer);
-    this.#named.push(step.nodes.contacts);
-    this.#hasReachedBridge ||= this.#isBridge(step.peer.contact);
+    const knowsNodesWeCannotDial = step.nodes.beyond;
+    if (knowsNodesWeCannotDial) this.#reportingBridges.add(step.peer);
+    this.#listedNodes.push(step.nodes.contacts);
+    if (!this.#hasReachedBridge) this.#hasReachedBridge = this.#isBridge(step.peer.contact);
   }
 
-  /** Whether to call `search` after a lookup. `end` is `undefined` if the lookup has found enough. */
+  /** Whether to continue the search on other transports after the lookup has ended. */
   isNeededAfter(end: LookupEnd | undefined): boolean {
-    return end === undefined ? this.#find.need.needsBridge : end !== 'no-nodes';
+    const hasFoundEnough = end === undefined;
+    return hasFoundEnough ? this.#find.need.needsBridge : end !== 'no-nodes';
   }
 
   /**
@@ -90,50 +91,62 @@ export class OnBehalf {
    * @throws the signal's reason.
    */
   async search(signal: Abortable, visit: Visit): Promise<boolean> {
-    const reporting = this.#reportingBridges.items;
-    // Bridges took part in the lookup, and none of them knows a node that we cannot dial.
-    const isOtherSideEmpty = this.#hasReachedBridge && reporting.length === 0;
-    if (isOtherSideEmpty && !this.#find.need.needsBridge) return false;
+    if (this.#areOtherTransportsEmpty() && !this.#find.need.needsBridge) return false;
     for (const pauseMs of PAUSES_MS) {
       if (pauseMs > 0) await abortable(this.#driver.alarms.sleep(pauseMs), signal);
       const steps: QueryStep[] = [];
-      for (const peer of reporting.length > 0 ? reporting : this.#fallbackBridges()) {
+      for (const peer of this.#bridgesToAsk()) {
         signal.throwIfAborted();
-        const step = await this.#ask(peer, signal);
+        const step = await this.#askBridge(peer, signal);
         if (visit(step)) return true;
         steps.push(step);
       }
-      const isBusy = steps.some((step) => step.type === 'failed' && step.error.code === 'ERR_RATE_LIMITED');
-      if (!isBusy || steps.some(({ type }) => type === 'answered')) break;
+      if (!isWorthRetrying(steps)) break;
     }
     return false;
   }
 
+  /** Whether nodes with other transports have responded, and none of them knows a node that we cannot dial. */
+  #areOtherTransportsEmpty(): boolean {
+    return this.#hasReachedBridge && this.#reportingBridges.items.length === 0;
+  }
+
+  /** Whether the node has a transport that we lack, so that it can search there for us. */
   #isBridge(node: EncodedContact): boolean {
     return isBridging(this.#deps.self.transportNames, node);
   }
 
+  /** Prefers the bridges that have reported nodes that we cannot dial. */
+  #bridgesToAsk(): readonly LookupPeer[] {
+    if (this.#reportingBridges.items.length > 0) return this.#reportingBridges.items;
+    const bridgesById = new Map(this.#fallbackBridges().map((contact) => [contact.id, contact]));
+    return [...bridgesById.values()].slice(0, limits.onBehalfAsked).map((contact) => new LookupPeer(contact));
+  }
+
   /** The bridges that this node met earlier or, if there are none, those listed in the lookup's responses. */
-  #fallbackBridges(): readonly LookupPeer[] {
-    const { isEligible } = this.#driver;
-    const met = this.#deps.bridges.contacts;
-    const known =
-      met.length > 0 ? met : this.#named.flat().filter((node) => this.#isBridge(node) && isEligible(node));
-    const distinct = new Map(known.map((contact) => [contact.id, contact]));
-    return [...distinct.values()].slice(0, limits.onBehalfAsked).map((contact) => new LookupPeer(contact));
+  #fallbackBridges(): readonly EncodedContact[] {
+    const knownBridges = this.#deps.bridges.contacts;
+    if (knownBridges.length > 0) return knownBridges;
+    return this.#listedNodes.flat().filter((node) => this.#isBridge(node) && this.#driver.isEligible(node));
   }
 
   /** Asks one bridge to search. A failure is returned as a step. @throws the signal's reason. */
-  async #ask(peer: LookupPeer, signal: Abortable): Promise<QueryStep> {
+  async #askBridge(peer: LookupPeer, signal: Abortable): Promise<QueryStep> {
     const { now } = this.#driver;
-    const { query, checked } = this.#find;
+    const { query, afterCheck } = this.#find;
     const sentAt = now();
     try {
-      const nodes = await checked(this.#deps.findThrough(peer.contact, query, signal), peer.contact);
+      const nodes = await afterCheck(this.#deps.findThrough(peer.contact, query, signal), peer.contact);
       return { type: 'answered', peer, nodes, ms: now() - sentAt, isOnBehalf: true };
     } catch (error) {
       signal.throwIfAborted();
       return { type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt, isOnBehalf: true };
     }
   }
+}
+
+/** A round of requests is repeated if no node answered, and at least one was merely busy. */
+function isWorthRetrying(steps: readonly QueryStep[]): boolean {
+  if (steps.some(({ type }) => type === 'answered')) return false;
+  return steps.some((step) => step.type === 'failed' && step.error.code === 'ERR_RATE_LIMITED');
 }

@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import type { Wanted } from '../../base/wire/messages.js';
 import type { QueryStep } from './run-lookup.js';
-import type { Repetition } from './verdict.js';
+import type { RetryKind } from './verdict.js';
 
 export type AnsweredStep = Extract<QueryStep, { type: 'answered' }>;
 
@@ -25,7 +25,7 @@ export interface ReadOptions extends Omit<FindOptions, 'signal'> {
 export const reads = {
   /** The value, freshly confirmed by its hosts. */
   current: { fresh: true },
-  /** Like `current`, but without unresponsive hosts. Only a running host can displace a registration. */
+  /** A freshly confirmed value, without unresponsive hosts. Only a running host can displace a registration. */
   living: { fresh: true, alive: true },
   /** Reads a set from its holders, and accepts recent confirmations. New ones would cost a PING per host. */
   set: { fresh: true, maxAgeMs: limits.cacheMs },
@@ -48,17 +48,49 @@ export interface Read extends Pick<ReadOptions, 'onAnswer'> {
   readonly onBehalf: boolean;
   readonly includesAllSilent: boolean;
   /** Whether to ask the k closest nodes, and not only the holders. */
-  readonly isWide: boolean;
+  readonly asksBeyondHolders: boolean;
   /** Whether the search has already been retried because holders have left. */
-  readonly hasSeenReplaced?: boolean;
+  readonly hasRetriedForLostHolders?: boolean;
 }
 
-/** The read to use when a search is retried; see `Repetition`. */
-export function readAgain(read: Read, how: Repetition): Read {
-  if (how === 'later') return read;
-  if (how === 'replaced') return { ...read, hasSeenReplaced: true };
-  const confirming = { ...read, wanted: { ...read.wanted, maxAgeMs: 0 } };
-  return how === 'wide' ? { ...confirming, isWide: true, fresh: true, onAnswer: undefined } : confirming;
+/** Fills in the defaults of a read. `wanted` says which copies the holders may return. */
+export function readOf(options: ReadOptions, wanted: Wanted): Read {
+  const {
+    fresh = false,
+    agree = 1,
+    paths = 1,
+    onBehalf = true,
+    includesAllSilent = false,
+    onAnswer,
+  } = options;
+  return {
+    wanted: onAnswer ? { ...wanted, isWatched: true } : wanted,
+    fresh,
+    agree,
+    paths,
+    onBehalf,
+    includesAllSilent,
+    onAnswer,
+    asksBeyondHolders: false,
+  };
+}
+
+/** Adapts a read for another search, after the previous one was inconclusive. */
+export function readForRetry(read: Read, retryKind: RetryKind): Read {
+  switch (retryKind) {
+    case 'later':
+      return read;
+    case 'replaced':
+      return { ...read, hasRetriedForLostHolders: true };
+    case 'confirming':
+      return withFreshConfirmation(read);
+    case 'wide':
+      return { ...withFreshConfirmation(read), asksBeyondHolders: true, fresh: true, onAnswer: undefined };
+  }
+}
+
+function withFreshConfirmation(read: Read): Read {
+  return { ...read, wanted: { ...read.wanted, maxAgeMs: 0 } };
 }
 
 /** A string that is the same for two reads if they can share one search. */

@@ -13,7 +13,7 @@ import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { Lookup, LookupEnd } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
 
-/** The methods that `Lookup` and `DisjointLookup` share. Only `Lookup` has `again`. */
+/** The methods that `Lookup` and `DisjointLookup` share. Only `Lookup` has `askAgain`. */
 export interface LookupMachine
   extends Pick<
     Lookup,
@@ -49,8 +49,10 @@ export type QueryStep = (
 /** Receives each step. Returns true to end the lookup. */
 export type Visit = (step: QueryStep) => boolean;
 
+const NEVER = Number.POSITIVE_INFINITY;
+
 /** The abort reason for requests that outlast their lookup. No caller sees it, so one object is enough. */
-const ended = new DisgoverError('CLOSED', 'the lookup has ended');
+const LOOKUP_ENDED = new DisgoverError('CLOSED', 'the lookup has ended');
 
 /**
  * Resolves to the reason why the lookup ended, or to `undefined` if `visit` ended it. Rejects with the signal's
@@ -77,13 +79,13 @@ class Driver implements Waiter {
   readonly #deps: DriverDeps;
   readonly #signal: Abortable;
   readonly #visit: Visit;
-  readonly #requests = new AbortScope();
-  // When each pending request was sent. This map and `#arrived` have at most one entry per request.
-  readonly #asked = new Map<LookupPeer, number>();
-  readonly #arrived: QueryStep[] = [];
+  readonly #requestScope = new AbortScope();
+  // When each pending request was sent. This map and the queue below have at most one entry per request.
+  readonly #sentAtByPeer = new Map<LookupPeer, number>();
+  readonly #queuedSteps: QueryStep[] = [];
   // Rings when the first request in flight becomes late. It is only ever moved to an earlier time.
   #alarm: Alarm | undefined;
-  #alarmAt = Number.POSITIVE_INFINITY;
+  #alarmAt = NEVER;
   #isRunning = false;
   #isOver = false;
 
@@ -96,8 +98,8 @@ class Driver implements Waiter {
   }
 
   onAbort(reason: unknown): void {
-    this.#finish();
-    this.#requests.abort(reason);
+    this.#stopListening();
+    this.#requestScope.abort(reason);
     this.outcome.reject(reason);
   }
 
@@ -106,7 +108,8 @@ class Driver implements Waiter {
     if (this.#isRunning) return;
     this.#isRunning = true;
     try {
-      while (!this.#isOver && this.#step());
+      let hasMoreToDo = true;
+      while (hasMoreToDo && !this.#isOver) hasMoreToDo = this.#advance();
     } catch (error) {
       this.onAbort(error);
     } finally {
@@ -115,62 +118,74 @@ class Driver implements Waiter {
   }
 
   /** Handles one reply or makes one move. Returns whether there may be more to do. */
-  #step(): boolean {
-    const step = this.#arrived.shift();
+  #advance(): boolean {
+    const step = this.#queuedSteps.shift();
     if (step !== undefined) {
       this.#applyStep(step);
       return true;
     }
     const move = this.#lookup.next(this.#deps.now());
-    if (move.type === 'ask') this.#ask(move.peer);
-    else if (move.type === 'giveUp') this.#giveUp(move.peer);
-    else if (move.type === 'end') this.#end(move.reason);
-    else if (move.until !== undefined) this.#wakeAt(move.until);
-    return move.type === 'ask' || move.type === 'giveUp';
+    switch (move.type) {
+      case 'ask':
+        this.#ask(move.peer);
+        return true;
+      case 'giveUp':
+        this.#giveUp(move.peer);
+        return true;
+      case 'wait':
+        if (move.until !== undefined) this.#wakeAt(move.until);
+        return false;
+      case 'end':
+        this.#end(move.reason);
+        return false;
+    }
   }
 
-  /** Reports a response or failure to the state machine, and then to `visit`, which can end the lookup. */
+  /** Reports a response or failure to the state machine, and then to the caller, which can end the lookup. */
   #applyStep(step: QueryStep): void {
-    if (step.type === 'failed') this.#lookup.recordFailure(step.peer, !wasNotDialled(step.error));
-    else {
-      const { contacts, exact } = step.nodes;
-      const eligible = contacts.filter(this.#deps.isEligible);
-      this.#lookup.recordResponse(step.peer, eligible, exact !== undefined, contacts);
-    }
+    this.#recordInLookup(step);
     // A node that shares no transport with us was never asked, so there is no step to report.
     if (step.type === 'failed' && step.error.code === 'ERR_NO_TRANSPORT_FOR') return;
-    if (this.#visit(step)) return this.#end(undefined);
-    // The peer may have returned only the target's contact (`exact`), as `exactWillDo` allows. But `visit` wants
-    // the lookup to continue, so ask the peer again for its neighbours.
-    const hasOmittedNeighbours =
-      step.type === 'answered' && step.nodes.exact && step.nodes.contacts.length === 0;
-    if (hasOmittedNeighbours && step.peer.exactWillDo) this.#lookup.askAgain?.(step.peer);
+    const hasFoundEnough = this.#visit(step);
+    if (hasFoundEnough) this.#end(undefined);
+    else if (hasOmittedNeighbours(step)) this.#lookup.askAgain?.(step.peer);
+  }
+
+  #recordInLookup(step: QueryStep): void {
+    if (step.type === 'failed') {
+      this.#lookup.recordFailure(step.peer, wasNotDialled(step.error) ? 'notDialled' : 'requestFailed');
+      return;
+    }
+    const { contacts, exact } = step.nodes;
+    const hasTarget = exact !== undefined;
+    this.#lookup.recordResponse(step.peer, contacts.filter(this.#deps.isEligible), hasTarget, contacts);
   }
 
   #ask(peer: LookupPeer): void {
     const { now, lateMs, findNode } = this.#deps;
     const sentAt = now();
     this.#lookup.recordRequest(peer, sentAt + lateMs(peer));
-    this.#asked.set(peer, sentAt);
-    findNode(peer, this.#requests).then(
-      (nodes) => this.#arrive({ type: 'answered', peer, nodes, ms: now() - sentAt }),
-      (error) => this.#arrive({ type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt }),
+    this.#sentAtByPeer.set(peer, sentAt);
+    findNode(peer, this.#requestScope).then(
+      (nodes) => this.#onRequestSettled({ type: 'answered', peer, nodes, ms: now() - sentAt }),
+      (error) =>
+        this.#onRequestSettled({ type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt }),
     );
   }
 
   /** Treats a late peer as failed, although its request is still in flight. */
   #giveUp(peer: LookupPeer): void {
     const error = new DisgoverError('TIMEOUT', 'no answer, long after the other nodes');
-    const sentAt = this.#asked.get(peer) as number;
+    const sentAt = this.#sentAtByPeer.get(peer) as number;
     this.#deps.onGivenUp?.(peer, error, sentAt);
     this.#applyStep({ type: 'failed', peer, error, ms: this.#deps.now() - sentAt });
   }
 
   /** Processes the outcome of a request, unless the lookup is over or has given up on the peer. */
-  #arrive(step: QueryStep): void {
-    this.#asked.delete(step.peer);
+  #onRequestSettled(step: QueryStep): void {
+    this.#sentAtByPeer.delete(step.peer);
     if (this.#isOver || step.peer.state === 'failed') return;
-    this.#arrived.push(step);
+    this.#queuedSteps.push(step);
     this.run();
   }
 
@@ -180,23 +195,29 @@ class Driver implements Waiter {
     this.#alarm?.cancel();
     this.#alarmAt = until;
     this.#alarm = this.#deps.alarms.at(until, () => {
-      this.#alarmAt = Number.POSITIVE_INFINITY;
+      this.#alarmAt = NEVER;
       this.run();
     });
   }
 
-  /** Resolves the lookup. Aborts its pending requests unless one is overdue; `runLookup` says why. */
   #end(reason: LookupEnd | undefined): void {
     if (this.#isOver) return;
     const isOverdue = ({ state }: LookupPeer) => state === 'late' || state === 'failed';
-    this.#finish();
-    if (![...this.#asked.keys()].some(isOverdue)) this.#requests.abort(ended);
+    this.#stopListening();
+    // Let an overdue request run until it times out, so that later lookups skip its unresponsive node.
+    if (![...this.#sentAtByPeer.keys()].some(isOverdue)) this.#requestScope.abort(LOOKUP_ENDED);
     this.outcome.resolve(reason);
   }
 
-  #finish(): void {
+  #stopListening(): void {
     this.#isOver = true;
     this.#alarm?.cancel();
     unwait(this.#signal, this);
   }
+}
+
+/** Whether the peer returned only the target's contact, as we allowed. To continue, a lookup needs its neighbours. */
+function hasOmittedNeighbours(step: QueryStep): boolean {
+  if (step.type !== 'answered' || !step.peer.exactWillDo) return false;
+  return step.nodes.exact !== undefined && step.nodes.contacts.length === 0;
 }

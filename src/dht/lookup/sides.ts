@@ -21,7 +21,7 @@ export class Sides implements BridgeNeed {
   readonly mayEndLookupEarly: boolean;
   readonly #mayAskBridges: boolean;
   readonly #tally: Pick<FindTally, 'isOutranked'>;
-  #hasUnsearched = false;
+  #hasUnsearchedNodes = false;
   #mayCacheMiss = true;
 
   constructor(
@@ -36,7 +36,7 @@ export class Sides implements BridgeNeed {
 
   /** Whether there are nodes that this node cannot dial, and a bridge still has to search them. */
   get hasUnsearched(): boolean {
-    return this.#hasUnsearched;
+    return this.#hasUnsearchedNodes;
   }
 
   /**
@@ -49,10 +49,10 @@ export class Sides implements BridgeNeed {
 
   /**
    * Whether to ask a bridge even if a contact was found. That includes the case in which the holders know of a
-   * better contact, but cannot reach its host: the host may be on another side.
+   * better contact, but cannot reach its host: the host may use another transport.
    */
   get needsBridge(): boolean {
-    return this.#hasUnsearched || this.#tally.isOutranked;
+    return this.#hasUnsearchedNodes || this.#tally.isOutranked;
   }
 
   /** Whether this node's own replicas can settle the search, because nothing points to a better copy elsewhere. */
@@ -62,18 +62,18 @@ export class Sides implements BridgeNeed {
 
   /** Records that a bridge knows nodes that this node cannot dial. */
   recordOtherSide(): void {
-    if (this.#mayAskBridges) this.#hasUnsearched = true;
+    if (this.#mayAskBridges) this.#hasUnsearchedNodes = true;
     else this.#mayCacheMiss = false;
   }
 
-  /**
-   * Records a response or failure, from the lookup or from a bridge's search (`isOnBehalf`). A response has
-   * `beyond` set if its sender knows nodes that we cannot dial.
-   */
+  /** Notes whether a response reveals nodes on another transport, or completes the search of them. */
   recordStep(step: QueryStep): void {
     if (step.isOnBehalf) {
-      if (step.type === 'answered') this.#hasUnsearched = false;
+      if (step.type === 'answered') this.#hasUnsearchedNodes = false;
       else this.#mayCacheMiss = false;
-    } else if (step.type === 'answered' && step.nodes.beyond) this.recordOtherSide();
+      return;
+    }
+    const knowsNodesWeCannotDial = step.type === 'answered' && step.nodes.beyond;
+    if (knowsNodesWeCannotDial) this.recordOtherSide();
   }
 }

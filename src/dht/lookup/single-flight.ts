@@ -3,18 +3,18 @@
 import { type Abortable, AbortScope, abortable } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 
-interface Shared<Result> {
+interface SharedCall<Result> {
   readonly result: Promise<Result>;
   readonly stop: AbortScope;
-  callers: number;
+  callerCount: number;
 }
 
 export class SingleFlight<Result> {
   // The calls in progress, by key. At most one entry per running or queued lookup.
-  readonly #flights = new LazyMap<string, Shared<Result>>();
+  readonly #calls = new LazyMap<string, SharedCall<Result>>();
 
   get size(): number {
-    return this.#flights.size;
+    return this.#calls.size;
   }
 
   /** Waits for the call in progress for `key`, or begins one with `start`. */
@@ -23,26 +23,26 @@ export class SingleFlight<Result> {
     signal: Abortable | undefined,
     start: (signal: Abortable) => Promise<Result>,
   ): Promise<Result> {
-    const shared = this.#flights.get(key) ?? this.#begin(key, start);
-    shared.callers++;
+    const call = this.#calls.get(key) ?? this.#begin(key, start);
+    call.callerCount++;
     try {
-      return await abortable(shared.result, signal);
+      return await abortable(call.result, signal);
     } finally {
-      if (--shared.callers === 0) {
-        if (this.#flights.get(key) === shared) this.#flights.delete(key);
-        shared.stop.abort(signal?.reason);
+      if (--call.callerCount === 0) {
+        if (this.#calls.get(key) === call) this.#calls.delete(key);
+        call.stop.abort(signal?.reason);
       }
     }
   }
 
-  #begin(key: string, start: (signal: Abortable) => Promise<Result>): Shared<Result> {
+  #begin(key: string, start: (signal: Abortable) => Promise<Result>): SharedCall<Result> {
     const stop = new AbortScope();
     const result = start(stop).finally(() => {
-      if (this.#flights.get(key) === shared) this.#flights.delete(key);
+      if (this.#calls.get(key) === call) this.#calls.delete(key);
     });
     result.catch(() => {}); // avoids an unhandled rejection if all callers have aborted
-    const shared: Shared<Result> = { result, stop, callers: 0 };
-    this.#flights.set(key, shared);
-    return shared;
+    const call: SharedCall<Result> = { result, stop, callerCount: 0 };
+    this.#calls.set(key, call);
+    return call;
   }
 }

@@ -4,8 +4,10 @@ import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js
 import type { LookupEnd } from './lookup.js';
 import type { QueryStep, Visit } from './run-lookup.js';
 
+type Outcome = { readonly reason: LookupEnd | undefined } | { readonly error: unknown };
+
 /** The abort reason when the consumer leaves its loop. No caller sees it. */
-const left = new Error('the loop was left');
+const LOOP_LEFT = new Error('the loop was left');
 
 /**
  * Starts `run`, yields its steps and returns its result. Leaving the loop aborts `run`. The lookup does not
@@ -20,16 +22,20 @@ export async function* stepsOf(
   signal?.throwIfAborted();
   const stop = new AbortScope();
   const removeAbort = onAbort(signal, () => stop.abort(signal?.reason));
-  const arrived: QueryStep[] = []; // not yet yielded; at most one per request
-  let wake = () => {};
-  let end: { readonly reason: LookupEnd | undefined } | { readonly error: unknown } | undefined;
-  const settle = (outcome: NonNullable<typeof end>) => {
-    end = outcome;
-    wake();
+  const queuedSteps: QueryStep[] = []; // at most one per request
+  let wakeConsumer = () => {};
+  const nextStepOrEnd = () =>
+    new Promise<void>((resolve) => {
+      wakeConsumer = resolve;
+    });
+  let outcome: Outcome | undefined;
+  const settle = (result: Outcome) => {
+    outcome = result;
+    wakeConsumer();
   };
   const visit: Visit = (step) => {
-    arrived.push(step);
-    wake();
+    queuedSteps.push(step);
+    wakeConsumer();
     return isEnough(step);
   };
   run(stop, visit).then(
@@ -39,17 +45,14 @@ export async function* stepsOf(
   try {
     for (;;) {
       signal?.throwIfAborted();
-      const step = arrived.shift();
+      const step = queuedSteps.shift();
       if (step !== undefined) yield step;
-      else if (end === undefined)
-        await new Promise<void>((resolve) => {
-          wake = resolve;
-        });
-      else if ('error' in end) throw end.error;
-      else return end.reason;
+      else if (outcome === undefined) await nextStepOrEnd();
+      else if ('error' in outcome) throw outcome.error;
+      else return outcome.reason;
     }
   } finally {
     removeAbort();
-    stop.abort(left);
+    stop.abort(LOOP_LEFT);
   }
 }

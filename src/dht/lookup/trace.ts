@@ -70,21 +70,24 @@ export async function collectTrace(
   now: () => number,
 ): Promise<LookupTrace> {
   const startedAt = now();
-  const collected: LookupStep[] = []; // at most one per request
+  const collectedSteps: LookupStep[] = []; // at most one per request
+  const traceOf = (end: LookupOutcome, successfulStep?: LookupStep): LookupTrace => ({
+    id,
+    ...(successfulStep?.found && { found: successfulStep.found }),
+    hops: successfulStep?.hop ?? Math.max(0, ...collectedSteps.map(({ hop }) => hop)),
+    requests: collectedSteps.length,
+    ms: now() - startedAt,
+    end,
+    steps: collectedSteps,
+  });
   for (;;) {
     const next = await steps.next();
-    const last = next.done ? undefined : next.value;
-    if (last !== undefined) collected.push(last);
-    if (last !== undefined && last.found === undefined) continue;
-    if (!next.done) await steps.return('found');
-    return {
-      id,
-      ...(last?.found && { found: last.found }),
-      hops: last?.hop ?? Math.max(0, ...collected.map(({ hop }) => hop)),
-      requests: collected.length,
-      ms: now() - startedAt,
-      end: next.done ? next.value : 'found',
-      steps: collected,
-    };
+    if (next.done) return traceOf(next.value);
+    const step = next.value;
+    collectedSteps.push(step);
+    if (step.found !== undefined) {
+      await steps.return('found');
+      return traceOf('found', step);
+    }
   }
 }

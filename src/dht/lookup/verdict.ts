@@ -6,7 +6,7 @@
 // responding holder is enough if the lookup was not cut short and a majority of the k closest nodes responds.
 //
 // A holder that the lookup chose not to ask has not failed to respond. So a healthy find that stops after 8
-// of 20 holders (DENIALS in `search.ts`) passes this test.
+// of 20 holders (NOT_FOUND_RESPONSES in `search.ts`) passes this test.
 //
 // A search without a value is `absent` (not found) only if all of the following are true as well. Otherwise
 // it is retried, or is `unknown`, which makes the find reject.
@@ -27,13 +27,13 @@ import type { Copy } from '../contacts/copy.js';
  * - `complete`: it found enough, or asked all the closest nodes.
  * - `outOfRequests`: it used all its requests.
  * - `stalled`: the time is up, and no response has arrived for longer than a holder waits for a host.
- * - `hurried`: the time is up, and responses were still arriving.
+ * - `timedOut`: the time is up, and responses were still arriving.
  * - `unanswered`: no node has answered.
  */
-export type Ending = 'complete' | 'outOfRequests' | 'stalled' | 'hurried' | 'unanswered';
+export type Ending = 'complete' | 'outOfRequests' | 'stalled' | 'timedOut' | 'unanswered';
 
 /** The number of holders on one transport, broken down by response. */
-export interface Holders {
+export interface HolderCounts {
   readonly count: number;
   /** Holders that are unresponsive, or did not respond in time. */
   readonly unanswered: number;
@@ -42,20 +42,20 @@ export interface Holders {
   /** Holders that have a copy from an unresponsive host. */
   readonly withSilentCopy: number;
   /** Holders that responded "not found" while joining or closing. */
-  readonly changing: number;
+  readonly joiningOrClosing: number;
   /** Newly started holders of release 0.4.0 that responded "not found". Former holders may still have the id. */
-  readonly young: number;
+  readonly startedWithoutCopies: number;
 }
 
 /** What one search has found out. */
-export interface Collected {
+export interface Findings {
   /** The arbiter's result for the usable copies that the search has collected. */
   readonly value: Copy | undefined;
   /** Whether `value` is a set to which several hosts contribute. Only computed if the lookup was cut short. */
   readonly isSet: boolean;
   readonly ending: Ending;
   /** One entry per transport. Computed lazily, because most finds do not need it. */
-  readonly holders: () => readonly Holders[];
+  readonly holders: () => readonly HolderCounts[];
   /** Nodes on another transport were not searched (`sides.ts`). Never true if all nodes use the same one. */
   readonly hasUnsearchedSide: boolean;
   /**
@@ -64,7 +64,7 @@ export interface Collected {
    */
   readonly hasSeenEndedCopy: boolean;
   /** A holder received a copy by handoff, and cannot confirm it because the host is unresponsive. */
-  readonly hasUnconfirmed: boolean;
+  readonly hasUnconfirmedHandoff: boolean;
   /** A copy from an unresponsive host was seen, but ignored because fewer than half of the holders have it. */
   readonly hasSilentCopy: boolean;
   /** Whether a majority of the k closest nodes responds. `undefined` until they have been asked. */
@@ -78,15 +78,15 @@ export interface SearchContext {
   /** Whether the caller accepts only contacts whose hosts respond. */
   readonly alive: boolean;
   /** Whether this search already required a fresh confirmation of every copy. */
-  readonly isConfirming: boolean;
+  readonly confirmsEveryCopy: boolean;
   /** Whether the k closest nodes have already been asked. */
-  readonly isWide: boolean;
+  readonly asksBeyondHolders: boolean;
   /** Whether the search has already been retried because holders have left. */
-  readonly hasSeenReplaced: boolean;
+  readonly hasRetriedForLostHolders: boolean;
   /** Whether `replicas` is less than k. Only then can a quorum check reach nodes other than the holders. */
   readonly mayAskQuorum: boolean;
   /** Whether there is enough time for another search. */
-  readonly hasTime: boolean;
+  readonly hasTimeToRetry: boolean;
 }
 
 export type Verdict =
@@ -95,7 +95,7 @@ export type Verdict =
   /** The find rejects. `why` goes into the error message. Without `why`, the lookup's own error is thrown. */
   | { readonly type: 'unknown'; readonly why?: string }
   | { readonly type: 'askQuorum' }
-  | { readonly type: 'again'; readonly how: Repetition };
+  | { readonly type: 'again'; readonly retryKind: RetryKind };
 
 /**
  * How a search is retried.
@@ -104,100 +104,150 @@ export type Verdict =
  * - `replaced`: the same search, now reaching the nodes that replaced departed holders.
  * - `later`: the same search, after a pause.
  */
-export type Repetition = 'confirming' | 'wide' | 'replaced' | 'later';
+export type RetryKind = 'confirming' | 'wide' | 'replaced' | 'later';
 
 /** Decides whether a search yields a contact, "not found" or an error, or needs further requests. */
-export function verdictOf(collected: Collected, asking: SearchContext): Verdict {
-  const { value } = collected;
-  const doubt = doubtOf(collected, asking);
-  if (doubt !== undefined) return doubt;
-  const isExcludedByAlive = value?.silent === 'host' && asking.alive;
+export function verdictOf(findings: Findings, context: SearchContext): Verdict {
+  const { value } = findings;
+  const incompleteVerdict = verdictIfIncomplete(findings, context);
+  if (incompleteVerdict !== undefined) return incompleteVerdict;
+  const isExcludedByAlive = value?.silent === 'host' && context.alive;
   if (value !== undefined && !isExcludedByAlive) return { type: 'found', value };
-  return verdictWithoutValue(collected, asking);
+  return verdictWithoutValue(findings, context);
 }
 
 /** The verdict when there is no contact to return: `absent`, unless the holders may have missed a copy. */
-function verdictWithoutValue(collected: Collected, asking: SearchContext): Verdict {
-  if (collected.hasUnconfirmed && !asking.alive)
+function verdictWithoutValue(findings: Findings, context: SearchContext): Verdict {
+  if (findings.hasUnconfirmedHandoff && !context.alive)
     return { type: 'unknown', why: 'a new holder has its contact, and its host does not answer' };
-  // A find returns an unresponsive host's copy if half of the holders have it. If too few have it now, a
-  // joining holder that is about to receive it could tip the balance.
-  const mayGetCopy = collected.hasSilentCopy && !asking.alive;
-  const areChanging = ({ changing, count, unanswered }: Holders) =>
-    changing > (count - unanswered) / 2 || (changing > 0 && mayGetCopy);
-  if (!collected.isAlone && collected.holders().some(areChanging))
-    return asking.hasTime
-      ? { type: 'again', how: 'later' }
-      : { type: 'unknown', why: 'its holders are joining or closing' };
-  // If holders left during the search, their replacements may have responded before receiving the copy. That
-  // matters if most responses came from replacements or from joining or closing holders. It also matters if a
-  // holder has an unresponsive host's copy. Retry only once, because a malicious node can keep listing nodes that
-  // turn out to be gone.
-  const areReplaced = ({ replaced, changing, withSilentCopy, count, unanswered }: Holders) =>
-    replaced > 0 && (replaced + changing > (count - unanswered) / 2 || withSilentCopy > 0);
-  if (!asking.hasSeenReplaced && collected.holders().some(areReplaced))
-    return asking.hasTime
-      ? { type: 'again', how: 'replaced' }
-      : { type: 'unknown', why: 'its holders have left' };
-  // Two doubts remain: a holder returned an ended copy, or most holders are `young` (see `Holders`). Each is
-  // worth a retry, but neither makes the find reject.
-  if (!asking.hasTime) return { type: 'absent' };
-  if (collected.hasSeenEndedCopy && !asking.isConfirming) return { type: 'again', how: 'confirming' };
-  const areYoung = ({ young, count, unanswered }: Holders) => young > (count - unanswered) / 2;
-  if (!asking.isWide && collected.holders().some(areYoung)) return { type: 'again', how: 'wide' };
+  if (areHoldersJoiningOrClosing(findings, context))
+    return retryOrReject('later', 'its holders are joining or closing', context);
+  // Retry only once for holders that have left, because a malicious node can keep listing nodes that are gone.
+  if (!context.hasRetriedForLostHolders && findings.holders().some(mayReplacementsLackCopy))
+    return retryOrReject('replaced', 'its holders have left', context);
+  return retryOrReportAbsent(findings, context);
+}
+
+function retryOrReject(retryKind: RetryKind, why: string, { hasTimeToRetry }: SearchContext): Verdict {
+  return hasTimeToRetry ? { type: 'again', retryKind } : { type: 'unknown', why };
+}
+
+/** Handles the minor doubts about a "not found". Each is worth one retry, but none makes the find reject. */
+function retryOrReportAbsent(findings: Findings, context: SearchContext): Verdict {
+  if (!context.hasTimeToRetry) return { type: 'absent' };
+  if (findings.hasSeenEndedCopy && !context.confirmsEveryCopy)
+    return { type: 'again', retryKind: 'confirming' };
+  if (!context.asksBeyondHolders && findings.holders().some(haveMostStartedWithoutCopies))
+    return { type: 'again', retryKind: 'wide' };
   return { type: 'absent' };
 }
 
-/** Returns `unknown` or `askQuorum` if too few nodes responded to trust the result, otherwise `undefined`. */
-function doubtOf(collected: Collected, asking: SearchContext): Verdict | undefined {
-  const { value, ending, isSet, hasSeenEndedCopy, isAlone } = collected;
-
-  // 1. An empty result means nothing if the lookup stopped before it had asked the nodes that can respond.
-  if (value === undefined) {
-    // A stalled lookup was only waiting for unresponsive nodes, so its result normally counts. But a holder that
-    // returned an ended copy (`hasSeenEndedCopy`) may still have a valid one.
-    const lacksOnlySilentNodes = ending === 'stalled' && !hasSeenEndedCopy;
-    if (isCutShort(ending) && !isAlone && !lacksOnlySilentNodes) return { type: 'unknown' };
-    if (ending === 'outOfRequests') return { type: 'unknown', why: 'the lookup has used all its requests' };
-  }
-
-  // 2. If the search has no contact to return, or timed out while responses were arriving, another node may have
-  // the value. So the nodes on other transports must have been searched too.
-  const isHostSilent = value?.silent === 'host';
-  const hasNothingToReturn = value === undefined || (isHostSilent && asking.alive);
-  const mayBeElsewhere = hasNothingToReturn || ending === 'hurried';
-  if (mayBeElsewhere && collected.hasUnsearchedSide)
-    return { type: 'unknown', why: 'no bridge has searched the nodes that this one cannot dial' };
-
-  // 3. Anything less than a complete, confirmed value needs responses from enough holders. Only they know
-  // whether an unresponsive host's contact has ended, or whether other nodes can reach that host.
-  const mayBeIncomplete = isCutShort(ending) && (isSet || value?.silent !== undefined);
-  const dependsOnHolders = mayBeElsewhere || isHostSilent || mayBeIncomplete;
-  return dependsOnHolders ? doubtAboutHolders(collected, asking) : undefined;
+/** Whether so many holders are joining or closing that their "not found" cannot be trusted. */
+function areHoldersJoiningOrClosing(findings: Findings, { alive }: SearchContext): boolean {
+  if (findings.isAlone) return false;
+  // A find returns an unresponsive host's copy if half of the holders have it. If too few have it now, a single
+  // joining holder that is about to receive it could tip the balance.
+  if (findings.hasSilentCopy && !alive)
+    return findings.holders().some(({ joiningOrClosing }) => joiningOrClosing > 0);
+  return findings.holders().some((holders) => holders.joiningOrClosing > halfOfResponses(holders));
 }
 
-/** Returns `unknown` or `askQuorum` if too few holders responded on some transport, otherwise `undefined`. */
-function doubtAboutHolders(
-  collected: Collected,
-  { alive, mayAskQuorum }: SearchContext,
-): Verdict | undefined {
-  // Without `alive`, a find returns an unresponsive host's contact if half of the holders have it. So "not
-  // found" is unsafe if the holders that have it, plus those that did not respond, are a majority.
-  const silentCopiesMatter = collected.value === undefined && !alive;
-  const hasTooFewResponses = ({ count, unanswered, withSilentCopy }: Holders) =>
-    unanswered > 0 && unanswered + (silentCopiesMatter ? withSilentCopy : 0) > count / 2;
-  const transportsInDoubt = collected.holders().filter(hasTooFewResponses);
-  if (transportsInDoubt.length === 0) return undefined;
+/**
+ * When a holder leaves during the search, its replacement may respond before it has received the copy. Returns
+ * whether that could have changed the result.
+ */
+function mayReplacementsLackCopy(holders: HolderCounts): boolean {
+  if (holders.replaced === 0) return false;
+  // An unresponsive host's copy counts only if half of the holders have it, so every holder matters.
+  if (holders.withSilentCopy > 0) return true;
+  return holders.replaced + holders.joiningOrClosing > halfOfResponses(holders);
+}
 
-  // If most of the k closest nodes respond (a quorum), then the missing holders are cut off, and we are not. One
-  // responding holder is then enough, unless a holder has a copy that contradicts "not found".
-  const hasUsableResponse = ({ count, unanswered, withSilentCopy }: Holders) =>
-    unanswered < count && !(silentCopiesMatter && withSilentCopy > 0);
-  const wouldQuorumSuffice =
-    mayAskQuorum && !isCutShort(collected.ending) && transportsInDoubt.every(hasUsableResponse);
-  if (wouldQuorumSuffice && collected.hasQuorum === undefined) return { type: 'askQuorum' };
-  if (wouldQuorumSuffice && collected.hasQuorum) return undefined;
+/** Whether most responses came from newly started nodes of release 0.4.0, which do not fetch existing copies. */
+function haveMostStartedWithoutCopies(holders: HolderCounts): boolean {
+  return holders.startedWithoutCopies > halfOfResponses(holders);
+}
+
+function halfOfResponses({ count, unanswered }: HolderCounts): number {
+  return (count - unanswered) / 2;
+}
+
+/** The verdict if too few nodes responded to trust the search's result. `undefined` if enough did. */
+function verdictIfIncomplete(findings: Findings, context: SearchContext): Verdict | undefined {
+  if (findings.value === undefined) {
+    if (hasStoppedTooEarly(findings)) return { type: 'unknown' };
+    if (findings.ending === 'outOfRequests')
+      return { type: 'unknown', why: 'the lookup has used all its requests' };
+  }
+  if (findings.hasUnsearchedSide && mayValueBeElsewhere(findings, context))
+    return { type: 'unknown', why: 'no bridge has searched the nodes that this one cannot dial' };
+  return dependsOnHolders(findings, context) ? verdictIfHoldersMissing(findings, context) : undefined;
+}
+
+/** Whether the lookup failed before it had heard from the nodes that can respond. */
+function hasStoppedTooEarly({ ending, isAlone, hasSeenEndedCopy }: Findings): boolean {
+  if (isAlone) return false;
+  // A stalled lookup was only waiting for unresponsive nodes, so its result normally counts. But a holder that
+  // returned an ended registration may still have a valid one from another host.
+  if (ending === 'stalled') return hasSeenEndedCopy;
+  return isCutShort(ending);
+}
+
+/** Whether the search has no contact to return, or timed out while responses were still arriving. */
+function mayValueBeElsewhere({ value, ending }: Findings, { alive }: SearchContext): boolean {
+  const isExcludedByAlive = alive && value?.silent === 'host';
+  return value === undefined || isExcludedByAlive || ending === 'timedOut';
+}
+
+/** Anything less than a complete value that its host has confirmed needs responses from enough holders. */
+function dependsOnHolders(findings: Findings, context: SearchContext): boolean {
+  const { value, ending, isSet } = findings;
+  if (mayValueBeElsewhere(findings, context)) return true;
+  // Only the holders know whether an unresponsive host has withdrawn its contact, or still responds to others.
+  if (value?.silent === 'host') return true;
+  const mayBeIncomplete = isSet || value?.silent !== undefined;
+  return mayBeIncomplete && isCutShort(ending);
+}
+
+/** The verdict if too few holders responded on some transport. `undefined` if enough did. */
+function verdictIfHoldersMissing(findings: Findings, context: SearchContext): Verdict | undefined {
+  const transportsInDoubt = findings
+    .holders()
+    .filter((holders) => hasTooFewResponses(holders, findings, context));
+  if (transportsInDoubt.length === 0) return undefined;
+  if (transportsInDoubt.every((holders) => wouldQuorumSuffice(holders, findings, context))) {
+    if (findings.hasQuorum === undefined) return { type: 'askQuorum' };
+    if (findings.hasQuorum) return undefined;
+  }
   return { type: 'unknown', why: 'most of the closest nodes do not answer' };
+}
+
+/** Whether the holders that did not respond could form a majority against the search's result. */
+function hasTooFewResponses(holders: HolderCounts, findings: Findings, context: SearchContext): boolean {
+  if (holders.unanswered === 0) return false;
+  return holders.unanswered + countContradictingHolders(holders, findings, context) > holders.count / 2;
+}
+
+/**
+ * If most of the k closest nodes respond (a quorum), then the missing holders are cut off, and we are not. One
+ * responding holder is then enough, unless a holder has a copy that contradicts "not found".
+ */
+function wouldQuorumSuffice(holders: HolderCounts, findings: Findings, context: SearchContext): boolean {
+  if (!context.mayAskQuorum || isCutShort(findings.ending)) return false;
+  const hasAnyResponse = holders.unanswered < holders.count;
+  return hasAnyResponse && countContradictingHolders(holders, findings, context) === 0;
+}
+
+/**
+ * How many holders contradict a "not found" by having an unresponsive host's copy. A find without `alive` would
+ * return that copy if half of the holders had it.
+ */
+function countContradictingHolders(
+  holders: HolderCounts,
+  { value }: Findings,
+  { alive }: SearchContext,
+): number {
+  return value === undefined && !alive ? holders.withSilentCopy : 0;
 }
 
 /** Whether the lookup failed, because it timed out or no node answered. */

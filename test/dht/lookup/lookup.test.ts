@@ -76,7 +76,7 @@ class ManualLookup {
   /** They were not asked: they may not be dialled. */
   deny(...distances: readonly number[]): void {
     for (const distance of distances)
-      this.lookup.recordFailure(this.peers.get(distance) as LookupPeer, false);
+      this.lookup.recordFailure(this.peers.get(distance) as LookupPeer, 'notDialled');
   }
 
   get move(): unknown {
@@ -118,8 +118,8 @@ describe('Lookup', () => {
     });
 
     it('counts the local node among the closer nodes', () => {
-      const own = contactAtDistance(target, 3).key;
-      expect(holdersAmong([], { own })).to.deep.equal([2, 4]);
+      const ownKey = contactAtDistance(target, 3).key;
+      expect(holdersAmong([], { ownKey })).to.deep.equal([2, 4]);
     });
   });
 

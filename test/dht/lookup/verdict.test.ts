@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { asConfirmed, type Copy, unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
 import {
-  type Collected,
-  type Holders,
+  type Findings,
+  type HolderCounts,
   type SearchContext,
   verdictOf,
 } from '../../../src/dht/lookup/verdict.js';
@@ -11,7 +11,7 @@ import { hostedAt } from '../../support/asked-hosts.js';
 const living = asConfirmed(unconfirmedCopy(hostedAt('host'), Infinity), 0);
 const silent: Copy = { ...living, silent: 'host' };
 
-type Given = Partial<Omit<Collected, 'holders'> & Holders & SearchContext>;
+type Given = Partial<Omit<Findings, 'holders'> & HolderCounts & SearchContext>;
 
 /** By default, three settled holders have denied the id. */
 function outcomeOf(given: Given): string {
@@ -20,35 +20,35 @@ function outcomeOf(given: Given): string {
     unanswered: 0,
     replaced: 0,
     withSilentCopy: 0,
-    changing: 0,
-    young: 0,
+    joiningOrClosing: 0,
+    startedWithoutCopies: 0,
     ...given,
   };
   const flags = {
     isSet: false,
     hasUnsearchedSide: false,
     hasSeenEndedCopy: false,
-    hasUnconfirmed: false,
+    hasUnconfirmedHandoff: false,
     hasSilentCopy: false,
     isAlone: false,
   };
-  const asking = {
+  const context = {
     alive: false,
-    isConfirming: false,
-    isWide: false,
-    hasSeenReplaced: false,
+    confirmsEveryCopy: false,
+    asksBeyondHolders: false,
+    hasRetriedForLostHolders: false,
     mayAskQuorum: true,
-    hasTime: true,
+    hasTimeToRetry: true,
   };
-  const collected = {
+  const findings = {
     value: undefined,
     ending: 'complete',
     ...flags,
     ...given,
     holders: () => [holders],
   } as const;
-  const verdict = verdictOf(collected, { ...asking, ...given });
-  return verdict.type === 'again' ? `again: ${verdict.how}` : verdict.type;
+  const verdict = verdictOf(findings, { ...context, ...given });
+  return verdict.type === 'again' ? `again: ${verdict.retryKind}` : verdict.type;
 }
 
 describe('the verdict of a find', () => {
@@ -68,35 +68,43 @@ describe('the verdict of a find', () => {
       { unanswered: 1, withSilentCopy: 1 },
       'unknown',
     ],
-    ['one holder of three is joining', { changing: 1 }, 'absent'],
+    ['one holder of three is joining', { joiningOrClosing: 1 }, 'absent'],
     [
       'a joining holder may yet get the copy of a silent host',
-      { changing: 1, hasSilentCopy: true },
+      { joiningOrClosing: 1, hasSilentCopy: true },
       'again: later',
     ],
-    ['most holders are joining or closing', { changing: 2 }, 'again: later'],
+    ['most holders are joining or closing', { joiningOrClosing: 2 }, 'again: later'],
     [
       'the only holder that answers is joining',
-      { changing: 1, unanswered: 2, hasQuorum: true },
+      { joiningOrClosing: 1, unanswered: 2, hasQuorum: true },
       'again: later',
     ],
     ['most holders have left during the search', { replaced: 2 }, 'again: replaced'],
-    ['that has happened again', { replaced: 2, hasSeenReplaced: true }, 'absent'],
+    ['that has happened again', { replaced: 2, hasRetriedForLostHolders: true }, 'absent'],
     [
       'a holder has left that may have had the copy of a silent host',
       { replaced: 1, withSilentCopy: 1 },
       'again: replaced',
     ],
-    ['holders still change when the time is up', { changing: 2, hasTime: false }, 'unknown'],
-    ['a holder was handed the copy of a silent host', { hasUnconfirmed: true }, 'unknown'],
-    ['such a copy is not wanted', { hasUnconfirmed: true, alive: true }, 'absent'],
+    ['holders still change when the time is up', { joiningOrClosing: 2, hasTimeToRetry: false }, 'unknown'],
+    ['a holder was handed the copy of a silent host', { hasUnconfirmedHandoff: true }, 'unknown'],
+    ['such a copy is not wanted', { hasUnconfirmedHandoff: true, alive: true }, 'absent'],
     ["a holder's best copy has ended", { hasSeenEndedCopy: true }, 'again: confirming'],
-    ['holders have confirmed all other copies', { hasSeenEndedCopy: true, isConfirming: true }, 'absent'],
-    ['most holders are young nodes of 0.4.0', { young: 2 }, 'again: wide'],
-    ['the k closest nodes have denied it, too', { young: 2, isWide: true }, 'absent'],
+    [
+      'holders have confirmed all other copies',
+      { hasSeenEndedCopy: true, confirmsEveryCopy: true },
+      'absent',
+    ],
+    ['most holders are young nodes of 0.4.0', { startedWithoutCopies: 2 }, 'again: wide'],
+    [
+      'the k closest nodes have denied it, too',
+      { startedWithoutCopies: 2, asksBeyondHolders: true },
+      'absent',
+    ],
     ['no bridge has searched', { hasUnsearchedSide: true }, 'unknown'],
     ['the requests are used up', { ending: 'outOfRequests' }, 'unknown'],
-    ['answers still arrive when the time is up', { ending: 'hurried' }, 'unknown'],
+    ['answers still arrive when the time is up', { ending: 'timedOut' }, 'unknown'],
     ['no node answers', { ending: 'unanswered' }, 'unknown'],
     ['the node is a group of one', { ending: 'unanswered', isAlone: true }, 'absent'],
   ];
