@@ -23,20 +23,23 @@ export function checkObject(contact: unknown): GivenContact {
 export function givenId(contact: GivenContact): unknown {
   if (Object.prototype.toString.call(contact) !== '[object Object]')
     throw new DisgoverError('BAD_CONTACT', `expected a plain object, got ${typeName(contact)}`);
-  const id = Object.getOwnPropertyDescriptor(contact, 'id');
-  if (id?.get !== undefined) throw new DisgoverError('NOT_PLAIN', 'id has a getter');
-  return id?.value ?? undefined;
+  const idProperty = Object.getOwnPropertyDescriptor(contact, 'id');
+  if (idProperty?.get !== undefined) throw new DisgoverError('NOT_PLAIN', 'id has a getter');
+  return idProperty?.value ?? undefined;
 }
 
 /**
- * Checks the `name` of a contact that is claimed without an id; `idOf` throws if it is invalid. Without this
- * check the contact would get a random id, as in `register`, and every claim of that name would win.
- * @throws DisgoverError `ERR_BAD_ID`, and as `givenId`.
+ * Throws if a contact that is claimed without an id has an invalid `name`. Otherwise the contact would get a
+ * random id, and every claim of that name would win.
+ * @throws DisgoverError `ERR_BAD_ID`, `ERR_BAD_CONTACT`, `ERR_NOT_PLAIN`.
  */
-export function checkName(contact: unknown): void {
-  const given = checkObject(contact);
-  const name = Object.getOwnPropertyDescriptor(given, 'name');
-  if (givenId(given) === undefined && name !== undefined && name.get === undefined) idOf(name.value);
+export function checkName(input: unknown): void {
+  const contact = checkObject(input);
+  const nameProperty = Object.getOwnPropertyDescriptor(contact, 'name');
+  if (givenId(contact) !== undefined) return;
+  if (nameProperty === undefined || nameProperty.get !== undefined) return;
+  // Deriving the id throws if the name is invalid.
+  idOf(nameProperty.value);
 }
 
 /** If the contact has no id, replaces its `name` with the id of that name. @throws `ERR_BAD_ID`. */
@@ -54,9 +57,9 @@ export function withId(contact: unknown): unknown {
 export function copyOfPlain(value: unknown): object | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   try {
-    return mayHoldProxy(value) ? undefined : copyOf(value, limits.jsonDepth);
+    return mayHoldProxy(value) ? undefined : deepCopy(value, limits.jsonDepth);
   } catch {
-    return undefined; // a cycle
+    return undefined; // The value contains a cycle.
   }
 }
 
@@ -66,29 +69,35 @@ const { __lookupGetter__: getterOf } = Object.prototype as unknown as {
 };
 
 /**
- * A deep copy, or `undefined` if the value is nested deeper than `depth` or contains a class instance, an
+ * A deep copy, or `undefined` if the value is nested deeper than `maxDepth` or contains a class instance, an
  * accessor, an `undefined` or a sparse array.
  */
-function copyOf(value: object, depth: number): object | undefined {
-  const isArray = Array.isArray(value);
-  const prototype = isArray ? Array.prototype : Object.prototype;
-  if (depth === 0 || Object.getPrototypeOf(value) !== prototype) return undefined;
-  let count = 0;
-  for (const key in value) {
-    // A property that reads as undefined may have only a setter.
-    if (getterOf.call(value, key) !== undefined || (value as Fields)[key] === undefined) return undefined;
-    count++;
-  }
-  if (isArray && count !== value.length) return undefined;
-  const copy = (isArray ? [...value] : { ...value }) as Fields;
+function deepCopy(value: object, maxDepth: number): object | undefined {
+  if (maxDepth === 0 || !isPlainContainer(value)) return undefined;
+  const copy = (Array.isArray(value) ? [...value] : { ...value }) as Fields;
   for (const key in copy) {
-    const inner = copy[key];
-    if (typeof inner !== 'object' || inner === null) continue;
-    const copied = copyOf(inner, depth - 1);
-    if (copied === undefined) return undefined;
-    copy[key] = copied;
+    const child = copy[key];
+    if (typeof child !== 'object' || child === null) continue;
+    const childCopy = deepCopy(child, maxDepth - 1);
+    if (childCopy === undefined) return undefined;
+    copy[key] = childCopy;
   }
   return copy;
+}
+
+/** Whether the value is a plain object or an array without holes, and has no accessor and no `undefined`. */
+function isPlainContainer(value: object): boolean {
+  const isArray = Array.isArray(value);
+  const plainPrototype = isArray ? Array.prototype : Object.prototype;
+  if (Object.getPrototypeOf(value) !== plainPrototype) return false;
+  let keyCount = 0;
+  for (const key in value) {
+    if (getterOf.call(value, key) !== undefined) return false;
+    // A property that reads as undefined may have only a setter.
+    if ((value as Fields)[key] === undefined) return false;
+    keyCount++;
+  }
+  return !isArray || keyCount === value.length;
 }
 
 type Fields = Record<string, unknown>;

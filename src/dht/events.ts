@@ -30,7 +30,7 @@ export interface DisgoverEvents {
   displaced: Displacement;
   /** The node `holder` refuses a registration of this node. Emitted once per registration and code. */
   registrationRefused: RegistrationRefused;
-  /** The arbiter threw or returned an invalid contact. The incumbent was kept. */
+  /** The arbiter threw or returned an invalid contact. The contact that was already stored is kept. */
   arbiterFault: ArbiterFault;
   /** A peer or seed broke the protocol, was rejected or has the wrong id. `remote`: its address or id. */
   refused: { readonly remote: string; readonly code: FaultCode; readonly detail: string };
@@ -38,7 +38,8 @@ export interface DisgoverEvents {
   observerError: { readonly event: keyof DisgoverEvents; readonly cause: unknown };
 }
 
-const all: Readonly<Record<keyof DisgoverEvents, true>> = {
+/** A record rather than an array, so that the compiler reports a missing event. */
+const ALL_EVENTS: Readonly<Record<keyof DisgoverEvents, true>> = {
   nodeAdded: true,
   nodeRemoved: true,
   state: true,
@@ -50,18 +51,18 @@ const all: Readonly<Record<keyof DisgoverEvents, true>> = {
   refused: true,
   observerError: true,
 };
-export const eventNames = Object.keys(all) as readonly (keyof DisgoverEvents)[];
+export const eventNames = Object.keys(ALL_EVENTS) as readonly (keyof DisgoverEvents)[];
 
 type Listener<Name extends keyof DisgoverEvents> = (event: DisgoverEvents[Name]) => void;
 
 export class Events {
-  readonly #onThrow: (event: keyof DisgoverEvents, cause: unknown) => void;
+  readonly #onListenerError: (event: keyof DisgoverEvents, cause: unknown) => void;
   // The listeners of each event. Only the application can make this grow.
   readonly #listeners = new LazyMap<keyof DisgoverEvents, Set<Listener<never>>>();
 
-  /** `onThrow` is called for every listener that throws or rejects. */
-  constructor(onThrow: (event: keyof DisgoverEvents, cause: unknown) => void = () => {}) {
-    this.#onThrow = onThrow;
+  /** `onListenerError` is called for every listener that throws or rejects. */
+  constructor(onListenerError: (event: keyof DisgoverEvents, cause: unknown) => void = () => {}) {
+    this.#onListenerError = onListenerError;
   }
 
   /** Returns a function that removes the listener. */
@@ -73,7 +74,7 @@ export class Events {
 
   emit<Name extends keyof DisgoverEvents>(name: Name, event: DisgoverEvents[Name]): void {
     const onFault = (cause: unknown) => {
-      this.#onThrow(name, cause);
+      this.#onListenerError(name, cause);
       // Avoid endless recursion when a listener of `observerError` throws.
       if (name !== 'observerError') this.emit('observerError', { event: name, cause });
     };

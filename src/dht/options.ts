@@ -211,7 +211,7 @@ export interface ResolvedOptions {
   readonly arbiterDefaults: ArbiterDefaults;
   readonly arbiterAdmission: ArbiterAdmission | undefined;
   readonly arbiterParts: ArbiterParts | undefined;
-  /** The description of the arbiter that HELLO carries. */
+  /** The description of the arbiter that peers compare in the handshake. */
   readonly arbiterText: string;
   readonly dial: DialRules;
   readonly k: number;
@@ -228,7 +228,7 @@ export interface ResolvedOptions {
   readonly runtime: Runtime;
 }
 
-const KNOWN = [
+const OPTION_NAMES = [
   'transport',
   'seeds',
   'expect',
@@ -257,87 +257,122 @@ const KNOWN = [
   'runtime',
 ] satisfies (keyof DisgoverOptions)[];
 
-const DIAL = ['allow', 'deny', 'names', 'ports'] satisfies (keyof DialOption)[];
+const DIAL_OPTION_NAMES = ['allow', 'deny', 'names', 'ports'] satisfies (keyof DialOption)[];
 
 /** Options of transports that users often pass to the node by mistake. */
-const OF_TRANSPORTS: ReadonlySet<string> = new Set(['host', 'port', 'listen', 'advertise', 'tls', 'server']);
+const TRANSPORT_OPTION_NAMES: ReadonlySet<string> = new Set([
+  'host',
+  'port',
+  'listen',
+  'advertise',
+  'tls',
+  'server',
+]);
 
-const SEED_BYTES = 32;
-const ARBITER_NAME_LENGTH = 64;
+const DEFAULT_CONCURRENCY = 3;
+const KEY_SEED_BYTES = 32;
+const MAX_ARBITER_NAME_LENGTH = 64;
 
-const LOGGER = ['debug', 'info', 'warn', 'error'] as const;
+const LOGGER_METHODS = ['debug', 'info', 'warn', 'error'] as const;
 
-const silent: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
-const uncounted: Metrics = Object.freeze({ increment() {} });
+const leaveUnchanged: ArbiterDefaults = (contact) => contact;
+const SILENT_LOGGER: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
+const NO_METRICS: Metrics = Object.freeze({ increment() {} });
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_ID`, `ERR_BAD_SEED`. */
 export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
   if (typeof options !== 'object' || options === null)
     throw badOption(`expected an object, got ${typeName(options)}`);
-  for (const name of Object.keys(options)) checkKnown(name);
+  for (const name of Object.keys(options)) checkOptionName(name);
   const transports = checkTransports(options.transport);
-  const runtime =
-    options.runtime === undefined
-      ? new SystemRuntime()
-      : checkMethods('runtime', options.runtime, ['now', 'setTimer', 'randomBytes']);
-  const { k = limits.contactsInReply, concurrency = Math.min(3, k), group = 'default', seeds = [] } = options;
-  checkInteger('k', k, 1, limits.contactsInReply);
-  checkInteger('concurrency', concurrency, 1, k);
-  const { replicas = k, heldBytes = limits.heldBytes } = options;
-  checkInteger('replicas', replicas, 1, k);
-  checkInteger('heldBytes', heldBytes, limits.frameBytes, limits.heldBytesMost);
-  const { hintBytes = isPage ? 0 : limits.hintBytes, withdrawOnClose = true, logger, metrics } = options;
-  checkInteger('hintBytes', hintBytes, 0, limits.hintBytesMost);
-  const { sessionIdleMs = limits.idleMs } = options;
-  checkDuration('sessionIdleMs', sessionIdleMs, limits.idleMs, limits.idleMostMs);
+  const runtime = resolveRuntime(options.runtime);
+  const tuning = resolveTuning(options);
+  const { group = 'default', seeds = [], withdrawOnClose = true, logger, metrics } = options;
   checkType('withdrawOnClose', withdrawOnClose, 'boolean');
   checkType('admit', options.admit, 'function');
-  if (typeof group !== 'string' || group === '' || utf8(group).length > limits.groupBytes)
-    throw badOption(`group must be a name of 1..${limits.groupBytes} bytes`);
+  checkGroupName(group);
   checkInteger('expect', options.expect, 1, limits.expectedNodes);
   return {
     transports,
     runtime,
-    k,
-    replicas,
-    heldBytes,
-    alpha: concurrency,
-    hintBytes,
-    sessionIdleMs,
+    ...tuning,
     withdrawOnClose,
     group,
-    ...checkSeeds(seeds, transports),
+    ...resolveSeeds(seeds, transports),
     expected: options.expect,
     ...resolveIdentity(options, runtime),
     secrets: new GroupSecrets(options.secret),
     admit: options.admit,
     data: options.data,
-    ...checkArbiter(options),
-    dial: checkDial(options.dial),
+    ...resolveArbiter(options),
+    dial: resolveDialRules(options.dial),
     hasLogger: logger !== undefined,
-    logger: logger === undefined ? silent : guarded(checkMethods('logger', logger, LOGGER), LOGGER),
-    metrics: metrics === undefined ? uncounted : checkMetrics(metrics),
+    logger: resolveLogger(logger),
+    metrics: resolveMetrics(metrics),
   };
 }
 
-function checkKnown(name: string): void {
-  if (KNOWN.some((known) => known === name)) return;
-  let advice = OF_TRANSPORTS.has(name) ? `; ${name} is an option of the transport: tcp({ ${name} })` : '';
-  if (name === 'signal') advice = '; signal is passed after the options: start(options, { signal })';
-  throw badOption(`${unknownName('option', name, KNOWN)}${advice}`);
+function checkOptionName(name: string): void {
+  if (OPTION_NAMES.some((optionName) => optionName === name)) return;
+  throw badOption(`${unknownName('option', name, OPTION_NAMES)}${adviceForMisplacedOption(name)}`);
 }
 
-function checkMetrics(metrics: Metrics): Metrics {
+function adviceForMisplacedOption(name: string): string {
+  if (name === 'signal') return '; signal is passed after the options: start(options, { signal })';
+  if (TRANSPORT_OPTION_NAMES.has(name)) return `; ${name} is an option of the transport: tcp({ ${name} })`;
+  return '';
+}
+
+function resolveRuntime(runtime: Runtime | undefined): Runtime {
+  if (runtime === undefined) return new SystemRuntime();
+  return checkMethods('runtime', runtime, ['now', 'setTimer', 'randomBytes']);
+}
+
+/** Validates the numbers that tune lookups, memory and sessions, and fills in their defaults. */
+function resolveTuning(options: DisgoverOptions) {
+  const {
+    k = limits.contactsInReply,
+    concurrency = Math.min(DEFAULT_CONCURRENCY, k),
+    replicas = k,
+    heldBytes = limits.heldBytes,
+    hintBytes = isPage ? 0 : limits.hintBytes,
+    sessionIdleMs = limits.idleMs,
+  } = options;
+  checkInteger('k', k, 1, limits.contactsInReply);
+  checkInteger('concurrency', concurrency, 1, k);
+  checkInteger('replicas', replicas, 1, k);
+  checkInteger('heldBytes', heldBytes, limits.frameBytes, limits.heldBytesMost);
+  checkInteger('hintBytes', hintBytes, 0, limits.hintBytesMost);
+  checkDuration('sessionIdleMs', sessionIdleMs, limits.idleMs, limits.idleMostMs);
+  return { k, replicas, heldBytes, alpha: concurrency, hintBytes, sessionIdleMs };
+}
+
+function checkGroupName(group: unknown): void {
+  if (typeof group !== 'string' || group === '' || utf8(group).length > limits.groupBytes)
+    throw badOption(`group must be a name of 1..${limits.groupBytes} bytes`);
+}
+
+function resolveLogger(logger: Logger | undefined): Logger {
+  if (logger === undefined) return SILENT_LOGGER;
+  checkMethods('logger', logger, LOGGER_METHODS);
+  return withErrorsIgnored(logger, LOGGER_METHODS);
+}
+
+function resolveMetrics(metrics: Metrics | undefined): Metrics {
+  if (metrics === undefined) return NO_METRICS;
   checkMethods('metrics', metrics, ['increment']);
-  return guarded(metrics, typeof metrics.timing === 'function' ? ['increment', 'timing'] : ['increment']);
+  return withErrorsIgnored(
+    metrics,
+    typeof metrics.timing === 'function' ? ['increment', 'timing'] : ['increment'],
+  );
 }
 
-function checkSeeds(seeds: unknown, transports: readonly Transport[]) {
+function resolveSeeds(seeds: unknown, transports: readonly Transport[]) {
   const names = transports.map(({ name }) => name);
-  const all = checkArray('seeds', seeds) as NonNullable<DisgoverOptions['seeds']>;
+  const entries = checkArray('seeds', seeds) as NonNullable<DisgoverOptions['seeds']>;
   return {
-    seeds: all.filter((seed): seed is Seed => !isSource(seed)).map((seed) => resolveSeed(seed, names)),
-    sources: all.filter(isSource),
+    seeds: entries.filter((seed): seed is Seed => !isSource(seed)).map((seed) => resolveSeed(seed, names)),
+    sources: entries.filter(isSource),
   };
 }
 
@@ -351,82 +386,92 @@ function resolveIdentity({ id, identity, requireIdentity = false }: DisgoverOpti
   if (identity !== undefined && !(identity instanceof Identity))
     throw badOption(`identity must be an Identity, got ${typeName(identity)}`);
   if (id === undefined) {
-    const keys = identity ?? new Identity(runtime.randomBytes(SEED_BYTES));
-    return { id: keys.id, identity: keys, requireIdentity };
+    const keyPair = identity ?? new Identity(runtime.randomBytes(KEY_SEED_BYTES));
+    return { id: keyPair.id, identity: keyPair, requireIdentity };
   }
-  const own = parseContactId(id);
-  if (identity !== undefined && identity.id !== own)
+  const explicitId = parseContactId(id);
+  if (identity !== undefined && identity.id !== explicitId)
     throw badOption(`id differs from the id of identity, which is ${identity.id}`);
   if (identity === undefined && requireIdentity)
     throw new DisgoverError('KEY_REQUIRED', 'requireIdentity is set, but id has no identity');
-  return { id: own, identity, requireIdentity };
+  return { id: explicitId, identity, requireIdentity };
 }
+
+type AnyMethod = (...args: readonly unknown[]) => unknown;
 
 /** Wraps the user's logger or metrics, so that their exceptions and rejections are ignored. */
-function guarded<Value extends object>(value: Value, methods: readonly (string & keyof Value)[]): Value {
-  const calls = methods.map((method) => [
-    method,
-    (...args: readonly unknown[]) => {
+function withErrorsIgnored<Value extends object>(
+  value: Value,
+  methods: readonly (string & keyof Value)[],
+): Value {
+  const wrapper: Record<string, AnyMethod> = {};
+  for (const method of methods)
+    wrapper[method] = (...args) => {
       try {
-        catchRejection((value[method] as (...args: readonly unknown[]) => unknown)(...args));
+        catchRejection((value[method] as AnyMethod)(...args));
       } catch {
-        // There is nowhere left to report this error.
+        // The logger or the metrics have failed, so there is nowhere left to report this error.
       }
-    },
-  ]);
-  return Object.fromEntries(calls) as Value;
+    };
+  return wrapper as Value;
 }
 
-function checkArbiter(options: DisgoverOptions) {
+function resolveArbiter(options: DisgoverOptions) {
+  checkArbiterOptions(options);
   const { arbiter, arbiterDefaults, arbiterAdmission, arbiterParts, arbiterName } = options;
-  const functions = { arbiter, arbiterDefaults, arbiterAdmission, arbiterParts };
-  if (typeof arbiter === 'object' && typeof Object(arbiter).arbiter === 'function')
-    throw badOption(`arbiter must be a function, got ${typeName(arbiter)}: spread it, ...vectorClock()`);
-  for (const [name, value] of Object.entries(functions)) checkType(name, value, 'function');
-  if (arbiterName !== undefined && !isArbiterName(arbiterName))
-    throw badOption(`arbiterName must be a string of 1..${ARBITER_NAME_LENGTH} characters`);
-  const standard = vectorClock();
-  const standardDefaults: ArbiterDefaults =
-    arbiter === undefined ? standard.arbiterDefaults : (contact) => contact;
+  const base = arbiter === undefined ? vectorClock() : { arbiter, arbiterDefaults: leaveUnchanged };
+  const hasParts = arbiterParts !== undefined;
   return {
-    arbiter: arbiter ?? standard.arbiter,
-    arbiterDefaults: arbiterDefaults ? synchronous(arbiterDefaults) : standardDefaults,
+    arbiter: base.arbiter,
+    arbiterDefaults: arbiterDefaults ? requireSynchronous(arbiterDefaults) : base.arbiterDefaults,
     arbiterAdmission,
     arbiterParts,
-    arbiterText: arbiterText(arbiter ?? standard.arbiter, arbiterName, arbiterParts !== undefined),
+    arbiterText: arbiterText(base.arbiter, arbiterName, hasParts),
   };
 }
 
+function checkArbiterOptions(options: DisgoverOptions): void {
+  const { arbiter, arbiterDefaults, arbiterAdmission, arbiterParts, arbiterName } = options;
+  const isSpreadMissing = typeof arbiter === 'object' && typeof Object(arbiter).arbiter === 'function';
+  if (isSpreadMissing)
+    throw badOption(`arbiter must be a function, got ${typeName(arbiter)}: spread it, ...vectorClock()`);
+  const functions = { arbiter, arbiterDefaults, arbiterAdmission, arbiterParts };
+  for (const [name, value] of Object.entries(functions)) checkType(name, value, 'function');
+  if (arbiterName !== undefined && !isArbiterName(arbiterName))
+    throw badOption(`arbiterName must be a string of 1..${MAX_ARBITER_NAME_LENGTH} characters`);
+}
+
 function isArbiterName(name: unknown): boolean {
-  return typeof name === 'string' && name !== '' && name.length <= ARBITER_NAME_LENGTH;
+  return typeof name === 'string' && name !== '' && name.length <= MAX_ARBITER_NAME_LENGTH;
 }
 
 /**
  * Wraps `arbiterDefaults` to throw if it returns a promise, whose rejection would otherwise end the process.
  */
-function synchronous(arbiterDefaults: ArbiterDefaults): ArbiterDefaults {
+function requireSynchronous(arbiterDefaults: ArbiterDefaults): ArbiterDefaults {
   return (contact, context) => {
-    const filled: unknown = arbiterDefaults(contact, context);
-    if (!catchRejection(filled)) return filled as Contact;
+    const result: unknown = arbiterDefaults(contact, context);
+    const isPromise = catchRejection(result);
+    if (!isPromise) return result as Contact;
     throw badOption('arbiterDefaults returned a promise: it must return the contact at once');
   };
 }
 
-function checkDial(dial: DialOption = {}): DialRules {
-  checkOptionNames('dial', dial, DIAL);
+function resolveDialRules(dial: DialOption = {}): DialRules {
+  checkOptionNames('dial', dial, DIAL_OPTION_NAMES);
   const { allow, deny, names = false, ports = [] } = dial;
   checkType('dial.names', names, 'boolean');
   for (const port of checkArray('dial.ports', ports))
     if (!isPort(port)) throw badOption(`dial.ports must be integers 1..65535, got ${quote(String(port))}`);
   return {
-    allow: checkBlocks('dial.allow', allow),
-    deny: checkBlocks('dial.deny', deny),
+    allow: parseAddressBlocks('dial.allow', allow),
+    deny: parseAddressBlocks('dial.deny', deny),
     names,
     ports: new Set(ports),
   };
 }
 
-function checkBlocks(name: string, blocks: readonly string[] = []): readonly Cidr[] {
+function parseAddressBlocks(name: string, blocks: readonly string[] = []): readonly Cidr[] {
   return checkArray(name, blocks).map((text) => {
     const block = typeof text === 'string' ? parseCidr(text) : undefined;
     if (block === undefined)
@@ -444,16 +489,19 @@ function checkTransports(transport: DisgoverOptions['transport']): readonly Tran
   const transports: readonly Transport[] = Array.isArray(transport) ? transport : [transport];
   if (transports.length === 0 || transports.length > limits.addressesInContact)
     throw badOption(`1..${limits.addressesInContact} transports, got ${transports.length}`);
-  for (const one of transports) {
-    if (typeof one === 'function')
-      throw badOption('transport must be an object, got function: call it, tcp()');
-    checkMethods('transport', one, ['listen', 'dial', 'close']);
-    if (typeof one.name !== 'string' || one.name === '') throw badOption('a transport needs a name');
-  }
+  for (const entry of transports) checkTransport(entry);
   const names = transports.map(({ name }) => name);
   if (new Set(names).size < names.length)
     throw badOption(`two transports of the same name: ${names.join(', ')}`);
   return transports;
+}
+
+function checkTransport(transport: Transport): void {
+  if (typeof transport === 'function')
+    throw badOption('transport must be an object, got function: call it, tcp()');
+  checkMethods('transport', transport, ['listen', 'dial', 'close']);
+  if (typeof transport.name !== 'string' || transport.name === '')
+    throw badOption('a transport needs a name');
 }
 
 function checkMethods<Value extends object>(

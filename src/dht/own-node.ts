@@ -22,7 +22,7 @@ export class OwnNode {
   constructor(options: ResolvedOptions) {
     this.#options = options;
     this.transportNames = new Set(options.transports.map(({ name }) => name));
-    this.#contact = this.#buildOwnContact(undefined);
+    this.#contact = this.#buildOwnContact();
   }
 
   /** The node's own contact. It has addresses once the node listens. */
@@ -30,14 +30,15 @@ export class OwnNode {
     return this.#contact;
   }
 
-  /** Whether other nodes cannot dial this one. Valid only after `listensAt`. */
+  /** Whether other nodes cannot dial this one. Valid only once the transports have started. */
   get isClientOnly(): boolean {
     return this.#contact.contact.transport === undefined;
   }
 
   /** Records the addresses at which the node listens, and adds them to its contact. */
-  listensAt(infos: readonly TransportInfo[]): void {
-    if (infos.length > 0) this.#contact = this.#buildOwnContact(infos.length === 1 ? infos[0] : infos);
+  listensAt(addresses: readonly TransportInfo[]): void {
+    if (addresses.length > 0)
+      this.#contact = this.#buildOwnContact(addresses.length === 1 ? addresses[0] : addresses);
     this.#addressKeys = new Set(addressesOf(this.#contact).map(addressKey));
   }
 
@@ -53,72 +54,73 @@ export class OwnNode {
 
   /** Whether the addresses are our own. Addresses of transports that we lack are ignored. */
   isAt(addresses: readonly TransportInfo[]): boolean {
-    let hasAny = false;
+    let hasOwnAddress = false;
     for (const address of addresses) {
       if (!this.hasTransport(address.type)) continue;
       if (!this.#addressKeys.has(addressKey(address))) return false;
-      hasAny = true;
+      hasOwnAddress = true;
     }
-    return hasAny;
+    return hasOwnAddress;
   }
 
   /**
    * Completes a contact for registration: adds `transport` if it has none, then applies `arbiterDefaults`.
-   * `known`: the previous version of the contact. `now`: the time to give the new version, by default the
-   * current time. @throws as the constructor.
+   * @param now The time to give the new version. Default: the current time.
+   * @throws the errors of `arbiterDefaults`, and contact errors.
    */
   fill(
-    given: Contact,
-    transport: Contact['transport'],
-    known: EncodedContact | undefined,
+    contact: Contact,
+    defaultTransport: Contact['transport'],
+    previousVersion: EncodedContact | undefined,
     now?: number,
   ): EncodedContact {
-    const at = given.transport ?? transport;
-    return this.#withArbiterDefaults(
-      at === undefined ? given : { ...given, transport: copyOfJson(at) },
-      known,
-      now === undefined ? {} : { now },
-    );
+    const transport = contact.transport ?? defaultTransport;
+    const withTransport =
+      transport === undefined ? contact : { ...contact, transport: copyOfJson(transport) };
+    return this.#withArbiterDefaults(withTransport, previousVersion, now === undefined ? {} : { now });
   }
 
   /**
-   * The contact to send to holders when a registration ends: the registered one or, with an
-   * `arbiterAdmission`, one that is marked as a withdrawal. @throws as the constructor.
+   * The contact to send to holders when a registration ends. It is marked as a withdrawal if the arbiter screens
+   * arriving contacts, for example by their signatures.
+   * @throws the errors of `arbiterDefaults`, and contact errors.
    */
-  withdrawalOf(registered: EncodedContact): EncodedContact {
-    if (admissionFor(this.#options.arbiterAdmission, registered.id) === undefined) return registered;
-    return this.#withArbiterDefaults(registered.draft(), registered, { isWithdrawal: true });
+  withdrawalOf(registration: EncodedContact): EncodedContact {
+    const isScreened = admissionFor(this.#options.arbiterAdmission, registration.id) !== undefined;
+    if (!isScreened) return registration;
+    return this.#withArbiterDefaults(registration.draft(), registration, { isWithdrawal: true });
   }
 
   /**
    * Builds a proof that this node makes a statement about the id `about`. The proof is a contact, so that the
    * arbiter can sign it. Its `id` field carries the statement.
-   * @throws as the constructor.
+   * @throws the errors of `arbiterDefaults`, and contact errors.
    */
   proofOf(statement: Contact['id'], about: string): EncodedContact {
     const { transport } = this.#contact.draft();
-    return this.#withArbiterDefaults({ id: statement, ...(transport && { transport }) }, undefined, {
-      about,
-    });
+    const proof = { id: statement, ...(transport && { transport }) };
+    return this.#withArbiterDefaults(proof, undefined, { about });
   }
 
-  #buildOwnContact(transport: Contact['transport']): EncodedContact {
+  #buildOwnContact(transport?: Contact['transport']): EncodedContact {
     const { id, data } = this.#options;
     const contact = { id, ...(data !== undefined && { data }), ...(transport && { transport }) };
-    return this.#withArbiterDefaults(EncodedContact.from(contact).draft(), undefined);
+    return this.#withArbiterDefaults(EncodedContact.from(contact).draft());
   }
 
   #withArbiterDefaults(
     contact: Contact,
-    known: EncodedContact | undefined,
-    more: Partial<Pick<RegistrationContext, 'isWithdrawal' | 'about' | 'now'>> = {},
+    previousVersion?: EncodedContact,
+    extraContext: Partial<Pick<RegistrationContext, 'isWithdrawal' | 'about' | 'now'>> = {},
   ): EncodedContact {
     const { runtime, arbiterDefaults, identity } = this.#options;
-    // The user's function gets a copy, because it may change it.
-    const context = { now: wallClock(runtime), known: known?.draft(), identity, ...more };
-    const filled: unknown = arbiterDefaults(contact, context);
-    if (typeof filled === 'object' && filled !== null) return EncodedContact.from(filled);
-    const got = typeName(filled);
-    throw new DisgoverError('BAD_CONTACT', `arbiterDefaults must return the contact, got ${got}`);
+    // The user's function may change the previous version, so it gets a copy (a draft).
+    const context = { now: wallClock(runtime), known: previousVersion?.draft(), identity, ...extraContext };
+    const result: unknown = arbiterDefaults(contact, context);
+    if (typeof result === 'object' && result !== null) return EncodedContact.from(result);
+    throw new DisgoverError(
+      'BAD_CONTACT',
+      `arbiterDefaults must return the contact, got ${typeName(result)}`,
+    );
   }
 }

@@ -21,14 +21,14 @@ import { type DisgoverEvents, Events } from './events.js';
 import type { JoinState } from './join-report.js';
 import { Warnings } from './warnings.js';
 
-const MAX_WARNED = 100;
+const MAX_REMEMBERED_WARNINGS = 100;
 /**
  * The messages already emitted as process warnings, shared by all nodes without a logger. A thousand nodes
- * with one faulty arbiter thus warn once. Cleared when it reaches MAX_WARNED.
+ * with one faulty arbiter thus warn once. Cleared when it reaches MAX_REMEMBERED_WARNINGS.
  */
 const processWarnings = new Set<string>();
 
-/** Advice for the refusals of a holder that the user can fix. */
+/** What the user can do when a holder refuses one of our registrations. */
 const adviceByCode: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'this node does not respond at its advertised address; see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
@@ -40,7 +40,7 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
 const ID_TAKEN_CODES: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ']);
 
 export class Reports {
-  readonly events = new Events((event, cause) => this.#listenerThrew(event, cause));
+  readonly events = new Events((event, cause) => this.#warnOfListenerError(event, cause));
   readonly warnings = new Warnings();
   readonly #logger: Logger;
   readonly #metrics: Metrics;
@@ -72,7 +72,7 @@ export class Reports {
     event: DisgoverEvents[Name],
   ): void {
     this.count(name);
-    if (name === 'equivocation') this.#keyUsedTwice(event as DisgoverEvents['equivocation']);
+    if (name === 'equivocation') this.#warnOfKeyUsedTwice(event as DisgoverEvents['equivocation']);
     this.events.emit(name, event);
   }
 
@@ -92,7 +92,7 @@ export class Reports {
     this.#logger[level]({ seed: addressesOf(seed), code, detail: message }, 'seed failed');
   }
 
-  /** `remote`: the address or the id of the peer. */
+  /** Reports that we refused a peer. `remote` is its address or its id. */
   refused(remote: string, { code, detail }: Refusal): void {
     this.count('refused', code);
     this.#logger.debug({ remote, code, detail }, 'refused');
@@ -102,12 +102,12 @@ export class Reports {
   registrationRefused(event: DisgoverEvents['registrationRefused']): void {
     const { id, code } = event;
     this.count('registrationRefused', code);
-    const why = adviceByCode[code] ?? 'see docs/ERRORS.md';
-    const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${why}`;
+    const advice = adviceByCode[code] ?? 'see docs/ERRORS.md';
+    const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${advice}`;
     const fields = { ...event, detail };
     // An id that another owner has taken is not a fault of this node, so it is only logged.
     if (ID_TAKEN_CODES.has(code)) this.#logger.warn(fields, 'registration refused');
-    else this.#warn(new DisgoverError(code, detail), fields, 'registration refused');
+    else this.#warnOnce(new DisgoverError(code, detail), fields, 'registration refused');
     this.events.emit('registrationRefused', event);
   }
 
@@ -117,36 +117,35 @@ export class Reports {
     const outcome = 'the known contact is kept, the arriving one ignored';
     const advice = candidate.data === undefined ? ' (it has no data: nodes are contacts, too)' : '';
     const warning = new DisgoverError(code, `${detail}; ${outcome}${advice}`, { cause: fault.cause });
-    this.#warn(warning, { code, detail, id: candidate.id }, 'arbiter fault');
+    this.#warnOnce(warning, { code, detail, id: candidate.id }, 'arbiter fault');
     this.events.emit('arbiterFault', fault);
   }
 
-  /** Warns once that no other node is reachable. `fault`: why the last seed failed. */
-  warnOfIsolation(fault: DisgoverError | undefined): void {
+  /** Warns once that no other node is reachable. */
+  warnOfIsolation(lastSeedError: DisgoverError | undefined): void {
     if (this.#hasWarnedOfIsolation) return;
     this.#hasWarnedOfIsolation = true;
-    const why =
-      fault === undefined
+    const reason =
+      lastSeedError === undefined
         ? 'no source names another node'
-        : `no seed lets this node in, last: ${fault.message}`;
-    const detail = `${why}; other nodes cannot find its registrations. See node.bootstrap.explain()`;
+        : `no seed lets this node in, last: ${lastSeedError.message}`;
+    const detail = `${reason}; other nodes cannot find its registrations. See node.bootstrap.explain()`;
     const warning = new DisgoverError('NO_NODES', detail);
-    this.#warn(warning, { state: 'isolated', code: warning.fault, detail }, 'no node is reachable');
+    this.#warnOnce(warning, { state: 'isolated', code: warning.fault, detail }, 'no node is reachable');
   }
 
-  /** Warns that a peer uses another arbiter. `own` and `other` are the descriptions from HELLO. */
-  warnOfOtherArbiter(peer: EncodedContact, own: string, other: string): void {
-    const here = readable(own);
-    const there = readable(other);
-    const detail = `a peer uses the arbiter ${there}, this node ${here}: start all with the same arbiter`;
+  warnOfOtherArbiter(peer: EncodedContact, ourDescription: string, peerDescription: string): void {
+    const ourArbiter = quoteArbiterText(ourDescription);
+    const peerArbiter = quoteArbiterText(peerDescription);
+    const detail = `a peer uses the arbiter ${peerArbiter}, this node ${ourArbiter}: start all with the same arbiter`;
     const warning = new DisgoverError('ARBITER_MISMATCH', detail);
-    this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');
+    this.#warnOnce(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');
   }
 
-  warnOfOtherReplicas(peer: EncodedContact, own: number, other: number): void {
-    const detail = `a peer has replicas: ${other}, this node ${own}: start all with the same value`;
+  warnOfOtherReplicas(peer: EncodedContact, ourReplicas: number, peerReplicas: number): void {
+    const detail = `a peer has replicas: ${peerReplicas}, this node ${ourReplicas}: start all with the same value`;
     const warning = new DisgoverError('REPLICAS_MISMATCH', detail);
-    this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another number of replicas');
+    this.#warnOnce(warning, { code: warning.fault, detail, peer: peer.id }, 'another number of replicas');
   }
 
   /** Reports a bug, or a plugin or hook that breaks its contract. */
@@ -155,40 +154,48 @@ export class Reports {
     this.count('fault', isFromAdmitHook ? cause.fault : undefined);
     this.#logger.error({ cause }, isFromAdmitHook ? 'the admit hook failed' : 'internal error');
     const warning = asDisgoverError(cause);
-    if (this.warnings.add(warning) && !this.#hasLogger) warnProcess(warning);
+    const isNewCause = this.warnings.add(warning);
+    if (isNewCause && !this.#hasLogger) warnProcess(warning);
   }
 
   /** Reports a warning that has no event of its own. */
   warn(warning: DisgoverError): void {
-    this.#warn(warning, { code: warning.fault, detail: detailOf(warning) }, warning.message);
+    this.#warnOnce(warning, { code: warning.fault, detail: detailOf(warning) }, warning.message);
   }
 
-  #keyUsedTwice({ candidate: { id } }: DisgoverEvents['equivocation']): void {
+  #warnOfKeyUsedTwice({ candidate: { id } }: DisgoverEvents['equivocation']): void {
     const detail = 'a key has signed two contacts with one seq: two processes use it, or it was stolen';
-    this.#warn(new DisgoverError('KEY_USED_TWICE', detail), { id }, 'a key is used twice');
+    this.#warnOnce(new DisgoverError('KEY_USED_TWICE', detail), { id }, 'a key is used twice');
   }
 
-  #listenerThrew(event: keyof DisgoverEvents, cause: unknown): void {
+  #warnOfListenerError(event: keyof DisgoverEvents, cause: unknown): void {
     const detail = `a listener of ${event} threw ${quoteThrown(cause)}`;
-    this.#warn(new DisgoverError('LISTENER_THREW', detail, { cause }), { event, cause }, 'listener threw');
+    this.#warnOnce(
+      new DisgoverError('LISTENER_THREW', detail, { cause }),
+      { event, cause },
+      'listener threw',
+    );
   }
 
   /** Warns at the first occurrence of each cause. Repeats are logged at debug level. */
-  #warn(warning: DisgoverError, fields: object, title: string): void {
-    if (!this.warnings.add(warning)) this.#logger.debug(fields, title);
+  #warnOnce(warning: DisgoverError, fields: object, title: string): void {
+    const isNewCause = this.warnings.add(warning);
+    if (!isNewCause) this.#logger.debug(fields, title);
     else if (this.#hasLogger) this.#logger.warn(fields, title);
     else warnProcess(warning);
   }
 }
 
 /** Escapes an arbiter description, which may come from a peer. Quotation marks stay readable. */
-function readable(text: string): string {
-  return `\`${quote(text, limits.arbiterTextBytes).slice(1, -1).replaceAll('\\"', '"')}\``;
+function quoteArbiterText(text: string): string {
+  const withoutOuterQuotes = quote(text, limits.arbiterTextBytes).slice(1, -1);
+  const readableText = withoutOuterQuotes.replaceAll('\\"', '"');
+  return `\`${readableText}\``;
 }
 
 function warnProcess({ code, message, cause }: DisgoverError): void {
   if (processWarnings.has(message)) return;
-  if (processWarnings.size >= MAX_WARNED) processWarnings.clear();
+  if (processWarnings.size >= MAX_REMEMBERED_WARNINGS) processWarnings.clear();
   processWarnings.add(message);
   warn(message, code, cause instanceof Error ? cause.stack : undefined);
 }

@@ -40,7 +40,10 @@ export const times = Object.freeze({
    * off for longer notices that by itself, and republishes its registrations.
    */
   awayMs: 180_000,
-  /** The pause before a host retries an announce that a holder missed. Several retries fit into `maxAgeMs`. */
+  /**
+   * The pause before a host retries an announce that a holder missed. Several retries fit
+   * into the 30 seconds by which a find may be out of date.
+   */
   redeliveryMs: 5_000,
 
   /**
@@ -49,8 +52,8 @@ export const times = Object.freeze({
    */
   probeMs: limits.requestFloorMs,
   /**
-   * A holder votes for a claim by reserving the id. If the claimant is unresponsive for this long, a rival can
-   * get the reservation. So a claim cannot win with votes that took longer than this to collect.
+   * A holder votes for a claim by reserving the id. If the claimant is unresponsive for this long, another
+   * claimant can get the reservation. So a claim cannot win with votes that took longer than this to collect.
    */
   reservedMs: 5_000,
 

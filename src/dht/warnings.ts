@@ -23,9 +23,13 @@ export class Warnings {
   /** Counts the error. Returns true if its cause is new and should be reported. */
   add({ code, message }: DisgoverError): boolean {
     const count = this.#byMessage.get(message)?.count ?? 0;
-    const causesOfCode = () => this.all.filter((warning) => warning.code === code).length;
-    if (count === 0 && causesOfCode() >= limits.warningsOfACode) return false;
+    const isNewCause = count === 0;
+    if (isNewCause && !this.#hasRoomFor(code)) return false;
     this.#byMessage.set(message, { code, message, count: count + 1 });
-    return count === 0;
+    return isNewCause;
+  }
+
+  #hasRoomFor(code: ErrorCode): boolean {
+    return this.all.filter((warning) => warning.code === code).length < limits.warningsOfACode;
   }
 }

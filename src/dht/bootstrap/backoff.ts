@@ -6,8 +6,8 @@ import { randomFraction } from '../../base/runtime/random.js';
 export const MIN_BACKOFF_MS = 1_000;
 export const MAX_BACKOFF_MS = 60_000;
 
-/** A random delay from 1 s to an upper bound. The bound doubles with each failure, up to `lastMs`. */
-export function backoffMs(runtime: Runtime, failures: number, lastMs = MAX_BACKOFF_MS): number {
-  const maxMs = Math.min(MIN_BACKOFF_MS * 2 ** failures, lastMs);
-  return MIN_BACKOFF_MS + randomFraction(runtime) * (maxMs - MIN_BACKOFF_MS);
+/** A random delay from 1 s to an upper bound. The bound doubles with each failure, up to `capMs`. */
+export function backoffMs(runtime: Runtime, failures: number, capMs = MAX_BACKOFF_MS): number {
+  const upperBoundMs = Math.min(MIN_BACKOFF_MS * 2 ** failures, capMs);
+  return MIN_BACKOFF_MS + randomFraction(runtime) * (upperBoundMs - MIN_BACKOFF_MS);
 }

@@ -13,26 +13,34 @@ import type { Session } from '../../net/session/session.js';
 export interface ConcurrentJoinsDeps {
   readonly alarms: Alarms;
   readonly routing: { awaitAddressChecks(): Promise<void> };
-  /** `Bootstrap` documents these. */
-  readonly bootstrap: { joinNow(): Promise<void>; awaitsSeed(asker: EncodedContact): boolean };
+  readonly bootstrap: {
+    /** Asks our own seeds without further delay. Resolves when our first join has ended. */
+    joinNow(): Promise<void>;
+    shouldDelayReplyTo(asker: EncodedContact): boolean;
+  };
 }
 
 /**
- * How long a reply to a joining node is delayed at most. It is short, so that an earlier joiner's dead
+ * How long a reply to a joining node waits for earlier joiners. It is short, so that an earlier joiner's dead
  * address neither stalls the join nor makes the joining node try its next seed.
  */
-const MAX_WAIT_MS = 200;
+const WAIT_MS = 200;
 /**
- * While this node is waiting for its own seed, it delays a reply by up to this many times MAX_WAIT_MS. The
+ * While this node is waiting for its own seed, it delays a reply by up to this many times WAIT_MS. The
  * total is well within the asker's timeout, limits.requestFirstMs.
  */
 const MAX_WAITS = 6;
+
+interface ExtendableTimeout {
+  readonly shouldExtend: () => boolean;
+  readonly onTimeout: () => void;
+}
 
 export class ConcurrentJoins {
   readonly #deps: ConcurrentJoinsDeps;
   // Joining peers whose handshake is running, each with a promise that resolves when the handshake ends.
   // Holds at most limits.unprovedSessions.
-  readonly #unproved = new LazyMap<Session, Resolvers<void>>();
+  readonly #runningHandshakes = new LazyMap<Session, Resolvers<void>>();
 
   constructor(deps: ConcurrentJoinsDeps) {
     this.#deps = deps;
@@ -44,33 +52,51 @@ export class ConcurrentJoins {
    */
   awaitEarlierJoiners({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
     const asker = session.peer as EncodedContact;
-    if (!('key' in target) || !equalBytes(target.key, asker.key)) return undefined;
-    const { alarms, routing, bootstrap } = this.#deps;
-    const earlierHandshakes = Array.from(this.#unproved.values(), ({ promise }) => promise);
-    if (!session.isProved && !this.#unproved.has(session)) this.#unproved.set(session, withResolvers());
-    return new Promise((resolve) => {
-      let waits = 1;
-      const onTimeout = () => {
-        if (isJoining || waits++ === MAX_WAITS || !bootstrap.awaitsSeed(asker)) resolve();
-        else alarm = alarms.after(MAX_WAIT_MS, onTimeout);
-      };
-      let alarm = alarms.after(MAX_WAIT_MS, onTimeout);
-      const done = () => {
-        alarm.cancel();
-        resolve();
-      };
-      // A peer's first request to its seed has no `isJoining`, and our reply also waits for our own join
-      // (`hurry`). The peer's later self-lookup has the flag. It skips that wait, or two joiners would wait for
-      // each other.
-      void Promise.all([...earlierHandshakes, isJoining || bootstrap.joinNow()])
-        .then(() => routing.awaitAddressChecks())
-        .then(done);
+    const isSelfLookup = 'key' in target && equalBytes(target.key, asker.key);
+    if (!isSelfLookup) return undefined;
+    const { routing, bootstrap } = this.#deps;
+    const earlierHandshakes = Array.from(this.#runningHandshakes.values(), ({ promise }) => promise);
+    this.#trackHandshake(session);
+    // A peer sets `isJoining` only after its first request to a seed. Only that first request also waits for
+    // our own join. If the later ones did, two joining nodes would wait for each other.
+    const waitsForOwnJoin = !isJoining;
+    const delay = withResolvers<void>();
+    const cancelTimeout = this.#startTimeout({
+      shouldExtend: () => waitsForOwnJoin && bootstrap.shouldDelayReplyTo(asker),
+      onTimeout: delay.resolve,
     });
+    const ownJoin = waitsForOwnJoin ? bootstrap.joinNow() : undefined;
+    void Promise.all([...earlierHandshakes, ownJoin])
+      .then(() => routing.awaitAddressChecks())
+      .then(() => {
+        cancelTimeout();
+        delay.resolve();
+      });
+    return delay.promise;
   }
 
   /** Called when the peer has completed the handshake or has left. Later joiners stop waiting for it. */
   onJoinerDone(session: Session): void {
-    this.#unproved.get(session)?.resolve();
-    this.#unproved.delete(session);
+    this.#runningHandshakes.get(session)?.resolve();
+    this.#runningHandshakes.delete(session);
+  }
+
+  /** Makes later joiners wait for this session's handshake, unless it is complete. */
+  #trackHandshake(session: Session): void {
+    if (!session.isProved && !this.#runningHandshakes.has(session))
+      this.#runningHandshakes.set(session, withResolvers());
+  }
+
+  /** Starts a timeout that can be extended a few times. Returns a function that cancels it. */
+  #startTimeout({ shouldExtend, onTimeout }: ExtendableTimeout): () => void {
+    const { alarms } = this.#deps;
+    let completedWaits = 0;
+    const onAlarm = () => {
+      completedWaits++;
+      if (completedWaits < MAX_WAITS && shouldExtend()) alarm = alarms.after(WAIT_MS, onAlarm);
+      else onTimeout();
+    };
+    let alarm = alarms.after(WAIT_MS, onAlarm);
+    return () => alarm.cancel();
   }
 }

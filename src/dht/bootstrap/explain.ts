@@ -11,21 +11,22 @@ export interface ExplainInput {
   readonly join: Join;
   readonly sources: readonly SourceWatch[];
   readonly expected: number | undefined;
-  readonly isKnown: JoinDeps['isKnown'];
+  readonly isInTable: JoinDeps['isInTable'];
   /** Add this to a time from `runtime.now()` to get Unix time in milliseconds. */
   readonly clockShiftMs: number;
 }
 
-const SILENT = 'the seed accepts the connection but does not respond: check that it is a running node';
-const OTHER_SERVICE = 'another service listens there: check the port';
+const NO_RESPONSE_HINT =
+  'the seed accepts the connection but does not respond: check that it is a running node';
+const OTHER_SERVICE_HINT = 'another service listens there: check the port';
 
-const hints: Partial<Record<FaultCode, string>> = {
+const hintsByFault: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'nothing listens there, or a firewall blocks it: check host and port, and that the node runs',
-  TIMEOUT: SILENT,
-  HANDSHAKE_TIMEOUT: SILENT,
+  TIMEOUT: NO_RESPONSE_HINT,
+  HANDSHAKE_TIMEOUT: NO_RESPONSE_HINT,
   LINK_LOST: 'the seed closed the connection without a reason: see its log',
-  BAD_MAGIC: OTHER_SERVICE,
-  FRAME_TOO_LARGE: OTHER_SERVICE,
+  BAD_MAGIC: OTHER_SERVICE_HINT,
+  FRAME_TOO_LARGE: OTHER_SERVICE_HINT,
   GROUP_MISMATCH: 'the seed belongs to another group: see the option `group`',
   ID_MISMATCH: 'another node is at that address: correct the id or leave it out',
   BAD_SECRET: 'the secrets differ, or only one node has a secret: see the option `secret`',
@@ -43,55 +44,59 @@ const hints: Partial<Record<FaultCode, string>> = {
 };
 
 /** Hints for system error codes that are more specific than `DIAL_FAILED`. */
-const systemHints: Readonly<Record<string, string>> = {
+const hintsBySystemCode: Readonly<Record<string, string>> = {
   ENOTFOUND: 'there is no such host name: check its spelling',
   EAI_AGAIN: 'the host name cannot be looked up: check the resolver of this machine',
   EHOSTUNREACH: 'this machine has no route to that address: check the address and the network',
   ENETUNREACH: 'this machine has no route to that address: check the address and the network',
 };
 
-export function explain({ join, sources, expected, isKnown, clockShiftMs }: ExplainInput): BootstrapReport {
-  const hint = hintOf(join, sources.length > 0, expected);
+export function explain({ join, sources, expected, isInTable, clockShiftMs }: ExplainInput): BootstrapReport {
+  const hint = joinHint(join, sources, expected);
   return {
     state: join.state,
     ...(hint !== undefined && { hint }),
     sources: sources.map((source) => sourceReport(source, clockShiftMs)),
-    seeds: join.seeds.all.map((seed) => seedReport(seed, isKnown(seed.target, seed.id), clockShiftMs)),
+    seeds: join.seeds.all.map((seed) => seedReport(seed, isInTable(seed.target, seed.id), clockShiftMs)),
   };
 }
 
 function sourceReport(source: SourceWatch, clockShiftMs: number): SourceReport {
-  const { name, seeds, updatedAt, hint, fault, nextTryAt, faults } = source;
+  const { name, seedCount, updatedAt, hint, fault, nextTryAt, updateFaults } = source;
   return {
     name,
-    ...(seeds !== undefined && { seeds }),
+    ...(seedCount !== undefined && { seeds: seedCount }),
     ...(updatedAt !== undefined && { updatedAt: updatedAt + clockShiftMs }),
     ...(hint !== undefined && { hint }),
     ...(fault !== undefined && { fault: sourceFault(fault) }),
     ...(nextTryAt !== undefined && { nextTryAt: nextTryAt + clockShiftMs }),
-    ...(faults.length > 0 && { faults: faults.map(sourceFault) }),
+    ...(updateFaults.length > 0 && { faults: updateFaults.map(sourceFault) }),
   };
 }
 
-function seedReport(seed: KnownSeed, isKnown: boolean, clockShiftMs: number): SeedReport {
-  const { target, namedBy, id, triedAt, fault, nextAt } = seed;
-  const state = stateOf(seed, isKnown);
-  const hasFailed = fault !== undefined && state !== 'known';
+function seedReport(seed: KnownSeed, isInTable: boolean, clockShiftMs: number): SeedReport {
+  const { target, rankByOrigin, id, triedAt, fault, nextTryAt } = seed;
+  const state = seedStateOf(seed, isInTable);
+  const showsFault = fault !== undefined && state !== 'known' && state !== 'self';
+  const showsNextTry = state === 'failed' || state === 'waiting';
   return {
     transport: addressesOf(target),
-    sources: Array.from(namedBy.keys(), ({ name }) => name),
+    sources: Array.from(rankByOrigin.keys(), ({ name }) => name),
     state,
     ...(id !== undefined && { id }),
     ...(triedAt !== undefined && { triedAt: triedAt + clockShiftMs }),
-    ...(hasFailed && state !== 'self' && { fault: faultReport(fault) }),
-    ...((state === 'failed' || state === 'waiting') && { nextTryAt: nextAt + clockShiftMs }),
+    ...(showsFault && { fault: seedFault(fault) }),
+    ...(showsNextTry && { nextTryAt: nextTryAt + clockShiftMs }),
   };
 }
 
-function stateOf({ isSelf, isAsked, fault, id }: KnownSeed, isKnown: boolean): SeedReport['state'] {
+function seedStateOf(
+  { isSelf, isBeingAsked, fault, id }: KnownSeed,
+  isInTable: boolean,
+): SeedReport['state'] {
   if (isSelf) return 'self';
-  if (isKnown) return 'known';
-  if (isAsked) return 'asked';
+  if (isInTable) return 'known';
+  if (isBeingAsked) return 'asked';
   if (fault !== undefined) return 'failed';
   return id === undefined ? 'waiting' : 'known';
 }
@@ -101,20 +106,26 @@ function sourceFault({ code, message }: DisgoverError): BootstrapFault {
   return { code, message };
 }
 
-function faultReport({ code, fault, message, cause }: DisgoverError): BootstrapFault {
+function seedFault(error: DisgoverError): BootstrapFault {
+  const hint = hintForSeedError(error);
+  return { code: error.code, message: error.message, ...(hint !== undefined && { hint }) };
+}
+
+function hintForSeedError({ fault, message, cause }: DisgoverError): string | undefined {
+  // An HTTP status shows that the server is reachable, so a hint about the network would mislead.
+  if (message.includes('HTTP ')) return undefined;
+  // A peer's refusal already says what to do.
+  if (message.includes(`${SAID_BY_PEER}: `)) return undefined;
   const { code: systemCode = '' } = (cause ?? {}) as { readonly code?: string };
-  // An HTTP status shows that the server is reachable, and a peer's refusal already says what to do.
-  const needsNoHint = message.includes('HTTP ') || message.includes(`${SAID_BY_PEER}: `);
-  const hint = needsNoHint ? undefined : (systemHints[systemCode] ?? hints[fault]);
-  return { code, message, ...(hint !== undefined && { hint }) };
+  return hintsBySystemCode[systemCode] ?? hintsByFault[fault];
 }
 
 /** Advice for the operator on why the node has not joined, if there is any. */
-function hintOf({ state, seeds }: Join, hasSources: boolean, expected = 1): string | undefined {
+function joinHint({ state, seeds }: Join, sources: readonly SourceWatch[], expected = 1): string | undefined {
   const nodesWithSelf = seeds.otherNodeCount + 1;
   if (state === 'joining' && nodesWithSelf < expected)
     return `${expected} nodes are expected, and ${nodesWithSelf} are named, this one included: add seeds, or expect fewer`;
-  if (state === 'alone' && hasSources)
+  if (state === 'alone' && sources.length > 0)
     return 'this node is a group of its own: no source names another node. Check each source, unless other nodes will connect to this one';
   if (state === 'alone')
     return 'this node is a group of its own: give it seeds or a source, unless other nodes will connect to this one';

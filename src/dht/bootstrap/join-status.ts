@@ -4,10 +4,12 @@ import { limits } from '../../base/limits.js';
 import type { JoinState } from '../join-report.js';
 import type { KnownSeed, SeedList } from './seed-list.js';
 
-/** One attempt at each seed. `until` limits the wait for sources that have not reported yet. */
+/** One attempt at each seed. */
 export interface Round {
-  readonly until: number;
-  readonly tried: Set<KnownSeed>;
+  /** When to stop waiting for seed sources that have not reported yet. */
+  readonly sourcesDeadline: number;
+  /** The seeds that have responded or failed in this round. */
+  readonly finishedSeeds: Set<KnownSeed>;
 }
 
 export interface JoinFacts {
@@ -22,11 +24,14 @@ export interface JoinFacts {
   readonly selfLookup: { readonly isRequested: boolean; readonly findableAt: number };
 }
 
-/** Without `state`, the round continues and the state is unchanged. `wakeAt` is when to compute the status again. */
 export interface JoinStatus {
+  /** Absent while the outcome is still open. The node then keeps its current state. */
   readonly state?: JoinState;
+  /** When to compute the status again. */
   readonly wakeAt?: number;
 }
+
+const UNDECIDED: JoinStatus = Object.freeze({});
 
 /**
  * A node reports `joined` at once if others can find it within this time. Alarms are too coarse for such a
@@ -36,51 +41,72 @@ const MIN_WAIT_MS = 16;
 
 /** Decides the join state. Returns no `state` while the outcome of the current attempt is still open. */
 export function joinStatus(facts: JoinFacts): JoinStatus {
-  const { now, seeds, round, sources } = facts;
-  // A round waits only for the first attempt at each seed. Retries of unresponsive seeds overlap, so waiting
-  // for those would keep the round open for ever.
-  const isTrying = seeds.askable.some((seed) => {
-    const awaitsFirstResult = round !== undefined && !round.tried.has(seed);
-    return awaitsFirstResult && (seed.isAsked || seed.nextAt <= now);
-  });
-  if (facts.hasNodes) return withNodes(facts, isTrying);
-  if (isTrying) return {};
-  const awaitsSources = round !== undefined && sources.pendingCount > 0 && now < round.until;
-  return awaitsSources ? { wakeAt: round.until } : withoutNodes(facts);
+  const { now, round, sources, expected, wasJoined } = facts;
+  if (facts.hasNodes) return statusWithPeers(facts);
+  if (isRoundAskingSeeds(facts)) return UNDECIDED;
+  const awaitsSources = round !== undefined && sources.pendingCount > 0 && now < round.sourcesDeadline;
+  if (awaitsSources) return { wakeAt: round.sourcesDeadline };
+  if (expected !== undefined && !wasJoined) return statusWhileExpectingPeers(facts, expected);
+  return { state: isOnlyNode(facts) ? 'alone' : 'isolated' };
+}
+
+/**
+ * Whether some seed's first attempt in this round is running or due. Retries do not count: those of
+ * unresponsive seeds overlap, and would keep the round open for ever.
+ */
+function isRoundAskingSeeds({ now, seeds, round }: JoinFacts): boolean {
+  if (round === undefined) return false;
+  return seeds.askable.some(
+    (seed) => !round.finishedSeeds.has(seed) && (seed.isBeingAsked || seed.nextTryAt <= now),
+  );
 }
 
 /**
  * The status when the routing table has nodes. That alone does not mean `joined`: a seed enters the table as
  * soon as it responds, but the first join lasts until other nodes can find us.
  */
-function withNodes(facts: JoinFacts, isTrying: boolean): JoinStatus {
-  const { now, seeds, round, wasJoined, hasFewNodes, selfLookup } = facts;
-  const awaitsFirstReply =
-    !selfLookup.isRequested && (round !== undefined || seeds.askable.some(({ isAsked }) => isAsked));
-  if (awaitsFirstReply) return {};
-  // If no seed has listed a node, those that responded may have just restarted. A seed that we are still trying
-  // may know the network, so wait for it, up to limits.requestFirstMs after the earliest request.
-  const mayBeCutOff = isTrying && hasFewNodes && !seeds.askable.some(({ hasNamed }) => hasNamed);
-  const firstTriedAt = Math.min(now, ...seeds.askable.map(({ triedAt = now }) => triedAt));
-  const wakeAt = Math.max(selfLookup.findableAt, mayBeCutOff ? firstTriedAt + limits.requestFirstMs : 0);
-  return wasJoined || wakeAt <= now + MIN_WAIT_MS ? { state: 'joined' } : { wakeAt };
+function statusWithPeers(facts: JoinFacts): JoinStatus {
+  if (awaitsFirstSeedReply(facts)) return UNDECIDED;
+  if (facts.wasJoined) return { state: 'joined' };
+  let joinedAt = facts.selfLookup.findableAt;
+  if (shouldAwaitOtherSeeds(facts)) joinedAt = Math.max(joinedAt, earliestRequestTimeoutAt(facts));
+  return joinedAt <= facts.now + MIN_WAIT_MS ? { state: 'joined' } : { wakeAt: joinedAt };
+}
+
+/** Whether we still expect the seed's reply that starts the lookup of our own key. */
+function awaitsFirstSeedReply({ seeds, round, selfLookup }: JoinFacts): boolean {
+  if (selfLookup.isRequested) return false;
+  return round !== undefined || seeds.askable.some(({ isBeingAsked }) => isBeingAsked);
 }
 
 /**
- * The status when the routing table is empty. Without the option `expect`, a node is `alone` if its sources
- * work and list no other node. With `expect`, it is `alone` once the seed list has the expected length and is
- * stable, and every seed has failed.
+ * Seeds that respond without listing any node may have just restarted. A seed that has not responded yet may
+ * know the rest of the network, so it is worth waiting for.
  */
-function withoutNodes({ now, seeds, wasJoined, expected, sources }: JoinFacts): JoinStatus {
-  const { askable: others, otherNodeCount: otherNodes, changedAt } = seeds;
-  if (expected === undefined || wasJoined)
-    return {
-      state: otherNodes === 0 && sources.pendingCount === 0 && sources.areHealthy ? 'alone' : 'isolated',
-    };
-  const nodesWithSelf = otherNodes + 1;
-  if (nodesWithSelf < expected) return { state: 'joining' };
-  // A node that expects only itself and has no seeds need not wait for a stable list.
-  const stableAt = expected === 1 && otherNodes === 0 ? now : changedAt + limits.seedsStableMs;
-  if (stableAt > now) return { state: 'joining', wakeAt: stableAt };
-  return { state: others.every(({ failures }) => failures > 0) ? 'alone' : 'joining' };
+function shouldAwaitOtherSeeds(facts: JoinFacts): boolean {
+  if (facts.seeds.askable.some(({ hasListedNodes }) => hasListedNodes)) return false;
+  return facts.hasFewNodes && isRoundAskingSeeds(facts);
+}
+
+function earliestRequestTimeoutAt({ now, seeds }: JoinFacts): number {
+  const earliestRequestAt = Math.min(now, ...seeds.askable.map(({ triedAt = now }) => triedAt));
+  return earliestRequestAt + limits.requestFirstMs;
+}
+
+/** Whether all seed sources have reported without failing, and no other node is among the seeds. */
+function isOnlyNode({ seeds, sources }: JoinFacts): boolean {
+  return seeds.otherNodeCount === 0 && sources.pendingCount === 0 && sources.areHealthy;
+}
+
+/**
+ * The status of a node that has no peers yet, but was told the size of its group. It becomes `alone` once the
+ * seed list has the expected length and is stable, and every seed has failed.
+ */
+function statusWhileExpectingPeers({ now, seeds }: JoinFacts, expectedNodes: number): JoinStatus {
+  const nodesWithSelf = seeds.otherNodeCount + 1;
+  if (nodesWithSelf < expectedNodes) return { state: 'joining' };
+  const isSingleNodeGroup = expectedNodes === 1 && nodesWithSelf === 1;
+  const listStableAt = seeds.changedAt + limits.seedsStableMs;
+  if (!isSingleNodeGroup && now < listStableAt) return { state: 'joining', wakeAt: listStableAt };
+  return { state: seeds.haveAllFailed ? 'alone' : 'joining' };
 }

@@ -16,13 +16,28 @@ import type { DialTarget } from '../../net/session/dial-policy.js';
 import type { JoinState } from '../join-report.js';
 import { backoffMs, MAX_BACKOFF_MS, MIN_BACKOFF_MS } from './backoff.js';
 import { type JoinFacts, joinStatus, type Round } from './join-status.js';
-import { fallbackOf, type KnownSeed, SeedList, type SeedOrigin } from './seed-list.js';
+import {
+  fallbackOf,
+  isFailing,
+  isFallbackSeed,
+  isListed,
+  type KnownSeed,
+  SeedList,
+  type SeedOrigin,
+} from './seed-list.js';
 import type { SelfLookup } from './self-lookup.js';
+
+export interface SeedRequest {
+  /** Set if only a source of last resort lists the seed. That source must then approve the seed first. */
+  readonly fallback: Fallback | undefined;
+  /** Whether this is a periodic check of a seed that responded last time. */
+  readonly isPoll: boolean;
+}
 
 /** The id of a seed, and the nodes closest to us that it knows. */
 export interface SeedAnswer {
   readonly id: ContactId | undefined;
-  readonly named: readonly EncodedContact[];
+  readonly listedNodes: readonly EncodedContact[];
 }
 
 export interface JoinDeps {
@@ -30,19 +45,16 @@ export interface JoinDeps {
   readonly alarms: Alarms;
   /** The initial size of the group, including this node. Absent: any size. */
   readonly expected: number | undefined;
-  /**
-   * Sends a request to a seed, and rejects if that fails. `isWatch`: this is a periodic check of a seed that
-   * responded last time.
-   */
-  readonly ask: (seed: DialTarget, fallback: Fallback | undefined, isWatch: boolean) => Promise<SeedAnswer>;
-  readonly selfLookup: Pick<SelfLookup, 'isRequested' | 'findableAt' | 'request' | 'onSeed' | 'onAlone'>;
+  /** Sends a request to a seed, and rejects if that fails. */
+  readonly askSeed: (seed: DialTarget, request: SeedRequest) => Promise<SeedAnswer>;
+  readonly selfLookup: Pick<SelfLookup, 'isRequested' | 'findableAt' | 'request' | 'onSeedReply' | 'onAlone'>;
   readonly networkSize: () => number;
   readonly hasNodes: () => boolean;
   /** Whether the routing table has fewer than k nodes. */
   readonly hasFewNodes: () => boolean;
   readonly isClientOnly: () => boolean;
   /** Whether the routing table has the seed's node. `id` is set once the seed has answered. */
-  readonly isKnown: (seed: DialTarget, id: ContactId | undefined) => boolean;
+  readonly isInTable: (seed: DialTarget, id: ContactId | undefined) => boolean;
   /** The id of the peer with a session at the seed's address, even if it has refused our request. */
   readonly idAt?: (seed: DialTarget) => ContactId | undefined;
   /** How many sources have not reported yet, and whether all sources work. */
@@ -53,46 +65,45 @@ export interface JoinDeps {
 
 /**
  * A node with several seeds probably starts together with many others, so it delays its first request by a
- * random time of up to START_MS. A client-only node does not wait.
+ * random time of up to this long. A client-only node does not wait.
  */
-const START_MS = 300;
+const START_DELAY_MS = 300;
 /** With the option `expect`, the longest delay of the first request is this much per expected node. */
-const START_MS_PER_NODE = 120;
-const MAX_START_MS = 12_000;
+const START_DELAY_MS_PER_NODE = 120;
+const MAX_START_DELAY_MS = 12_000;
 /** After the join, the remaining seeds are asked at random times within this window, to spread the load. */
 const SPREAD_MS = 10_000;
 /**
  * The interval at which a working seed is polled, in case it has restarted. The interval grows with the
  * group, so that a seed gets about 5 requests a second at most.
  */
-const WATCH_MS = 10_000;
-const WATCH_MS_PER_NODE = 200;
+const MIN_POLL_INTERVAL_MS = 10_000;
+const POLL_INTERVAL_MS_PER_NODE = 200;
+const POLL_JITTER = 0.25;
 /** With more seeds than this, the interval for polling each seed grows in proportion to their number. */
-const WATCHED_SEEDS = 4;
+const SEEDS_POLLED_AT_FULL_RATE = 4;
 /** The longest backoff for a seed that may be restarting or cut off. */
-const RETRY_MS = 15_000;
+const MAX_RETRY_DELAY_MS = 15_000;
 /** A seed that is not polled regularly is asked again after this time, unless it is in the routing table. */
 const REVISIT_MS = 1_200_000;
 /** There can be very many client-only nodes, so each polls a seed only this many times, while it knows few nodes. */
-const DIAL_ONLY_WATCHES = 6;
+const MAX_CLIENT_ONLY_POLLS = 6;
 
+/** The time of an event that is not scheduled. It is later than any other time. */
 const NEVER = Number.POSITIVE_INFINITY;
-
-/** Error codes of seeds that are alive, but wait for a control plane to admit this node. */
-const NOT_YET_ADMITTED: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED']);
 
 export class Join {
   /** The most recent error of a seed. */
   lastFault: DisgoverError | undefined;
   wasJoined = false;
   readonly #deps: JoinDeps;
-  readonly seeds = new SeedList(() => this.#hasRegularSeedAnswered || this.#awaitsSources);
+  readonly seeds = new SeedList(() => this.#mustFallbackWait());
   /** Whether a regular seed (not a fallback) has answered. */
   #hasRegularSeedAnswered = false;
   #state: JoinState = 'joining';
-  #round: (Round & Resolvers<void> & { readonly tried: Set<KnownSeed> }) | undefined;
-  /** No seed is asked before this time. That gives the seed that was asked last a head start. */
-  #headStartUntil = 0;
+  #round: (Round & Resolvers<void>) | undefined;
+  /** No seed is asked before this time. It delays the first request, and gives each seed a head start. */
+  #pausedUntil: number | undefined;
   #alarm: Alarm | undefined;
   #isStarted = false;
   #isClosed = false;
@@ -107,10 +118,11 @@ export class Join {
   }
 
   /** Replaces the seeds from one origin. A node that has not joined asks new seeds at once. */
-  setSeeds(by: SeedOrigin, targets: readonly DialTarget[]): void {
+  setSeeds(origin: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
-    const nextAt = this.#deps.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
-    if (this.seeds.setSeeds(by, targets, nextAt)) this.seeds.changedAt = this.#now;
+    const nextTryAt = this.#deps.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
+    const hasListChanged = this.seeds.setSeeds(origin, targets, nextTryAt);
+    if (hasListChanged) this.seeds.changedAt = this.#now;
     this.update();
   }
 
@@ -120,65 +132,44 @@ export class Join {
    */
   async join(signal?: Abortable): Promise<void> {
     if (this.#isClosed) return;
-    if (this.#round === undefined) {
-      this.#round = { until: this.#now + limits.handshakeMs, tried: new Set(), ...withResolvers() };
-      for (const seed of this.seeds.askable) seed.nextAt = Math.min(seed.nextAt, this.#now);
-      if (!this.#isStarted) this.#headStartUntil = this.#randomTimeWithin(this.#maxStartDelayMs);
-      this.#isStarted = true;
-      this.update();
-    }
+    if (this.#round === undefined) this.#startRound();
     await abortable(this.#round?.promise ?? Promise.resolve(), signal);
   }
 
   /** Ends the random wait before the first request. Resolves when the first join has ended. */
   async joinNow(): Promise<void> {
     if (this.#round === undefined || this.wasJoined) return;
-    if (this.seeds.askable.every(isUntried)) this.#headStartUntil = 0;
+    if (this.seeds.askable.every(isUntried)) this.#pausedUntil = undefined;
     this.update();
     await this.#round?.promise;
   }
 
   /** Asks all seeds in parallel and waits for all of them. */
   async askAllSeeds(signal?: Abortable): Promise<void> {
-    await abortable(Promise.all(this.seeds.askable.map((seed) => this.#ask(seed))), signal);
-  }
-
-  /** Whether the first join still waits for a seed's response. */
-  get awaitsSeed(): boolean {
-    return (
-      this.#round !== undefined && !this.wasJoined && this.seeds.all.every(({ answers }) => answers === 0)
+    await abortable(
+      Promise.all(this.seeds.askable.map((seed) => this.#ask(seed, { isPoll: false }))),
+      signal,
     );
   }
 
+  /** Whether the first join still waits for a seed's response. */
+  get awaitsFirstSeed(): boolean {
+    if (this.#round === undefined || this.wasJoined) return false;
+    return this.seeds.all.every(({ answers }) => answers === 0);
+  }
+
   /**
-   * Asks the seeds whose `nextAt` has passed, and recomputes the join state. Called whenever the seeds, the
-   * sources or the routing table change.
+   * Asks the seeds that are due, and recomputes the join state. Called whenever the seeds, the sources or the
+   * routing table change.
    */
   update(): void {
     if (this.#isClosed || !this.#isStarted) return;
-    const { expected, hasNodes, hasFewNodes, sources, selfLookup, alarms, onState } = this.#deps;
-    const askAt = this.#askDue();
-    const { state, wakeAt = NEVER } = joinStatus({
-      now: this.#now,
-      seeds: this.seeds,
-      round: this.#round,
-      wasJoined: this.wasJoined,
-      expected,
-      hasNodes: hasNodes(),
-      hasFewNodes: hasFewNodes(),
-      sources: sources(),
-      selfLookup,
-    });
-    const at = Math.min(askAt, wakeAt, this.#selfLookupAt);
-    this.#alarm?.cancel();
-    if (at < NEVER) this.#alarm = alarms.at(at, () => this.#wake());
+    const nextRequestAt = this.#askDueSeeds();
+    const { state, wakeAt = NEVER } = joinStatus(this.#currentFacts());
+    this.#setAlarm(Math.min(nextRequestAt, wakeAt, this.#selfLookupDeadline));
     if (state === undefined) return;
     this.#endRound();
-    if (state === this.#state) return;
-    this.#state = state;
-    this.wasJoined ||= state === 'joined';
-    if (state === 'joined') this.#spreadUntriedSeeds();
-    onState(state);
+    this.#setState(state);
   }
 
   /**
@@ -192,7 +183,7 @@ export class Join {
     // The jitter keeps nodes that have lost the same seed from retrying together.
     const retryAt = MIN_BACKOFF_MS / 2 + this.#randomTimeWithin(MIN_BACKOFF_MS);
     for (const seed of this.seeds.askable)
-      if (isAlone || seed.id === id) seed.nextAt = Math.min(seed.nextAt, retryAt);
+      if (isAlone || seed.id === id) seed.nextTryAt = Math.min(seed.nextTryAt, retryAt);
     this.update();
   }
 
@@ -206,18 +197,57 @@ export class Join {
     return this.#deps.runtime.now();
   }
 
-  /** Whether this round still waits for the first seeds of a source. */
-  get #awaitsSources(): boolean {
-    return (
-      this.#round !== undefined && this.#now < this.#round.until && this.#deps.sources().pendingCount > 0
-    );
+  #startRound(): void {
+    const sourcesDeadline = this.#now + limits.handshakeMs;
+    this.#round = { sourcesDeadline, finishedSeeds: new Set(), ...withResolvers() };
+    for (const seed of this.seeds.askable) seed.nextTryAt = Math.min(seed.nextTryAt, this.#now);
+    if (!this.#isStarted) this.#pausedUntil = this.#randomTimeWithin(this.#maxStartDelayMs);
+    this.#isStarted = true;
+    this.update();
+  }
+
+  #currentFacts(): JoinFacts {
+    const { expected, hasNodes, hasFewNodes, sources, selfLookup } = this.#deps;
+    return {
+      now: this.#now,
+      seeds: this.seeds,
+      round: this.#round,
+      wasJoined: this.wasJoined,
+      expected,
+      hasNodes: hasNodes(),
+      hasFewNodes: hasFewNodes(),
+      sources: sources(),
+      selfLookup,
+    };
+  }
+
+  #setState(state: JoinState): void {
+    if (state === this.#state) return;
+    this.#state = state;
+    if (state === 'joined') {
+      this.wasJoined = true;
+      this.#spreadUntriedSeeds();
+    }
+    this.#deps.onState(state);
+  }
+
+  #setAlarm(wakeAt: number): void {
+    this.#alarm?.cancel();
+    if (wakeAt < NEVER) this.#alarm = this.#deps.alarms.at(wakeAt, () => this.#onAlarm());
+  }
+
+  /** Seeds of last resort are not asked if a regular seed has answered, or while a source may still supply one. */
+  #mustFallbackWait(): boolean {
+    if (this.#hasRegularSeedAnswered) return true;
+    if (this.#round === undefined) return false;
+    return this.#now < this.#round.sourcesDeadline && this.#deps.sources().pendingCount > 0;
   }
 
   /** The upper limit of the random delay before the first request to a seed. */
   get #maxStartDelayMs(): number {
     const { expected, isClientOnly } = this.#deps;
-    if (expected !== undefined) return Math.min(expected * START_MS_PER_NODE, MAX_START_MS);
-    return this.seeds.askable.length > 1 && !isClientOnly() ? START_MS : 0;
+    if (expected !== undefined) return Math.min(expected * START_DELAY_MS_PER_NODE, MAX_START_DELAY_MS);
+    return this.seeds.askable.length > 1 && !isClientOnly() ? START_DELAY_MS : 0;
   }
 
   #randomTimeWithin(ms: number): number {
@@ -228,123 +258,145 @@ export class Join {
    * When to look up our own key without waiting any longer for a seed. Normally a seed's response starts that
    * lookup. If the seeds are slow, it starts from the nodes that are already in the routing table.
    */
-  get #selfLookupAt(): number {
+  get #selfLookupDeadline(): number {
     if (this.#deps.selfLookup.isRequested || !this.#deps.hasNodes()) return NEVER;
-    const asked = this.seeds.askable.filter(({ isAsked }) => isAsked);
-    return Math.max(this.#now, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
+    const seedsInFlight = this.seeds.askable.filter(({ isBeingAsked }) => isBeingAsked);
+    const headStartEnds = seedsInFlight.map(({ triedAt }) => (triedAt as number) + limits.dialHeadStartMs);
+    return Math.max(this.#now, ...headStartEnds);
   }
 
-  /** Runs when the alarm fires. Starts the lookup of our own key if we have waited long enough for the seeds. */
-  #wake(): void {
-    if (this.#selfLookupAt <= this.#now) void this.#deps.selfLookup.request().then(() => this.update());
+  #onAlarm(): void {
+    const isSelfLookupDue = this.#selfLookupDeadline <= this.#now;
+    if (isSelfLookupDue) void this.#deps.selfLookup.request().then(() => this.update());
     this.update();
   }
 
-  /**
-   * Asks the seeds whose `nextAt` has passed, each with a head start over the next. Returns the time at which
-   * to ask another seed.
-   */
-  #askDue(): number {
-    for (let seed = this.seeds.next(this.#now); seed !== undefined; seed = this.seeds.next(this.#now)) {
-      const at = Math.max(seed.nextAt, this.#headStartUntil);
-      if (at > this.#now) return at;
-      // A seed that its source has dropped is asked only while this node has no peers.
-      const isDropped = seed.namedBy.size === 0 && this.#deps.hasNodes();
-      const isWatched = seed.answers > 0 && this.#isWatched(seed);
-      const canSkip = isDropped || (!isWatched && this.#deps.isKnown(seed.target, seed.id));
-      if (canSkip) this.#countAnswerAndReschedule(seed);
-      else {
-        this.#headStartUntil = this.#now + limits.dialHeadStartMs;
-        void this.#ask(seed, isWatched && seed.failures === 0);
-      }
+  /** Asks the seeds that are due. Returns the time at which to ask another seed. */
+  #askDueSeeds(): number {
+    while (true) {
+      const seed = this.seeds.nextToAsk(this.#now);
+      if (seed === undefined) return NEVER;
+      const dueAt =
+        this.#pausedUntil === undefined ? seed.nextTryAt : Math.max(seed.nextTryAt, this.#pausedUntil);
+      if (dueAt > this.#now) return dueAt;
+      if (this.#canSkipRequest(seed)) this.#countAnswerAndReschedule(seed);
+      else this.#askWithHeadStart(seed);
     }
-    return NEVER;
   }
 
-  /**
-   * Asks one seed, records the outcome, and schedules the seed's next request. The nodes in its reply go to
-   * `selfLookup`. `isWatch`: this is a periodic check of a seed that responded last time.
-   */
-  async #ask(seed: KnownSeed, isWatch = false): Promise<void> {
-    seed.isAsked = true;
+  #canSkipRequest(seed: KnownSeed): boolean {
+    // A seed that its source has dropped is asked only while this node has no peers.
+    if (!isListed(seed) && this.#deps.hasNodes()) return true;
+    if (this.#isPolled(seed)) return false;
+    return this.#deps.isInTable(seed.target, seed.id);
+  }
+
+  /** Asks the seed, and gives it some time to respond before the next seed is asked. */
+  #askWithHeadStart(seed: KnownSeed): void {
+    this.#pausedUntil = this.#now + limits.dialHeadStartMs;
+    void this.#ask(seed, { isPoll: this.#isPolled(seed) && !isFailing(seed) });
+  }
+
+  /** Asks one seed, records the outcome, and schedules the seed's next request. */
+  async #ask(seed: KnownSeed, { isPoll }: Pick<SeedRequest, 'isPoll'>): Promise<void> {
+    seed.isBeingAsked = true;
     seed.triedAt = this.#now;
-    const fallback = fallbackOf(seed);
-    // Another node may now be at the seed's address. If all seeds have failed, dial the bare address as a
-    // last resort, and accept any id.
-    const isReplaced = seed.fault?.fault === 'ID_MISMATCH' && fallback === undefined;
-    const acceptsAnyId = isReplaced && this.seeds.askable.every(({ failures }) => failures > 0);
+    const request = { fallback: fallbackOf(seed), isPoll };
+    const acceptsAnyId = this.#shouldAcceptAnyId(seed);
     const target = acceptsAnyId ? addressesOf(seed.target) : seed.target;
     try {
-      const { id, named } = await this.#deps.ask(target, fallback, isWatch);
-      this.#hasRegularSeedAnswered ||= fallback === undefined;
+      const answer = await this.#deps.askSeed(target, request);
       if (acceptsAnyId) seed.target = target;
-      const wasCutOff = seed.answers === 0 && seed.failures > 0;
-      seed.id = id;
-      seed.fault = undefined;
-      seed.failures = 0;
-      seed.hasNamed ||= named.length > 0;
-      this.#countAnswerAndReschedule(seed);
-      // This reply is enough to start our first self-lookup, so the remaining seeds can be asked later.
-      if (named.length > 0 && !this.#deps.selfLookup.isRequested) this.#spreadUntriedSeeds();
-      if (!this.#isClosed) await this.#deps.selfLookup.onSeed(named, !isWatch, wasCutOff);
-      // If the table is empty although the seed has responded, retry as after a failure.
-      if (!this.#deps.hasNodes()) seed.nextAt = this.#advanceBackoff(seed);
+      const wasUnreachable = seed.answers === 0 && isFailing(seed);
+      this.#recordAnswer(seed, request, answer);
+      if (!this.#isClosed)
+        await this.#deps.selfLookup.onSeedReply(answer.listedNodes, { isPoll, wasUnreachable });
+      // If the routing table is empty although the seed has responded, retry as after a failure.
+      if (!this.#deps.hasNodes()) this.#countFailureAndBackOff(seed);
     } catch (error) {
-      this.#failed(seed, asDisgoverError(error));
+      this.#recordFailure(seed, asDisgoverError(error));
     }
-    seed.isAsked = false;
-    this.#round?.tried.add(seed);
-    this.#headStartUntil = 0;
-    this.update();
+    this.#endAttempt(seed);
+  }
+
+  /** If a node with another id has taken the seed's address, we join through it once all seeds have failed. */
+  #shouldAcceptAnyId(seed: KnownSeed): boolean {
+    const isReplaced = seed.fault?.fault === 'ID_MISMATCH';
+    return isReplaced && !isFallbackSeed(seed) && this.seeds.haveAllFailed;
+  }
+
+  #recordAnswer(seed: KnownSeed, { fallback }: SeedRequest, { id, listedNodes }: SeedAnswer): void {
+    if (fallback === undefined) this.#hasRegularSeedAnswered = true;
+    seed.id = id;
+    seed.fault = undefined;
+    seed.failures = 0;
+    this.#countAnswerAndReschedule(seed);
+    if (listedNodes.length === 0) return;
+    seed.hasListedNodes = true;
+    // This reply is enough to start the first lookup of our own key, so the other seeds can be asked later.
+    if (!this.#deps.selfLookup.isRequested) this.#spreadUntriedSeeds();
   }
 
   /** Records the seed's error and schedules a retry. While joined, a repeated error is not reported again. */
-  #failed(seed: KnownSeed, fault: DisgoverError): void {
+  #recordFailure(seed: KnownSeed, fault: DisgoverError): void {
     if (this.#isClosed) return;
     const isRepeatedFault = seed.fault?.code === fault.code && this.#state === 'joined';
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
-    // A regular seed that has not admitted us yet is still alive, so the fallback seeds are not needed.
-    this.#hasRegularSeedAnswered ||= NOT_YET_ADMITTED.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
-    // A shared list of seeds includes this node. The failure of any other seed tells the user more.
+    // A regular seed that has not admitted us yet is still alive, so the fallback seeds are not needed.
+    if (hasNotAdmittedUs(seed) && !isFallbackSeed(seed)) this.#hasRegularSeedAnswered = true;
+    // Dialling ourselves is normal when all nodes share one seed list, so that error must not hide another.
     if (!seed.isSelf || this.lastFault === undefined) this.lastFault = fault;
-    seed.nextAt = this.#advanceBackoff(seed);
+    this.#countFailureAndBackOff(seed);
     if (!isRepeatedFault) this.#deps.onSeedFailed(seed.target, fault);
+  }
+
+  /** Marks the request to the seed as finished, and lets the next seed be asked at once. */
+  #endAttempt(seed: KnownSeed): void {
+    seed.isBeingAsked = false;
+    this.#round?.finishedSeeds.add(seed);
+    this.#pausedUntil = undefined;
+    this.update();
   }
 
   #countAnswerAndReschedule(seed: KnownSeed): void {
     seed.answers++;
-    const ms = this.#isWatched(seed) ? this.#watchMs : REVISIT_MS;
-    seed.nextAt = this.#now + jittered(this.#deps.runtime, ms, 0.25);
+    const intervalMs = this.#isPolled(seed) ? this.#pollIntervalMs : REVISIT_MS;
+    seed.nextTryAt = this.#now + jittered(this.#deps.runtime, intervalMs, POLL_JITTER);
   }
 
   /** Whether the seed is polled regularly, in case it restarts and no longer knows any node. */
-  #isWatched(seed: KnownSeed): boolean {
+  #isPolled(seed: KnownSeed): boolean {
     const { isClientOnly, hasFewNodes } = this.#deps;
-    if (seed.namedBy.size === 0 || fallbackOf(seed) !== undefined) return false;
-    return !isClientOnly() || (hasFewNodes() && seed.answers <= DIAL_ONLY_WATCHES);
+    if (seed.answers === 0) return false;
+    if (!isListed(seed) || isFallbackSeed(seed)) return false;
+    if (isClientOnly()) return hasFewNodes() && seed.answers <= MAX_CLIENT_ONLY_POLLS;
+    return true;
   }
 
   /** The interval for polling a working seed. It grows with the network and with the number of seeds. */
-  get #watchMs(): number {
-    const ms = Math.max(WATCH_MS, this.#deps.networkSize() * WATCH_MS_PER_NODE);
-    return ms * Math.max(1, this.seeds.askable.length / WATCHED_SEEDS);
+  get #pollIntervalMs(): number {
+    const baseIntervalMs = Math.max(
+      MIN_POLL_INTERVAL_MS,
+      this.#deps.networkSize() * POLL_INTERVAL_MS_PER_NODE,
+    );
+    return baseIntervalMs * Math.max(1, this.seeds.askable.length / SEEDS_POLLED_AT_FULL_RATE);
   }
 
-  /** Counts a failure of the seed, and returns the time of the next attempt. */
-  #advanceBackoff(seed: KnownSeed): number {
+  #countFailureAndBackOff(seed: KnownSeed): void {
     const { runtime, hasNodes } = this.#deps;
-    const maxMs = NOT_YET_ADMITTED.has(seed.fault?.fault ?? '') ? MAX_BACKOFF_MS : RETRY_MS;
+    seed.failures++;
+    const maxMs = hasNotAdmittedUs(seed) ? MAX_BACKOFF_MS : MAX_RETRY_DELAY_MS;
     // In a large group, many nodes retry the same seed, so each of them waits longer.
-    const scale = hasNodes() ? this.#watchMs / WATCH_MS : 1;
-    return this.#now + scale * backoffMs(runtime, ++seed.failures, maxMs);
+    const scale = hasNodes() ? this.#pollIntervalMs / MIN_POLL_INTERVAL_MS : 1;
+    seed.nextTryAt = this.#now + scale * backoffMs(runtime, seed.failures, maxMs);
   }
 
   /** Gives each seed that was never asked a random due time within the next SPREAD_MS. */
   #spreadUntriedSeeds(): void {
     for (const seed of this.seeds.askable)
-      if (isUntried(seed)) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);
+      if (isUntried(seed)) seed.nextTryAt = this.#randomTimeWithin(SPREAD_MS);
   }
 
   #endRound(): void {
@@ -355,4 +407,9 @@ export class Join {
 
 function isUntried({ triedAt }: KnownSeed): boolean {
   return triedAt === undefined;
+}
+
+/** Whether the seed is alive, but refuses this node until a control plane admits it. */
+function hasNotAdmittedUs({ fault: error }: KnownSeed): boolean {
+  return error?.fault === 'GUEST' || error?.fault === 'NOT_ADMITTED';
 }

@@ -26,13 +26,13 @@ import type { OwnNode } from '../own-node.js';
 import type { Bridges } from '../relay/bridges.js';
 import type { Routing } from '../routing/routing.js';
 import { ConcurrentJoins, type ConcurrentJoinsDeps } from './concurrent-joins.js';
-import type { SeedAnswer } from './join.js';
+import type { SeedAnswer, SeedRequest } from './join.js';
 
 /**
- * Request options that close the session after the reply: maintenance asks a node only every 15 minutes or
- * so.
+ * Request options for maintaining the routing table. A node is asked only every 15 minutes or so, so its
+ * session is not worth keeping.
  */
-const MAINTENANCE = Object.freeze({ once: true });
+const CLOSE_AFTER_REPLY = Object.freeze({ once: true });
 
 /**
  * A peer adds us to its routing table only after dialling us back. We assume that this takes at most this
@@ -41,7 +41,19 @@ const MAINTENANCE = Object.freeze({ once: true });
 const DIAL_BACK_FACTOR = 1.5;
 
 /** A node that knows fewer nodes than this may be in an isolated subgroup, so it keeps asking its seeds for more. */
-const ISLAND_NODES = 20;
+const ENOUGH_NODES = 20;
+
+/** A time that has always passed. */
+const AT_ONCE = 0;
+
+/** What a lookup of our own key has learnt so far. */
+interface SelfLookupProgress {
+  readonly isJoining: boolean;
+  /** The first contact that the lookup saw for each id. The lookup's request limit caps the size. */
+  readonly firstContactById: Map<ContactId, EncodedContact>;
+  /** The closest node that has responded, and when it will probably have us in its routing table. */
+  nearest?: { readonly key: Key; readonly knowsUsAt: number };
+}
 
 export interface PeersDeps extends ConcurrentJoinsDeps {
   readonly options: ResolvedOptions;
@@ -80,7 +92,7 @@ export class Peers {
     this.#concurrentJoins.onJoinerDone(session);
   }
 
-  /** Records a joining peer, and returns a promise if our reply to it has to wait; see `ConcurrentJoins`. */
+  /** Records a joining peer, and returns a promise if our reply to it has to wait for earlier joiners. */
   delayReplyToJoiner(request: FindNode, session: Session): Promise<void> | undefined {
     const { routing, options } = this.#deps;
     if (request.isJoining && !session.endedBy)
@@ -100,12 +112,15 @@ export class Peers {
    * processes meet each other before the old ones close.
    */
   latestProcessOf(node: EncodedContact): EncodedContact {
-    const { routing } = this.#deps;
     let latest = node;
-    for (const [{ peer, hasProvedKey }, id] of this.#joiners)
-      if (id === node.id && hasProvedKey && peer?.addresses.some((at) => routing.hasAnsweredAt(at, peer)))
-        latest = peer;
+    for (const [session, id] of this.#joiners)
+      if (id === node.id && this.#hasVerifiedKeyAndAddress(session)) latest = session.peer as EncodedContact;
     return haveSameAddresses(latest, node) ? node : latest;
+  }
+
+  #hasVerifiedKeyAndAddress({ peer, hasProvedKey }: Session): boolean {
+    if (!hasProvedKey || peer === undefined) return false;
+    return peer.addresses.some((address) => this.#deps.routing.hasAnsweredAt(address, peer));
   }
 
   /** Updates the routing table if the peer has said goodbye, or if the link to it broke. */
@@ -115,29 +130,43 @@ export class Peers {
     const { isProved, endedBy } = session;
     const peer = session.peer as EncodedContact;
     // A peer sends CLOSE before it hangs up. Without one, it was killed or the network has failed.
-    const isLost = isProved && endedBy?.code === 'LINK_LOST';
+    const isLinkLost = isProved && endedBy?.code === 'LINK_LOST';
     if (session.isGoodbye) this.#onGoodbye(session);
-    else if (isLost) this.#deps.routing.checkLiveness(peer);
-    if (session.hasProvedKey && (session.isGoodbye || isLost)) void this.#refillTwinsOf(peer);
+    else if (isLinkLost) this.#deps.routing.checkLiveness(peer);
+    if (session.hasProvedKey && (session.isGoodbye || isLinkLost))
+      void this.#resendReplicasToSuccessors(peer);
   }
 
   /** Records a response in the routing table, and offers the peer to the table if it is new or missing. */
   onAnswered(target: DialTarget, session: Session): void {
-    const { routing, bridges } = this.#deps;
-    const isFirstAnswer = session.isDialled && !session.hasAnswered;
-    // A connected peer can be missing from the routing table, for example if one side was waiting for
-    // admission.
-    const isMissing = session.reachedAt.length > 0 && routing.couldAdd(session.peer as EncodedContact);
-    if (session.isProved && !session.isGuest && (isFirstAnswer || isMissing)) {
+    if (this.#shouldOfferAfterAnswer(session)) {
       session.hasAnswered = true;
       this.#offerToTable(session);
     }
     if (!(target instanceof EncodedContact)) return;
-    routing.recordResponse(target);
-    // A bridge is a node that also has a transport that we lack, so it has several addresses. `onFailed` removes
-    // it from `bridges`. Add it back here, because `#offerToTable` does not run again if the session stayed open.
-    const known = target.addresses.length > 1 ? routing.known(target) : undefined;
-    if (known !== undefined) bridges.recordResponse(known);
+    this.#deps.routing.recordResponse(target);
+    this.#restoreBridge(target);
+  }
+
+  /** Whether a peer that has just responded should be offered to the routing table. */
+  #shouldOfferAfterAnswer(session: Session): boolean {
+    if (!session.isProved || session.isGuest) return false;
+    const isFirstAnswer = session.isDialled && !session.hasAnswered;
+    if (isFirstAnswer) return true;
+    // A connected peer can be missing from the routing table, for example if one side was waiting for admission.
+    return wasReachedAtOwnAddress(session) && this.#deps.routing.couldAdd(session.peer as EncodedContact);
+  }
+
+  /**
+   * A bridge is a node that also has a transport that we lack. A failed request takes it off our list of bridges,
+   * even if its session stays open. This puts it back when it responds again.
+   */
+  #restoreBridge(node: EncodedContact): void {
+    const { routing, bridges } = this.#deps;
+    const mayBeBridge = node.addresses.length > 1;
+    if (!mayBeBridge) return;
+    const tableEntry = routing.known(node);
+    if (tableEntry !== undefined) bridges.recordResponse(tableEntry);
   }
 
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
@@ -154,65 +183,71 @@ export class Peers {
    * process with the same key pair can now take its place.
    */
   onRemoved(node: EncodedContact): void {
-    for (const { peer } of this.#twinsOf(node)) this.#deps.routing.verify(peer as EncodedContact);
+    for (const { peer } of this.#sessionsSharingKeyWith(node))
+      this.#deps.routing.verify(peer as EncodedContact);
   }
 
-  /** The sessions of the node's twins: other processes that use its key pair at a different address. */
-  #twinsOf(node: EncodedContact): readonly Session[] {
-    // Skip visits (links that only probe an address) and guests (peers with limited rights). Neither kind enters
-    // the routing table.
-    return [...this.#deps.pool.open()].filter(
-      ({ peer, isVisit, isGuest }) =>
-        peer?.id === node.id && !isVisit && !isGuest && !haveSameAddresses(peer, node),
-    );
+  /** The sessions of other processes that use the node's key pair at a different address. */
+  #sessionsSharingKeyWith(node: EncodedContact): readonly Session[] {
+    return [...this.#deps.pool.open()].filter(({ peer, isVisit, isGuest }) => {
+      // A link that only probes an address, or a peer with limited rights, never enters the routing table.
+      if (isVisit || isGuest) return false;
+      return peer?.id === node.id && !haveSameAddresses(peer, node);
+    });
   }
 
   /**
-   * Called when a process has exited. Resends replicas to its twins, the other processes with its key pair. A
-   * twin can lack replicas, because hosts send them to only one process per key pair, and twins cannot dial
-   * each other to hand them over.
+   * Called when a process has exited. Other processes with its key pair can lack replicas: hosts send them to
+   * only one process per key pair, and such processes cannot dial each other to hand them over.
    */
-  async #refillTwinsOf(ended: EncodedContact): Promise<void> {
+  async #resendReplicasToSuccessors(exitedNode: EncodedContact): Promise<void> {
     const { routing, handoff } = this.#deps;
-    // If the table has a twin to which we have no session, ping it to open one.
-    const entry = routing.hasOtherAddress(ended) ? routing.get(ended.id) : undefined;
-    if (entry !== undefined && this.#twinsOf(ended).length === 0)
-      await this.pingAddress(entry).catch(() => {});
-    for (const session of this.#twinsOf(ended)) handoff.shareSender.sendAgain(session);
+    const successor = routing.hasOtherAddress(exitedNode) ? routing.get(exitedNode.id) : undefined;
+    // Replicas are sent over open sessions only. If the successor has none, a ping opens one.
+    if (successor !== undefined && this.#sessionsSharingKeyWith(exitedNode).length === 0)
+      await this.pingAddress(successor).catch(() => {});
+    for (const session of this.#sessionsSharingKeyWith(exitedNode)) handoff.shareSender.sendAgain(session);
   }
 
   /**
    * Removes a peer that says it is closing. If the peer has proved neither its key nor its address, it could
    * be impersonating another node, so we check that node instead of removing it.
    */
-  #onGoodbye({ peer, hasProvedKey, reachedAt }: Session): void {
+  #onGoodbye(session: Session): void {
     const { routing } = this.#deps;
-    const contact = peer as EncodedContact;
-    if (hasProvedKey || reachedAt.length > 0) routing.onGoodbye(contact);
+    const contact = session.peer as EncodedContact;
+    if (session.hasProvedKey || wasReachedAtOwnAddress(session)) routing.onGoodbye(contact);
     else routing.checkLiveness(contact);
   }
 
-  /**
-   * Adds the peer to the routing table if we have reached it at its address. Otherwise asks `routing` to
-   * verify that address first.
-   */
+  /** Adds the peer to the routing table, or first has its address verified if we have not reached it there. */
   #offerToTable(session: Session): void {
     if (session.isVisit) return;
-    const { routing, dialPolicy, bridges, self } = this.#deps;
     const peer = session.peer as EncodedContact;
-    // The peer dialled us, and the table has its id at another address. An incoming connection does not prove
-    // that the peer listens at the new address, so that must be verified first.
-    const isElsewhere = !session.isDialled && routing.hasOtherAddress(peer);
-    if (isElsewhere) session.isAddressProved = false;
-    if (isElsewhere || session.reachedAt.length === 0) {
-      // Verify a peer that we dialled, or that has a transport that we lack. For any other peer, `routing.onDialledBy`
-      // decides. Dialling back is rate-limited, unless the link itself proves the peer's address.
-      if (session.isDialled || isBridging(self.transportNames, peer))
-        routing.verify(peer, session.isAddressProved);
-      else if (session.isAddressProved || this.#deps.rateLimiter.mayDialBack(session))
-        routing.onDialledBy(peer, session.isAddressProved, this.#isBeingAsked(peer));
+    // An incoming connection does not prove that a known peer now listens at a new address.
+    const claimsNewAddress = !session.isDialled && this.#deps.routing.hasOtherAddress(peer);
+    if (claimsNewAddress) session.isAddressProved = false;
+    if (claimsNewAddress || !wasReachedAtOwnAddress(session)) this.#requestAddressCheck(peer, session);
+    else this.#addToTable(peer, session);
+  }
+
+  /**
+   * Verifies the address of a peer that we dialled, or that has a transport that we lack. For any other peer,
+   * `routing` decides whether and when to dial back.
+   */
+  #requestAddressCheck(peer: EncodedContact, session: Session): void {
+    const { routing, rateLimiter, self } = this.#deps;
+    if (session.isDialled || isBridging(self.transportNames, peer)) {
+      routing.verify(peer, session.isAddressProved);
       return;
     }
+    // Dialling back is rate-limited, unless the link itself proves the peer's address.
+    if (session.isAddressProved || rateLimiter.mayDialBack(session))
+      routing.onDialledBy(peer, session.isAddressProved, this.#isBeingAsked(peer));
+  }
+
+  #addToTable(peer: EncodedContact, session: Session): void {
+    const { routing, dialPolicy, bridges } = this.#deps;
     // If the application gave us a contact of this peer, trust the peer's current contact too.
     if (dialPolicy.isGiven(peer)) dialPolicy.trust(peer);
     routing.addAt(peer, session.reachedAt);
@@ -225,24 +260,27 @@ export class Peers {
     return session !== undefined && !session.hasAnswered && session.pending.size > 0;
   }
 
-  /**
-   * The nodes that a lookup starts from: the closest in our table, for each transport. Until this node has
-   * looked up its own key, the table has little but the seed, so the nodes from the seed's reply are added.
-   */
+  /** The nodes that a lookup of `target` starts from. */
   startNodes(target: Key, count: number): readonly EncodedContact[] {
-    const { options, routing, lookupRunner } = this.#deps;
-    const { transports } = options;
-    const known =
-      transports.length === 1
-        ? routing.start(target, count)
-        : transports.flatMap(({ name }) => routing.start(target, count, new Set([name])));
-    const { listedBySeeds: named } = this.#deps.selfLookup;
-    return named.length === 0 ? known : [...known, ...named.filter((node) => lookupRunner.isEligible(node))];
+    const { selfLookup, lookupRunner } = this.#deps;
+    const tableNodes = this.#closestPerTransport(target, count);
+    if (selfLookup.listedBySeeds.length === 0) return tableNodes;
+    // A node that is still joining knows little but its seed, so add the nodes from the seed's reply.
+    return [...tableNodes, ...selfLookup.listedBySeeds.filter((node) => lookupRunner.isEligible(node))];
+  }
+
+  #closestPerTransport(target: Key, count: number): readonly EncodedContact[] {
+    const { options, routing } = this.#deps;
+    if (options.transports.length === 1) return routing.start(target, count);
+    return options.transports.flatMap(({ name }) => routing.start(target, count, new Set([name])));
   }
 
   /** Checks that a node of the table is alive. Resolves to its own contact. @throws as `RpcClient.ping`. */
   async ping(contact: EncodedContact): Promise<EncodedContact> {
-    return verifiedContact(contact, await this.#deps.client.ping(contact, contact.idBytes, MAINTENANCE));
+    return verifiedContact(
+      contact,
+      await this.#deps.client.ping(contact, contact.idBytes, CLOSE_AFTER_REPLY),
+    );
   }
 
   /**
@@ -251,54 +289,73 @@ export class Peers {
    */
   async pingAddress(contact: EncodedContact): Promise<EncodedContact> {
     const { dialPolicy, client } = this.#deps;
-    // The dial policy trusts contacts that the application gave us. If this is one, and the node answers, its
-    // table entry is trusted too, because later dials use that entry.
-    const isGiven = dialPolicy.isGiven(contact);
+    const isFromApplication = dialPolicy.isGiven(contact);
     const pong = checkId(contact, await client.pingAt(contact));
-    if (isGiven) dialPolicy.trustKnown(contact);
+    // Later dials use the node's entry in the routing table, so it inherits our trust in the application's contact.
+    if (isFromApplication) dialPolicy.trustKnown(contact);
     return verifiedContact(contact, pong);
   }
 
   /** Verifies one address of the contact. @throws as `pingAddress`. */
   async pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> {
-    checkId(contact, await this.#deps.client.ping([address], contact.idBytes, MAINTENANCE));
+    checkId(contact, await this.#deps.client.ping([address], contact.idBytes, CLOSE_AFTER_REPLY));
   }
 
   /** Asks a node for the nodes closest to a key, to fill the table. @throws as `RpcClient.ping`. */
   findNode(contact: EncodedContact, target: Key): Promise<readonly EncodedContact[]> {
     const { client, routing, options } = this.#deps;
     // In a small group the same nodes are asked repeatedly, so their sessions stay open.
-    const once = routing.size >= options.k;
-    return client.findNode(contact, { target: { key: target } }, { once }, ({ contacts }) => {
-      this.#meetBridges(contacts);
+    const closesSession = routing.size >= options.k;
+    return client.findNode(contact, { target: { key: target } }, { once: closesSession }, ({ contacts }) => {
+      this.#verifyBridges(contacts);
       return contacts;
     });
   }
 
   /** Asks a seed for the nodes closest to this one. @throws as `pingAddress`. */
-  async askSeed(seed: DialTarget, fallback: Fallback | undefined, isWatch: boolean): Promise<SeedAnswer> {
-    const { self, dialPolicy, client, routing } = this.#deps;
+  async askSeed(seed: DialTarget, { fallback, isPoll }: SeedRequest): Promise<SeedAnswer> {
+    const { dialPolicy, handoff } = this.#deps;
     dialPolicy.trust(seed);
-    // `isWatch` marks a periodic check of whether the seed has restarted. If our session to it is still open, it
-    // has not. A PING is then enough, unless we know so few nodes that we want more.
-    if (isWatch && routing.size >= ISLAND_NODES && this.idAt(seed) !== undefined)
-      return client.ping(seed, self.contact.idBytes, {}, (_pong, { peer }) => ({ id: peer?.id, named: [] }));
-    // A seed from a source of last resort may belong to another cluster by now, so its source checks it first.
-    // With `visit`, neither node adds the other to its routing table.
+    if (isPoll && this.#canPollWithPing(seed)) return this.#pingSeed(seed);
     if (fallback !== undefined && seed instanceof EncodedContact) {
-      const isInOurCluster = await fallback.accepts((tag, bytes) =>
-        client.askExtension(seed, tag, bytes, { visit: true }),
-      );
+      const isInOurCluster = await this.#isInOurCluster(seed, fallback);
       if (!isInOurCluster) throw new DisgoverError('CLUSTER_MISMATCH', 'the node has joined another cluster');
     }
-    const query = { target: { key: self.contact.key } };
-    const read = ({ contacts }: Nodes, session: Session) => ({ named: contacts, session });
-    const { named, session } = await client.findNode(seed, query, {}, read);
+    const { listedNodes, session } = await this.#askForOurNeighbours(seed);
     const peer = session.peer as EncodedContact;
     // A seed that was dialled by name or at a mapped port must also answer at the address in its contact.
-    if (session.reachedAt.length === 0) await this.pingAddress(peer);
-    this.#deps.handoff.share.onSeed(peer);
-    return { id: peer.id, named };
+    if (!wasReachedAtOwnAddress(session)) await this.pingAddress(peer);
+    handoff.share.onSeed(peer);
+    return { id: peer.id, listedNodes };
+  }
+
+  /** Whether the periodic check of a seed can be a PING, instead of a request for nodes. */
+  #canPollWithPing(seed: DialTarget): boolean {
+    const wantsMoreNodes = this.#deps.routing.size < ENOUGH_NODES;
+    if (wantsMoreNodes) return false;
+    // A seed whose session is still open has not restarted.
+    const hasOpenSession = this.idAt(seed) !== undefined;
+    return hasOpenSession;
+  }
+
+  #pingSeed(seed: DialTarget): Promise<SeedAnswer> {
+    const { self, client } = this.#deps;
+    const toAnswer = (_pong: Pong, { peer }: Session) => ({ id: peer?.id, listedNodes: [] });
+    return client.ping(seed, self.contact.idBytes, {}, toAnswer);
+  }
+
+  /** A seed from a source of last resort may belong to another cluster by now, so that source checks it. */
+  #isInOurCluster(seed: EncodedContact, fallback: Fallback): Promise<boolean> {
+    // With `visit`, neither node adds the other to its routing table.
+    return fallback.accepts((tag, bytes) =>
+      this.#deps.client.askExtension(seed, tag, bytes, { visit: true }),
+    );
+  }
+
+  #askForOurNeighbours(seed: DialTarget) {
+    const { self, client } = this.#deps;
+    const readReply = ({ contacts }: Nodes, session: Session) => ({ listedNodes: contacts, session });
+    return client.findNode(seed, { target: { key: self.contact.key } }, {}, readReply);
   }
 
   /** The id of the peer with an open session at the target. */
@@ -309,61 +366,87 @@ export class Peers {
 
   /**
    * Looks up our own key, so that we and our neighbours learn of each other. Never rejects.
-   * `named`: the nodes from a seed's reply. `isJoining`: also fetch the replicas that this node should hold.
-   * Resolves to the estimated time from which others can find us. That is when our nearest neighbour knows us,
-   * because lookups of our id end there.
+   * @param listedNodes The nodes from a seed's reply.
+   * @param isJoining Whether to also fetch the replicas that this node should hold.
+   * @returns The estimated time from which other nodes can find us.
    */
-  async lookUpSelf(named: readonly EncodedContact[], isJoining: boolean): Promise<number> {
-    const { self, options, routing, lookupRunner } = this.#deps;
-    const { key } = self.contact;
-    const eligible = named.filter((contact) => lookupRunner.isEligible(contact));
-    // When merging with another network, start only from its nodes. Our own neighbours would crowd them out.
-    const isMerge = eligible.length > 0 && routing.size >= options.k;
-    const start = isMerge ? eligible : [...eligible, ...this.startNodes(key, options.k)];
-    let nearest: { readonly key: Key; readonly knowsUsAt: number } | undefined;
-    // Our share is the set of replicas that we should hold. `fetch` asks for it in the lookup's requests.
-    const { share } = this.#deps.handoff;
-    const fetch = share.begin(isJoining);
-    // Two processes can share an id, but the lookup asks each id only once. So remember the first contact of each
-    // id, and separately verify a later one at another address. The lookup's request limit caps the map's size.
-    const firstNamed = new Map(start.map((node) => [node.id, node]));
-    const visit = (step: QueryStep) => {
-      fetch?.onStep(step);
-      if (step.type === 'failed') return false;
-      this.#meetBridges(step.nodes.contacts);
-      for (const node of isJoining ? step.nodes.contacts : []) {
-        const first = routing.known(node) ?? firstNamed.get(node.id);
-        if (first === undefined) firstNamed.set(node.id, node);
-        else if (!haveSameAddresses(first, node) && lookupRunner.isEligible(node)) routing.verify(node);
-      }
-      const knowsUsAt = options.runtime.now() + Math.min(DIAL_BACK_FACTOR * step.ms, limits.requestFirstMs);
-      if (nearest === undefined || compareDistance(key, step.peer.key, nearest.key) < 0)
-        nearest = { key: step.peer.key, knowsUsAt };
-      return false;
+  async lookUpSelf(listedNodes: readonly EncodedContact[], isJoining: boolean): Promise<number> {
+    const { self, lookupRunner, handoff } = this.#deps;
+    const start = this.#selfLookupStartNodes(listedNodes);
+    const replicaFetch = handoff.share.begin(isJoining);
+    const firstContactById = new Map(start.map((node) => [node.id, node]));
+    const progress: SelfLookupProgress = { isJoining, firstContactById };
+    const onStep = (step: QueryStep) => {
+      replicaFetch?.onStep(step);
+      this.#onSelfLookupStep(step, progress);
+      return false; // Never end the lookup early.
     };
     try {
+      const query = { target: { key: self.contact.key }, isJoining, share: replicaFetch?.part };
       // The lookup's sessions stay open until idle, so a node that closes soon can say goodbye over them.
-      await lookupRunner.run(
-        { target: { key }, isJoining, share: fetch?.part },
-        { start, burst: true },
-        visit,
-      );
+      await lookupRunner.run(query, { start, burst: true }, onStep);
     } catch {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
-    if (fetch !== undefined) void share.finish(fetch);
-    return self.isClientOnly ? 0 : (nearest?.knowsUsAt ?? 0);
+    if (replicaFetch !== undefined) void handoff.share.finish(replicaFetch);
+    if (self.isClientOnly || progress.nearest === undefined) return AT_ONCE;
+    // Lookups of our id end at our nearest neighbour, so they find us as soon as that node knows us.
+    return progress.nearest.knowsUsAt;
+  }
+
+  #selfLookupStartNodes(listedNodes: readonly EncodedContact[]): readonly EncodedContact[] {
+    const { self, options, routing, lookupRunner } = this.#deps;
+    const nodesFromSeed = listedNodes.filter((node) => lookupRunner.isEligible(node));
+    // When merging with another network, start only from its nodes. Our own neighbours would crowd them out.
+    const isMerge = nodesFromSeed.length > 0 && routing.size >= options.k;
+    return isMerge ? nodesFromSeed : [...nodesFromSeed, ...this.startNodes(self.contact.key, options.k)];
+  }
+
+  #onSelfLookupStep(step: QueryStep, progress: SelfLookupProgress): void {
+    if (step.type === 'failed') return;
+    this.#verifyBridges(step.nodes.contacts);
+    if (progress.isJoining) this.#verifySecondAddresses(step.nodes.contacts, progress);
+    this.#recordIfNearest(step, progress);
+  }
+
+  /**
+   * Two processes can share an id, but a lookup asks each id only once. So a node whose id we have already seen
+   * at another address is verified separately.
+   */
+  #verifySecondAddresses(nodes: readonly EncodedContact[], { firstContactById }: SelfLookupProgress): void {
+    const { routing, lookupRunner } = this.#deps;
+    for (const node of nodes) {
+      const firstContact = routing.known(node) ?? firstContactById.get(node.id);
+      if (firstContact === undefined) firstContactById.set(node.id, node);
+      else if (!haveSameAddresses(firstContact, node) && lookupRunner.isEligible(node)) routing.verify(node);
+    }
+  }
+
+  /** Remembers the closest peer that has responded so far, and estimates when it will have dialled us back. */
+  #recordIfNearest({ peer, ms: requestMs }: QueryStep, progress: SelfLookupProgress): void {
+    const { self, options } = this.#deps;
+    const { nearest } = progress;
+    const isNearest = nearest === undefined || compareDistance(self.contact.key, peer.key, nearest.key) < 0;
+    if (!isNearest) return;
+    const dialBackMs = Math.min(DIAL_BACK_FACTOR * requestMs, limits.requestFirstMs);
+    progress.nearest = { key: peer.key, knowsUsAt: options.runtime.now() + dialBackMs };
   }
 
   /** Verifies a few bridges (nodes with a transport that we lack), even if the table has no room for them. */
-  #meetBridges(named: readonly EncodedContact[]): void {
+  #verifyBridges(listedNodes: readonly EncodedContact[]): void {
     const { self, bridges, routing } = this.#deps;
-    for (const contact of named) {
-      if (bridges.size >= limits.onBehalfAsked) return;
+    for (const contact of listedNodes) {
+      const hasEnoughBridges = bridges.size >= limits.onBehalfAsked;
+      if (hasEnoughBridges) return;
       if (isBridging(self.transportNames, contact) && !routing.isQuarantined(contact.id, contact))
         routing.verify(contact);
     }
   }
+}
+
+/** Whether we have reached the session's peer at one of the addresses in its contact. */
+function wasReachedAtOwnAddress({ reachedAt }: Session): boolean {
+  return reachedAt.length > 0;
 }
 
 /** Returns the PONG if it has the contact's id. @throws DisgoverError `ERR_ID_MISMATCH` otherwise. */
@@ -372,9 +455,9 @@ function checkId({ id }: EncodedContact, pong: Pong): Pong {
   throw new DisgoverError('ID_MISMATCH', 'another node responds there');
 }
 
-/** The contact in the PONG, if it is valid and has the id and addresses of `asked`. Otherwise `asked`. */
-function verifiedContact(asked: EncodedContact, { contact }: Pong): EncodedContact {
-  const isVerified =
-    contact?.id === asked.id && !(contact.parse() instanceof Refusal) && haveSameAddresses(contact, asked);
-  return isVerified ? contact : asked;
+/** The contact in the PONG, if it is valid and has the id and addresses that we pinged. Otherwise our own copy. */
+function verifiedContact(pingedContact: EncodedContact, { contact }: Pong): EncodedContact {
+  if (contact?.id !== pingedContact.id) return pingedContact;
+  if (contact.parse() instanceof Refusal) return pingedContact;
+  return haveSameAddresses(contact, pingedContact) ? contact : pingedContact;
 }

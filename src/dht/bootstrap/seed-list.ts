@@ -8,20 +8,20 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { addressesOf, addressKey, idOfTarget } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
-import { overSockets } from '../seed.js';
+import { SOCKET_TRANSPORTS } from '../seed.js';
 
 /** A seed source, or the options of the node. */
 export interface SeedOrigin {
   readonly name: string;
+  /** Set for a source of last resort, whose seeds are asked only if all others fail. */
   readonly fallback?: Fallback | undefined;
 }
 
 export interface KnownSeed {
   target: DialTarget;
-  /** The seed's rank in the list of each origin. Empty if all origins have dropped it; see `offer`. */
-  readonly namedBy: Map<SeedOrigin, number>;
-  /** Whether an attempt to ask the seed is in progress. */
-  isAsked: boolean;
+  /** The seed's position in each list that contains it. Empty if all lists have dropped it. */
+  readonly rankByOrigin: Map<SeedOrigin, number>;
+  isBeingAsked: boolean;
   /** Whether the seed has turned out to be this node. */
   isSelf: boolean;
   /** The id of the node that answered. */
@@ -37,9 +37,8 @@ export interface KnownSeed {
    */
   answers: number;
   /** Whether a reply of the seed has listed a node. */
-  hasNamed: boolean;
-  /** The time of the next attempt. */
-  nextAt: number;
+  hasListedNodes: boolean;
+  nextTryAt: number;
 }
 
 export class SeedList {
@@ -57,11 +56,15 @@ export class SeedList {
 
   /** The seeds to ask, without this node. Fallback seeds are left out until all regular seeds have failed. */
   get askable(): readonly KnownSeed[] {
-    const others = [...this.#byKey.values()].filter(({ isSelf }) => !isSelf);
-    const regular = others.filter((seed) => fallbackOf(seed) === undefined);
-    if (regular.length === others.length) return others;
-    const usesFallback = !this.#mustFallbackWait() && regular.every(({ failures }) => failures > 0);
-    return usesFallback ? others : regular;
+    const otherSeeds = this.all.filter(({ isSelf }) => !isSelf);
+    const regularSeeds = otherSeeds.filter((seed) => !isFallbackSeed(seed));
+    if (regularSeeds.length === otherSeeds.length) return otherSeeds;
+    const usesFallback = !this.#mustFallbackWait() && regularSeeds.every(isFailing);
+    return usesFallback ? otherSeeds : regularSeeds;
+  }
+
+  get haveAllFailed(): boolean {
+    return this.askable.every(isFailing);
   }
 
   /**
@@ -69,17 +72,13 @@ export class SeedList {
    * so only the IP version with more addresses counts.
    */
   get otherNodeCount(): number {
-    const named = this.all.filter(({ namedBy }) => namedBy.size > 0);
-    const others = { 4: 0, 6: 0, names: 0 };
-    const own = { 4: 0, 6: 0, names: 0 };
-    for (const { target, isSelf } of named) {
-      const counts = isSelf ? own : others;
-      counts[familyOf(target)]++;
-    }
+    const listedSeeds = this.all.filter(isListed);
+    const others = countByAddressKind(listedSeeds.filter(({ isSelf }) => !isSelf));
+    const self = countByAddressKind(listedSeeds.filter(({ isSelf }) => isSelf));
     // If we have found ourselves only among the IPv6 seeds, assume that one IPv4 seed is us too, and vice versa.
-    const ipv4 = others[4] - (own[6] > 0 && own[4] === 0 ? 1 : 0);
-    const ipv6 = others[6] - (own[4] > 0 && own[6] === 0 ? 1 : 0);
-    return others.names + Math.max(ipv4, ipv6, 0);
+    if (self.ipv6 > 0 && self.ipv4 === 0) others.ipv4--;
+    if (self.ipv4 > 0 && self.ipv6 === 0) others.ipv6--;
+    return others.notSingleIp + Math.max(others.ipv4, others.ipv6, 0);
   }
 
   get all(): readonly KnownSeed[] {
@@ -91,90 +90,146 @@ export class SeedList {
     return this.#addresses.has(address);
   }
 
-  /** Replaces the seeds from one origin, and returns whether the list changed. New seeds are due at `nextAt`. */
-  setSeeds(by: SeedOrigin, targets: readonly DialTarget[], nextAt: number): boolean {
-    const before = new Set(this.#byKey.values());
-    const named = new Set<KnownSeed>();
-    for (const [rank, target] of targets.entries()) {
-      const seed = this.#addOrUpdate(by, target, nextAt);
-      if (!named.has(seed)) seed.namedBy.set(by, rank);
-      named.add(seed);
-    }
-    for (const seed of this.#byKey.values()) if (!named.has(seed)) seed.namedBy.delete(by);
-    // Drop the seeds that no origin lists any more. If that would leave nobody to ask, keep the nodes that once
-    // responded (they have an `id`), in case we lose all our peers.
-    const isAnyNamed = this.askable.some(({ namedBy }) => namedBy.size > 0);
-    for (const [key, { namedBy, id, isSelf }] of this.#byKey)
-      if (namedBy.size === 0 && (isAnyNamed || isSelf || id === undefined)) this.#byKey.delete(key);
+  /** Replaces the seeds from one origin, and returns whether the list changed. New seeds are due at `nextTryAt`. */
+  setSeeds(origin: SeedOrigin, targets: readonly DialTarget[], nextTryAt: number): boolean {
+    const previousSeeds = new Set(this.#byKey.values());
+    this.#replaceListOf(origin, targets, nextTryAt);
+    this.#dropUnlistedSeeds();
     const all = this.all;
     this.#addresses = new Set(all.flatMap(({ target }) => addressesOf(target).map(addressKey)));
-    return all.length !== before.size || all.some((seed) => !before.has(seed));
+    return all.length !== previousSeeds.size || all.some((seed) => !previousSeeds.has(seed));
   }
 
   /**
-   * The seed to ask next: the one with the earliest `nextAt`. If that time has passed for several, the one
+   * The seed to ask next: the one with the earliest `nextTryAt`. If that time has passed for several, the one
    * that comes first in its source's list.
    */
-  next(now: number): KnownSeed | undefined {
+  nextToAsk(now: number): KnownSeed | undefined {
     let next: KnownSeed | undefined;
     for (const seed of this.askable)
-      if (!seed.isAsked && (next === undefined || isAskedBefore(seed, next, now))) next = seed;
+      if (!seed.isBeingAsked && (next === undefined || comesBefore(seed, next, now))) next = seed;
     return next;
   }
 
-  /** Returns the seed at the target's addresses, after adding it or updating its `target` as needed. */
-  #addOrUpdate(by: SeedOrigin, target: DialTarget, nextAt: number): KnownSeed {
-    const key = addressesOf(target).map(seedKey).sort().join();
+  /** Records the position of each target in the origin's list, and removes all other seeds from that list. */
+  #replaceListOf(origin: SeedOrigin, targets: readonly DialTarget[], nextTryAt: number): void {
+    const listedSeeds = new Set<KnownSeed>();
+    for (const [rank, target] of targets.entries()) {
+      const seed = this.#getOrAdd(target, nextTryAt);
+      if (shouldReplaceTarget(seed, target, origin)) seed.target = target;
+      if (!listedSeeds.has(seed)) seed.rankByOrigin.set(origin, rank);
+      listedSeeds.add(seed);
+    }
+    for (const seed of this.#byKey.values()) if (!listedSeeds.has(seed)) seed.rankByOrigin.delete(origin);
+  }
+
+  #dropUnlistedSeeds(): void {
+    const hasListedSeed = this.askable.some(isListed);
+    for (const [key, seed] of this.#byKey) {
+      if (isListed(seed)) continue;
+      const isFormerPeer = seed.id !== undefined && !seed.isSelf;
+      // With no listed seed left to ask, keep the nodes that once responded, in case we lose all our peers.
+      if (!hasListedSeed && isFormerPeer) continue;
+      this.#byKey.delete(key);
+    }
+  }
+
+  #getOrAdd(target: DialTarget, nextTryAt: number): KnownSeed {
+    const key = addressesOf(target).map(caseInsensitiveKey).sort().join();
     let seed = this.#byKey.get(key);
     if (seed === undefined) {
-      const fresh = { id: undefined, triedAt: undefined, fault: undefined, failures: 0, answers: 0, nextAt };
-      seed = { target, namedBy: new Map(), isAsked: false, isSelf: false, hasNamed: false, ...fresh };
+      seed = untriedSeed(target, nextTryAt);
       this.#byKey.set(key, seed);
     }
-    // If the origin lists a new id at this address, use it. A fallback source cannot overrule a regular one.
-    const isOutranked = by.fallback !== undefined && seed.namedBy.size > 0 && fallbackOf(seed) === undefined;
-    if (target instanceof EncodedContact && idOfTarget(seed.target) !== target.id && !isOutranked)
-      seed.target = target;
-    // If only fallback sources have listed the seed so far, a regular source's target replaces theirs.
-    if (by.fallback === undefined && fallbackOf(seed) !== undefined) seed.target = target;
     return seed;
   }
+}
+
+function untriedSeed(target: DialTarget, nextTryAt: number): KnownSeed {
+  return {
+    target,
+    rankByOrigin: new Map(),
+    isBeingAsked: false,
+    isSelf: false,
+    hasListedNodes: false,
+    id: undefined,
+    triedAt: undefined,
+    fault: undefined,
+    failures: 0,
+    answers: 0,
+    nextTryAt,
+  };
+}
+
+/** Whether to dial a seed as `target` from now on, after `origin` has listed that target at the same address. */
+function shouldReplaceTarget(seed: KnownSeed, target: DialTarget, origin: SeedOrigin): boolean {
+  const isRegularOrigin = origin.fallback === undefined;
+  const isRegularSeed = isListed(seed) && !isFallbackSeed(seed);
+  // A regular source overrules a source of last resort, and never the other way round.
+  if (isRegularOrigin && isFallbackSeed(seed)) return true;
+  if (!isRegularOrigin && isRegularSeed) return false;
+  const hasNewId = target instanceof EncodedContact && idOfTarget(seed.target) !== target.id;
+  return hasNewId;
+}
+
+/** Whether a source, or the options of the node, still list the seed. */
+export function isListed({ rankByOrigin }: KnownSeed): boolean {
+  return rankByOrigin.size > 0;
+}
+
+export function isFailing({ failures }: KnownSeed): boolean {
+  return failures > 0;
+}
+
+/** Whether only sources of last resort list the seed. */
+export function isFallbackSeed(seed: KnownSeed): boolean {
+  return fallbackOf(seed) !== undefined;
 }
 
 /**
  * A source with a `fallback` is a last resort. If only such sources list the seed, returns the `fallback` of one
  * of them. Returns `undefined` if a regular source lists the seed, or if no source does.
  */
-export function fallbackOf({ namedBy }: KnownSeed): Fallback | undefined {
-  let found: Fallback | undefined;
-  for (const { fallback } of namedBy.keys()) {
+export function fallbackOf({ rankByOrigin }: KnownSeed): Fallback | undefined {
+  let lastFallback: Fallback | undefined;
+  for (const { fallback } of rankByOrigin.keys()) {
     if (fallback === undefined) return undefined;
-    found = fallback;
+    lastFallback = fallback;
   }
-  return found;
+  return lastFallback;
 }
 
 /** The key of an address, with the host in lower case, since host names are case-insensitive. */
-function seedKey(address: TransportInfo): string {
+function caseInsensitiveKey(address: TransportInfo): string {
   const { type, host } = address;
-  const isName = overSockets.has(type) && typeof host === 'string';
-  return addressKey(isName ? { ...address, host: host.toLowerCase() } : address);
+  const hasInternetHost = SOCKET_TRANSPORTS.has(type) && typeof host === 'string';
+  return addressKey(hasInternetHost ? { ...address, host: host.toLowerCase() } : address);
 }
 
-/** The IP version of a target that is a single IP address. Any other target counts under `names`. */
-function familyOf(target: DialTarget): 4 | 6 | 'names' {
-  const [{ host } = {}, ...others] = addressesOf(target);
-  if (others.length > 0 || typeof host !== 'string' || !isLiteral(host)) return 'names';
-  return host.includes(':') ? 6 : 4;
+type AddressKind = 'ipv4' | 'ipv6' | 'notSingleIp';
+
+function countByAddressKind(seeds: readonly KnownSeed[]): Record<AddressKind, number> {
+  const counts = { ipv4: 0, ipv6: 0, notSingleIp: 0 };
+  for (const { target } of seeds) counts[addressKindOf(target)]++;
+  return counts;
 }
 
-function isAskedBefore(a: KnownSeed, b: KnownSeed, now: number): boolean {
-  const atA = Math.max(a.nextAt, now);
-  const atB = Math.max(b.nextAt, now);
-  return atA === atB ? rankOf(a) < rankOf(b) : atA < atB;
+function addressKindOf(target: DialTarget): AddressKind {
+  const addresses = addressesOf(target);
+  const host = addresses[0]?.host;
+  const isSingleIp = addresses.length === 1 && typeof host === 'string' && isLiteral(host);
+  if (!isSingleIp) return 'notSingleIp';
+  return host.includes(':') ? 'ipv6' : 'ipv4';
+}
+
+/** Orders two seeds by due time, and then by position in their lists. All overdue seeds count as due now. */
+function comesBefore(seed: KnownSeed, other: KnownSeed, now: number): boolean {
+  const dueAt = Math.max(seed.nextTryAt, now);
+  const otherDueAt = Math.max(other.nextTryAt, now);
+  return dueAt === otherDueAt ? rankOf(seed) < rankOf(other) : dueAt < otherDueAt;
 }
 
 /** The seed's earliest position in any of the lists that contain it. */
-function rankOf({ namedBy }: KnownSeed): number {
-  return Math.min(...namedBy.values());
+function rankOf({ rankByOrigin }: KnownSeed): number {
+  return Math.min(...rankByOrigin.values());
 }

@@ -13,22 +13,29 @@ export interface SelfLookupDeps {
     Routing,
     'size' | 'isNeighbour' | 'newNeighbours' | 'verify' | 'checkLiveness' | 'refill'
   >;
-  /** `Peers` documents these. */
   readonly peers: {
-    lookUpSelf(named: readonly EncodedContact[], isJoining: boolean): Promise<number>;
+    /** Resolves to the time from which other nodes can find this one. */
+    lookUpSelf(listedNodes: readonly EncodedContact[], isJoining: boolean): Promise<number>;
     isJoiner(node: EncodedContact): boolean;
   };
+}
+
+export interface SeedReplyContext {
+  /** Whether the request was a periodic check of a seed that also responded last time. */
+  readonly isPoll: boolean;
+  /** Whether this is the seed's first reply, and earlier attempts have failed. */
+  readonly wasUnreachable: boolean;
 }
 
 /** A client-only node defers its self-lookup, because a script that finds one entity does not need 20 sessions. */
 const DEFER_MS = 3_000;
 /**
- * How long to wait before concluding that a new peer is not joining. A joining node sets `isJoining` only in
+ * How long to wait before concluding that a new peer is not joining. A joining node says so only in
  * its second request to a seed.
  */
-const JOINER_MS = 500;
+const JOINER_GRACE_MS = 500;
 /** One lookup can run while one more waits for its turn. */
-const MAX_PENDING = 2;
+const MAX_PENDING_LOOKUPS = 2;
 
 export class SelfLookup {
   /** Up to limits.lookupCandidates nodes that seeds have listed. The next lookup starts from them. */
@@ -37,11 +44,11 @@ export class SelfLookup {
   isRequested = false;
   readonly #deps: SelfLookupDeps;
   /** The number of lookups that are running or waiting for their turn. */
-  #pending = 0;
-  #done = Promise.resolve();
-  #knownAt = 0;
-  #deferral: Alarm | undefined;
-  #isHurried = false;
+  #pendingLookups = 0;
+  #lastLookup = Promise.resolve();
+  #findableAt = 0;
+  #deferralAlarm: Alarm | undefined;
+  #mayDefer = true;
   /** Whether this node may lack replicas, which the next lookup then asks for. */
   #needsReplicas = false;
   /**
@@ -56,70 +63,56 @@ export class SelfLookup {
 
   /** From this time on, other nodes can find this one. Infinite while a lookup runs. */
   get findableAt(): number {
-    return this.#pending > 0 ? Number.POSITIVE_INFINITY : this.#knownAt;
+    return this.#pendingLookups > 0 ? Number.POSITIVE_INFINITY : this.#findableAt;
   }
 
   /**
-   * Starts or queues a lookup of our own key, beginning at the nodes in `named`. Resolves when the lookup has
+   * Starts or queues a lookup of our own key, beginning at `listedNodes`. Resolves when the lookup has
    * ended, or at once if a client-only node defers it. Never rejects.
    */
-  request(named: readonly EncodedContact[] = []): Promise<void> {
+  request(listedNodes: readonly EncodedContact[] = []): Promise<void> {
     // We may lack replicas if this is our first lookup, or if a seed has listed nodes that we may have missed.
-    this.#needsReplicas ||= !this.isRequested || named.length > 0;
+    if (!this.isRequested || listedNodes.length > 0) this.#needsReplicas = true;
     this.isRequested = true;
-    this.listedBySeeds = [...named, ...this.listedBySeeds].slice(0, limits.lookupCandidates);
-    if (this.#deps.self.isClientOnly && !this.#isHurried)
-      this.#deferral ??= this.#deps.alarms.after(DEFER_MS, () => this.runNow());
-    else if (this.#pending < MAX_PENDING)
-      this.#done = this.#pending++ === 0 ? this.#run() : this.#done.then(() => this.#run());
-    return this.#done;
+    this.listedBySeeds = [...listedNodes, ...this.listedBySeeds].slice(0, limits.lookupCandidates);
+    if (this.#deps.self.isClientOnly && this.#mayDefer)
+      this.#deferralAlarm ??= this.#deps.alarms.after(DEFER_MS, () => this.runNow());
+    else this.#startOrQueue();
+    return this.#lastLookup;
   }
 
   /** Runs a deferred lookup now, and defers no more. Resolves when the node knows its neighbours. */
   runNow(): Promise<void> {
-    const deferral = this.#deferral;
-    this.#deferral = undefined;
-    this.#isHurried = true;
-    deferral?.cancel();
-    return deferral === undefined ? this.#done : this.request();
+    const wasDeferred = this.#deferralAlarm !== undefined;
+    this.#deferralAlarm?.cancel();
+    this.#deferralAlarm = undefined;
+    this.#mayDefer = false;
+    return wasDeferred ? this.request() : this.#lastLookup;
   }
 
-  /**
-   * Handles the nodes that a seed has listed. The first response always starts a lookup. Later periodic checks
-   * never do, since their responses may list dead nodes.
-   * `isNew`: this was no such check, as when the seed is new or has recovered.
-   * `wasCutOff`: the seed was unreachable until now.
-   */
-  async onSeed(named: readonly EncodedContact[], isNew: boolean, wasCutOff: boolean): Promise<void> {
+  /** Starts a lookup from the nodes that a seed has listed, or only verifies the new neighbours among them. */
+  async onSeedReply(
+    listedNodes: readonly EncodedContact[],
+    { isPoll, wasUnreachable }: SeedReplyContext,
+  ): Promise<void> {
     const { routing } = this.#deps;
-    if (this.#pending > 0) await this.#done;
+    if (this.#pendingLookups > 0) await this.#lastLookup;
     if (routing.size === 0) return;
-    const unknown = routing.newNeighbours(named);
-    // A seed that was cut off may belong to a separate network, so any node that it lists is worth a lookup.
-    const hasNews = wasCutOff ? named.length > 0 : unknown.length > 0;
-    if (!this.isRequested || (isNew && hasNews)) return this.request(named);
-    for (const node of unknown) routing.verify(node);
+    const newNeighbours = routing.newNeighbours(listedNodes);
+    if (!this.isRequested) return this.request(listedNodes);
+    // A seed that was unreachable may belong to a separate network, so any node that it lists is worth a lookup.
+    const nodesWorthLookup = wasUnreachable ? listedNodes : newNeighbours;
+    // A periodic poll does not repeat the lookup, because its reply may list dead nodes.
+    if (!isPoll && nodesWorthLookup.length > 0) return this.request(listedNodes);
+    for (const node of newNeighbours) routing.verify(node);
   }
 
-  /**
-   * Called when a node enters the routing table. A new neighbour that is not joining comes from a part of the
-   * network that we have missed, so we ask it for more neighbours. Every node does this, until the two parts
-   * have merged. If we have missed most of our neighbours, we look up our own key again.
-   */
+  /** Called when a node enters the routing table. Checks whether our last lookup should have found it. */
   onNode(node: EncodedContact): void {
-    const { options, alarms, routing, peers } = this.#deps;
-    if (!this.isRequested || this.#pending > 0 || this.#deferral || peers.isJoiner(node)) return;
-    alarms.after(JOINER_MS, () => {
-      if (peers.isJoiner(node) || !routing.isNeighbour(node)) return;
-      // The liveness check of a neighbour also asks it for the nodes near us.
-      routing.checkLiveness(node);
-      this.#missedNeighbours++;
-      const hasMissedMost = 2 * this.#missedNeighbours > Math.min(routing.size, options.k);
-      if (!hasMissedMost) return;
-      // If we knew fewer than k nodes before, we were in a small isolated subgroup, and never received the
-      // replicas that we should hold. The new lookup then fetches them.
-      this.#needsReplicas ||= routing.size - this.#missedNeighbours < options.k;
-      void this.request();
+    const { alarms, routing, peers } = this.#deps;
+    if (!this.#hasFinished || peers.isJoiner(node)) return;
+    alarms.after(JOINER_GRACE_MS, () => {
+      if (!peers.isJoiner(node) && routing.isNeighbour(node)) this.#onMissedNeighbour(node);
     });
   }
 
@@ -129,20 +122,52 @@ export class SelfLookup {
    */
   onAlone(): void {
     this.isRequested = false;
-    if (this.#deferral && this.listedBySeeds.length > 0) void this.runNow();
+    if (this.#deferralAlarm && this.listedBySeeds.length > 0) void this.runNow();
   }
 
-  /** Runs one lookup of our own key, and then starts to refill the buckets. */
+  get #hasFinished(): boolean {
+    return this.isRequested && this.#pendingLookups === 0 && this.#deferralAlarm === undefined;
+  }
+
+  /**
+   * A neighbour that our lookup missed comes from a separate part of the network, so we ask it for more
+   * neighbours. Every node does this, until the two parts have merged.
+   */
+  #onMissedNeighbour(node: EncodedContact): void {
+    // The liveness check of a neighbour also asks it for the nodes near us.
+    this.#deps.routing.checkLiveness(node);
+    this.#missedNeighbours++;
+    this.#repeatIfMostNeighboursMissed();
+  }
+
+  #repeatIfMostNeighboursMissed(): void {
+    const { options, routing } = this.#deps;
+    const neighbourCount = Math.min(routing.size, options.k);
+    if (this.#missedNeighbours <= neighbourCount / 2) return;
+    // A node that joined a small isolated subgroup never received the replicas that it should hold.
+    const wasInSmallSubgroup = routing.size - this.#missedNeighbours < options.k;
+    if (wasInSmallSubgroup) this.#needsReplicas = true;
+    void this.request();
+  }
+
+  #startOrQueue(): void {
+    if (this.#pendingLookups >= MAX_PENDING_LOOKUPS) return;
+    const isIdle = this.#pendingLookups === 0;
+    this.#pendingLookups++;
+    this.#lastLookup = isIdle ? this.#run() : this.#lastLookup.then(() => this.#run());
+  }
+
+  /** Runs one lookup of our own key, and then starts to refill the routing table. */
   async #run(): Promise<void> {
     const { peers, routing } = this.#deps;
-    const named = this.listedBySeeds;
+    const listedNodes = this.listedBySeeds;
     const isJoining = this.#needsReplicas;
     this.#needsReplicas = false;
     this.#missedNeighbours = 0;
-    this.#knownAt = await peers.lookUpSelf(named, isJoining);
-    // If `request` was called meanwhile, the next lookup still needs the list.
-    if (this.listedBySeeds === named) this.listedBySeeds = [];
-    this.#pending--;
+    this.#findableAt = await peers.lookUpSelf(listedNodes, isJoining);
+    // If the list was replaced while this lookup ran, the next lookup still needs it.
+    if (this.listedBySeeds === listedNodes) this.listedBySeeds = [];
+    this.#pendingLookups--;
     routing.refill();
   }
 }

@@ -9,8 +9,8 @@ import type { DialTarget } from '../../net/session/dial-policy.js';
 import { resolveSeed } from '../seed.js';
 import { backoffMs, MAX_BACKOFF_MS } from './backoff.js';
 
-/** The minimum time between two updates. */
-const UPDATE_GAP_MS = 100;
+/** After each update of a source, we wait this long before reading the next. */
+const MIN_UPDATE_GAP_MS = 100;
 
 export interface SourceWatchDeps {
   readonly source: BootstrapSource;
@@ -24,21 +24,19 @@ export interface SourceWatchDeps {
 
 export class SourceWatch {
   /** The number of seeds in the last update. Absent before the first update. */
-  seeds: number | undefined;
+  seedCount: number | undefined;
   updatedAt: number | undefined;
   /** Advice for the operator, if the source lists no seeds. */
   hint: string | undefined;
-  /** Why the last read failed, and when the next one starts. */
+  /** Why the last read of the source failed. */
   fault: DisgoverError | undefined;
   nextTryAt: number | undefined;
-  /**
-   * An error for each unusable part of the last update. limits.seedsPerSource caps how many parts are read.
-   */
-  faults: readonly DisgoverError[] = [];
+  /** An error for each unusable entry of the last update. limits.seedsPerSource caps how many are read. */
+  updateFaults: readonly DisgoverError[] = [];
   readonly #deps: SourceWatchDeps;
   readonly #abort = new AbortController();
   #failures = 0;
-  #ended: Promise<void> = Promise.resolve();
+  #readLoop: Promise<void> = Promise.resolve();
 
   constructor(deps: SourceWatchDeps) {
     this.#deps = deps;
@@ -54,21 +52,22 @@ export class SourceWatch {
 
   /** Whether the source works. Only then does an empty list of seeds mean that there are no other nodes. */
   get isHealthy(): boolean {
-    return this.fault === undefined && (this.faults.length === 0 || this.seeds !== 0);
+    const hasOnlyUnusableSeeds = this.seedCount === 0 && this.updateFaults.length > 0;
+    return this.fault === undefined && !hasOnlyUnusableSeeds;
   }
 
   start(): void {
-    this.#ended = this.#run();
+    this.#readLoop = this.#readUpdates();
   }
 
   /** Resolves when the source has ended. It may send a goodbye first. */
   close(): Promise<void> {
     this.#abort.abort();
-    return this.#ended;
+    return this.#readLoop;
   }
 
   /** Reads updates until the source ends or the watch closes. Restarts a failed source after a backoff. */
-  async #run(): Promise<void> {
+  async #readUpdates(): Promise<void> {
     const { source, context } = this.#deps;
     const { signal } = this.#abort;
     while (!signal.aborted) {
@@ -77,8 +76,8 @@ export class SourceWatch {
       try {
         for await (const update of source.seeds(signal, context)) {
           if (signal.aborted) return;
-          this.#accept(update);
-          await this.#wait(UPDATE_GAP_MS);
+          this.#applyUpdate(update);
+          await this.#sleep(MIN_UPDATE_GAP_MS);
         }
         // The source has ended normally and has no more updates.
         return;
@@ -91,9 +90,21 @@ export class SourceWatch {
     }
   }
 
-  /** Passes on the valid seeds of an update, and reports the others. @throws if `seeds` is not an array. */
-  #accept(update: SeedUpdate): void {
-    const { source, context, transports, onSeeds, onFault } = this.#deps;
+  /** Passes on the valid seeds of an update, and reports the others. @throws if the update is malformed. */
+  #applyUpdate(update: SeedUpdate): void {
+    const { context, onSeeds, onFault } = this.#deps;
+    const { targets, faults } = this.#parseUpdate(update);
+    this.updateFaults = faults;
+    this.hint = targets.length === 0 ? update.hint : undefined;
+    this.fault = undefined;
+    this.seedCount = targets.length;
+    this.updatedAt = context.runtime.now();
+    for (const fault of faults) onFault(this, fault);
+    onSeeds(this, targets);
+  }
+
+  #parseUpdate(update: SeedUpdate): { targets: DialTarget[]; faults: DisgoverError[] } {
+    const { source, transports } = this.#deps;
     const seeds = update?.seeds;
     if (!Array.isArray(seeds))
       throw new DisgoverError('BAD_SEED', `${source.name}: seeds must be an array, got ${typeName(seeds)}`);
@@ -106,13 +117,7 @@ export class SourceWatch {
         faults.push(asDisgoverError(error));
       }
     }
-    this.faults = faults;
-    this.hint = targets.length === 0 ? update.hint : undefined;
-    this.fault = undefined;
-    this.seeds = targets.length;
-    this.updatedAt = context.runtime.now();
-    for (const fault of faults) onFault(this, fault);
-    onSeeds(this, targets);
+    return { targets, faults };
   }
 
   async #reportAndBackOff(fault: DisgoverError): Promise<void> {
@@ -121,12 +126,12 @@ export class SourceWatch {
     this.fault = fault;
     this.nextTryAt = context.runtime.now() + ms;
     onFault(this, fault);
-    await this.#wait(ms);
+    await this.#sleep(ms);
   }
 
   /** Resolves after `ms`, or when the watch is closed. */
-  #wait(ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     const timeout = { timers: this.#deps.alarms, ms, signal: this.#abort.signal };
-    return withTimeout(timeout, (stop) => new Promise((end) => onAbort(stop, end)));
+    return withTimeout(timeout, (signal) => new Promise((resolve) => onAbort(signal, resolve)));
   }
 }

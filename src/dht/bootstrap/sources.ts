@@ -8,7 +8,7 @@ import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import { SourceWatch, type SourceWatchDeps } from './source-watch.js';
 
 /** How long `close` waits for the sources to send their goodbyes and end. */
-const CLOSE_MS = 500;
+const CLOSE_TIMEOUT_MS = 500;
 
 export class Sources {
   readonly all: readonly SourceWatch[];
@@ -40,13 +40,12 @@ export class Sources {
     for (const watch of this.all) watch.start();
   }
 
-  /** Resolves when all sources have ended, or after CLOSE_MS. */
+  /** Resolves when all sources have ended, or after CLOSE_TIMEOUT_MS. */
   async close(): Promise<void> {
     if (this.all.length === 0) return;
-    const ended = Promise.all(this.all.map((watch) => watch.close()));
-    // A timeout is not an error here.
-    await withTimeout({ timers: this.#runtime, ms: CLOSE_MS }, (stop) => abortable(ended, stop)).catch(
-      () => {},
-    );
+    const allEnded = Promise.all(this.all.map((watch) => watch.close()));
+    const timeout = { timers: this.#runtime, ms: CLOSE_TIMEOUT_MS };
+    // A source that is slow to end must not make the node's shutdown fail.
+    await withTimeout(timeout, (signal) => abortable(allEnded, signal)).catch(() => {});
   }
 }

@@ -9,7 +9,7 @@ import { addressOf, SimulatedNodes } from '../../support/simulated-nodes.js';
 const SECOND = 1_000;
 
 /** What a node tells that was started with these seeds, a while later. */
-async function told(
+async function reportOfNode(
   seeds: (nodes: SimulatedNodes) => NonNullable<Parameters<typeof Disgover.start>[0]['seeds']>,
   around: (nodes: SimulatedNodes) => Promise<unknown> = async () => {},
 ): Promise<BootstrapReport> {
@@ -26,12 +26,15 @@ async function told(
 
 describe('node.bootstrap.explain', () => {
   it('is a JSON value', async () => {
-    const report = await told(() => ['memory://nowhere:1', new ScriptedSource(['memory://nobody:1'])]);
+    const report = await reportOfNode(() => [
+      'memory://nowhere:1',
+      new ScriptedSource(['memory://nobody:1']),
+    ]);
     expect(JSON.parse(JSON.stringify(report))).to.deep.equal(report);
   });
 
   it('names a node that was met, and the sources that list it', async () => {
-    const { state, hint, seeds } = await told(
+    const { state, hint, seeds } = await reportOfNode(
       () => [addressOf('other')],
       (nodes) => nodes.start('other'),
     );
@@ -43,7 +46,7 @@ describe('node.bootstrap.explain', () => {
   });
 
   it('gives the fault, a hint and the next retry of a failing seed', async () => {
-    const { state, hint, seeds } = await told(() => ['memory://nowhere:1']);
+    const { state, hint, seeds } = await reportOfNode(() => ['memory://nowhere:1']);
     expect(state).to.equal('isolated');
     expect(hint).to.equal('no seed lets this node in: see why each of them fails');
     expect(seeds[0]?.state).to.equal('failed');
@@ -81,7 +84,7 @@ describe('node.bootstrap.explain', () => {
   }
 
   it('tells another group from another secret', async () => {
-    const { seeds } = await told(
+    const { seeds } = await reportOfNode(
       () => [addressOf('other')],
       (nodes) => nodes.start('other', [], { group: 'other' }),
     );
@@ -90,7 +93,9 @@ describe('node.bootstrap.explain', () => {
   });
 
   it('counts the seeds of a source, and reports its invalid entries', async () => {
-    const { sources, seeds } = await told(() => [new ScriptedSource(['memory://nowhere:1', 'what'], 'list')]);
+    const { sources, seeds } = await reportOfNode(() => [
+      new ScriptedSource(['memory://nowhere:1', 'what'], 'list'),
+    ]);
     expect(sources[0]).to.include({ name: 'list', seeds: 1 });
     expect(sources[0]?.faults?.map(({ code }) => code)).to.deep.equal(['ERR_BAD_SEED']);
     expect(seeds.map(({ sources: by }) => by)).to.deep.equal([['list']]);
@@ -103,13 +108,13 @@ describe('node.bootstrap.explain', () => {
         yield { seeds: [], hint: 'check the name' };
       },
     };
-    const { state, hint, sources } = await told(() => [empty]);
+    const { state, hint, sources } = await reportOfNode(() => [empty]);
     expect([state, sources[0]?.hint]).to.deep.equal(['alone', 'check the name']);
     expect(hint).to.contain('no source names another node');
   });
 
   it('adds no hint for seeds to the fault of a source', async () => {
-    const { sources } = await told(() => [new ScriptedSource().fail('TLS_FAILED')]);
+    const { sources } = await reportOfNode(() => [new ScriptedSource().fail('TLS_FAILED')]);
     expect(sources[0]?.fault).to.deep.equal({
       code: 'ERR_TLS_FAILED',
       message: 'TLS_FAILED: as the test says',
@@ -117,7 +122,7 @@ describe('node.bootstrap.explain', () => {
   });
 
   it('says of a source that fails why, and that no node is named', async () => {
-    const { state, hint, sources } = await told(() => [new ScriptedSource().fail('DNS_TIMEOUT')]);
+    const { state, hint, sources } = await reportOfNode(() => [new ScriptedSource().fail('DNS_TIMEOUT')]);
     expect([state, hint]).to.deep.equal([
       'isolated',
       'no source names another node: see what each of them says',
@@ -127,7 +132,7 @@ describe('node.bootstrap.explain', () => {
   });
 
   it('says of a node with no seeds that it is a group of its own', async () => {
-    const { state, hint, seeds } = await told(() => []);
+    const { state, hint, seeds } = await reportOfNode(() => []);
     expect([state, seeds]).to.deep.equal(['alone', []]);
     expect(hint).to.match(/^this node is a group of its own/);
   });

@@ -64,7 +64,7 @@ class Joining {
       runtime: this.runtime,
       alarms,
       expected: undefined,
-      ask: async (target: DialTarget) => {
+      askSeed: async (target: DialTarget) => {
         const { host = '' } = target as { host?: string };
         this.asked.push(host);
         this.askedAt.push(this.runtime.now() - startMs);
@@ -73,12 +73,12 @@ class Joining {
         const fault = this.faults.get(host);
         if (fault !== undefined) throw fault;
         this.hasNodes = true;
-        return { id: idOf(host), named: [encodedNodeOf(`named by ${host}`)] };
+        return { id: idOf(host), listedNodes: [encodedNodeOf(`named by ${host}`)] };
       },
       selfLookup,
       networkSize: () => 1,
       hasNodes,
-      isKnown: (target) => this.known.has((target as { host?: string }).host ?? ''),
+      isInTable: (target) => this.known.has((target as { host?: string }).host ?? ''),
       sources: () => this.sources,
       onState: (state) => this.states.push(state),
       onSeedFailed: (_seed, { code }) => this.failed.push(code),
@@ -284,7 +284,7 @@ describe('Join', () => {
         await joining.runtime.sleep(5 * SECOND);
         throw new DisgoverError('DIAL_FAILED', 'timed out');
       };
-      const joining = new Joining([...'abcdefghijklmnop'], { ask });
+      const joining = new Joining([...'abcdefghijklmnop'], { askSeed: ask });
       void joining.join.join();
       await joining.runtime.advance(10 * SECOND);
       expect(joining.states).to.deep.equal(['isolated']);
