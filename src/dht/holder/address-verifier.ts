@@ -28,82 +28,99 @@ export interface AddressVerifierDeps {
  */
 export type AddressStatus = 'proved' | 'undiallable' | 'silent' | 'busy';
 
-interface Result {
+interface CachedStatus {
   readonly status: AddressStatus;
-  readonly until: number;
+  readonly expiresAt: number;
 }
 
-/** How long the result of a dial-back is cached for the session. */
-const RESULT_MS = 10_000;
+/** How long a session's address check stays cached. */
+const CACHE_MS = 10_000;
 
-/** The dial-back is retried, since either node may miss a deadline under load. */
-const ATTEMPTS = 3;
-const PAUSE_MS = 1_000;
-const RETRIED: ReadonlySet<AddressStatus> = new Set(['silent', 'busy']);
+/** A failed address check is retried, since either node may miss a deadline under load. */
+const MAX_ATTEMPTS = 3;
+const RETRY_PAUSE_MS = 1_000;
+const STATUSES_TO_RETRY: ReadonlySet<AddressStatus> = new Set(['silent', 'busy']);
 
 /** The error codes for addresses that this node never dials. */
-const UNDIALLABLE: ReadonlySet<string> = new Set(['ERR_NO_TRANSPORT_FOR', 'ERR_HOSTNAME_NOT_ALLOWED']);
+const UNDIALLABLE_CODES: ReadonlySet<string> = new Set(['ERR_NO_TRANSPORT_FOR', 'ERR_HOSTNAME_NOT_ALLOWED']);
 
 export class AddressVerifier {
   readonly #deps: AddressVerifierDeps;
-  readonly #results = new WeakMap<Session, Result>();
+  readonly #cachedStatuses = new WeakMap<Session, CachedStatus>();
 
   constructor(deps: AddressVerifierDeps) {
     this.#deps = deps;
   }
 
-  /** What is known about the peer's addresses. `undefined` if the peer needs a dial-back. */
+  /** What is known about the peer's addresses. `undefined` if this node has yet to check them. */
   statusOf(session: Session): AddressStatus | undefined {
-    const peer = session.peer as EncodedContact;
-    const { routing, self } = this.#deps;
-    let areProved: boolean | undefined;
-    // Check that the peer has answered at every address for which this node has a transport. `areProved` stays
-    // undefined if there is none. This runs for each announced contact, so it avoids the array of a `filter`.
-    for (const address of addressesOf(peer))
-      if (self.hasTransport(address.type) && areProved !== false)
-        areProved = routing.hasAnsweredAt(address, peer);
-    if (areProved === undefined) return 'undiallable';
-    if (areProved) return 'proved';
-    const result = this.#results.get(session);
-    return result !== undefined && this.#deps.options.runtime.now() < result.until
-      ? result.status
-      : undefined;
+    return this.#statusWithoutDialling(session.peer as EncodedContact) ?? this.#cachedStatusOf(session);
   }
 
-  /** Whether the last dial-back for this session has failed. */
+  /** Returns `undefined` if the peer has yet to answer at some address for which this node has a transport. */
+  #statusWithoutDialling(peer: EncodedContact): 'proved' | 'undiallable' | undefined {
+    const { routing, self } = this.#deps;
+    let hasDiallableAddress = false;
+    // This runs for each announced contact, so it avoids allocating a filtered array.
+    for (const address of addressesOf(peer)) {
+      if (!self.hasTransport(address.type)) continue;
+      if (!routing.hasAnsweredAt(address, peer)) return undefined;
+      hasDiallableAddress = true;
+    }
+    return hasDiallableAddress ? 'proved' : 'undiallable';
+  }
+
+  #cachedStatusOf(session: Session): AddressStatus | undefined {
+    const result = this.#cachedStatuses.get(session);
+    if (result === undefined) return undefined;
+    return this.#deps.options.runtime.now() < result.expiresAt ? result.status : undefined;
+  }
+
+  /** Whether the peer failed the last check of its addresses, and has not answered at all of them since. */
   isSilent(session: Session): boolean {
-    return this.#results.get(session)?.status === 'silent' && this.statusOf(session) !== 'proved';
+    return this.#cachedStatuses.get(session)?.status === 'silent' && this.statusOf(session) !== 'proved';
   }
 
   /** Dials the peer back, with retries while its session lasts. Never rejects. */
   async verify(session: Session): Promise<void> {
     let status = await this.#dialBack(session);
-    for (let i = 1; i < ATTEMPTS && RETRIED.has(status) && session.endedBy === undefined; i++) {
-      await this.#deps.alarms.sleep(PAUSE_MS);
+    for (let attempts = 1; attempts < MAX_ATTEMPTS; attempts++) {
+      if (!STATUSES_TO_RETRY.has(status) || session.endedBy !== undefined) break;
+      await this.#deps.alarms.sleep(RETRY_PAUSE_MS);
       status = await this.#dialBack(session);
     }
-    this.#results.set(session, { status, until: this.#deps.options.runtime.now() + RESULT_MS });
+    this.#cachedStatuses.set(session, { status, expiresAt: this.#deps.options.runtime.now() + CACHE_MS });
   }
 
   /** Makes one attempt to reach the peer at each address that it has stated. */
   async #dialBack({ peer, isAddressProved }: Session): Promise<AddressStatus> {
-    const { routing, self } = this.#deps;
+    const { routing, peers } = this.#deps;
     const contact = peer as EncodedContact;
-    const asked = routing.checkAddress(contact, isAddressProved);
-    if (asked === undefined) return 'busy';
-    const error = await asked;
-    if (error instanceof DisgoverError) {
-      if (error.code === 'ERR_BUSY') return 'busy';
-      return UNDIALLABLE.has(error.code) ? 'undiallable' : 'silent';
-    }
-    // One address has answered. Each of the others must answer too, if this node may dial it.
-    const others = addressesOf(contact).filter(
-      (address) => self.hasTransport(address.type) && !routing.hasAnsweredAt(address, contact),
+    const firstCheck = routing.checkAddress(contact, isAddressProved);
+    if (firstCheck === undefined) return 'busy';
+    const outcome = await firstCheck;
+    if (outcome instanceof DisgoverError) return statusAfterFailure(outcome);
+    // The peer has answered at one address. It must answer at each of the others too, if this node may dial it.
+    const pings = this.#unprovedAddressesOf(contact).map((address) =>
+      peers.pingAt(address, contact).catch((error) => error),
     );
-    const errors = await Promise.all(
-      others.map((address) => this.#deps.peers.pingAt(address, contact).catch((reason) => reason)),
-    );
-    const isSilent = (reason: unknown) => reason instanceof DisgoverError && !wasNotDialled(reason);
-    return errors.some(isSilent) ? 'silent' : 'proved';
+    const outcomes = await Promise.all(pings);
+    return outcomes.some(isFailureAfterDialling) ? 'silent' : 'proved';
   }
+
+  #unprovedAddressesOf(peer: EncodedContact): readonly TransportInfo[] {
+    const { routing, self } = this.#deps;
+    return addressesOf(peer).filter(
+      (address) => self.hasTransport(address.type) && !routing.hasAnsweredAt(address, peer),
+    );
+  }
+}
+
+function statusAfterFailure({ code }: DisgoverError): AddressStatus {
+  if (code === 'ERR_BUSY') return 'busy';
+  return UNDIALLABLE_CODES.has(code) ? 'undiallable' : 'silent';
+}
+
+function isFailureAfterDialling(outcome: unknown): boolean {
+  return outcome instanceof DisgoverError && !wasNotDialled(outcome);
 }

@@ -3,7 +3,7 @@
 // Problem: the other holders do replace a departed holder, but only seconds later. If all holders of an id
 // close together, as in a scale-in, none is left to do that.
 //
-// Steps: the node first greets its neighbours, to learn which of them are also closing. It then works in
+// Steps: the node first notifies its neighbours, to learn which of them are also closing. It then works in
 // passes. Each pass sends every copy to the nodes that are about to become its holders. If a receiver turns
 // out to be closing, gone or late, the next pass uses the next closest node. That pass also includes newly
 // arrived copies. Throughout, this node marks its responses as `closing`, so that finds and claims do not
@@ -16,15 +16,15 @@ import { DisgoverError } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { compareDistance } from '../../base/id/distance.js';
-import { keyOfId } from '../../base/id/key.js';
+import { type Key, keyOfId } from '../../base/id/key.js';
 import type { Patience } from '../../base/runtime/patience.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { ANY_COPY, type Nodes } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
-import { sendCopies } from './handoff-frames.js';
-import type { Holdings } from './holdings.js';
+import { addForReceiver, sendCopies } from './handoff-frames.js';
+import { type Holdings, hostExcludedFromHolding } from './holdings.js';
 
 export type DepartureDeps = Pick<
   NodeDeps,
@@ -33,43 +33,44 @@ export type DepartureDeps = Pick<
 
 interface Neighbour {
   readonly node: EncodedContact;
-  readonly key: EncodedContact['key'];
-  /**
-   * True if the neighbour was fully joined when `close` began. Such a neighbour is sent only the ids for which it
-   * becomes a new holder.
-   */
-  wasSettled: boolean;
-  /**
-   * `leaves`: the neighbour is closing or has failed. `late`: it is slow to respond. A late neighbour still gets
-   * copies, but another node gets them too.
-   */
-  state: 'stays' | 'late' | 'leaves';
-  /** The ids already sent to the neighbour: at most all ids in `Holdings`. */
-  readonly given: Set<ContactId>;
+  readonly key: Key;
+  /** Whether the neighbour had finished joining when we began to close, and so has the copies that it should hold. */
+  wasFullyJoined: boolean;
+  state:
+    | 'staying'
+    // The neighbour is slow to respond. It still gets copies, but another node gets them too.
+    | 'late'
+    // The neighbour is closing, or has failed.
+    | 'leaving';
+  /** The ids already sent to the neighbour: at most all ids that this node has. */
+  readonly sentIds: Set<ContactId>;
+}
+
+/** The requests in flight to one neighbour. */
+interface Exchange {
+  readonly neighbour: Neighbour;
+  readonly done: Promise<void>;
 }
 
 /**
  * How many neighbours a closing node notifies. A small k does not lower this: a neighbour that is not told keeps
  * a dead entry in its routing table, and such entries can cut joining nodes off from the group.
  */
-export const NEIGHBOURS = 20;
+export const NEIGHBOURS_TO_NOTIFY = 20;
 /** How many table entries are considered as receivers. It is generous, since most of the closest may be closing. */
-const CANDIDATES = 4 * NEIGHBOURS;
+const MAX_CANDIDATES = 4 * NEIGHBOURS_TO_NOTIFY;
 const MAX_PASSES = 12;
-/** The pause between two passes while the rest of `close` is still running. */
-const PAUSE_MS = 50;
-/**
- * If no neighbour responds for this long, those with open requests are marked `late`. `close` has time for three
- * such waits (see `Patience`).
- */
-const LATE_MS = times.closeSilenceMs / 3;
+/** While the rest of the shutdown is running, the handoff checks this often for new copies to send. */
+const IDLE_PAUSE_MS = 50;
+/** After this long without any response, a closing node tries other receivers. It has time for three such waits. */
+const LATE_AFTER_MS = times.closeSilenceMs / 3;
 
 export class Departure {
   readonly #deps: DepartureDeps;
   readonly #holdings: Holdings;
   readonly #newcomers: () => readonly EncodedContact[];
   readonly #patience: Patience;
-  // Holds at most CANDIDATES table entries, plus joining nodes and the nodes that `#greet` learns of.
+  // Holds at most MAX_CANDIDATES table entries, plus joining nodes and the nodes that neighbours list.
   readonly #neighbours = new Map<ContactId, Neighbour>();
   /** This node and its closest table entries, as of the start of `close`. */
   readonly #nodesBeforeClose: readonly EncodedContact[];
@@ -89,38 +90,35 @@ export class Departure {
     this.#holdings = holdings;
     this.#newcomers = newcomers;
     this.#patience = patience;
-    const known = deps.routing.closest(deps.self.contact.key, CANDIDATES);
-    this.#nodesBeforeClose = [deps.self.contact, ...known];
-    for (const node of newcomers()) this.#addNeighbour(node, false);
-    for (const node of known) this.#addNeighbour(node, true);
+    const closestNodes = deps.routing.closest(deps.self.contact.key, MAX_CANDIDATES);
+    this.#nodesBeforeClose = [deps.self.contact, ...closestNodes];
+    this.#addNewcomers();
+    for (const node of closestNodes) this.#addNeighbour(node, { wasFullyJoined: true });
   }
 
-  /**
-   * Hands off all copies, including those that arrive until `restOfClose` resolves. Never
-   * rejects.
-   */
+  /** Hands off all copies, including those that arrive until `restOfClose` resolves. Never rejects. */
   async run(restOfClose: Promise<unknown>): Promise<void> {
-    const closest = closestOf(this.#deps.self.contact.key, this.#neighbours.values(), NEIGHBOURS);
-    if (this.#holdings.size > 0)
-      await this.#awaitOrMarkLate(closest.map((neighbour) => [neighbour, this.#greet(neighbour)]));
+    if (this.#holdings.size > 0) await this.#awaitOrMarkLate(this.#notifyClosestNeighbours());
     let isRestDone = false;
     const restDone = restOfClose.then(() => {
       isRestDone = true;
     });
-    // Passes count towards MAX_PASSES only after `restOfClose` has resolved. The loop still ends, because
-    // `restOfClose` has a time limit.
-    for (let passes = 0; passes < MAX_PASSES; passes += isRestDone ? 1 : 0) {
-      await this.#pass();
+    let passes = 0;
+    while (passes < MAX_PASSES) {
+      await this.#sendPendingIds();
       if (!isRestDone && !this.#hasIdsToSend)
-        await Promise.race([restDone, this.#deps.alarms.sleep(PAUSE_MS)]);
-      for (const node of this.#newcomers()) this.#addNeighbour(node, false);
-      if (this.#patience.isSpent || (isRestDone && !this.#hasIdsToSend)) return;
+        await Promise.race([restDone, this.#deps.alarms.sleep(IDLE_PAUSE_MS)]);
+      this.#addNewcomers();
+      const isFinished = isRestDone && !this.#hasIdsToSend;
+      if (this.#patience.isSpent || isFinished) return;
+      // The rest of the shutdown has its own time limit, so passes count only after it has ended.
+      if (isRestDone) passes++;
     }
   }
 
   /** Called when a new copy of the id arrives. The id must be sent again, even to earlier receivers. */
-  onArrived(id: ContactId): void {
-    for (const { given } of this.#neighbours.values()) given.delete(id);
+  onCopyArrived(id: ContactId): void {
+    for (const { sentIds } of this.#neighbours.values()) sentIds.delete(id);
     if (this.#idsToSend !== 'all') this.#idsToSend.add(id);
   }
 
@@ -128,89 +126,107 @@ export class Departure {
     return this.#idsToSend === 'all' || this.#idsToSend.size > 0;
   }
 
-  #addNeighbour(node: EncodedContact, wasSettled: boolean): void {
+  #addNewcomers(): void {
+    for (const node of this.#newcomers()) this.#addNeighbour(node, { wasFullyJoined: false });
+  }
+
+  #addNeighbour(node: EncodedContact, { wasFullyJoined }: Pick<Neighbour, 'wasFullyJoined'>): void {
     if (this.#neighbours.has(node.id) || !this.#deps.self.canDial(node)) return;
-    this.#neighbours.set(node.id, { node, key: node.key, wasSettled, state: 'stays', given: new Set() });
+    this.#neighbours.set(node.id, {
+      node,
+      key: node.key,
+      wasFullyJoined,
+      state: 'staying',
+      sentIds: new Set(),
+    });
     this.#idsToSend = 'all';
   }
 
+  #notifyClosestNeighbours(): readonly Exchange[] {
+    const closest = closestOf(this.#deps.self.contact.key, this.#neighbours.values(), NEIGHBOURS_TO_NOTIFY);
+    return closest.map((neighbour) => ({ neighbour, done: this.#notifyOfClose(neighbour) }));
+  }
+
   /** Tells the neighbour that this node is closing, and adds the nodes in its response as possible receivers. */
-  async #greet(neighbour: Neighbour): Promise<void> {
+  async #notifyOfClose(neighbour: Neighbour): Promise<void> {
     const { self, lookupRunner } = this.#deps;
     const { contacts } = await this.#request(neighbour, {
       target: { id: self.contact.idBytes },
       wanted: ANY_COPY,
     });
-    for (const node of contacts) if (lookupRunner.isEligible(node)) this.#addNeighbour(node, false);
+    for (const node of contacts)
+      if (lookupRunner.isEligible(node)) this.#addNeighbour(node, { wasFullyJoined: false });
   }
 
   /** Sends each pending id to those of its future holders that lack it. */
-  async #pass(): Promise<void> {
-    const due = this.#idsToSend;
+  async #sendPendingIds(): Promise<void> {
+    const pendingIds = this.#idsToSend;
     this.#idsToSend = new Set();
-    const staying = [...this.#neighbours.values()].filter(({ state }) => state !== 'leaves');
-    const lists = new Map<Neighbour, ContactId[]>();
-    const assign = (id: ContactId) => {
-      for (const receiver of this.#receiversOf(id, staying)) {
-        receiver.given.add(id);
-        const ids = lists.get(receiver) ?? [];
-        ids.push(id);
-        lists.set(receiver, ids);
+    const candidates = [...this.#neighbours.values()].filter(({ state }) => state !== 'leaving');
+    const idsByReceiver = new Map<Neighbour, ContactId[]>();
+    const assignToReceivers = (id: ContactId) => {
+      for (const receiver of this.#receiversOf(id, candidates)) {
+        receiver.sentIds.add(id);
+        addForReceiver(idsByReceiver, receiver, id);
       }
     };
-    if (due === 'all') await this.#holdings.scan(assign);
-    else for (const id of due) assign(id);
-    const send = (receiver: Neighbour, ids: readonly ContactId[]) => {
-      const route = { to: receiver.node, request: (query: NodesQuery) => this.#request(receiver, query) };
-      return sendCopies(this.#holdings.handedOver(ids), route, this.#deps.alarms);
-    };
-    await this.#awaitOrMarkLate(Array.from(lists, ([receiver, ids]) => [receiver, send(receiver, ids)]));
+    if (pendingIds === 'all') await this.#holdings.scan(assignToReceivers);
+    else for (const id of pendingIds) assignToReceivers(id);
+    const exchanges = Array.from(idsByReceiver, ([receiver, ids]) => this.#startSending(receiver, ids));
+    await this.#awaitOrMarkLate(exchanges);
+  }
+
+  #startSending(neighbour: Neighbour, ids: readonly ContactId[]): Exchange {
+    const route = { to: neighbour.node, request: (query: NodesQuery) => this.#request(neighbour, query) };
+    return { neighbour, done: sendCopies(this.#holdings.copiesToSend(ids), route, this.#deps.alarms) };
   }
 
   /** The nodes that should hold the id when all closing ones have gone, and do not have it yet. */
-  #receiversOf(id: ContactId, staying: readonly Neighbour[]): readonly Neighbour[] {
-    const { replicas } = this.#deps.options;
-    const [copy, another] = this.#holdings.copiesOf(id);
-    if (copy === undefined) return [];
+  #receiversOf(id: ContactId, candidates: readonly Neighbour[]): readonly Neighbour[] {
+    const copies = this.#holdings.copiesOf(id);
+    if (copies.length === 0) return [];
     const key = keyOfId(id);
-    // A host is not a holder of its own contact, so leave it out unless the id has other copies too.
-    const host = another === undefined ? copy.host : undefined;
-    const others = staying.filter(({ node }) => node.id !== host);
-    const futureHolders = closestOf(
-      key,
-      others.filter(({ state }) => state === 'stays'),
-      replicas,
-    );
-    const furthest = futureHolders[replicas - 1];
-    // Slow neighbours that are close enough to be holders get the id too, in case they stay.
-    const late = others.filter(
-      (other) => other.state === 'late' && (!furthest || compareDistance(key, other.key, furthest.key) < 0),
-    );
-    const formerHolders = closestOf(
-      key,
-      this.#nodesBeforeClose.filter((node) => node.id !== host),
-      replicas,
-    );
-    const hasIt = ({ node, wasSettled, given }: Neighbour) =>
-      given.has(id) || (wasSettled && formerHolders.includes(node));
-    return [...futureHolders, ...late].filter((neighbour) => !hasIt(neighbour));
+    const excludedHost = hostExcludedFromHolding(copies);
+    const eligibleNeighbours = candidates.filter(({ node }) => node.id !== excludedHost);
+    const formerHolders = this.#holdersBeforeClose(key, excludedHost);
+    const hasCopy = ({ node, wasFullyJoined, sentIds }: Neighbour) =>
+      sentIds.has(id) || (wasFullyJoined && formerHolders.includes(node));
+    return this.#futureHolders(key, eligibleNeighbours).filter((neighbour) => !hasCopy(neighbour));
+  }
+
+  #holdersBeforeClose(key: Key, excludedHost: ContactId | undefined): readonly EncodedContact[] {
+    const nodes = this.#nodesBeforeClose.filter((node) => node.id !== excludedHost);
+    return closestOf(key, nodes, this.#deps.options.replicas);
+  }
+
+  /** The closest neighbours that are staying, plus the slow ones that would be holders if they stayed too. */
+  #futureHolders(key: Key, neighbours: readonly Neighbour[]): readonly Neighbour[] {
+    const { replicas } = this.#deps.options;
+    const stayingNeighbours = neighbours.filter(({ state }) => state === 'staying');
+    const holders = closestOf(key, stayingNeighbours, replicas);
+    const furthestHolder = holders[replicas - 1];
+    const lateHolders = neighbours.filter((neighbour) => {
+      if (neighbour.state !== 'late') return false;
+      return furthestHolder === undefined || compareDistance(key, neighbour.key, furthestHolder.key) < 0;
+    });
+    return [...holders, ...lateHolders];
   }
 
   /** Waits as long as any neighbour makes progress, then marks the unfinished neighbours as late. */
-  async #awaitOrMarkLate(works: readonly (readonly [Neighbour, Promise<void>])[]): Promise<void> {
-    const open = new Set<Neighbour>();
-    const awaited: Promise<void>[] = [];
-    for (const [neighbour, work] of works) {
-      const ended = work.then(
-        () => this.#setState(neighbour, 'stays'),
-        () => this.#setState(neighbour, 'leaves'),
+  async #awaitOrMarkLate(exchanges: readonly Exchange[]): Promise<void> {
+    const unfinishedNeighbours = new Set<Neighbour>();
+    const completions: Promise<unknown>[] = [];
+    for (const { neighbour, done } of exchanges) {
+      const stateUpdated = done.then(
+        () => this.#setState(neighbour, 'staying'),
+        () => this.#setState(neighbour, 'leaving'),
       );
       if (neighbour.state === 'late') continue;
-      open.add(neighbour);
-      awaited.push(ended.then(() => void open.delete(neighbour)));
+      unfinishedNeighbours.add(neighbour);
+      completions.push(stateUpdated.then(() => unfinishedNeighbours.delete(neighbour)));
     }
-    if (awaited.length > 0) await this.#patience.waitFor(Promise.all(awaited), LATE_MS);
-    for (const neighbour of open) this.#setState(neighbour, 'late');
+    if (completions.length > 0) await this.#patience.waitFor(Promise.all(completions), LATE_AFTER_MS);
+    for (const neighbour of unfinishedNeighbours) this.#setState(neighbour, 'late');
   }
 
   /**
@@ -218,20 +234,23 @@ export class Departure {
    * @throws the errors of a request; `ERR_CLOSED` if copies were sent to a neighbour that is leaving.
    */
   async #request(neighbour: Neighbour, query: NodesQuery): Promise<Nodes> {
-    const nodes = await this.#deps.findNode(
-      neighbour.node,
-      { ...query, closing: { withdrawsAll: false } },
-      {},
-    );
-    if (!nodes.deferred) this.#patience.onProgress();
-    if (nodes.unsure === 'closing') this.#setState(neighbour, 'leaves');
-    else if (nodes.unsure === 'joining' && neighbour.wasSettled) {
-      neighbour.wasSettled = false;
+    const closingQuery = { ...query, closing: { withdrawsAll: false } };
+    const response = await this.#deps.findNode(neighbour.node, closingQuery, {});
+    this.#recordResponse(neighbour, response);
+    const carriedCopies = query.handedOver !== undefined;
+    if (carriedCopies && neighbour.state === 'leaving')
+      throw new DisgoverError('CLOSED', 'the receiver is closing');
+    return response;
+  }
+
+  #recordResponse(neighbour: Neighbour, { deferred: isReceiverFull, unsure }: Nodes): void {
+    if (!isReceiverFull) this.#patience.onProgress();
+    if (unsure === 'closing') this.#setState(neighbour, 'leaving');
+    else if (unsure === 'joining' && neighbour.wasFullyJoined) {
+      // We assumed that this neighbour had its copies, but it is still joining. Choose all receivers again.
+      neighbour.wasFullyJoined = false;
       this.#idsToSend = 'all';
     }
-    if (neighbour.state === 'leaves' && query.handedOver !== undefined)
-      throw new DisgoverError('CLOSED', 'the receiver is closing');
-    return nodes;
   }
 
   /**
@@ -239,8 +258,8 @@ export class Departure {
    * chooses the receivers of all ids again.
    */
   #setState(neighbour: Neighbour, state: Neighbour['state']): void {
-    if (neighbour.state === 'leaves') return;
+    if (neighbour.state === 'leaving') return;
     neighbour.state = state;
-    if (state !== 'stays') this.#idsToSend = 'all';
+    if (state !== 'staying') this.#idsToSend = 'all';
   }
 }

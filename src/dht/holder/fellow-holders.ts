@@ -38,40 +38,41 @@ export class FellowHolders {
     this.#deps = deps;
   }
 
-  /** Starts the checks. They go on for as long as this node holds a copy. */
-  onHeld(): void {
-    this.#scheduleRound();
-  }
-
-  #scheduleRound(): void {
+  /** Schedules a round of pings to other holders. The rounds repeat for as long as this node holds a copy. */
+  schedulePings(): void {
     const { alarms, options } = this.#deps;
     if (options.replicas > FEW_REPLICAS || options.replicas >= options.k) return;
     this.#alarm ??= alarms.after(ROUND_MS, () => this.#runRound());
   }
 
-  /** Schedules the next round, and pings the sampled holders that have sent nothing for QUIET_MS. */
   #runRound(): void {
-    const { contacts, pool, client } = this.#deps;
     this.#alarm = undefined;
-    if (contacts.held.size === 0) return;
-    this.#scheduleRound();
-    for (const node of this.#sampleHolders()) {
-      const quietMs = pool.msSinceFrameOf(node);
-      const isQuiet = quietMs === undefined || quietMs >= QUIET_MS;
-      // A failed ping needs no handling here, because `client` reports it to the routing table.
-      if (isQuiet) client.ping(node, node.idBytes).catch(() => {});
-    }
+    if (this.#deps.contacts.held.size === 0) return;
+    this.schedulePings();
+    for (const holder of this.#sampleHolders()) this.#pingIfQuiet(holder);
   }
 
-  /** The other holders of a sample of our ids. The sample changes each round. */
+  #pingIfQuiet(holder: EncodedContact): void {
+    const { pool, client } = this.#deps;
+    const quietMs = pool.msSinceFrameOf(holder);
+    if (quietMs !== undefined && quietMs < QUIET_MS) return;
+    // A failed ping needs no handling here, because `client` reports it to the routing table.
+    client.ping(holder, holder.idBytes).catch(() => {});
+  }
+
+  /** The other holders of a sample of our ids. */
   #sampleHolders(): ReadonlySet<EncodedContact> {
     const { contacts, routing, options } = this.#deps;
-    const fellows = new Set<EncodedContact>();
+    const holders = new Set<EncodedContact>();
     const stride = Math.ceil(contacts.held.size / SAMPLED_IDS);
+    // Each round starts counting one higher, and so samples different ids.
     let index = this.#rounds++;
-    for (const id of contacts.held.ids())
-      if (index++ % stride === 0)
-        for (const node of routing.closest(keyOfId(id), options.replicas - 1)) fellows.add(node);
-    return fellows;
+    for (const id of contacts.held.ids()) {
+      const isSampled = index % stride === 0;
+      index++;
+      if (!isSampled) continue;
+      for (const node of routing.closest(keyOfId(id), options.replicas - 1)) holders.add(node);
+    }
+    return holders;
   }
 }

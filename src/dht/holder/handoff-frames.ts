@@ -1,4 +1,4 @@
-// Sends copies to one node, in requests with `handedOver`.
+// Sends replicas to another holder, in batches that each fit into one FIND-NODE request.
 
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -15,7 +15,7 @@ export interface Route {
 }
 
 /** The overhead per copy, apart from the contact and its host's id: lifetime, length, stamp and lease. */
-const HEAD_BYTES = 15;
+const COPY_OVERHEAD_BYTES = 15;
 /** The most bytes of copies in one request. It leaves room for the request's other fields. */
 const BATCH_BYTES = limits.partsBytes - limits.envelopeBytes;
 const REQUESTS_AT_ONCE = 4;
@@ -23,8 +23,8 @@ const REQUESTS_AT_ONCE = 4;
  * A receiver whose queue is full rejects a batch, but frees space as hosts confirm the queued copies. So the
  * sender retries for up to five seconds.
  */
-const FULL_PAUSE_MS = 100;
-const FULL_ATTEMPTS = 50;
+const RETRY_PAUSE_MS = 100;
+const MAX_ATTEMPTS = 50;
 
 /** Converts a copy to the form in which it is sent to another holder. */
 export function handedOverOf({ contact, until, stamp, host, leaseMs }: Copy, now: number): HandedOver {
@@ -37,23 +37,36 @@ export function handedOverOf({ contact, until, stamp, host, leaseMs }: Copy, now
  * @throws the errors of a request; `ERR_BUSY` if the receiver's queue stays full.
  */
 export async function sendCopies(copies: Iterable<HandedOver>, route: Route, alarms: Alarms): Promise<void> {
-  // The copies travel in a FIND-NODE. Asking for the receiver's own id keeps lists of nodes out of the response.
-  const query = { target: { id: route.to.idBytes }, exactWillDo: true };
-  const send = async (handedOver: readonly HandedOver[]) => {
-    for (let attempt = 0; attempt < FULL_ATTEMPTS; attempt++) {
-      if (!(await route.request({ ...query, handedOver })).deferred) return;
-      await alarms.sleep(FULL_PAUSE_MS);
-    }
-    throw new DisgoverError('BUSY', 'the receiver has no room for the replicas of this handoff');
-  };
   // The workers share one generator. A failure closes it, which stops the others.
   const batches = batchesOf(BATCH_BYTES, copies, bytesOf);
-  const work = async () => {
-    for (const batch of batches) await send(batch);
+  const runWorker = async () => {
+    for (const batch of batches) await sendBatch(batch, route, alarms);
   };
-  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work));
+  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, runWorker));
+}
+
+async function sendBatch(batch: readonly HandedOver[], route: Route, alarms: Alarms): Promise<void> {
+  // The copies travel in a FIND-NODE. Asking for the receiver's own id keeps lists of nodes out of the response.
+  const query = { target: { id: route.to.idBytes }, exactWillDo: true, handedOver: batch };
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const { deferred: isReceiverFull } = await route.request(query);
+    if (!isReceiverFull) return;
+    await alarms.sleep(RETRY_PAUSE_MS);
+  }
+  throw new DisgoverError('BUSY', 'the receiver has no room for the replicas of this handoff');
+}
+
+/** Appends the item to the receiver's list, which is created if necessary. */
+export function addForReceiver<Receiver, Item>(
+  lists: Map<Receiver, Item[]>,
+  receiver: Receiver,
+  item: Item,
+): void {
+  const list = lists.get(receiver);
+  if (list === undefined) lists.set(receiver, [item]);
+  else list.push(item);
 }
 
 function bytesOf({ contact, origin }: HandedOver): number {
-  return HEAD_BYTES + contact.bytes.length + (origin?.host?.length ?? 0);
+  return COPY_OVERHEAD_BYTES + contact.bytes.length + (origin?.host?.length ?? 0);
 }

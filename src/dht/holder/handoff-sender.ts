@@ -3,6 +3,7 @@
 // each such change would leave ids one replica short until their next republish.
 
 import type { ContactId } from '../../base/id/contact-id.js';
+import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
@@ -11,7 +12,7 @@ import type { HandedOver } from '../../base/wire/messages.js';
 import { lifetimeMsOf } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
-import { handedOverOf, sendCopies } from './handoff-frames.js';
+import { addForReceiver, handedOverOf, type Route, sendCopies } from './handoff-frames.js';
 import type { HandoffReceiver } from './handoff-receiver.js';
 import { type Changes, newHoldersOf } from './new-holders.js';
 
@@ -26,86 +27,91 @@ export type HandoffSenderDeps = Pick<
  */
 const GATHER_MS = 2_000;
 /** A node that joins repeatedly gets replicas only once in this time. */
-const SERVED_MS = 30_000;
+const MIN_RESEND_INTERVAL_MS = 30_000;
 /**
  * How many of a joining node's closest neighbours send replicas to it. A few are enough, because the closest
- * neighbour alone holds nearly every replica that the joining node needs. If `replicas` is less than k,
- * neighbours have fewer ids in common, so the k closest send instead.
+ * neighbour alone holds nearly every replica that the joining node needs.
  */
-const SERVING = 3;
+const SENDERS_PER_NEWCOMER = 3;
 /**
  * How many holders send an id that has several copies, such as a set. A single sender could be dead or lack some
  * copies, and leave the new holder with part of the set. That is worse than nothing: a lookup skips a holder
  * without copies, but accepts an incomplete set.
  */
-const SENDERS_OF_SET = 3;
+const SENDERS_PER_SET = 3;
 /**
- * A departure is ignored unless the node was among this node's AROUND * replicas closest. Nodes further away hold
- * hardly any of the same ids.
+ * A departure matters only if the node was among our NEIGHBOURHOOD_FACTOR × `replicas` closest. Nodes further
+ * away hold hardly any of the same ids.
  */
-const AROUND = 3;
+const NEIGHBOURHOOD_FACTOR = 3;
 /**
  * A replica with less than this fraction of its lifetime left is not sent, because its host should republish it
  * soon, or has stopped republishing.
  */
 const MIN_LIFETIME_LEFT = 0.5;
-/** Replicas that are scanned in one turn of the event loop. */
-const SLICE = 256;
+/** A scan sends what it has collected, and yields to the event loop, after this many ids. */
+const IDS_PER_SLICE = 256;
+
+/** The copies to send, by receiver: at most k nodes, with the copies of IDS_PER_SLICE ids for each. */
+type Outbox = Map<EncodedContact, HandedOver[]>;
 
 export class HandoffSender {
   readonly #deps: HandoffSenderDeps;
-  readonly #unconfirmed: HandoffReceiver;
-  readonly #hasAsked: (node: EncodedContact) => boolean;
+  readonly #receiver: HandoffReceiver;
+  readonly #hasRequestedReplicas: (node: EncodedContact) => boolean;
   // When each recent newcomer joined. Holds at most limits.changesRemembered nodes. Further newcomers get their
   // replicas when the hosts republish.
   readonly #joinedAt = new LazyMap<ContactId, number>();
   // The newcomers that have yet to get their replicas. All of them are also in `#joinedAt`.
-  readonly #unserved = new LazyMap<ContactId, EncodedContact>();
+  readonly #newcomersToServe = new LazyMap<ContactId, EncodedContact>();
   // The nodes that have recently left: at most limits.changesRemembered.
-  readonly #gone = new LazyMap<ContactId, EncodedContact>();
+  readonly #departedNodes = new LazyMap<ContactId, EncodedContact>();
   #alarm: Alarm | undefined;
   #isRunning = false;
   #isClosed = false;
 
-  /**
-   * `hasAsked`: whether a joining node has requested its replicas itself, in which case `ShareSender` sends them.
-   */
+  /** @param hasRequestedReplicas Whether a joining node fetches its replicas itself, and so needs none from here. */
   constructor(
     deps: HandoffSenderDeps,
-    unconfirmed: HandoffReceiver,
-    hasAsked: (node: EncodedContact) => boolean,
+    receiver: HandoffReceiver,
+    hasRequestedReplicas: (node: EncodedContact) => boolean,
   ) {
     this.#deps = deps;
-    this.#unconfirmed = unconfirmed;
-    this.#hasAsked = hasAsked;
+    this.#receiver = receiver;
+    this.#hasRequestedReplicas = hasRequestedReplicas;
   }
 
   /** Called when the node says that it is joining, or enters the routing table. */
   onNodeJoined(node: EncodedContact): void {
-    // Ignore joins while there is nothing to send. A node that has just started gets here for every peer that
-    // enters its table. If those peers were recorded, one that rejoined within SERVED_MS would be sent nothing.
-    if (this.#deps.contacts.held.size + this.#unconfirmed.size === 0) return;
+    // Do not record a join while there is nothing to send, as at startup. If the node soon rejoined, it would
+    // count as already served, and get nothing.
+    if (this.#deps.contacts.held.size + this.#receiver.size === 0) return;
     const now = this.#deps.options.runtime.now();
-    for (const [id, at] of this.#joinedAt)
-      if (now - at >= SERVED_MS && !this.#unserved.has(id)) this.#joinedAt.delete(id);
+    this.#forgetOldJoins(now);
     if (this.#joinedAt.has(node.id) || this.#joinedAt.size >= limits.changesRemembered) return;
     this.#joinedAt.set(node.id, now);
-    this.#unserved.set(node.id, node);
+    this.#newcomersToServe.set(node.id, node);
     this.#handleChangesSoon();
   }
 
   /** Called when a node has left. If it was a neighbour, schedules a handoff to the nodes that replace it. */
   onNodeLeft(node: EncodedContact): void {
     const { self, options, routing } = this.#deps;
-    if (this.#gone.size >= limits.changesRemembered) return;
-    if (!routing.isAmongClosest(self.contact.key, AROUND * options.replicas, node.key)) return;
-    this.#gone.set(node.id, node);
+    if (this.#departedNodes.size >= limits.changesRemembered) return;
+    if (!routing.isAmongClosest(self.contact.key, NEIGHBOURHOOD_FACTOR * options.replicas, node.key)) return;
+    this.#departedNodes.set(node.id, node);
     this.#handleChangesSoon();
   }
 
   close(): void {
     this.#isClosed = true;
     this.#alarm?.cancel();
+  }
+
+  #forgetOldJoins(now: number): void {
+    for (const [id, joinedAt] of this.#joinedAt)
+      if (now - joinedAt >= MIN_RESEND_INTERVAL_MS && !this.#newcomersToServe.has(id))
+        this.#joinedAt.delete(id);
   }
 
   #handleChangesSoon(): void {
@@ -117,9 +123,9 @@ export class HandoffSender {
     this.#alarm = undefined;
     this.#isRunning = true;
     const changes = this.#takeChanges();
-    if (changes !== undefined) await this.#handOver(changes);
+    if (changes !== undefined) await this.#sendToNewHolders(changes);
     this.#isRunning = false;
-    if (this.#unserved.size + this.#gone.size > 0) this.#handleChangesSoon();
+    if (this.#newcomersToServe.size + this.#departedNodes.size > 0) this.#handleChangesSoon();
   }
 
   /**
@@ -127,73 +133,102 @@ export class HandoffSender {
    * node is too far from the newcomers to serve them.
    */
   #takeChanges(): Changes | undefined {
-    const { options, routing } = this.#deps;
-    const now = options.runtime.now();
-    const isKnown = (node: EncodedContact) => routing.known(node) !== undefined;
-    const settling = new Set<ContactId>();
-    for (const [id, at] of this.#joinedAt) {
-      if (now - at < times.settlingMs) settling.add(id);
-      else this.#unserved.delete(id);
-    }
-    for (const [id, node] of this.#unserved) if (this.#hasAsked(node)) this.#unserved.delete(id);
-    // Newcomers whose address is not verified yet wait for the next run.
-    const joined = [...this.#unserved.values()].filter(isKnown);
-    for (const { id } of joined) this.#unserved.delete(id);
-    const gone = [...this.#gone.values()].filter((node) => !isKnown(node)).map(({ key }) => key);
-    this.#gone.clear();
-    // How many of a newcomer's closest neighbours send replicas to it.
-    const serving = options.replicas < options.k ? options.k : SERVING;
-    // The routing table includes the newcomer itself, hence + 1.
-    const isServing = joined.some(({ key }) => routing.isAmongClosest(key, serving + 1));
-    return isServing || gone.length > 0
-      ? { joined: new Set(joined.map(({ id }) => id)), settling, gone }
-      : undefined;
+    const settlingIds = this.#recentlyJoinedIds();
+    const newcomers = this.#takeNewcomersToServe(settlingIds);
+    const departedKeys = this.#takeDepartedKeys();
+    const servesNewcomer = newcomers.some((node) => this.#isCloseEnoughToServe(node));
+    if (!servesNewcomer && departedKeys.length === 0) return undefined;
+    return { joinedIds: new Set(newcomers.map(({ id }) => id)), settlingIds, departedKeys };
   }
 
-  /** Scans all replicas, SLICE ids at a time, and sends them to the nodes that `changes` has made holders. */
-  async #handOver(changes: Changes): Promise<void> {
-    const { self, routing, contacts, alarms } = this.#deps;
-    const { replicas, runtime } = this.#deps.options;
-    // The copies to send, by receiver: at most k nodes, with SLICE contacts for each.
-    const lists = new Map<EncodedContact, HandedOver[]>();
-    let scanned = 0;
-    for (const id of this.#ids()) {
-      const copies = [...contacts.held.copiesOf(id), ...this.#unconfirmed.inDoubt(id)];
-      const senderCount = copies.length > 1 ? SENDERS_OF_SET : 1;
-      for (const copy of copies) {
-        const { contact, until } = copy;
-        if (until - runtime.now() < MIN_LIFETIME_LEFT * lifetimeMsOf(contact)) continue;
-        const handedOver = handedOverOf(copy, runtime.now());
-        const closest = routing.closest(contact.key, replicas);
-        for (const node of newHoldersOf(contact, self.contact, closest, replicas, changes, senderCount))
-          lists.set(node, [...(lists.get(node) ?? []), handedOver]);
-        contact.forgetParsed();
-      }
-      if (++scanned % SLICE > 0) continue;
-      await this.#send(lists);
-      await alarms.sleep(0);
+  #recentlyJoinedIds(): ReadonlySet<ContactId> {
+    const now = this.#deps.options.runtime.now();
+    const ids = new Set<ContactId>();
+    for (const [id, joinedAt] of this.#joinedAt) if (now - joinedAt < times.settlingMs) ids.add(id);
+    return ids;
+  }
+
+  /** Dequeues the newcomers to send replicas to. Drops those that joined too long ago, or fetch their own. */
+  #takeNewcomersToServe(recentlyJoinedIds: ReadonlySet<ContactId>): readonly EncodedContact[] {
+    for (const [id, node] of this.#newcomersToServe)
+      if (!recentlyJoinedIds.has(id) || this.#hasRequestedReplicas(node)) this.#newcomersToServe.delete(id);
+    // A newcomer enters the routing table once its address is verified. Until then, it stays queued.
+    const newcomers = [...this.#newcomersToServe.values()].filter((node) => this.#isInRoutingTable(node));
+    for (const { id } of newcomers) this.#newcomersToServe.delete(id);
+    return newcomers;
+  }
+
+  /** Empties the list of departed nodes, and returns the keys of those that have not come back. */
+  #takeDepartedKeys(): readonly Key[] {
+    const absentNodes = [...this.#departedNodes.values()].filter((node) => !this.#isInRoutingTable(node));
+    this.#departedNodes.clear();
+    return absentNodes.map(({ key }) => key);
+  }
+
+  #isInRoutingTable(node: EncodedContact): boolean {
+    return this.#deps.routing.known(node) !== undefined;
+  }
+
+  #isCloseEnoughToServe(newcomer: EncodedContact): boolean {
+    const { options, routing } = this.#deps;
+    // With fewer than k replicas, neighbours have fewer ids in common, so more of them must send.
+    const senderCount = options.replicas < options.k ? options.k : SENDERS_PER_NEWCOMER;
+    // The routing table includes the newcomer itself, hence + 1.
+    return routing.isAmongClosest(newcomer.key, senderCount + 1);
+  }
+
+  /** Scans all replicas in slices, and sends them to the nodes that `changes` has made holders. */
+  async #sendToNewHolders(changes: Changes): Promise<void> {
+    const outbox: Outbox = new Map();
+    let scannedIds = 0;
+    for (const id of this.#idsToHandOff()) {
+      this.#queueForNewHolders(id, changes, outbox);
+      scannedIds++;
+      const isEndOfSlice = scannedIds % IDS_PER_SLICE === 0;
+      if (!isEndOfSlice) continue;
+      await this.#flush(outbox);
+      await this.#deps.alarms.sleep(0);
       if (this.#isClosed) return;
     }
-    await this.#send(lists);
+    await this.#flush(outbox);
+  }
+
+  #queueForNewHolders(id: ContactId, changes: Changes, outbox: Outbox): void {
+    const { self, routing, contacts } = this.#deps;
+    const { replicas, runtime } = this.#deps.options;
+    const copies = [...contacts.held.copiesOf(id), ...this.#receiver.copiesStillAwaited(id)];
+    const senderCount = copies.length > 1 ? SENDERS_PER_SET : 1;
+    for (const copy of copies) {
+      const { contact } = copy;
+      const lifetimeLeftMs = copy.until - runtime.now();
+      if (lifetimeLeftMs < MIN_LIFETIME_LEFT * lifetimeMsOf(contact)) continue;
+      const copyToSend = handedOverOf(copy, runtime.now());
+      const closestNodes = routing.closest(contact.key, replicas);
+      const newHolders = newHoldersOf(contact, self.contact, closestNodes, replicas, changes, senderCount);
+      for (const holder of newHolders) addForReceiver(outbox, holder, copyToSend);
+      contact.forgetParsed();
+    }
   }
 
   /**
    * The ids to hand off, including those whose copies still await confirmation. While a host is unresponsive, its
    * new holders have only unconfirmed copies, which must survive further crashes too.
    */
-  *#ids(): Iterable<ContactId> {
-    yield* this.#unconfirmed.ids();
+  *#idsToHandOff(): Iterable<ContactId> {
+    yield* this.#receiver.ids();
     yield* this.#deps.contacts.held.ids();
   }
 
-  /** Sends the lists and empties them. */
-  async #send(lists: Map<EncodedContact, readonly HandedOver[]>): Promise<void> {
+  async #flush(outbox: Outbox): Promise<void> {
+    const transfers = Array.from(outbox, ([holder, copies]) => this.#sendTo(holder, copies));
+    outbox.clear();
+    await Promise.all(transfers);
+  }
+
+  /** Ignores failures, because the host's next republish restores any replica that does not arrive. */
+  #sendTo(holder: EncodedContact, copies: readonly HandedOver[]): Promise<void> {
     const { client, alarms } = this.#deps;
-    // Failures are ignored: the host's next republish restores any replica that does not arrive.
-    const sendTo = ([to, list]: [EncodedContact, readonly HandedOver[]]) =>
-      sendCopies(list, { to, request: (query) => client.findNode(to, query) }, alarms).catch(() => {});
-    const sent = Promise.all(Array.from(lists, sendTo));
-    lists.clear();
-    await sent;
+    const route: Route = { to: holder, request: (query) => client.findNode(holder, query) };
+    return sendCopies(copies, route, alarms).catch(() => {});
   }
 }

@@ -38,8 +38,9 @@ import type { Digest, Unsure } from '../../base/wire/messages.js';
 import type { Reach } from '../../base/wire/reach.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
 import type { HostChecks } from '../confirm/host-checks.js';
+import type { HostCopy } from '../contacts/copy.js';
 import { times } from '../times.js';
-import { Departure, type DepartureDeps, NEIGHBOURS } from './departure.js';
+import { Departure, type DepartureDeps, NEIGHBOURS_TO_NOTIFY } from './departure.js';
 import { FellowHolders } from './fellow-holders.js';
 import { HandoffReceiver } from './handoff-receiver.js';
 import { HandoffSender, type HandoffSenderDeps } from './handoff-sender.js';
@@ -58,10 +59,10 @@ export interface HandoffDeps extends HandoffSenderDeps, SetCompletionDeps, Share
 }
 
 /** Why this node may still lack the requested copies after trying to get them, or `undefined` if it is sure. */
-type Prepared = Unsure | undefined | Promise<Unsure | undefined>;
+type WhyUnsure = Unsure | undefined | Promise<Unsure | undefined>;
 
 /** A node that closes this soon after its start and holds nothing was only a short-lived client. */
-const VISIT_MS = 30_000;
+const SHORT_LIVED_MS = 30_000;
 
 export class Handoff {
   readonly #deps: HandoffDeps;
@@ -70,43 +71,42 @@ export class Handoff {
   readonly share: Share;
   readonly shareSender: ShareSender;
   readonly #holdings: Holdings;
-  readonly #sets: SetCompletion;
-  readonly #fellows: FellowHolders;
+  readonly #setCompletion: SetCompletion;
+  readonly #fellowHolders: FellowHolders;
   readonly #standIn: StandIn;
   readonly #startedAt: number;
   #departure: Departure | undefined;
 
   constructor(deps: HandoffDeps) {
     this.#deps = deps;
-    const { alarms, options } = deps;
-    const now = () => options.runtime.now();
-    this.#startedAt = now();
-    this.#sets = new SetCompletion(deps);
-    this.#fellows = new FellowHolders(deps);
-    this.receiver = new HandoffReceiver({
-      now,
+    this.#startedAt = deps.options.runtime.now();
+    this.#setCompletion = new SetCompletion(deps);
+    this.#fellowHolders = new FellowHolders(deps);
+    this.receiver = this.#createReceiver();
+    this.#holdings = new Holdings(deps, this.receiver);
+    this.#standIn = new StandIn(deps, this.#holdings);
+    this.sender = new HandoffSender(deps, this.receiver, (node) =>
+      this.shareSender.hasRequestedReplicas(node),
+    );
+    this.share = new Share(deps);
+    this.shareSender = new ShareSender(deps, this.#holdings);
+  }
+
+  #createReceiver(): HandoffReceiver {
+    const { alarms, options } = this.#deps;
+    const maxAgeMs = 0;
+    return new HandoffReceiver({
+      now: () => options.runtime.now(),
       alarms,
       heldBytes: options.heldBytes,
       isJoining: () => this.share.isFetching,
       isWanted: (contact, isFromClosingNode) => this.#isWanted(contact, isFromClosingNode),
-      // `#onInherited` forwards a closing node's copy to joining nodes. Any other sender is still running, so
-      // joining nodes can fetch the copy from there. In both cases, this node hands the copy on if it is closing.
-      onWaiting: (id, isFromClosingNode) =>
-        isFromClosingNode ? this.#onInherited(id) : this.#departure?.onArrived(id),
-      onOffered: (contact) => this.#sets.onOffered(contact),
-      ask: (copy) => deps.hostChecks.ask(copy),
-      askWithin: (copy, waitMs) => deps.hostChecks.askWithin(copy, waitMs, 0),
-      hold: (copy) => {
-        deps.contacts.replicas.storeFromHost(copy);
-        this.#sets.onHeld(copy.contact.id);
-        this.#fellows.onHeld();
-      },
+      onQueued: (id, isFromClosingNode) => this.#forwardUnconfirmed(id, isFromClosingNode),
+      onPossibleMerge: (contact) => this.#setCompletion.onPossibleMerge(contact),
+      askHost: (copy) => this.#deps.hostChecks.ask(copy),
+      askHostWithin: (copy, waitMs) => this.#deps.hostChecks.askWithin(copy, waitMs, maxAgeMs),
+      store: (copy) => this.#storeConfirmed(copy),
     });
-    this.#holdings = new Holdings(deps, this.receiver);
-    this.#standIn = new StandIn(deps, this.#holdings);
-    this.sender = new HandoffSender(deps, this.receiver, (node) => this.shareSender.hasAsked(node));
-    this.share = new Share(deps);
-    this.shareSender = new ShareSender(deps, this.#holdings);
   }
 
   /** Why this node may lack copies that it should hold, or `undefined` if it has them all. */
@@ -116,46 +116,54 @@ export class Handoff {
   }
 
   /**
-   * Call before responding to a request about these ids. If this node is still fetching its replicas after a
-   * join, it fetches these ids first, and waits up to `waitMs`. Returns the `unsure` field for the response.
+   * If this node is still fetching its replicas after a join, fetches these ids first, for up to `waitMs`.
+   * @returns why this node may still lack their copies, or `undefined` if it has them all.
    */
-  fetchAhead(ids: readonly ContactId[], waitMs: number): Prepared {
+  fetchAhead(ids: readonly ContactId[], waitMs: number): WhyUnsure {
     const fetching = this.whyUnsure === 'joining' ? this.share.fetchAhead(ids) : undefined;
     if (fetching === undefined) return this.whyUnsure;
-    const fetched = Promise.race([fetching, this.#deps.alarms.sleep(waitMs)]);
-    // With all their copies here, this node is sure about these ids, unless it has begun to close meanwhile.
-    return fetched.then((hasAll) => (hasAll && this.whyUnsure === 'joining' ? undefined : this.whyUnsure));
+    return Promise.race([fetching, this.#deps.alarms.sleep(waitMs)]).then((hasAllCopies) => {
+      // Check the reason again, because this node may have begun to close during the fetch.
+      if (hasAllCopies && this.whyUnsure === 'joining') return undefined;
+      return this.whyUnsure;
+    });
   }
 
   /**
-   * Call before responding to a find. Spends up to `waitMs` on fetching the id's missing copies and having their
-   * hosts confirm them. Returns the `unsure` field for the response.
+   * Before a find is answered, spends up to `waitMs` on fetching the id's missing copies and having their hosts
+   * confirm them.
+   * @returns why this node may still lack copies, or `undefined` if it has them all.
    */
-  prepareAnswer(id: ContactId, waitMs: number): Prepared {
-    // If an announce of the id is waiting for a dial-back, even a settled node says `joining`. The requester then
-    // does not rely on its "not found".
-    const fetched = this.#deps.holder.hasQueuedAnnounce(id)
-      ? (this.whyUnsure ?? 'joining')
-      : this.fetchAhead([id], waitMs);
-    const isReady = !(fetched instanceof Promise) && this.receiver.unconfirmedCopiesOf(id).length === 0;
-    return isReady ? fetched : this.#confirmAfter(fetched, id, waitMs);
+  prepareAnswer(id: ContactId, waitMs: number): WhyUnsure {
+    const fetchResult = this.#fetchUnlessAnnounceIsQueued(id, waitMs);
+    const mustWait = fetchResult instanceof Promise || this.receiver.unconfirmedCopiesOf(id).length > 0;
+    return mustWait ? this.#confirmAfterFetch(fetchResult, id, waitMs) : fetchResult;
+  }
+
+  #fetchUnlessAnnounceIsQueued(id: ContactId, waitMs: number): WhyUnsure {
+    // A queued announce is not stored yet, so the requester must not rely on our "not found". Saying `joining`
+    // tells it so, even if this node joined long ago.
+    if (this.#deps.holder.hasQueuedAnnounce(id)) return this.whyUnsure ?? 'joining';
+    return this.fetchAhead([id], waitMs);
   }
 
   /**
-   * Waits for the fetch, then uses the rest of `waitMs` to have hosts confirm the id's handed-off copies. Resolves
-   * to the `unsure` field for the response.
+   * Waits for the fetch, then uses the rest of `waitMs` to have hosts confirm the id's handed-off copies.
+   * @returns why this node may still lack copies, or `undefined` if it has them all.
    */
-  async #confirmAfter(fetched: Prepared, id: ContactId, waitMs: number): Promise<Unsure | undefined> {
+  async #confirmAfterFetch(
+    fetchResult: WhyUnsure,
+    id: ContactId,
+    waitMs: number,
+  ): Promise<Unsure | undefined> {
     const { options } = this.#deps;
-    const until = options.runtime.now() + waitMs;
-    const unsure = await fetched;
-    await this.receiver.confirm(id, Math.max(0, until - options.runtime.now()));
-    return this.receiver.inDoubt(id).length > 0 ? 'unconfirmed' : unsure;
+    const deadline = options.runtime.now() + waitMs;
+    const unsure = await fetchResult;
+    await this.receiver.confirmNow(id, Math.max(0, deadline - options.runtime.now()));
+    return this.receiver.copiesStillAwaited(id).length > 0 ? 'unconfirmed' : unsure;
   }
 
-  /**
-   * The nodes to list when a joining node asks for settled nodes: those that have already fetched their replicas.
-   */
+  /** The nodes from which a newcomer can get its replicas: nearby ones that have finished joining. */
   settledNodesNear(newcomer: EncodedContact, reach: Reach): readonly EncodedContact[] {
     if (this.share.isSettled) return this.shareSender.settledNodesNear(newcomer, reach);
     return closestOf(newcomer.key, this.share.nodesToRecommend, this.#deps.options.k);
@@ -163,15 +171,26 @@ export class Handoff {
 
   /** Called when a copy arrives by announce or handoff. Forwards it if the id's holders are changing. */
   onCopyArrived(id: ContactId): void {
-    this.#fellows.onHeld();
+    this.#fellowHolders.schedulePings();
     this.shareSender.forwardToNewcomers(id);
-    this.#departure?.onArrived(id);
+    this.#departure?.onCopyArrived(id);
   }
 
-  /** Called when a closing node has handed off a copy of the id to this node. */
-  #onInherited(id: ContactId): void {
-    this.onCopyArrived(id);
-    this.#standIn.onInherited(id);
+  /** Called when another holder has handed off a copy. Forwards it if needed, without waiting for its host. */
+  #forwardUnconfirmed(id: ContactId, isFromClosingNode: boolean): void {
+    if (isFromClosingNode) {
+      this.onCopyArrived(id);
+      this.#standIn.forwardLater(id);
+      return;
+    }
+    // The sender keeps running, so joining nodes can fetch the copy there. We forward it only if we are closing.
+    this.#departure?.onCopyArrived(id);
+  }
+
+  #storeConfirmed(copy: HostCopy): void {
+    this.#deps.contacts.replicas.storeFromHost(copy);
+    this.#setCompletion.onConfirmed(copy.contact.id);
+    this.#fellowHolders.schedulePings();
   }
 
   /**
@@ -186,60 +205,73 @@ export class Handoff {
   }
 
   /**
-   * Hands the copies off to the remaining nodes. `others` is the rest of the work of `close`, if any. Returns
-   * `undefined` if there is nothing to wait for. The promise never rejects.
+   * Hands this closing node's copies off to the remaining nodes. Never rejects.
+   * @param restOfClose The other work of closing, if any. Copies that arrive before it ends are handed off too.
+   * @returns `undefined` if there is nothing to wait for.
    */
-  leave(others: Promise<unknown> | undefined, patience: Patience): Promise<unknown> | undefined {
+  leave(restOfClose: Promise<unknown> | undefined, patience: Patience): Promise<unknown> | undefined {
     const { routing, self } = this.#deps;
     const newcomers = () => this.shareSender.newcomers;
     const hasNeighbours = routing.size + newcomers().length > 0;
-    if (self.isClientOnly || !hasNeighbours || (this.#holdings.size === 0 && others === undefined))
-      return others;
+    if (self.isClientOnly || !hasNeighbours) return restOfClose;
+    if (this.#holdings.size === 0 && restOfClose === undefined) return undefined;
     this.#departure = new Departure(this.#deps, this.#holdings, newcomers, patience);
-    return this.#departure.run(others ?? Promise.resolve());
+    return this.#departure.run(restOfClose ?? Promise.resolve());
   }
 
   /** Whether the digest (an id and a hash) matches a local registration that no other host's contact has beaten. */
   isAnnounced(digest: Digest): boolean {
     const { registrations } = this.#deps.contacts;
-    const own = registrations.own(contactIdOfBytes(digest.id));
-    const rival = own && registrations.rival(own.id);
-    return own !== undefined && (rival === undefined || rival.isMerge === true) && isDigestOf(digest, own);
+    const ownContact = registrations.own(contactIdOfBytes(digest.id));
+    if (ownContact === undefined) return false;
+    const winner = registrations.rival(ownContact.id);
+    const hasLost = winner !== undefined && !winner.isMerge;
+    return !hasLost && isDigestOf(digest, ownContact);
   }
 
   /**
-   * Prepares for `close` in two ways:
-   * - Opens sessions to the neighbours, so that they get the goodbye and stop counting this node as a holder.
-   * - With `hasHosted`, withdraws all local registrations from the neighbours and all other connected nodes.
-   *
-   * The second step reaches former holders, which individual withdrawals miss. If a former holder became a holder
-   * again, its stale copies would make claims wait as if this node had crashed.
-   *
-   * Returns `undefined` if there is nothing to send. The promise never rejects.
+   * Connects to the neighbours before this node closes, so that they get its goodbye and stop counting it as a
+   * holder. Never rejects.
+   * @param hasHosted Whether this node has had registrations. If so, they are all withdrawn too.
+   * @returns `undefined` if there is nothing to send.
    */
   greetNeighbours(hasHosted: boolean): Promise<unknown> | undefined {
-    const { alarms, options, self, routing, contacts, client, pool } = this.#deps;
-    const isVisitor = contacts.held.size === 0 && options.runtime.now() - this.#startedAt < VISIT_MS;
+    const { alarms, self, routing, client } = this.#deps;
+    if (this.#isShortLivedClient() && !hasHosted) return undefined;
     // A client-only node is in nobody's routing table, so it needs no goodbye.
-    if ((isVisitor && !hasHosted) || self.isClientOnly || routing.size === 0) return undefined;
-    // The goodbye goes out over open sessions, so dial those of the NEIGHBOURS closest nodes that have none. A
-    // connected node needs a request only if there is something to withdraw.
-    const nodes = routing
-      .closest(self.contact.key, routing.size)
-      .filter((node, rank) => (pool.get(node) === undefined ? rank < NEIGHBOURS : hasHosted));
+    if (self.isClientOnly || routing.size === 0) return undefined;
+    const nodes = this.#nodesToContactBeforeClose(hasHosted);
     if (nodes.length === 0) return undefined;
-    const withdrawAllOrPing = (node: EncodedContact) =>
-      hasHosted
-        ? client.findNode(node, {
-            target: { id: node.idBytes },
-            exactWillDo: true,
-            closing: { withdrawsAll: true },
-          })
-        : client.ping(node, node.idBytes);
-    return Promise.race([
-      Promise.allSettled(nodes.map(withdrawAllOrPing)),
-      alarms.sleep(times.closeSilenceMs),
-    ]);
+    const requests = nodes.map((node) =>
+      hasHosted ? this.#withdrawAllFrom(node) : client.ping(node, node.idBytes),
+    );
+    return Promise.race([Promise.allSettled(requests), alarms.sleep(times.closeSilenceMs)]);
+  }
+
+  #isShortLivedClient(): boolean {
+    const { contacts, options } = this.#deps;
+    return contacts.held.size === 0 && options.runtime.now() - this.#startedAt < SHORT_LIVED_MS;
+  }
+
+  #nodesToContactBeforeClose(mustWithdraw: boolean): readonly EncodedContact[] {
+    const { routing, self, pool } = this.#deps;
+    return routing.closest(self.contact.key, routing.size).filter((node, rank) => {
+      // The goodbye goes out over open sessions, so a connected node needs a request only for withdrawals.
+      const isConnected = pool.get(node) !== undefined;
+      return isConnected ? mustWithdraw : rank < NEIGHBOURS_TO_NOTIFY;
+    });
+  }
+
+  /**
+   * Asks the node to drop all our registrations. Withdrawals of single ids miss former holders. If one of those
+   * became a holder again, its stale copies would make claims wait as if we had crashed.
+   */
+  #withdrawAllFrom(node: EncodedContact): Promise<unknown> {
+    return this.#deps.client.findNode(node, {
+      target: { id: node.idBytes },
+      exactWillDo: true,
+      closing: { withdrawsAll: true },
+    });
   }
 
   close(): void {
@@ -248,13 +280,11 @@ export class Handoff {
     this.#holdings.close();
   }
 
-  /**
-   * Whether this node may be a holder of the contact, and lacks it. A closing sender is trusted to have
-   * chosen correctly, because our routing table may be full of nodes that are also closing.
-   */
+  /** Whether this node may be a holder of the contact, and lacks it. */
   #isWanted(contact: EncodedContact, isFromClosingNode: boolean): boolean {
     const { routing, contacts } = this.#deps;
     if (contacts.held.has(contact) || contacts.registrations.own(contact.id)?.equals(contact)) return false;
+    // Trust a closing sender's choice, because the closer nodes in our routing table may be closing too.
     if (!isFromClosingNode && routing.isTooFarToHold(contact.key, undefined, HOLDER_MARGIN)) return false;
     return !(contact.parse() instanceof Refusal);
   }

@@ -14,8 +14,8 @@ export interface HoldingsDeps {
   readonly contacts: Contacts;
 }
 
-/** Ids that are visited in one turn of the event loop. */
-const SLICE = 512;
+/** A scan yields to the event loop after this many ids. */
+const IDS_PER_SLICE = 512;
 
 export class Holdings {
   readonly #deps: HoldingsDeps;
@@ -35,19 +35,21 @@ export class Holdings {
   /** The id's stored replicas, those that await confirmation, and this node's own registration. */
   copiesOf(id: ContactId): readonly Copy[] {
     const { contacts } = this.#deps;
-    const own = contacts.registrations.has(id) ? contacts.ownCopy(id) : undefined;
-    return [...contacts.held.copiesOf(id), ...this.#receiver.unconfirmedCopiesOf(id), ...(own ? [own] : [])];
+    const ownCopy = contacts.registrations.has(id) ? contacts.ownCopy(id) : undefined;
+    const copies: Copy[] = [...contacts.held.copiesOf(id), ...this.#receiver.unconfirmedCopiesOf(id)];
+    if (ownCopy !== undefined) copies.push(ownCopy);
+    return copies;
   }
 
   /** Yields the copies of the ids lazily, so that each is up to date when it is sent. */
-  *handedOver(ids: Iterable<ContactId>): Iterable<HandedOver> {
+  *copiesToSend(ids: Iterable<ContactId>): Iterable<HandedOver> {
     for (const id of ids)
       for (const copy of this.copiesOf(id)) yield handedOverOf(copy, this.#deps.options.runtime.now());
   }
 
   /** Visits each id, and yields to the event loop now and then. Returns `undefined` if it has finished at once. */
-  scan(visit: (id: ContactId) => void, ids = this.#ids()): Promise<void> | undefined {
-    if (ids.length > SLICE) return this.#scanInSlices(ids, visit);
+  scan(visit: (id: ContactId) => void, ids = this.#snapshotOfIds()): Promise<void> | undefined {
+    if (ids.length > IDS_PER_SLICE) return this.#scanInSlices(ids, visit);
     for (const id of ids) visit(id);
     return undefined;
   }
@@ -57,15 +59,20 @@ export class Holdings {
   }
 
   /** A snapshot of all ids. A scan of the live stores could miss a copy that moves from one store to another. */
-  #ids(): readonly ContactId[] {
+  #snapshotOfIds(): readonly ContactId[] {
     const { held, registrations } = this.#deps.contacts;
     return [...held.ids(), ...this.#receiver.ids(), ...registrations.ids()];
   }
 
   async #scanInSlices(ids: readonly ContactId[], visit: (id: ContactId) => void): Promise<void> {
-    for (let start = 0; start < ids.length && !this.#isClosed; start += SLICE) {
-      for (const id of ids.slice(start, start + SLICE)) visit(id);
+    for (let start = 0; start < ids.length && !this.#isClosed; start += IDS_PER_SLICE) {
+      for (const id of ids.slice(start, start + IDS_PER_SLICE)) visit(id);
       await sleep(this.#deps.options.runtime, 0);
     }
   }
+}
+
+/** A host is not a holder of its own contact. It can be a holder only if the id has other copies too. */
+export function hostExcludedFromHolding(copies: readonly Copy[]): ContactId | undefined {
+  return copies.length === 1 ? copies[0]?.host : undefined;
 }

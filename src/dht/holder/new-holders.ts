@@ -10,49 +10,78 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 /** Recent changes of the routing table. */
 export interface Changes {
   /** Nodes that have joined, and hold nothing yet. */
-  readonly joined: ReadonlySet<ContactId>;
+  readonly joinedIds: ReadonlySet<ContactId>;
   /** Nodes that joined a little earlier and may still be receiving their replicas. */
-  readonly settling: ReadonlySet<ContactId>;
-  /** The keys of nodes that are gone. */
-  readonly gone: readonly Key[];
+  readonly settlingIds: ReadonlySet<ContactId>;
+  readonly departedKeys: readonly Key[];
 }
 
 /**
- * The new holders to which this node, `own`, must send the contact. A new holder is among the k closest nodes now
- * and was not before. It gets the contact from the `senderCount` earlier holders that are closest to it. The
- * contact's host never sends, since it does not scan its registrations for handoff.
- * `others` lists up to k other nodes, closest to the contact first.
+ * The new holders to which this node must send the contact.
+ * @param otherNodes Up to `replicas` nodes other than this one, closest to the contact first.
+ * @param senderCount How many earlier holders send to each new holder. Those closest to it do.
  */
 export function newHoldersOf(
   contact: EncodedContact,
-  own: EncodedContact,
-  others: readonly EncodedContact[],
-  k: number,
-  { joined, settling, gone }: Changes,
+  self: EncodedContact,
+  otherNodes: readonly EncodedContact[],
+  replicas: number,
+  changes: Changes,
   senderCount = 1,
 ): readonly EncodedContact[] {
   const { key } = contact;
-  const furthest = others[k - 1];
-  const isAffected =
-    others.some(({ id }) => joined.has(id)) ||
-    gone.some((former) => furthest === undefined || compareDistance(key, former, furthest.key) < 0);
-  if (!isAffected) return [];
-  const former: EncodedContact[] = [];
-  const added: EncodedContact[] = [];
-  // Counts the nodes that are closer to the key than `holder`, except those that have just joined.
-  let survivorsCloser = 0;
-  for (const [place, holder] of closestOf(key, [own, ...others], k + 1).entries()) {
-    const goneCloser = gone.filter((other) => compareDistance(key, other, holder.key) < 0).length;
-    const hasJoined = joined.has(holder.id);
-    const wasTooFar = survivorsCloser + goneCloser >= k;
-    const isNew = hasJoined || wasTooFar;
-    if (isNew && place < k) added.push(holder);
-    // `former` collects the earlier holders that can be expected to send. A node that has dropped out of the k
-    // closest is left out. This node is the exception, since it may be the only holder near the newcomer.
-    else if (!isNew && !settling.has(holder.id) && (place < k || holder === own)) former.push(holder);
-    if (!hasJoined) survivorsCloser++;
+  if (!mayHaveNewHolders(key, otherNodes, replicas, changes)) return [];
+  const closestNodes = closestOf(key, [self, ...otherNodes], replicas + 1);
+  const earlierHolders = holdersBeforeChanges(key, closestNodes, replicas, changes);
+  const newHolders = closestNodes.filter((node, rank) => rank < replicas && !earlierHolders.includes(node));
+  if (newHolders.length === 0) return [];
+  const displacedNode = closestNodes[replicas];
+  const possibleSenders = earlierHolders.filter((node) => {
+    // Do not rely on another node that is no longer a holder. This node still sends in that position, since it may
+    // be the only one near the newcomer that has the copy.
+    if (node === displacedNode && node !== self) return false;
+    return canSend(node, contact, changes);
+  });
+  return newHolders.filter((node) => closestOf(node.key, possibleSenders, senderCount).includes(self));
+}
+
+/** Whether a node has joined or left among those closest to the key. */
+function mayHaveNewHolders(
+  key: Key,
+  closestNodes: readonly EncodedContact[],
+  replicas: number,
+  { joinedIds, departedKeys }: Changes,
+): boolean {
+  if (closestNodes.some(({ id }) => joinedIds.has(id))) return true;
+  const furthestHolder = closestNodes[replicas - 1];
+  if (furthestHolder === undefined) return departedKeys.length > 0;
+  return departedKeys.some((departedKey) => compareDistance(key, departedKey, furthestHolder.key) < 0);
+}
+
+/** Those of the nodes that were among the `replicas` closest to the key before the joins and departures. */
+function holdersBeforeChanges(
+  key: Key,
+  nodesClosestFirst: readonly EncodedContact[],
+  replicas: number,
+  { joinedIds, departedKeys }: Changes,
+): readonly EncodedContact[] {
+  const holders: EncodedContact[] = [];
+  for (const node of nodesClosestFirst) {
+    if (joinedIds.has(node.id)) continue;
+    const closerDepartures = departedKeys.filter(
+      (departedKey) => compareDistance(key, departedKey, node.key) < 0,
+    );
+    const formerRank = holders.length + closerDepartures.length;
+    if (formerRank >= replicas) break;
+    holders.push(node);
   }
-  if (added.length === 0) return [];
-  const possibleSenders = former.filter((node) => !haveSameAddresses(node, contact));
-  return added.filter((node) => closestOf(node.key, possibleSenders, senderCount).includes(own));
+  return holders;
+}
+
+function canSend(holder: EncodedContact, contact: EncodedContact, { settlingIds }: Changes): boolean {
+  const mayStillLackCopy = settlingIds.has(holder.id);
+  if (mayStillLackCopy) return false;
+  // The contact's host never sends, since it does not scan its registrations when holders change.
+  const isHost = haveSameAddresses(holder, contact);
+  return !isHost;
 }

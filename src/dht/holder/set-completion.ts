@@ -13,42 +13,38 @@ export type SetCompletionDeps = Pick<NodeDeps, 'arbitration' | 'contacts' | 'fin
 
 export class SetCompletion {
   readonly #deps: SetCompletionDeps;
-  // The ids of the sets that other holders have handed off. The value is true once one of the set's hosts has
-  // confirmed its contact. Only then is the whole set fetched.
-  readonly #offered = new LatestMap<ContactId, boolean>(limits.setsToComplete);
-  #isRunning = false;
+  // The sets that other holders have handed off. A set is fetched only after one of its hosts confirms its contact.
+  readonly #setsToFetch = new LatestMap<ContactId, 'unconfirmed' | 'confirmed'>(limits.setsToComplete);
+  #isFetching = false;
 
   constructor(deps: SetCompletionDeps) {
     this.#deps = deps;
   }
 
   /** Called when another holder hands off a contact that may be a set, merged from several hosts' contacts. */
-  onOffered(contact: EncodedContact): void {
+  onPossibleMerge(contact: EncodedContact): void {
     const { arbitration, contacts } = this.#deps;
     if (!arbitration.mayMerge(contact.id)) return;
-    this.#offered.set(contact.id, false);
-    if (contacts.held.copiesOf(contact.id).length > 0) this.onHeld(contact.id);
+    this.#setsToFetch.set(contact.id, 'unconfirmed');
+    if (contacts.held.copiesOf(contact.id).length > 0) this.onConfirmed(contact.id);
   }
 
   /** Called when a host has confirmed a contact. If its id is that of a handed-off set, fetches the whole set. */
-  onHeld(id: ContactId): void {
-    if (!this.#offered.has(id)) return;
-    this.#offered.set(id, true);
-    if (!this.#isRunning) void this.#fetchSets();
+  onConfirmed(id: ContactId): void {
+    if (!this.#setsToFetch.has(id)) return;
+    this.#setsToFetch.set(id, 'confirmed');
+    if (!this.#isFetching) void this.#fetchSets();
   }
 
-  /**
-   * Fetches the sets with finds, which store their results. Runs one at a time, to leave capacity for the
-   * application.
-   */
+  /** Fetches the confirmed sets one at a time, to leave capacity for the application's finds. */
   async #fetchSets(): Promise<void> {
-    this.#isRunning = true;
-    for (const [id, hasConfirmedPart] of this.#offered) {
-      if (!hasConfirmedPart) continue;
-      this.#offered.delete(id);
-      // If the find fails, the set keeps only the members of live hosts.
+    this.#isFetching = true;
+    for (const [id, state] of this.#setsToFetch) {
+      if (state !== 'confirmed') continue;
+      this.#setsToFetch.delete(id);
+      // The find stores its result. If it fails, the set keeps only the members of live hosts.
       await this.#deps.finder.valueOf(id, reads.wholeSet).catch(() => {});
     }
-    this.#isRunning = false;
+    this.#isFetching = false;
   }
 }

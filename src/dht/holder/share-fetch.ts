@@ -26,42 +26,45 @@ export type ShareFetchDeps = Pick<
 const MAX_POLLS = 300;
 /** A sender counts as unresponsive after this many consecutive failures. */
 const MAX_FAILURES = 3;
-/** How long each round of `#askSettled` waits for responses before it continues without the slow nodes. */
-const LATE_MS = limits.requestFirstMs;
+/** How long each round of the search for fully joined nodes waits before it continues without the slow ones. */
+const SEARCH_ROUND_MS = limits.requestFirstMs;
 const MAX_SOURCES = 4 * limits.lookupCandidates;
-/** The most nodes to ask in the search for settled nodes, which are nodes that have finished joining. */
-const MAX_ASKED = 2 * limits.lookupRequests;
-const MAX_AHEAD = 4_096;
+/** The most nodes to ask in the search for nodes that have finished joining. */
+const MAX_SEARCH_REQUESTS = 2 * limits.lookupRequests;
+const MAX_URGENT_IDS = 4_096;
 
 /** A node that might have replicas for this joining node. */
 interface Source {
   node: EncodedContact;
   readonly key: Key;
-  /** `silent`: asked, but not responding. `joining` and `settled` (fully joined) come from the node's response. */
-  state: 'unasked' | 'silent' | 'gone' | 'joining' | 'settled';
-  /** The start of the fetch, or when the node last sent copies. Unresponsiveness is measured from this time. */
-  since: number;
+  state:
+    | 'unasked'
+    // The node has been asked and is not responding, but may still be running.
+    | 'silent'
+    | 'gone'
+    | 'joining'
+    // The node has responded, and has finished joining.
+    | 'settled';
+  /** The start of the fetch, or when the node stopped sending copies. Its silence is measured from this time. */
+  lastActiveAt: number;
 }
 
-const isUnheard = ({ state }: Source) => state === 'unasked' || state === 'silent';
+const isYetToAnswer = ({ state }: Source) => state === 'unasked' || state === 'silent';
 const hasAnswered = ({ state }: Source) => state === 'joining' || state === 'settled';
 
 export class ShareFetch {
-  /**
-   * The FIND-NODE field that asks a neighbour for this node's replicas. The lookup of this node's own id carries
-   * it.
-   */
+  /** The FIND-NODE field that asks a neighbour for this node's replicas. It is sent when we look up our own id. */
   readonly part: Share;
   readonly #deps: ShareFetchDeps;
   // Holds at most MAX_SOURCES nodes, plus those that the responses in flight add.
   readonly #sources = new Map<ContactId, Source>();
-  // Those of `#sources` that are still sending, each with a promise that resolves when it is done.
-  readonly #senders = new Map<Source, Promise<void>>();
-  // The results of `fetchAhead` by id. They are kept so that a requester that timed out gets them on its retry.
-  readonly #ahead = new LatestMap<ContactId, Promise<boolean>>(MAX_AHEAD);
-  // The ids that are waiting for the next round of `fetchAhead`: at most MAX_AHEAD.
-  readonly #queued = new Set<ContactId>();
-  #lastRound = Promise.resolve(true);
+  // The nodes that are still sending replicas, each with a promise that resolves when it is done.
+  readonly #activeSenders = new Map<Source, Promise<void>>();
+  // The ids that were fetched ahead of the rest. A requester that timed out gets the result on its retry.
+  readonly #urgentFetches = new LatestMap<ContactId, Promise<boolean>>(MAX_URGENT_IDS);
+  // The ids that are waiting to be fetched ahead of the rest: at most MAX_URGENT_IDS.
+  readonly #urgentIds = new Set<ContactId>();
+  #lastUrgentRound = Promise.resolve(true);
   readonly #startedAt: number;
   #knowsAllSenders = false;
   #isCancelled = false;
@@ -77,13 +80,13 @@ export class ShareFetch {
   }
 
   /** The nodes that have answered, and are not joining. */
-  get settled(): readonly EncodedContact[] {
-    return [...this.#sources.values()].flatMap(({ node, state }) => (state === 'settled' ? node : []));
+  get settledNodes(): readonly EncodedContact[] {
+    return [...this.#sources.values()].filter(({ state }) => state === 'settled').map(({ node }) => node);
   }
 
   /**
-   * Stops this attempt when a newer one begins. Each attempt has its own `part.number`, and a sender starts its
-   * transfer over when that number changes, so this attempt must send no more requests.
+   * Stops this attempt's requests when a newer attempt begins. A sender starts its transfer over whenever it gets a
+   * request from a different attempt.
    */
   cancel(): void {
     this.#isCancelled = true;
@@ -92,7 +95,7 @@ export class ShareFetch {
   /** Records a response or failure from the lookup of this node's own id. */
   onStep(step: QueryStep): void {
     const source = this.#getOrAddSource(step.peer.contact);
-    if (step.type === 'answered') this.#onAnswer(step.peer.contact, step.nodes);
+    if (step.type === 'answered') this.#recordResponse(step.peer.contact, step.nodes);
     else if (!hasAnswered(source)) source.state = stateAfterFailure(step.error);
   }
 
@@ -101,13 +104,15 @@ export class ShareFetch {
    * for the replicas. Resolves to false if no node has answered.
    */
   async finish(seeds: readonly EncodedContact[]): Promise<boolean> {
-    const { self, options } = this.#deps;
-    const answered = closestOf(self.contact.key, [...this.#sources.values()].filter(hasAnswered), options.k);
-    if (answered.length === 0) return false;
-    const joining = answered.find(({ state }) => state === 'joining');
-    const settled = answered.find(({ state }) => state === 'settled');
-    if (joining !== undefined)
-      await this.#askSettled([...seeds, joining.node, ...(settled ? [settled.node] : [])]);
+    const neighbours = this.#closestSources(hasAnswered);
+    if (neighbours.length === 0) return false;
+    const joiningNeighbour = neighbours.find(({ state }) => state === 'joining');
+    if (joiningNeighbour !== undefined) {
+      const startNodes = [...seeds, joiningNeighbour.node];
+      const settledNeighbour = neighbours.find(({ state }) => state === 'settled');
+      if (settledNeighbour !== undefined) startNodes.push(settledNeighbour.node);
+      await this.#searchForSettledNodes(startNodes);
+    }
     this.#knowsAllSenders = true;
     await this.#awaitSources();
     return true;
@@ -118,19 +123,22 @@ export class ShareFetch {
    * long as they could be a majority of some id's holders.
    */
   async #awaitSources(): Promise<void> {
-    const { options, alarms } = this.#deps;
+    const { replicas } = this.#deps.options;
     for (let round = 0; round < MAX_POLLS; round++) {
       const formerHolders = this.#formerHolders();
-      const unanswered = formerHolders.filter(isUnheard);
-      if (unanswered.length > Math.min(formerHolders.length, options.replicas) / 2) {
-        const isRetry = unanswered.some(({ state }) => state === 'silent');
-        await Promise.all([
-          isRetry && alarms.sleep(this.#pollMs),
-          ...unanswered.map(({ node }) => this.#ask(node)),
-        ]);
-      } else if (this.#senders.size > 0) await Promise.race(this.#senders.values());
+      const awaitedHolders = formerHolders.filter(isYetToAnswer);
+      const couldBeMajority = awaitedHolders.length > Math.min(formerHolders.length, replicas) / 2;
+      if (couldBeMajority) await this.#askAll(awaitedHolders);
+      else if (this.#activeSenders.size > 0) await Promise.race(this.#activeSenders.values());
       else return;
     }
+  }
+
+  /** Asks each node for replicas. A retry lasts at least as long as a poll, even if its requests fail at once. */
+  #askAll(sources: readonly Source[]): Promise<unknown> {
+    const isRetry = sources.some(({ state }) => state === 'silent');
+    const pause = isRetry ? this.#deps.alarms.sleep(this.#pollMs) : undefined;
+    return Promise.all([pause, ...sources.map(({ node }) => this.#askForReplicas(node))]);
   }
 
   /**
@@ -138,20 +146,26 @@ export class ShareFetch {
    * yet to respond. Excludes nodes that have long been unresponsive.
    */
   #formerHolders(): readonly Source[] {
+    const silenceCutoff = this.#deps.options.runtime.now() - times.silentNodeMs;
+    return this.#closestSources((source) => {
+      if (source.state === 'settled') return true;
+      return isYetToAnswer(source) && source.lastActiveAt > silenceCutoff;
+    });
+  }
+
+  /** The k matching nodes that are closest to this node. */
+  #closestSources(matches: (source: Source) => boolean): readonly Source[] {
     const { self, options } = this.#deps;
-    const since = options.runtime.now() - times.silentNodeMs;
-    const counts = (source: Source) =>
-      source.state === 'settled' || (isUnheard(source) && source.since > since);
-    return closestOf(self.contact.key, [...this.#sources.values()].filter(counts), options.k);
+    return closestOf(self.contact.key, [...this.#sources.values()].filter(matches), options.k);
   }
 
   /** True if, for some id, we are still waiting for most of the nodes that held it before we joined. */
-  #lacksHolders(ids: readonly ContactId[]): boolean {
+  #awaitsMostHoldersOfAny(ids: readonly ContactId[]): boolean {
     const formerHolders = this.#formerHolders();
-    if (!formerHolders.some(isUnheard)) return false;
+    if (!formerHolders.some(isYetToAnswer)) return false;
     return ids.some((id) => {
       const holders = closestOf(keyOfId(id), formerHolders, this.#deps.options.replicas);
-      return holders.filter(isUnheard).length > holders.length / 2;
+      return holders.filter(isYetToAnswer).length > holders.length / 2;
     });
   }
 
@@ -160,70 +174,81 @@ export class ShareFetch {
    * all arrived. Returns `undefined` if too few of their former holders have responded so far.
    */
   fetchAhead(ids: readonly ContactId[]): Promise<boolean> | undefined {
-    if (!this.#knowsAllSenders || this.#lacksHolders(ids)) return undefined;
-    const fetches = ids.map((id) => this.#ahead.get(id) ?? this.#enqueue(id));
-    return Promise.all(fetches).then((results) => !results.includes(false));
+    if (!this.#knowsAllSenders || this.#awaitsMostHoldersOfAny(ids)) return undefined;
+    const fetches = ids.map((id) => this.#urgentFetches.get(id) ?? this.#queueUrgentId(id));
+    return Promise.all(fetches).then((results) => results.every(Boolean));
   }
 
-  /**
-   * Queues the id for the next round of `fetchAhead`, and returns that round's result, or false if the queue is
-   * full. A round costs a request to every sender, so rounds run one at a time, and each takes all queued ids.
-   */
-  #enqueue(id: ContactId): Promise<boolean> | false {
-    if (this.#queued.size >= MAX_AHEAD) return false;
-    if (this.#queued.size === 0) this.#lastRound = this.#lastRound.then(() => this.#fetchQueued());
-    this.#queued.add(id);
-    this.#ahead.set(id, this.#lastRound);
-    return this.#lastRound;
+  /** Queues the id to be fetched ahead of the rest. Resolves to whether its copies have arrived. */
+  #queueUrgentId(id: ContactId): Promise<boolean> {
+    if (this.#urgentIds.size >= MAX_URGENT_IDS) return Promise.resolve(false);
+    // A round costs a request to every sender, so rounds run one at a time, and each takes all queued ids.
+    if (this.#urgentIds.size === 0)
+      this.#lastUrgentRound = this.#lastUrgentRound.then(() => this.#fetchUrgentIds());
+    this.#urgentIds.add(id);
+    this.#urgentFetches.set(id, this.#lastUrgentRound);
+    return this.#lastUrgentRound;
   }
 
   /** Requests the queued ids from every unfinished sender. Resolves to whether all their copies arrived. */
-  async #fetchQueued(): Promise<boolean> {
-    const ids = [...this.#queued];
+  async #fetchUrgentIds(): Promise<boolean> {
+    const ids = [...this.#urgentIds];
     // Check again that enough former holders respond, because some may have failed while the ids were queued.
-    const hasEnoughHolders = !this.#isCancelled && !this.#lacksHolders(ids);
+    const hasEnoughHolders = !this.#isCancelled && !this.#awaitsMostHoldersOfAny(ids);
+    const results = await Promise.allSettled(this.#requestUrgentIds());
+    const hasAllCopies = hasEnoughHolders && results.every(hasSentEverything);
+    if (!hasAllCopies) for (const id of ids) this.#urgentFetches.delete(id);
+    return hasAllCopies;
+  }
+
+  #requestUrgentIds(): readonly Promise<Nodes>[] {
     const requests: Promise<Nodes>[] = [];
-    while (this.#queued.size > 0) {
+    while (this.#urgentIds.size > 0) {
       // `idsInPart` removes as many ids from the queue as fit into one request.
-      const share = { ...this.part, ids: idsInPart(this.#queued) };
-      for (const { node } of this.#senders.keys()) requests.push(this.#request(node, share));
+      const share = { ...this.part, ids: idsInPart(this.#urgentIds) };
+      for (const { node } of this.#activeSenders.keys()) requests.push(this.#request(node, share));
     }
-    const answers = await Promise.allSettled(requests);
-    const hasAll =
-      hasEnoughHolders && answers.every((answer) => answer.status === 'fulfilled' && !answer.value.hasMore);
-    if (!hasAll) for (const id of ids) this.#ahead.delete(id);
-    return hasAll;
+    return requests;
   }
 
-  /**
-   * Searches for the k closest nodes that have finished joining, beginning at `start`, and asks each for
-   * replicas.
-   */
-  async #askSettled(start: readonly EncodedContact[]): Promise<void> {
-    const { self, options, alarms, lookupRunner } = this.#deps;
-    // The nodes that the responses have listed. Each round asks those of the k closest that are still unasked.
-    const named = new Set<Source>();
-    const ask = async (node: EncodedContact) => {
-      for (const other of await this.#ask(node))
-        if (lookupRunner.isEligible(other)) named.add(this.#getOrAddSource(other));
-    };
-    let next = closestOf(self.contact.key, start, start.length);
-    for (let asked = 0; next.length > 0 && asked < MAX_ASKED; asked += next.length) {
-      await Promise.race([Promise.all(next.map(ask)), alarms.sleep(LATE_MS)]);
-      const candidates = [...named].filter(({ state }) => state === 'unasked' || state === 'settled');
-      const closest = closestOf(self.contact.key, candidates, options.k);
-      next = closest.flatMap(({ node, state }) => (state === 'unasked' ? node : []));
+  /** Searches for the k closest nodes that have finished joining, and asks each for replicas. */
+  async #searchForSettledNodes(startNodes: readonly EncodedContact[]): Promise<void> {
+    const { self, alarms } = this.#deps;
+    const referrals = new Set<Source>();
+    let nodesToAsk = closestOf(self.contact.key, startNodes, startNodes.length);
+    let chosenReferralCount = 0;
+    while (nodesToAsk.length > 0 && chosenReferralCount < MAX_SEARCH_REQUESTS) {
+      const requests = nodesToAsk.map((node) => this.#askAndCollectReferrals(node, referrals));
+      await Promise.race([Promise.all(requests), alarms.sleep(SEARCH_ROUND_MS)]);
+      nodesToAsk = this.#unaskedAmongClosest(referrals);
+      chosenReferralCount += nodesToAsk.length;
     }
   }
 
-  /** Asks a node to send this node's replicas. Resolves to the settled nodes that it lists. Never rejects. */
-  async #ask(node: EncodedContact): Promise<readonly EncodedContact[]> {
+  /** Asks the node for replicas, and adds the nodes that its response lists to `referrals`. */
+  async #askAndCollectReferrals(node: EncodedContact, referrals: Set<Source>): Promise<void> {
+    for (const listedNode of await this.#askForReplicas(node))
+      if (this.#deps.lookupRunner.isEligible(listedNode)) referrals.add(this.#getOrAddSource(listedNode));
+  }
+
+  /** Takes the k closest nodes that may have finished joining, and returns those that have yet to be asked. */
+  #unaskedAmongClosest(sources: ReadonlySet<Source>): EncodedContact[] {
+    const { self, options } = this.#deps;
+    const candidates = [...sources].filter(({ state }) => state === 'unasked' || state === 'settled');
+    return closestOf(self.contact.key, candidates, options.k)
+      .filter(({ state }) => state === 'unasked')
+      .map(({ node }) => node);
+  }
+
+  /** Asks a node to send this node's replicas. Resolves to the fully joined nodes that it lists. Never rejects. */
+  async #askForReplicas(node: EncodedContact): Promise<readonly EncodedContact[]> {
     const source = this.#getOrAddSource(node);
     if (source.state === 'unasked') source.state = 'silent';
     try {
-      const nodes = await this.#request(node, { ...this.part, wantsSettled: true }, 0);
-      this.#onAnswer(node, nodes);
-      return nodes.contacts;
+      const waitMs = 0;
+      const response = await this.#request(node, { ...this.part, wantsSettled: true }, waitMs);
+      this.#recordResponse(node, response);
+      return response.contacts;
     } catch (error) {
       if (!hasAnswered(source)) source.state = stateAfterFailure(error);
       return [];
@@ -235,36 +260,44 @@ export class ShareFetch {
       node,
       key: node.key,
       state: 'unasked',
-      since: this.#startedAt,
+      lastActiveAt: this.#startedAt,
     };
     this.#sources.set(node.id, source);
     return source;
   }
 
   /** Records a node's response and the nodes that it lists. Starts polling the node if it has more to send. */
-  #onAnswer(node: EncodedContact, { unsure, hasMore, contacts }: Nodes): void {
+  #recordResponse(node: EncodedContact, { unsure, hasMore, contacts }: Nodes): void {
     const source = this.#getOrAddSource(node);
     // Keep the contact at which the node has responded. The one that other nodes listed may have an old address.
     source.node = node;
     source.state = unsure === 'joining' ? 'joining' : 'settled';
-    if (hasMore && !this.#senders.has(source)) this.#senders.set(source, this.#pollUntilSent(source));
+    if (hasMore && !this.#activeSenders.has(source))
+      this.#activeSenders.set(source, this.#pollUntilSent(source));
+    this.#addSourcesIfRoom(contacts);
+  }
+
+  #addSourcesIfRoom(nodes: readonly EncodedContact[]): void {
     if (this.#sources.size >= MAX_SOURCES) return;
-    for (const other of contacts) if (other.id !== this.#deps.self.contact.id) this.#getOrAddSource(other);
+    for (const node of nodes) if (node.id !== this.#deps.self.contact.id) this.#getOrAddSource(node);
   }
 
   /** Polls the sender until it has sent everything, has failed, or has used up MAX_POLLS. */
   async #pollUntilSent(sender: Source): Promise<void> {
-    for (let polls = 0, failures = 0; polls < MAX_POLLS && hasAnswered(sender); polls++) {
+    let failures = 0;
+    for (let polls = 0; polls < MAX_POLLS && hasAnswered(sender); polls++) {
       try {
-        if (!(await this.#request(sender.node, this.part)).hasMore) break;
+        const { hasMore } = await this.#request(sender.node, this.part);
+        if (!hasMore) break;
         failures = 0;
       } catch (error) {
         const state = stateAfterFailure(error);
-        if (state === 'gone' || ++failures === MAX_FAILURES) sender.state = state;
+        failures++;
+        if (state === 'gone' || failures === MAX_FAILURES) sender.state = state;
       }
     }
-    sender.since = this.#deps.options.runtime.now();
-    this.#senders.delete(sender);
+    sender.lastActiveAt = this.#deps.options.runtime.now();
+    this.#activeSenders.delete(sender);
   }
 
   /** How long a sender may delay its response to a poll while it is still sending copies. */
@@ -274,13 +307,17 @@ export class ShareFetch {
 
   /**
    * Sends a FIND-NODE that asks for replicas. Its target is the receiver's own id, which keeps the usual list of
-   * closest nodes out of the response. Any nodes that it does list are settled ones.
+   * closest nodes out of the response. Any nodes that it does list have finished joining.
    */
   #request(node: EncodedContact, share: Share, waitMs = this.#pollMs): Promise<Nodes> {
     if (this.#isCancelled) return Promise.reject(new DisgoverError('CLOSED', 'another attempt has begun'));
     const query = { target: { id: node.idBytes }, exactWillDo: true, wanted: { ...ANY_COPY, waitMs }, share };
     return this.#deps.findNode(node, query, {});
   }
+}
+
+function hasSentEverything(result: PromiseSettledResult<Nodes>): boolean {
+  return result.status === 'fulfilled' && !result.value.hasMore;
 }
 
 function stateAfterFailure(error: unknown): 'silent' | 'gone' {

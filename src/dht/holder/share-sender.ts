@@ -3,7 +3,7 @@
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { compareDistance } from '../../base/id/distance.js';
-import { keyOfId } from '../../base/id/key.js';
+import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
@@ -15,7 +15,7 @@ import type { Session } from '../../net/session/session.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
 import { type Route, sendCopies } from './handoff-frames.js';
-import type { Holdings } from './holdings.js';
+import { type Holdings, hostExcludedFromHolding } from './holdings.js';
 
 export type ShareSenderDeps = Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing'>;
 
@@ -26,15 +26,15 @@ interface Newcomer {
   readonly node: EncodedContact;
   readonly session: Session;
   /** Identifies the newcomer's attempt to fetch. A request with another number restarts the transfer. */
-  readonly number: number;
-  /** The progress of the scan that selects this newcomer's ids. `due` means waiting for the next scan. */
-  scan: 'due' | 'running' | 'done';
-  /** The ids to send: at most all ids in `Holdings`. */
-  readonly ids: Set<ContactId>;
+  readonly attemptNumber: number;
+  /** The progress of the scan that selects the ids that this newcomer should hold. */
+  scanState: 'waiting' | 'running' | 'done';
+  /** At most all ids that this node has. */
+  readonly idsToSend: Set<ContactId>;
   isSending: boolean;
   /** When the newcomer last sent a request or received a copy. */
   activeAt: number;
-  /** Responds to the newcomer's pending poll. */
+  /** Responds to the newcomer's request that is waiting for the transfer to finish. */
   answerPoll?: (() => void) | undefined;
 }
 
@@ -42,45 +42,37 @@ interface Newcomer {
  * How many holders send each copy to a newcomer: two, in case one is dead. The senders are the fully joined
  * holders closest to the newcomer.
  */
-const SENDERS = 2;
+const SENDERS_PER_COPY = 2;
 /**
  * A node with more ids than this waits GATHER_MS before it scans them for a joining node. One scan then serves
  * all nodes that join together, and none of them is sent copies that belong on another.
  */
-const GATHERED_FROM = 256;
+const GATHER_ABOVE_IDS = 256;
 const GATHER_MS = 250;
-/**
- * After scanning its ids for joining nodes, this node pauses for this multiple of the scan's duration. Peers
- * therefore cannot keep it busy with scans.
- */
 const SCAN_PAUSE_FACTOR = 3;
-/**
- * When the pause is computed, a scan counts as taking at most this long per id. A busy node also does other work
- * during a scan, and that work must not lengthen the pause.
- */
-const SCAN_MS_PER_ID = 0.05;
+const MAX_SCAN_MS_PER_ID = 0.05;
 /**
  * How long this node remembers that a joining node has asked for its replicas. The joining node enters the
- * routing table within about a minute, and `HandoffSender` must not then send the replicas again.
+ * routing table within about a minute, which must not trigger a second transfer.
  */
-const SERVED_MS = 90_000;
+const REMEMBER_REQUEST_MS = 90_000;
 /**
  * Added to the timeout of requests that carry replicas, because a joining node is busy. A timeout would repeat
  * the scan and the whole transfer.
  */
-const RECEIVER_MS = times.silentNodeMs / 2;
+const EXTRA_TIMEOUT_MS = times.silentNodeMs / 2;
 /**
- * How often to check whether a joining node has finished the handshake. Its request for replicas arrives with its
- * HELLO, but nothing is sent until its PROOF follows.
+ * How often to check whether a joining node has finished the handshake. It asks for replicas in its first message,
+ * but gets none until the handshake is complete.
  */
-const PROOF_POLL_MS = 16;
+const HANDSHAKE_POLL_MS = 16;
 
 export class ShareSender {
   readonly #deps: ShareSenderDeps;
   readonly #holdings: Holdings;
   // One entry per session, so at most limits.sessions.
   readonly #newcomers = new LazyMap<Session, Newcomer>();
-  readonly #askedAt = new LatestMap<ContactId, number>(limits.changesRemembered);
+  readonly #requestTimes = new LatestMap<ContactId, number>(limits.changesRemembered);
   #isScanning = false;
 
   constructor(deps: ShareSenderDeps, holdings: Holdings) {
@@ -93,26 +85,40 @@ export class ShareSender {
     return this.#pruneAndListNewcomers().map(({ node }) => node);
   }
 
-  /** Whether the node has recently asked for its replicas, so that `HandoffSender` need not send them unasked. */
-  hasAsked({ id }: EncodedContact): boolean {
-    return this.#now - (this.#askedAt.get(id) ?? Number.NEGATIVE_INFINITY) < SERVED_MS;
+  /** Whether the node has recently asked for its replicas, so that they need not be sent unasked. */
+  hasRequestedReplicas({ id }: EncodedContact): boolean {
+    const requestedAt = this.#requestTimes.get(id);
+    return requestedAt !== undefined && this.#now - requestedAt < REMEMBER_REQUEST_MS;
   }
 
   /**
-   * Handles a joining node's request for its replicas, and returns whether more are coming. The first request
-   * starts the transfer. A request waits up to `waitMs` for the transfer to finish, unless it names `ids` to send
-   * at once.
+   * Handles a joining node's request for its replicas. The first request starts the transfer.
+   * @param waitMs How long the response may wait for the transfer to finish.
+   * @returns whether some of the requested replicas have yet to arrive.
    */
-  onAsked({ number, ids }: Share, session: Session, waitMs: number): boolean | Promise<boolean> {
-    const known = this.#newcomers.get(session);
-    const newcomer = known?.number === number ? known : this.#beginTransfer(number, session);
+  onAsked(request: Share, session: Session, waitMs: number): boolean | Promise<boolean> {
+    const newcomer = this.#continueOrBeginTransfer(request.number, session);
     newcomer.activeAt = this.#now;
-    // For a request with `ids`, true means that their copies have not arrived. They can be sent only after the
-    // handshake has finished (`isProved`).
-    if (ids.length > 0 && session.isProved)
-      return this.#send(newcomer, ids).then((hasArrived) => !hasArrived);
-    if (!isTransferPending(newcomer) || waitMs === 0) return ids.length > 0 || isTransferPending(newcomer);
+    if (request.ids.length > 0) {
+      // The newcomer needs these ids at once, but they can be sent only after the handshake.
+      if (session.isProved) return this.#send(newcomer, request.ids).then((hasArrived) => !hasArrived);
+      if (!isTransferPending(newcomer)) return true;
+    }
+    if (!isTransferPending(newcomer)) return false;
+    if (waitMs === 0) return true;
+    return this.#awaitTransfer(newcomer, waitMs);
+  }
+
+  #continueOrBeginTransfer(attemptNumber: number, session: Session): Newcomer {
+    const newcomer = this.#newcomers.get(session);
+    if (newcomer?.attemptNumber === attemptNumber) return newcomer;
+    return this.#beginTransfer(attemptNumber, session);
+  }
+
+  /** Waits up to `waitMs` for the transfer to finish. Resolves to whether more replicas are coming. */
+  #awaitTransfer(newcomer: Newcomer, waitMs: number): Promise<boolean> {
     return new Promise((resolve) => {
+      // Only one request per newcomer may wait, so answer the previous one now.
       newcomer.answerPoll?.();
       const alarm = this.#deps.alarms.after(waitMs, () => resolve(true));
       newcomer.answerPoll = () => {
@@ -125,14 +131,14 @@ export class ShareSender {
   /** Sends the peer all replicas that it should hold, without being asked, because it may have missed announces. */
   sendAgain(session: Session): void {
     if ((session.peer as EncodedContact).addresses.length === 0) return;
-    this.#beginTransfer(this.#newcomers.get(session)?.number ?? 0, session);
+    this.#beginTransfer(this.#newcomers.get(session)?.attemptNumber ?? 0, session);
   }
 
   /** The closest nodes of the routing table that are not known to be joining. */
   settledNodesNear({ key }: EncodedContact, reach: Reach): readonly EncodedContact[] {
     const { routing, options } = this.#deps;
-    const joining = new Set(this.newcomers.map(({ id }) => id));
-    return routing.closest(key, options.k + joining.size, reach).filter(({ id }) => !joining.has(id));
+    const joiningIds = new Set(this.newcomers.map(({ id }) => id));
+    return routing.closest(key, options.k + joiningIds.size, reach).filter(({ id }) => !joiningIds.has(id));
   }
 
   /**
@@ -141,25 +147,27 @@ export class ShareSender {
    */
   forwardToNewcomers(id: ContactId): void {
     if (this.#newcomers.size === 0) return;
-    const { routing, options } = this.#deps;
     const newcomers = this.#pruneAndListNewcomers();
-    // Assume the worst: each newcomer that the routing table lacks is closer to the id than this node. If this node
-    // is still a holder, stop here. The shortcut matters because every announce gets here while a group is
-    // starting.
-    const notInTable = newcomers.filter(({ node }) => routing.known(node) === undefined).length;
-    const placesLeft = options.replicas - notInTable;
-    if (placesLeft > 0 && routing.isAmongClosest(keyOfId(id), placesLeft)) return;
+    // This cheap check comes first, because every announce gets here while a group is starting.
+    if (this.#isCertainlyStillHolder(id, newcomers)) return;
     const holders = this.#holdersOf(id, newcomers);
     if (holders.includes(this.#deps.self.contact)) return;
-    for (const newcomer of newcomers)
-      if (holders.some((holder) => holder.id === newcomer.node.id)) this.#queue(newcomer, id);
+    for (const newcomer of newcomers) if (isAmong(holders, newcomer)) this.#queue(newcomer, id);
+  }
+
+  #isCertainlyStillHolder(id: ContactId, newcomers: readonly Newcomer[]): boolean {
+    const { routing, options } = this.#deps;
+    // Assume the worst: each newcomer that the routing table lacks is closer to the id than this node.
+    const unlistedNewcomers = newcomers.filter(({ node }) => routing.known(node) === undefined);
+    const placesLeft = options.replicas - unlistedNewcomers.length;
+    return placesLeft > 0 && routing.isAmongClosest(keyOfId(id), placesLeft);
   }
 
   forget(session: Session): void {
     const newcomer = this.#newcomers.get(session);
-    // If the transfer is unfinished, the newcomer might never ask for the rest. Forgetting its request makes
-    // `hasAsked` false, which lets `HandoffSender` send the replicas unasked.
-    if (newcomer !== undefined && isTransferPending(newcomer)) this.#askedAt.delete(newcomer.node.id);
+    // The newcomer might never ask for the rest of an unfinished transfer. Forget that it has asked, so that the
+    // replicas can be sent to it unasked.
+    if (newcomer !== undefined && isTransferPending(newcomer)) this.#requestTimes.delete(newcomer.node.id);
     this.#newcomers.delete(session);
   }
 
@@ -169,120 +177,143 @@ export class ShareSender {
 
   /** Forgets the newcomers whose transfer ended a while ago, and returns the others. */
   #pruneAndListNewcomers(): readonly Newcomer[] {
-    const since = this.#now - times.settlingMs;
+    const idleCutoff = this.#now - times.settlingMs;
     for (const [session, newcomer] of this.#newcomers)
-      if (!isTransferPending(newcomer) && newcomer.activeAt < since) this.forget(session);
+      if (!isTransferPending(newcomer) && newcomer.activeAt < idleCutoff) this.forget(session);
     return [...this.#newcomers.values()];
   }
 
   /** Records the session's peer as a newcomer, and schedules a scan for the ids that it should hold. */
-  #beginTransfer(number: number, session: Session): Newcomer {
+  #beginTransfer(attemptNumber: number, session: Session): Newcomer {
     const node = session.peer as EncodedContact;
     const activeAt = this.#now;
     const newcomer: Newcomer = {
       node,
       session,
-      number,
-      scan: 'due',
-      ids: new Set(),
+      attemptNumber,
+      scanState: 'waiting',
+      idsToSend: new Set(),
       isSending: false,
       activeAt,
     };
     if (session.endedBy === undefined) this.#newcomers.set(session, newcomer);
-    this.#askedAt.set(node.id, activeAt);
-    for (const [id, at] of this.#askedAt) {
-      if (activeAt - at < SERVED_MS) break;
-      this.#askedAt.delete(id);
-    }
-    if (this.#holdings.size === 0) newcomer.scan = 'done';
-    else if (!this.#isScanning) void this.#scanForAll();
+    this.#requestTimes.set(node.id, activeAt);
+    this.#forgetOldRequests(activeAt);
+    if (this.#holdings.size === 0) newcomer.scanState = 'done';
+    else if (!this.#isScanning) void this.#scanForNewcomers();
     return newcomer;
+  }
+
+  #forgetOldRequests(now: number): void {
+    for (const [id, requestedAt] of this.#requestTimes) {
+      if (now - requestedAt < REMEMBER_REQUEST_MS) break;
+      this.#requestTimes.delete(id);
+    }
   }
 
   /**
    * Scans this node's ids, and queues each for the newcomers that should hold it. Newcomers that ask during a
    * scan are served together by the next one.
    */
-  async #scanForAll(): Promise<void> {
+  async #scanForNewcomers(): Promise<void> {
     this.#isScanning = true;
     for (;;) {
-      if (this.#holdings.size > GATHERED_FROM) await this.#deps.alarms.sleep(GATHER_MS);
+      if (this.#holdings.size > GATHER_ABOVE_IDS) await this.#deps.alarms.sleep(GATHER_MS);
       const newcomers = this.#pruneAndListNewcomers();
-      const due = newcomers.filter(({ scan }) => scan === 'due');
-      if (due.length === 0) break;
+      const receivers = newcomers.filter(({ scanState }) => scanState === 'waiting');
+      if (receivers.length === 0) break;
       const startedAt = this.#now;
-      for (const newcomer of due) newcomer.scan = 'running';
-      const scanning = this.#holdings.scan((id) => this.#assign(id, due, newcomers));
+      for (const receiver of receivers) receiver.scanState = 'running';
+      const scanning = this.#holdings.scan((id) => this.#queueForNewHolders(id, receivers, newcomers));
       if (scanning !== undefined) await scanning;
-      for (const newcomer of due) {
-        newcomer.scan = 'done';
-        if (!isTransferPending(newcomer)) newcomer.answerPoll?.();
+      for (const receiver of receivers) {
+        receiver.scanState = 'done';
+        answerPollIfFinished(receiver);
       }
-      const pauseMs =
-        SCAN_PAUSE_FACTOR * Math.min(this.#now - startedAt, SCAN_MS_PER_ID * this.#holdings.size);
+      const pauseMs = this.#pauseMsAfterScan(this.#now - startedAt);
       if (pauseMs > 0) await this.#deps.alarms.sleep(pauseMs);
     }
     this.#isScanning = false;
   }
 
-  /**
-   * Queues the id for each newcomer of this scan (`due`) that should hold it, unless other holders will send it.
-   */
-  #assign(id: ContactId, due: readonly Newcomer[], newcomers: readonly Newcomer[]): void {
-    const own = this.#deps.self.contact;
-    const holders = this.#holdersOf(id, newcomers);
-    const isSettled = (holder: EncodedContact) => newcomers.every(({ node }) => node.id !== holder.id);
-    for (const newcomer of due) {
-      const { node } = newcomer;
-      if (!holders.some((holder) => holder.id === node.id)) continue;
-      const closer = holders.filter((holder) => compareDistance(node.key, holder.key, own.key) < 0);
-      if (closer.filter(isSettled).length < SENDERS) this.#queue(newcomer, id);
+  /** The pause grows with the scan's duration, so that peers cannot keep this node busy with scans. */
+  #pauseMsAfterScan(elapsedMs: number): number {
+    // A busy node also does other work during a scan, and that work must not lengthen the pause.
+    const scanMs = Math.min(elapsedMs, MAX_SCAN_MS_PER_ID * this.#holdings.size);
+    return SCAN_PAUSE_FACTOR * scanMs;
+  }
+
+  /** Queues the id for each receiver that should hold it, unless enough holders closer to the receiver will send it. */
+  #queueForNewHolders(
+    id: ContactId,
+    receivers: readonly Newcomer[],
+    allNewcomers: readonly Newcomer[],
+  ): void {
+    const ownKey = this.#deps.self.contact.key;
+    const holders = this.#holdersOf(id, allNewcomers);
+    const isFullyJoined = (holder: EncodedContact) => allNewcomers.every(({ node }) => node.id !== holder.id);
+    for (const receiver of receivers) {
+      if (!isAmong(holders, receiver)) continue;
+      const closerSenders = holders
+        .filter((holder) => compareDistance(receiver.node.key, holder.key, ownKey) < 0)
+        .filter(isFullyJoined);
+      if (closerSenders.length < SENDERS_PER_COPY) this.#queue(receiver, id);
     }
   }
 
-  /** The nodes that should hold the id now. A host is not a holder of its own contact. */
+  /** The nodes that should hold the id, now that the newcomers have joined. */
   #holdersOf(id: ContactId, newcomers: readonly Newcomer[]): readonly EncodedContact[] {
     const { self, routing, options } = this.#deps;
-    const [copy, another] = this.#holdings.copiesOf(id);
-    if (copy === undefined) return [];
+    const copies = this.#holdings.copiesOf(id);
+    if (copies.length === 0) return [];
     const key = keyOfId(id);
-    const host = another === undefined ? copy.host : undefined;
-    const nodes = [
+    const excludedHost = hostExcludedFromHolding(copies);
+    const candidates = [
       self.contact,
       ...routing.closest(key, options.replicas + 1),
       ...newcomers.map(({ node }) => node),
-    ];
-    const others = nodes.filter((node) => node.id !== host);
-    // Each transport has its own holders. With several transports, take the closest nodes on each of them.
-    if (self.transportNames.size === 1) return closestOf(key, others, options.replicas);
-    return [...self.transportNames].flatMap((name) => {
-      const reach = new Set([name]);
-      const reachable = [...others, ...routing.closest(key, options.replicas, reach)].filter((node) =>
-        isWithin(reach, node),
-      );
-      return closestOf(key, reachable, options.replicas);
-    });
+    ].filter((node) => node.id !== excludedHost);
+    if (self.transportNames.size === 1) return closestOf(key, candidates, options.replicas);
+    return [...self.transportNames].flatMap((name) => this.#holdersOnTransport(name, key, candidates));
+  }
+
+  /** Each transport has its own holders: the closest nodes that can be reached over it. */
+  #holdersOnTransport(
+    transportName: string,
+    key: Key,
+    candidates: readonly EncodedContact[],
+  ): readonly EncodedContact[] {
+    const { routing, options } = this.#deps;
+    const reach = new Set([transportName]);
+    const nodes = [...candidates, ...routing.closest(key, options.replicas, reach)];
+    const reachableNodes = nodes.filter((node) => isWithin(reach, node));
+    return closestOf(key, reachableNodes, options.replicas);
   }
 
   #queue(newcomer: Newcomer, id: ContactId): void {
-    newcomer.ids.add(id);
+    newcomer.idsToSend.add(id);
     if (!newcomer.isSending) void this.#sendQueued(newcomer);
   }
 
   /** Waits for the newcomer's handshake to finish, then sends its queued ids until none is left. */
   async #sendQueued(newcomer: Newcomer): Promise<void> {
-    const { session, ids, node } = newcomer;
+    const { session, idsToSend, node } = newcomer;
     newcomer.isSending = true;
-    await undefined; // lets the caller queue more ids, so that they go out in one request
-    while (!session.isProved && session.endedBy === undefined) await this.#deps.alarms.sleep(PROOF_POLL_MS);
+    // Let the caller queue more ids first, so that they go out in one request.
+    await undefined;
+    while (isHandshaking(session)) await this.#deps.alarms.sleep(HANDSHAKE_POLL_MS);
     // The newcomer is about to hold copies, so get it into the routing table, where lookups can find it.
     this.#deps.routing.verify(node, session.isAddressProved);
-    while (ids.size > 0) {
-      // After a failure, the newcomer's next request restarts the transfer.
-      if (!(await this.#send(newcomer, drained(ids)))) return this.forget(session);
+    while (idsToSend.size > 0) {
+      const hasArrived = await this.#send(newcomer, drain(idsToSend));
+      if (!hasArrived) {
+        // Forget the failed transfer, so that the newcomer's next request restarts it.
+        this.forget(session);
+        return;
+      }
     }
     newcomer.isSending = false;
-    if (!isTransferPending(newcomer)) newcomer.answerPoll?.();
+    answerPollIfFinished(newcomer);
   }
 
   /** Resolves to whether the copies of the ids have arrived. */
@@ -290,10 +321,10 @@ export class ShareSender {
     const { node, session } = newcomer;
     const request: Route['request'] = (query) =>
       session.pending.request((requestId) => ({ ...findNodeOf(query), requestId }), 'nodes', {
-        extraMs: RECEIVER_MS,
+        extraMs: EXTRA_TIMEOUT_MS,
       });
     try {
-      await sendCopies(this.#holdings.handedOver(ids), { to: node, request }, this.#deps.alarms);
+      await sendCopies(this.#holdings.copiesToSend(ids), { to: node, request }, this.#deps.alarms);
       newcomer.activeAt = this.#now;
       return true;
     } catch {
@@ -302,11 +333,23 @@ export class ShareSender {
   }
 }
 
-function isTransferPending({ scan, isSending }: Newcomer): boolean {
-  return scan !== 'done' || isSending;
+function isTransferPending({ scanState, isSending }: Newcomer): boolean {
+  return scanState !== 'done' || isSending;
+}
+
+function answerPollIfFinished(newcomer: Newcomer): void {
+  if (!isTransferPending(newcomer)) newcomer.answerPoll?.();
+}
+
+function isAmong(holders: readonly EncodedContact[], newcomer: Newcomer): boolean {
+  return holders.some(({ id }) => id === newcomer.node.id);
+}
+
+function isHandshaking(session: Session): boolean {
+  return !session.isProved && session.endedBy === undefined;
 }
 
 /** Removes and yields each id of the set, including ids that are added meanwhile. */
-function* drained(ids: Set<ContactId>): Iterable<ContactId> {
+function* drain(ids: Set<ContactId>): Iterable<ContactId> {
   for (const id of ids) if (ids.delete(id)) yield id;
 }

@@ -15,20 +15,20 @@ import type { NodesQuery } from '../../net/rpc/client.js';
 import type { NodeDeps } from '../deps.js';
 import { isSilence } from '../liveness/liveness.js';
 import { times } from '../times.js';
-import { sendCopies } from './handoff-frames.js';
+import { addForReceiver, sendCopies } from './handoff-frames.js';
 import type { Holdings } from './holdings.js';
 
 export type StandInDeps = Pick<NodeDeps, 'alarms' | 'options' | 'routing' | 'client'>;
 
 /** A closing node has usually exited within this time after sending its last copy. */
-const GONE_MS = limits.closeMs / 2;
+const SENDER_EXIT_MS = limits.closeMs / 2;
 
 export class StandIn {
   readonly #deps: StandInDeps;
   readonly #holdings: Holdings;
   // The ids that closing nodes have handed off: at most limits.heldEntries. Further ids reach their holders when
   // the hosts republish.
-  readonly #ids: ContactId[] = [];
+  readonly #queuedIds: ContactId[] = [];
   #alarm: Alarm | undefined;
 
   constructor(deps: StandInDeps, holdings: Holdings) {
@@ -37,45 +37,46 @@ export class StandIn {
   }
 
   /**
-   * Queues an id that a closing node has handed off. Forwarding waits for GONE_MS, because the routing table
-   * shows the id's proper holders only after the closing node has left.
+   * Queues an id that a closing node has handed off. Forwarding waits until that node has exited, because only then
+   * does the routing table show the id's proper holders.
    */
-  onInherited(id: ContactId): void {
-    if (this.#ids.length >= limits.heldEntries) return;
-    this.#ids.push(id);
+  forwardLater(id: ContactId): void {
+    if (this.#queuedIds.length >= limits.heldEntries) return;
+    this.#queuedIds.push(id);
     this.#alarm?.cancel();
-    this.#alarm = this.#deps.alarms.after(GONE_MS, () => void this.#forwardQueued());
+    this.#alarm = this.#deps.alarms.after(SENDER_EXIT_MS, () => void this.#forwardQueued());
   }
 
   /** Sends each queued id to its holders, unless this node is one of them. */
   async #forwardQueued(): Promise<void> {
-    const { routing, options } = this.#deps;
-    const lists = new Map<EncodedContact, ContactId[]>();
+    const queuedIds = this.#queuedIds.splice(0);
+    const idsByHolder = new Map<EncodedContact, ContactId[]>();
     await this.#holdings.scan((id) => {
-      const key = keyOfId(id);
-      const host = this.#holdings.copiesOf(id)[0]?.host;
-      const closest = routing.closest(key, options.replicas);
-      // A host is not a holder of its own contact, so the next closest node takes its place.
-      const includesHost = closest.some((node) => node.id === host);
-      const count = includesHost ? options.replicas + 1 : options.replicas;
-      if (routing.isAmongClosest(key, count)) return;
-      for (const holder of closest) {
-        const ids = lists.get(holder) ?? [];
-        ids.push(id);
-        lists.set(holder, ids);
-      }
-    }, this.#ids.splice(0));
-    for (const [holder, ids] of lists) void this.#deliver(holder, ids);
+      for (const holder of this.#holdersToForwardTo(id)) addForReceiver(idsByHolder, holder, id);
+    }, queuedIds);
+    for (const [holder, ids] of idsByHolder) void this.#deliver(holder, ids);
+  }
+
+  /** The nodes closest to the id, or none if this node is itself a holder. */
+  #holdersToForwardTo(id: ContactId): readonly EncodedContact[] {
+    const { routing, options } = this.#deps;
+    const key = keyOfId(id);
+    const host = this.#holdings.copiesOf(id)[0]?.host;
+    const closestNodes = routing.closest(key, options.replicas);
+    // A host is not a holder of its own contact, so the next closest node takes its place.
+    const includesHost = closestNodes.some((node) => node.id === host);
+    const isSelfHolder = routing.isAmongClosest(key, includesHost ? options.replicas + 1 : options.replicas);
+    return isSelfHolder ? [] : closestNodes;
   }
 
   /** Sends the ids' copies to one holder. While it does not respond, retries for up to times.silentNodeMs. */
   async #deliver(to: EncodedContact, ids: readonly ContactId[]): Promise<void> {
     const { options, client, alarms } = this.#deps;
     const request = (query: NodesQuery) => client.findNode(to, query);
-    const until = options.runtime.now() + times.silentNodeMs;
-    while (options.runtime.now() < until) {
+    const deadline = options.runtime.now() + times.silentNodeMs;
+    while (options.runtime.now() < deadline) {
       try {
-        return await sendCopies(this.#holdings.handedOver(ids), { to, request }, alarms);
+        return await sendCopies(this.#holdings.copiesToSend(ids), { to, request }, alarms);
       } catch (error) {
         if (!isSilence(error as DisgoverError)) return;
       }

@@ -30,9 +30,9 @@ describe('HandoffReceiver', () => {
       alarms: new Alarms(runtime),
       heldBytes,
       isWanted: () => true,
-      ask: async (copy) => answer(asked.push({ at: runtime.now() }), copy),
-      askWithin: async () => SILENT,
-      hold: ({ contact, until }) => held.push({ contact, ttlMs: until - runtime.now() }),
+      askHost: async (copy) => answer(asked.push({ at: runtime.now() }), copy),
+      askHostWithin: async () => SILENT,
+      store: ({ contact, until }) => held.push({ contact, ttlMs: until - runtime.now() }),
     });
     return { runtime, asked, held, receiver };
   };

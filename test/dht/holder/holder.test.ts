@@ -12,36 +12,36 @@ function holding(fields: Partial<HostCopy> = {}) {
   const world = new AskedHosts();
   world.contacts.held.set(thing.id, [world.copy(thing, 60_000, fields)]);
   const holder = new Holder({ ...world, options: { runtime: world.runtime } } as unknown as HolderDeps);
-  const exact = (wanted: Wanted = usual) =>
+  const serve = (wanted: Wanted = usual) =>
     world.runtime.run(Promise.resolve(holder.contactToServe(thing.id, wanted)));
-  return { world, holder, exact };
+  return { world, holder, serve };
 }
 
-describe('Holder.exact', () => {
+describe('Holder.contactToServe', () => {
   it('confirms an old copy once for all later askers', async () => {
-    const { world, exact } = holding();
+    const { world, serve } = holding();
     world.answers.set('host', answerAbout(thing));
-    expect((await exact())?.facts).to.include({ ageMs: 0, silence: 'none' });
+    expect((await serve())?.facts).to.include({ ageMs: 0, silence: 'none' });
     await world.runtime.advance(20_000);
-    expect((await exact())?.facts.ageMs).to.be.closeTo(20_000, 20);
+    expect((await serve())?.facts.ageMs).to.be.closeTo(20_000, 20);
     expect(world.asked).to.deep.equal(['host']);
   });
 
   it('answers when the wait of the asker ends, and says that the host is silent', async () => {
-    const { world, exact } = holding();
+    const { world, serve } = holding();
     const start = world.now;
-    expect((await exact())?.facts).to.include({ ageMs: 60_000, silence: 'all' });
+    expect((await serve())?.facts).to.include({ ageMs: 60_000, silence: 'all' });
     expect(world.now - start).to.be.within(250, 266);
   });
 
   it('gives the lifetime 0 to a copy that its host has never confirmed', async () => {
     for (const wanted of [usual, ANY_COPY])
-      expect((await holding(UNCONFIRMED).exact(wanted))?.ttlMs).to.equal(0);
+      expect((await holding(UNCONFIRMED).serve(wanted))?.ttlMs).to.equal(0);
   });
 
   it('gives an outranked copy an age that makes askers of every release confirm it', async () => {
-    const exact = await holding({ status: 'outranked' }).exact(ANY_COPY);
-    expect(exact?.facts.ageMs).to.be.above(limits.registrationMs);
+    const answer = await holding({ status: 'outranked' }).serve(ANY_COPY);
+    expect(answer?.facts.ageMs).to.be.above(limits.registrationMs);
   });
 
   it('leaves the confirmation to the asker when too many answers wait', () => {

@@ -20,23 +20,23 @@ interface Case {
   readonly gone?: readonly number[];
   /** The node that hosts the entity, where it is one of them. */
   readonly host?: number;
-  readonly servers?: number;
+  readonly senderCount?: number;
 }
 
 /** Which node hands the contact to which: `1>4`. */
-function handedBy({ live, joined = [], settling = [], gone = [], host, servers }: Case): string[] {
+function handedBy({ live, joined = [], settling = [], gone = [], host, senderCount }: Case): string[] {
   const idsOf = (places: readonly number[]) => new Set(places.map((far) => at(far).id));
   const changes: Changes = {
-    joined: idsOf(joined),
-    settling: idsOf(settling),
-    gone: gone.map((far) => at(far).key),
+    joinedIds: idsOf(joined),
+    settlingIds: idsOf(settling),
+    departedKeys: gone.map((far) => at(far).key),
   };
   const contact = host === undefined ? thing : encodedOf('thing', { transport: at(host).contact.transport });
   const former = live.filter((far) => !joined.includes(far));
   return former.flatMap((own) => {
     const others = live.filter((far) => far !== own).map(at);
     const closest = others.sort((a, b) => compareDistance(target, a.key, b.key)).slice(0, K);
-    const heirs = newHoldersOf(contact, at(own), closest, K, changes, servers);
+    const heirs = newHoldersOf(contact, at(own), closest, K, changes, senderCount);
     return heirs.map((heir) => `${own}>${live.find((far) => at(far) === heir)}`);
   });
 }
@@ -78,7 +78,11 @@ describe('newHoldersOf', () => {
   });
 
   it('chooses several senders on request', () => {
-    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], servers: 3 })).to.deep.equal(['1>5', '4>5', '6>5']);
+    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], senderCount: 3 })).to.deep.equal([
+      '1>5',
+      '4>5',
+      '6>5',
+    ]);
   });
 
   it('hands over to every newcomer if there are fewer than k nodes', () => {
