@@ -13,19 +13,19 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 import { times } from '../times.js';
 
+/** A period in which a node has not responded to any request. */
 interface Silence {
   readonly since: number;
-  /** When the last request failed. */
-  readonly at: number;
+  readonly lastFailureAt: number;
   /** Whether the node was in the routing table. Any other node could be a malicious peer's invention. */
-  readonly isKnown: boolean;
+  readonly wasInRoutingTable: boolean;
 }
 
 interface NodeRecord {
   node: EncodedContact;
   /** When we sent the latest request that the node responded to. */
   reachedAt: number;
-  state: 'answers' | 'gone' | Silence;
+  state: 'responsive' | 'gone' | Silence;
   /** When a request first failed, if the node left without a goodbye. */
   refusedAt?: number | undefined;
 }
@@ -34,7 +34,7 @@ interface NodeRecord {
  * If two failed requests to a node are this far apart, the node may have recovered in between. It then counts as
  * unresponsive only since the second failure.
  */
-const UNTESTED_MS = 2 * times.silentNodeMs;
+const MAX_GAP_BETWEEN_FAILURES_MS = 2 * times.silentNodeMs;
 
 /** A period in which requests failed and no node responded. */
 export interface Outage {
@@ -46,7 +46,7 @@ export interface Outage {
 /** If this many nodes fail in a row, the fault is probably at this node. */
 export const OUTAGE_NODES = 3;
 
-const UNANSWERED: ReadonlySet<string> = new Set([
+const NO_RESPONSE_CODES: ReadonlySet<string> = new Set([
   'ERR_TIMEOUT',
   'ERR_HANDSHAKE_TIMEOUT',
   'ERR_DIAL_FAILED',
@@ -58,16 +58,20 @@ const UNANSWERED: ReadonlySet<string> = new Set([
 
 /** Whether the node may still be running after this error: true for a timeout, false for a refused connection. */
 export function isSilence(error: DisgoverError): boolean {
-  return UNANSWERED.has(error.code) && !isRefused(error);
+  return NO_RESPONSE_CODES.has(error.code) && !isRefused(error);
+}
+
+function isSilent(state: NodeRecord['state'] | undefined): state is Silence {
+  return typeof state === 'object';
 }
 
 export class Liveness {
   readonly #runtime: Pick<Runtime, 'now'>;
-  // To save memory, only nodes that have been unresponsive or were passed to `follow` have a record.
+  // To save memory, only nodes that have been unresponsive or are explicitly tracked have a record.
   readonly #records = new LatestMap<ContactId, NodeRecord>(limits.silentHosts);
   // The nodes that have failed since the last response of any node. Holds at most OUTAGE_NODES ids.
-  #outage: { readonly since: number; readonly ids: Set<ContactId> } | undefined;
-  #answeredAt = Number.NEGATIVE_INFINITY;
+  #outage: { readonly since: number; readonly failedIds: Set<ContactId> } | undefined;
+  #lastResponseAt = Number.NEGATIVE_INFINITY;
 
   constructor(runtime: Pick<Runtime, 'now'>) {
     this.#runtime = runtime;
@@ -75,59 +79,70 @@ export class Liveness {
 
   /** The number of unresponsive nodes. */
   get size(): number {
-    return [...this.#records.values()].filter(({ state }) => typeof state === 'object').length;
+    return [...this.#records.values()].filter(({ state }) => isSilent(state)).length;
   }
 
   /** Starts tracking the node's responses. */
   track(node: EncodedContact): void {
-    if (!this.#records.has(node.id)) this.#setState(node, 'answers');
+    if (!this.#records.has(node.id)) this.#setState(node, 'responsive');
   }
 
   /**
-   * Records a response. `node` is absent if the request went to a bare address. If requests have failed since
-   * the previous response from any node, returns that outage.
+   * Records a response to a request that was sent at `sentAt`.
+   * @param node Absent if the request went to a bare address.
+   * @returns The outage that this response ends, if requests have failed since any node last responded.
    */
-  recordResponse(node: EncodedContact | undefined, askedAt: number): Outage | undefined {
-    const record = node && this.#records.get(node.id);
+  recordResponse(node: EncodedContact | undefined, sentAt: number): Outage | undefined {
+    const record = node === undefined ? undefined : this.#records.get(node.id);
     if (record !== undefined) {
-      record.reachedAt = Math.max(record.reachedAt, askedAt);
-      record.state = 'answers';
+      record.reachedAt = Math.max(record.reachedAt, sentAt);
+      record.state = 'responsive';
     }
-    this.#answeredAt = this.#runtime.now();
-    const outage = this.#outage;
-    this.#outage = undefined;
-    return outage && { ms: this.#runtime.now() - outage.since, nodes: outage.ids.size };
+    this.#lastResponseAt = this.#runtime.now();
+    return this.#endOutage();
   }
 
-  /**
-   * Records a failed request, which makes the node silent or gone. `isKnown`: the node is in the routing
-   * table.
-   */
-  recordFailure(node: EncodedContact, error: DisgoverError, isKnown: boolean): void {
+  #endOutage(): Outage | undefined {
+    const outage = this.#outage;
+    if (outage === undefined) return undefined;
+    this.#outage = undefined;
+    return { ms: this.#runtime.now() - outage.since, nodes: outage.failedIds.size };
+  }
+
+  /** Records a failed request. Depending on the error, the node then counts as unresponsive or as gone. */
+  recordFailure(node: EncodedContact, error: DisgoverError, isInRoutingTable: boolean): void {
     const now = this.#runtime.now();
-    const last = this.#silenceOf(node);
-    const ongoing = last !== undefined && now - last.at < UNTESTED_MS ? last : undefined;
-    if (isSilence(error))
-      this.#setState(node, {
-        since: ongoing?.since ?? now,
-        at: now,
-        isKnown: isKnown || ongoing?.isKnown === true,
-      });
+    if (isSilence(error)) this.#startOrExtendSilence(node, now, isInRoutingTable);
     else if (!this.isGone(node)) this.markGone(node, now);
+    // A request that we never sent says nothing about the network.
     if (wasNotDialled(error)) return;
-    this.#outage ??= { since: now, ids: new Set() };
-    if (this.#outage.ids.size < OUTAGE_NODES) this.#outage.ids.add(node.id);
+    this.#startOrExtendOutage(node, now);
+  }
+
+  #startOrExtendSilence(node: EncodedContact, now: number, isInRoutingTable: boolean): void {
+    const silence = this.#silenceOf(node);
+    const isOngoing = silence !== undefined && now - silence.lastFailureAt < MAX_GAP_BETWEEN_FAILURES_MS;
+    this.#setState(node, {
+      since: isOngoing ? silence.since : now,
+      lastFailureAt: now,
+      wasInRoutingTable: isInRoutingTable || (isOngoing && silence.wasInRoutingTable),
+    });
+  }
+
+  #startOrExtendOutage(failedNode: EncodedContact, now: number): void {
+    this.#outage ??= { since: now, failedIds: new Set() };
+    if (this.#outage.failedIds.size < OUTAGE_NODES) this.#outage.failedIds.add(failedNode.id);
   }
 
   /** Records that other nodes report a node in our routing table as unresponsive. */
   recordReportedSilence(node: EncodedContact): void {
     const now = this.#runtime.now();
-    this.#setState(node, { since: now, at: now, isKnown: true });
+    this.#setState(node, { since: now, lastFailureAt: now, wasInRoutingTable: true });
   }
 
   /**
-   * Marks a tracked node as gone. `refusedAt` is when a request failed, and is absent if the node said
-   * goodbye.
+   * Records that a tracked node's process has left.
+   * @param refusedAt When a request to the node failed. Absent if the node told us that it is closing.
    */
   markGone({ id }: EncodedContact, refusedAt?: number): void {
     const record = this.#records.get(id);
@@ -140,50 +155,53 @@ export class Liveness {
     return this.#records.get(id)?.state === 'gone';
   }
 
-  /**
-   * Whether `node` has certainly left. A goodbye proves that. A refused connection counts only once another node
-   * has responded after it, because a firewall may be refusing all our connections.
-   */
+  /** Whether the node has certainly left, and is not merely cut off from us. */
   isSurelyGone(node: EncodedContact): boolean {
+    if (!this.isGone(node)) return false;
     const refusedAt = this.#records.get(node.id)?.refusedAt;
-    return this.isGone(node) && (refusedAt === undefined || refusedAt < this.#answeredAt);
+    const hasSaidGoodbye = refusedAt === undefined;
+    // A firewall may be refusing all our connections, so a refusal counts only if another node has responded since.
+    return hasSaidGoodbye || refusedAt < this.#lastResponseAt;
   }
 
-  /** When we sent the latest request that the node responded to. Call `follow` first. */
+  /**
+   * When we sent the latest request that the node responded to. -Infinity if none has been recorded.
+   * Responses are recorded only for tracked nodes.
+   */
   reachedAt({ id }: EncodedContact): number {
     return this.#records.get(id)?.reachedAt ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** Whether, at the time `at`, the node had been unresponsive for too long to count as a holder or voter. */
-  isSilentTooLong(node: EncodedContact, at = this.#runtime.now()): boolean {
+  /** Whether the node has been unresponsive for so long that finds and claims no longer count it. */
+  isSilentTooLong(node: EncodedContact, asOf = this.#runtime.now()): boolean {
     const silence = this.#silenceOf(node);
-    return silence !== undefined && at - silence.since >= times.silentNodeMs;
+    return silence !== undefined && asOf - silence.since >= times.silentNodeMs;
   }
 
   /**
-   * The unresponsive nodes that are still treated as holders and voters. A node that was not in the routing
-   * table could be invented, so it is included only if it is in `named`, the nodes listed in a lookup's
-   * replies.
+   * The nodes that stopped responding so recently that finds and claims still count them.
+   * @param lookupNodes The nodes that the replies to the caller's lookup have listed.
    */
-  recentlySilentNodes(named: readonly EncodedContact[] = []): readonly EncodedContact[] {
-    const counting: EncodedContact[] = [];
-    let ids: ReadonlySet<ContactId> | undefined;
+  recentlySilentNodes(lookupNodes: readonly EncodedContact[] = []): readonly EncodedContact[] {
+    const silentNodes: EncodedContact[] = [];
+    let lookupIds: ReadonlySet<ContactId> | undefined;
     for (const { node, state } of this.#records.values()) {
-      if (typeof state !== 'object' || this.isSilentTooLong(node)) continue;
-      ids ??= new Set(named.map(({ id }) => id));
-      if (state.isKnown || ids.has(node.id)) counting.push(node);
+      if (!isSilent(state) || this.isSilentTooLong(node)) continue;
+      lookupIds ??= new Set(lookupNodes.map(({ id }) => id));
+      // A peer may have invented a node that was not in our table. It counts only for a lookup that came across it.
+      if (state.wasInRoutingTable || lookupIds.has(node.id)) silentNodes.push(node);
     }
-    return counting;
+    return silentNodes;
   }
 
   /** All unresponsive nodes, including those that no longer count as holders. */
   allSilentNodes(): readonly EncodedContact[] {
-    return [...this.#records.values()].flatMap(({ node, state }) => (typeof state === 'object' ? node : []));
+    return [...this.#records.values()].filter(({ state }) => isSilent(state)).map(({ node }) => node);
   }
 
   #silenceOf({ id }: EncodedContact): Silence | undefined {
     const state = this.#records.get(id)?.state;
-    return typeof state === 'object' ? state : undefined;
+    return isSilent(state) ? state : undefined;
   }
 
   #setState(node: EncodedContact, state: NodeRecord['state']): void {

@@ -41,9 +41,17 @@ export interface QuorumDeps {
   readonly roundTrip: { readonly deadlineMs: number };
 }
 
+/** Counts how many of the nodes closest to a key we can reach. */
+interface Tally {
+  reached: number;
+  /** Includes unresponsive nodes, but not those that turn out to have exited. */
+  total: number;
+  pendingPings: number;
+}
+
 /** A check that a holder is still unresponsive. Concurrent calls share it. */
 interface SilenceCheck {
-  readonly at: number;
+  readonly startedAt: number;
   /** Whether a majority still responded at the end of the check. */
   readonly hadMajority: Promise<boolean>;
 }
@@ -52,17 +60,17 @@ interface SilenceCheck {
  * A node that responded to a request sent within this time is not pinged again, so a burst of checks is
  * cheap.
  */
-const FRESH_MS = limits.requestFloorMs;
+const RECENT_RESPONSE_MS = limits.requestFloorMs;
 /**
  * How many request timeouts to wait for a PING. One is too few, because a session may have to be opened
  * first.
  */
-const PING_REQUESTS = 3;
+const TIMEOUTS_PER_PING = 3;
 
 export class Quorum {
   readonly #deps: QuorumDeps;
   // The PINGs in flight. At most one for each node that is in the routing table or unresponsive.
-  readonly #pings = new LazyMap<ContactId, Promise<void>>();
+  readonly #pingsInFlight = new LazyMap<ContactId, Promise<void>>();
   readonly #silenceChecks = new LatestMap<ContactId, SilenceCheck>(limits.silentHosts);
 
   constructor(deps: QuorumDeps) {
@@ -71,95 +79,121 @@ export class Quorum {
 
   /** The time after which a PING counts as unanswered. */
   get pingMs(): number {
-    return PING_REQUESTS * this.#deps.roundTrip.deadlineMs;
+    return TIMEOUTS_PER_PING * this.#deps.roundTrip.deadlineMs;
   }
 
   /** Whether the application allows a group of one, and this node is the first to start or the last one left. */
   get isAlone(): boolean {
     const { options, bootstrap, routing, liveness } = this.#deps;
-    const isOnItsOwn = routing.knowsNobody && (bootstrap.state === 'alone' || bootstrap.wasJoined);
-    return options.expected === 1 && isOnItsOwn && liveness.recentlySilentNodes().length === 0;
+    if (options.expected !== 1 || !routing.knowsNobody) return false;
+    const isFirstOrLastNode = bootstrap.state === 'alone' || bootstrap.wasJoined;
+    // A node that has just stopped responding may still be running behind a partition.
+    return isFirstOrLastNode && liveness.recentlySilentNodes().length === 0;
   }
 
   /**
-   * Resolves to true if most of the k closest nodes respond while the `unanswered` holders stay unresponsive.
-   * `unanswered` lists the holders that did not answer the caller. `named` lists the nodes that the caller's lookup
-   * learned of. Never rejects.
+   * Resolves to true if most of the k nodes closest to the key respond, while the silent holders still do not.
+   * Never rejects.
+   * @param lookupNodes The nodes that the caller's lookup learned of.
+   * @param silentHolders The holders that did not answer the caller.
    */
   async reachesMajority(
     key: Key,
-    named: readonly EncodedContact[],
-    unanswered: readonly EncodedContact[],
+    lookupNodes: readonly EncodedContact[],
+    silentHolders: readonly EncodedContact[],
   ): Promise<boolean> {
-    const hasMost = () => this.#pingForMajority(key, named, unanswered);
-    if (!(await hasMost())) return false;
-    const areSilent = await Promise.all(unanswered.map((holder) => this.#confirmSilence(holder, hasMost)));
-    return !areSilent.includes(false);
-  }
-
-  /**
-   * Resolves to true if the holder ignores a new PING and a majority responds afterwards. Reuses a recent
-   * check, unless the holder has responded since that check.
-   */
-  async #confirmSilence(holder: EncodedContact, hasMost: () => Promise<boolean>): Promise<boolean> {
-    const { options, liveness } = this.#deps;
-    const now = options.runtime.now();
-    const isValid = ({ at }: SilenceCheck) =>
-      liveness.reachedAt(holder) < at && now - at < times.silentNodeMs;
-    let check = this.#silenceChecks.get(holder.id);
-    if (check === undefined || !isValid(check)) {
-      check = { at: now, hadMajority: this.#pingAnew(holder).then(hasMost) };
-      this.#silenceChecks.set(holder.id, check);
-    }
-    const hadMajority = await check.hadMajority;
-    if (!hadMajority) this.#silenceChecks.delete(holder.id);
-    return hadMajority && liveness.reachedAt(holder) < check.at;
-  }
-
-  /** Pings over a new dial, because a dial that started during a partition can fail after the partition heals. */
-  async #pingAnew(node: EncodedContact): Promise<void> {
-    const { client, alarms, liveness } = this.#deps;
-    const limit = { timers: alarms, ms: this.pingMs, reason: () => 'late' };
-    liveness.track(node);
-    await withTimeout(limit, (signal) => client.ping(node, node.idBytes, { signal, anew: true })).catch(
-      () => {},
+    const checkMajority = () => this.#pingForMajority(key, lookupNodes, silentHolders);
+    if (!(await checkMajority())) return false;
+    const areStillSilent = await Promise.all(
+      silentHolders.map((holder) => this.#confirmSilence(holder, checkMajority)),
     );
+    return !areStillSilent.includes(false);
   }
 
-  /**
-   * Resolves to whether more than half of the k closest nodes respond. Recently reached nodes count without a
-   * PING. The `unanswered` holders are part of the total, but are not pinged.
-   */
+  /** Resolves to true if the holder ignores a PING, and a majority of nodes responds afterwards. */
+  async #confirmSilence(holder: EncodedContact, checkMajority: () => Promise<boolean>): Promise<boolean> {
+    const check = this.#reuseOrStartSilenceCheck(holder, checkMajority);
+    if (await check.hadMajority) return !this.#hasRespondedSince(holder, check.startedAt);
+    this.#silenceChecks.delete(holder.id);
+    return false;
+  }
+
+  /** Pings the holder and then checks for a majority, unless a recent check of that holder is still valid. */
+  #reuseOrStartSilenceCheck(holder: EncodedContact, checkMajority: () => Promise<boolean>): SilenceCheck {
+    const now = this.#deps.options.runtime.now();
+    const lastCheck = this.#silenceChecks.get(holder.id);
+    const isRecent = lastCheck !== undefined && now - lastCheck.startedAt < times.silentNodeMs;
+    if (isRecent && !this.#hasRespondedSince(holder, lastCheck.startedAt)) return lastCheck;
+    const check = { startedAt: now, hadMajority: this.#pingOverNewConnection(holder).then(checkMajority) };
+    this.#silenceChecks.set(holder.id, check);
+    return check;
+  }
+
+  /** Whether the node has responded to a request that we sent at or after `time`. */
+  #hasRespondedSince(node: EncodedContact, time: number): boolean {
+    return this.#deps.liveness.reachedAt(node) >= time;
+  }
+
+  /** Does not reuse a connection attempt: one that began during a partition can fail after the partition heals. */
+  async #pingOverNewConnection(node: EncodedContact): Promise<void> {
+    const { client, alarms, liveness } = this.#deps;
+    const timeout = { timers: alarms, ms: this.pingMs, reason: () => 'late' };
+    liveness.track(node);
+    const ping = withTimeout(timeout, (signal) => client.ping(node, node.idBytes, { signal, anew: true }));
+    // A failure is expected. Callers learn from `liveness` whether the node has responded.
+    await ping.catch(() => {});
+  }
+
+  /** Resolves to whether more than half of the k nodes closest to the key respond, or have just responded. */
   #pingForMajority(
     key: Key,
-    named: readonly EncodedContact[],
-    unanswered: readonly EncodedContact[],
+    lookupNodes: readonly EncodedContact[],
+    silentHolders: readonly EncodedContact[],
   ): Promise<boolean> {
-    const { options, alarms, self, routing, liveness } = this.#deps;
-    const own = self.isClientOnly ? [] : [self.contact];
-    const nodes = closestOf(
-      key,
-      [...own, ...routing.closest(key, options.k), ...liveness.recentlySilentNodes(named)],
-      options.k,
+    const { options, self } = this.#deps;
+    const voters = this.#votersFor(key, lookupNodes);
+    const since = options.runtime.now() - RECENT_RESPONSE_MS;
+    const isReached = (node: EncodedContact) => node === self.contact || this.#hasRespondedSince(node, since);
+    // The silent holders count towards the total, but are not pinged.
+    const nodesToPing = voters.filter(
+      (node) => !isReached(node) && !silentHolders.some(({ id }) => id === node.id),
     );
-    const since = options.runtime.now() - FRESH_MS;
-    const isReached = (node: EncodedContact) => node === self.contact || liveness.reachedAt(node) >= since;
-    const asked = nodes.filter((node) => !isReached(node) && !unanswered.some(({ id }) => id === node.id));
-    const count = { reached: nodes.filter(isReached).length, all: nodes.length, pending: asked.length };
-    if (count.reached > count.all / 2 || count.pending === 0)
-      return Promise.resolve(count.reached > count.all / 2);
+    const tally = {
+      reached: voters.filter(isReached).length,
+      total: voters.length,
+      pendingPings: nodesToPing.length,
+    };
+    if (isDecided(tally)) return Promise.resolve(hasMajority(tally));
+    return this.#pingUntilDecided(nodesToPing, tally, isReached);
+  }
+
+  /** The k nodes closest to the key. They can include this node, and nodes that have recently stopped responding. */
+  #votersFor(key: Key, lookupNodes: readonly EncodedContact[]): readonly EncodedContact[] {
+    const { options, self, routing, liveness } = this.#deps;
+    const ownContacts = self.isClientOnly ? [] : [self.contact];
+    const responsiveNodes = routing.closest(key, options.k);
+    const silentNodes = liveness.recentlySilentNodes(lookupNodes);
+    return closestOf(key, [...ownContacts, ...responsiveNodes, ...silentNodes], options.k);
+  }
+
+  /** Pings the nodes, and adds each result to the tally. Resolves to whether it reaches a majority in time. */
+  #pingUntilDecided(
+    nodes: readonly EncodedContact[],
+    tally: Tally,
+    isReached: (node: EncodedContact) => boolean,
+  ): Promise<boolean> {
+    const { alarms, liveness } = this.#deps;
     return new Promise((resolve) => {
-      const alarm = alarms.after(this.pingMs, () => resolve(false));
-      const onPinged = (node: EncodedContact) => {
-        count.pending--;
-        if (isReached(node)) count.reached++;
-        else if (liveness.isGone(node)) count.all--;
-        const hasMost = count.reached > count.all / 2;
-        if (!hasMost && count.pending > 0) return;
-        alarm.cancel();
-        resolve(hasMost);
+      const timeout = alarms.after(this.pingMs, () => resolve(false));
+      const onPingEnded = (node: EncodedContact) => {
+        tally.pendingPings--;
+        if (isReached(node)) tally.reached++;
+        else if (liveness.isGone(node)) tally.total--;
+        if (!isDecided(tally)) return;
+        timeout.cancel();
+        resolve(hasMajority(tally));
       };
-      for (const node of asked) void this.ping(node).then(() => onPinged(node));
+      for (const node of nodes) void this.ping(node).then(() => onPingEnded(node));
     });
   }
 
@@ -174,18 +208,29 @@ export class Quorum {
       () => undefined,
       (reason) => reason,
     );
-    if (error instanceof DisgoverError && !isSilence(error)) liveness.markGone(node);
+    const hasExited = error instanceof DisgoverError && !isSilence(error);
+    if (hasExited) liveness.markGone(node);
     return error === undefined;
   }
 
-  /** Pings the node, unless a PING is under way. `Liveness` then has the outcome. Never rejects. */
+  /** Pings the node, unless a PING is under way. Never rejects: callers read the outcome from `liveness`. */
   ping(node: EncodedContact): Promise<void> {
-    const running = this.#pings.get(node.id);
-    if (running !== undefined) return running;
+    const runningPing = this.#pingsInFlight.get(node.id);
+    if (runningPing !== undefined) return runningPing;
     this.#deps.liveness.track(node);
-    const end = () => void this.#pings.delete(node.id);
-    const ping = this.#deps.client.ping(node, node.idBytes).then(end, end);
-    this.#pings.set(node.id, ping);
+    const forgetPing = () => {
+      this.#pingsInFlight.delete(node.id);
+    };
+    const ping = this.#deps.client.ping(node, node.idBytes).then(forgetPing, forgetPing);
+    this.#pingsInFlight.set(node.id, ping);
     return ping;
   }
+}
+
+function hasMajority({ reached, total }: Tally): boolean {
+  return reached > total / 2;
+}
+
+function isDecided(tally: Tally): boolean {
+  return hasMajority(tally) || tally.pendingPings === 0;
 }

@@ -27,23 +27,23 @@ export interface FillRequest {
   readonly target: Key;
 }
 
+/** One of the equal parts of a bucket's key range. */
 interface SubRange {
   readonly index: number;
-  /** The table entries in the sub-range, plus its candidates that are being asked. */
-  taken: number;
+  /** How many nodes the sub-range will have if all requests in flight succeed. */
+  nodeCount: number;
   /** Up to MAX_CANDIDATES nodes that replies have listed, and that we have not asked yet. */
   candidates: EncodedContact[];
-  /** How thoroughly the sub-range has been searched. At FULL_SEARCH it is not searched again. */
-  searches: number;
+  /** How thoroughly we have searched the sub-range for nodes, in points towards FULL_SEARCH_SCORE. */
+  searchScore: number;
 }
 
 /** One candidate to ask, and a spare in case the first does not answer. */
 const MAX_CANDIDATES = 2;
-/**
- * The score in `searches` at which a sub-range is fully searched. A request that targets the sub-range scores
- * 2. A reply that merely covers it scores 1, because the sender may be new and know few nodes.
- */
-const FULL_SEARCH = 2;
+/** A sub-range with this score is not searched again. One request that targets it earns the full score. */
+const FULL_SEARCH_SCORE = 2;
+/** A reply that only happens to cover a sub-range earns less, because its sender may be new and know few nodes. */
+const COVERED_BY_REPLY_SCORE = 1;
 /** The request budget: two per missing entry, plus a few. It ends the fill if most nodes are dead. */
 const REQUESTS_PER_ENTRY = 2;
 const SPARE_REQUESTS = 4;
@@ -51,104 +51,116 @@ const SPARE_REQUESTS = 4;
 export class BucketFill {
   readonly #options: BucketFillOptions;
   readonly #bucket: number;
-  /** The equal parts of the bucket's key range, in the order of `#indexOf`. */
+  /** The equal parts of the bucket's key range, lowest keys first. */
   readonly #ranges: readonly SubRange[];
   /** The number of key bits that select a sub-range. */
-  readonly #bits: number;
+  readonly #indexBits: number;
   // The nodes that we have asked, so that none is asked twice. Grows by at most one per request.
-  readonly #asked = new Set<ContactId>();
+  readonly #askedIds = new Set<ContactId>();
   // Each request in flight, with the sub-range that its peer would fill.
   readonly #inFlight = new Map<FillRequest, SubRange | undefined>();
-  /** The entries of the bucket, plus the candidates that are being asked. */
-  #taken: number;
+  /** How many nodes the bucket will have if all requests in flight succeed. */
+  #nodeCount: number;
   #requestsLeft: number;
 
   constructor(options: BucketFillOptions) {
     const { bucket, k, entries } = options;
     this.#options = options;
     this.#bucket = bucket;
-    this.#bits = Math.min(bucket, Math.ceil(Math.log2(k)));
-    const length = 2 ** this.#bits;
-    this.#ranges = Array.from({ length }, (_, index) => ({ index, taken: 0, candidates: [], searches: 0 }));
-    for (const { key } of entries) this.#rangeOf(key).taken++;
-    this.#taken = entries.length;
+    this.#indexBits = Math.min(bucket, Math.ceil(Math.log2(k)));
+    const length = 2 ** this.#indexBits;
+    this.#ranges = Array.from({ length }, (_, index) => ({
+      index,
+      nodeCount: 0,
+      candidates: [],
+      searchScore: 0,
+    }));
+    for (const { key } of entries) this.#rangeOf(key).nodeCount++;
+    this.#nodeCount = entries.length;
     this.#requestsLeft = REQUESTS_PER_ENTRY * (k - entries.length) + SPARE_REQUESTS;
   }
 
   get isDone(): boolean {
-    return this.#inFlight.size === 0 && !this.#hasMore;
+    return this.#inFlight.size === 0 && !this.#hasMoreToAsk;
   }
 
-  /** The next request, which then counts as sent. `undefined` if there is none at present. */
+  /** Chooses the next request, and records it as in flight. Returns `undefined` if there is none at present. */
   next(): FillRequest | undefined {
-    if (!this.#hasMore) return undefined;
-    // Empty sub-ranges come first, then the others. In both groups, prefer a sub-range that has a candidate to
-    // ask. Without a candidate, the request only searches the sub-range for some.
-    const needed = this.#emptiest(isEmptyWithCandidate) ?? this.#emptiest(isEmptyAndUnsearched);
-    const range = (needed ?? this.#emptiest(hasCandidate) ?? this.#emptiest(isUnsearched)) as SubRange;
-    const peer = range.candidates.shift();
-    let searched = range;
-    if (peer !== undefined) {
-      this.#asked.add(peer.id);
-      range.taken++;
-      this.#taken++;
-      // The peer fills its own sub-range just by answering, so ask it about a sub-range that lacks
-      // candidates.
-      searched = this.#emptiest(isEmptyAndUnsearched) ?? this.#emptiest(isUnsearched) ?? range;
-    }
-    searched.searches += FULL_SEARCH;
-    const request = { peer, target: this.#targetIn(searched.index) };
+    if (!this.#hasMoreToAsk) return undefined;
+    const rangeToFill = this.#chooseRangeToFill();
+    const peer = this.#takeCandidate(rangeToFill);
+    let rangeToSearch = rangeToFill;
+    // A candidate enters the table just by answering, so we can ask it about another sub-range.
+    if (peer !== undefined) rangeToSearch = this.#chooseRangeToSearch() ?? rangeToFill;
+    rangeToSearch.searchScore += FULL_SEARCH_SCORE;
+    const request = { peer, target: this.#randomKeyInRange(rangeToSearch.index) };
     this.#requestsLeft--;
-    this.#inFlight.set(request, peer === undefined ? undefined : range);
+    this.#inFlight.set(request, peer === undefined ? undefined : rangeToFill);
     return request;
   }
 
-  /** Takes candidates from a reply, and records which sub-ranges it covers. `by`: the key of its sender. */
-  recordResponse(request: FillRequest, by: Key, contacts: readonly EncodedContact[]): void {
-    if (!this.#inFlight.delete(request)) return;
-    for (const contact of contacts) this.addCandidate(contact);
-    if (!this.#contains(by)) return;
-    // The sender is in this bucket and knows its neighbours, so its reply covers all keys from the target to the
-    // furthest contact. If the reply is empty or reaches beyond the bucket, it covers every sub-range.
-    const furthest = contacts.at(-1);
-    if (furthest === undefined || !this.#contains(furthest.key))
-      for (const range of this.#ranges) range.searches++;
-    else this.#markSearched(this.#indexOf(request.target), this.#indexOf(furthest.key));
+  /** Prefers a sub-range that is empty, and then one in which we already know a node to ask. */
+  #chooseRangeToFill(): SubRange {
+    const emptyRange = this.#emptiestRange(isEmptyWithCandidate) ?? this.#emptiestRange(isEmptyAndUnsearched);
+    if (emptyRange !== undefined) return emptyRange;
+    return this.#emptiestRange(hasCandidate) ?? (this.#emptiestRange(isUnsearched) as SubRange);
   }
 
-  /** Called when a request has failed. Undoes what `next` added to `taken` and `searches` for it. */
+  #chooseRangeToSearch(): SubRange | undefined {
+    return this.#emptiestRange(isEmptyAndUnsearched) ?? this.#emptiestRange(isUnsearched);
+  }
+
+  /** Takes the next node to ask in a sub-range, and counts it as if it had already entered the bucket. */
+  #takeCandidate(range: SubRange): EncodedContact | undefined {
+    const candidate = range.candidates.shift();
+    if (candidate === undefined) return undefined;
+    this.#askedIds.add(candidate.id);
+    range.nodeCount++;
+    this.#nodeCount++;
+    return candidate;
+  }
+
+  /** Takes candidates from a reply, and records which parts of the bucket the reply covers. */
+  recordResponse(request: FillRequest, senderKey: Key, contacts: readonly EncodedContact[]): void {
+    if (!this.#inFlight.delete(request)) return;
+    for (const contact of contacts) this.addCandidate(contact);
+    // A node knows its own neighbours best, so only a sender inside the bucket lists its nodes without gaps.
+    if (this.#isInBucket(senderKey)) this.#scoreCoveredRanges(request.target, contacts.at(-1));
+  }
+
+  /** Takes back a failed request: its peer no longer counts as added, nor its target as searched. */
   recordFailure(request: FillRequest): void {
     const range = this.#inFlight.get(request);
     if (!this.#inFlight.delete(request)) return;
     if (range !== undefined) {
-      range.taken--;
-      this.#taken--;
+      range.nodeCount--;
+      this.#nodeCount--;
     }
-    this.#rangeOf(request.target).searches -= FULL_SEARCH;
+    this.#rangeOf(request.target).searchScore -= FULL_SEARCH_SCORE;
   }
 
-  /** Offers a contact from a reply as a candidate. */
+  /** Remembers a node from a reply as one to ask, if it belongs in this bucket and is still needed. */
   addCandidate(contact: EncodedContact): void {
-    if (!this.#contains(contact.key)) return;
+    if (!this.#isInBucket(contact.key)) return;
     const { candidates } = this.#rangeOf(contact.key);
     if (candidates.length >= MAX_CANDIDATES) return;
-    for (const { key } of candidates) if (equalBytes(key, contact.key)) return;
-    if (!this.#asked.has(contact.id) && this.#options.isEligible(contact)) candidates.push(contact);
+    for (const candidate of candidates) if (equalBytes(candidate.key, contact.key)) return;
+    if (!this.#askedIds.has(contact.id) && this.#options.isEligible(contact)) candidates.push(contact);
   }
 
   /** Removes a candidate that has left the network. */
   forget({ id, key }: EncodedContact): void {
-    if (!this.#contains(key)) return;
+    if (!this.#isInBucket(key)) return;
     const range = this.#rangeOf(key);
     range.candidates = range.candidates.filter((contact) => contact.id !== id);
   }
 
-  get #hasMore(): boolean {
-    return this.#taken < this.#options.k && this.#requestsLeft > 0 && this.#ranges.some(isWorthARequest);
+  get #hasMoreToAsk(): boolean {
+    return this.#nodeCount < this.#options.k && this.#requestsLeft > 0 && this.#ranges.some(isWorthARequest);
   }
 
   /** Finds a matching sub-range by descending into the emptier half each time. Ties are broken at random. */
-  #emptiest(matches: (range: SubRange) => boolean): SubRange | undefined {
+  #emptiestRange(matches: (range: SubRange) => boolean): SubRange | undefined {
     if (!this.#ranges.some(matches)) return undefined;
     const randomBits = this.#options.randomBytes(1)[0] as number;
     let begin = 0;
@@ -156,21 +168,22 @@ export class BucketFill {
     for (let level = 0; length > 1; level++) {
       length /= 2;
       const middle = begin + length;
-      const takenInLow = this.#takenIn(begin, length);
-      const takenInHigh = this.#takenIn(middle, length);
-      const lowWinsTie = ((randomBits >> level) & 1) === 1;
-      const isLowEmptier = takenInLow === takenInHigh ? lowWinsTie : takenInLow < takenInHigh;
-      const isLow =
-        !this.#hasMatch(matches, middle, length) || (isLowEmptier && this.#hasMatch(matches, begin, length));
-      if (!isLow) begin = middle;
+      // Stay in the lower half if the upper half has nothing to offer.
+      if (!this.#hasMatch(matches, middle, length)) continue;
+      const lowerCount = this.#countNodesIn(begin, length);
+      const upperCount = this.#countNodesIn(middle, length);
+      const lowerWinsTie = ((randomBits >> level) & 1) === 1;
+      const isLowerEmptier = lowerCount === upperCount ? lowerWinsTie : lowerCount < upperCount;
+      if (!isLowerEmptier || !this.#hasMatch(matches, begin, length)) begin = middle;
     }
     return this.#ranges[begin];
   }
 
-  #takenIn(begin: number, length: number): number {
-    let taken = 0;
-    for (let index = begin; index < begin + length; index++) taken += (this.#ranges[index] as SubRange).taken;
-    return taken;
+  #countNodesIn(begin: number, length: number): number {
+    let nodeCount = 0;
+    for (let index = begin; index < begin + length; index++)
+      nodeCount += (this.#ranges[index] as SubRange).nodeCount;
+    return nodeCount;
   }
 
   #hasMatch(matches: (range: SubRange) => boolean, begin: number, length: number): boolean {
@@ -179,49 +192,56 @@ export class BucketFill {
     return false;
   }
 
-  #contains(key: Key): boolean {
+  #isInBucket(key: Key): boolean {
     return bucketIndex(this.#options.own, key) === this.#bucket;
   }
 
   #rangeOf(key: Key): SubRange {
-    return this.#ranges[this.#indexOf(key)] as SubRange;
+    return this.#ranges[this.#rangeIndexOf(key)] as SubRange;
   }
 
-  /**
-   * The index of the key's sub-range: the `#bits` bits after the first bit in which the key differs from
-   * ours.
-   */
-  #indexOf(key: Key): number {
+  /** Reads the index of a key's sub-range from the bits that follow the prefix that all keys of the bucket share. */
+  #rangeIndexOf(key: Key): number {
     let index = 0;
-    for (let bit = 1; bit <= this.#bits; bit++) index = 2 * index + bitAt(key, this.#bucket - bit);
+    for (let bit = 1; bit <= this.#indexBits; bit++) index = 2 * index + bitAt(key, this.#bucket - bit);
     return index;
   }
 
-  /** A random key in a sub-range. Takes a key in the bucket, and writes `index` into the bits `#indexOf` reads. */
-  #targetIn(index: number): Key {
+  /** Draws a random key in the bucket, and overwrites the bits that select a sub-range with `index`. */
+  #randomKeyInRange(index: number): Key {
     const target = keyInBucket(this.#options.own, this.#bucket, this.#options.randomBytes(keyBytes));
-    for (let bit = 1; bit <= this.#bits; bit++) {
+    for (let bit = 1; bit <= this.#indexBits; bit++) {
       const position = this.#bucket - bit;
-      const byte = keyBytes - 1 - (position >> 3);
-      const wantedBit = (index >> (this.#bits - bit)) & 1;
-      if (bitAt(target, position) !== wantedBit)
-        target[byte] = (target[byte] as number) ^ (1 << (position & 7));
+      const wantedBit = (index >> (this.#indexBits - bit)) & 1;
+      if (bitAt(target, position) !== wantedBit) flipBit(target, position);
     }
     return target;
   }
 
-  /**
-   * Adds 1 to `searches` of each sub-range that a reply covers. The reply reaches from its target to its furthest
-   * contact, so it covers the sub-ranges at a smaller XOR distance from the target.
-   */
-  #markSearched(targetIndex: number, furthestIndex: number): void {
-    for (const range of this.#ranges)
-      if ((range.index ^ targetIndex) < (furthestIndex ^ targetIndex)) range.searches++;
+  /** Raises the search score of the sub-ranges between a request's target and the furthest node in its reply. */
+  #scoreCoveredRanges(target: Key, furthestNode: EncodedContact | undefined): void {
+    const coversWholeBucket = furthestNode === undefined || !this.#isInBucket(furthestNode.key);
+    if (coversWholeBucket) {
+      for (const range of this.#ranges) range.searchScore += COVERED_BY_REPLY_SCORE;
+      return;
+    }
+    const targetIndex = this.#rangeIndexOf(target);
+    const coveredDistance = this.#rangeIndexOf(furthestNode.key) ^ targetIndex;
+    for (const range of this.#ranges) {
+      const distance = range.index ^ targetIndex;
+      if (distance < coveredDistance) range.searchScore += COVERED_BY_REPLY_SCORE;
+    }
   }
 }
 
+/** Inverts one bit of the key in place. Position 0 is the least significant bit. */
+function flipBit(key: Key, position: number): void {
+  const byteIndex = keyBytes - 1 - (position >> 3);
+  key[byteIndex] = (key[byteIndex] as number) ^ (1 << (position & 7));
+}
+
 const hasCandidate = ({ candidates }: SubRange) => candidates.length > 0;
-const isUnsearched = (range: SubRange) => !hasCandidate(range) && range.searches < FULL_SEARCH;
-const isEmptyWithCandidate = (range: SubRange) => range.taken === 0 && hasCandidate(range);
-const isEmptyAndUnsearched = (range: SubRange) => range.taken === 0 && isUnsearched(range);
+const isUnsearched = (range: SubRange) => !hasCandidate(range) && range.searchScore < FULL_SEARCH_SCORE;
+const isEmptyWithCandidate = (range: SubRange) => range.nodeCount === 0 && hasCandidate(range);
+const isEmptyAndUnsearched = (range: SubRange) => range.nodeCount === 0 && isUnsearched(range);
 const isWorthARequest = (range: SubRange) => hasCandidate(range) || isUnsearched(range);

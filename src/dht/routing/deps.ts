@@ -22,9 +22,9 @@ export interface RoutingDeps extends RoutingTableOptions {
 
 /** The requests that maintain the table. All reject when the node does not answer. */
 export interface RoutingPeers {
-  /** Pings a node over any session. Resolves to the contact that the node gives for itself. */
+  /** Pings a node over any connection that we have with it. Resolves to the contact that it reports for itself. */
   ping(contact: EncodedContact): Promise<EncodedContact>;
-  /** Like `ping`, over a new link to the contact's address. Also rejects if another node answers there. */
+  /** Pings over a new connection to the contact's address. Rejects if a node with another id answers there. */
   pingAddress(contact: EncodedContact): Promise<EncodedContact>;
   findNode(contact: EncodedContact, target: Key): Promise<readonly EncodedContact[]>;
 }
@@ -34,6 +34,6 @@ export interface RoutingEvents {
   onTick(): void;
   onAdded(contact: EncodedContact): void;
   onRemoved(contact: EncodedContact): void;
-  /** The node has left the address in its contact: it has closed, or the node `by` answers there now. */
-  onReplaced(contact: EncodedContact, by?: EncodedContact): void;
+  /** The node has left the address in its contact: it has closed, or `successor` answers there now. */
+  onReplaced(contact: EncodedContact, successor?: EncodedContact): void;
 }

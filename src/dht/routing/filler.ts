@@ -14,35 +14,34 @@ import type { RoutingTable } from './routing-table.js';
 export interface FillerDeps extends Pick<RoutingDeps, 'own' | 'k' | 'runtime' | 'alarms'> {
   readonly table: RoutingTable;
   /** The buckets to fill now, furthest first. */
-  readonly due: () => readonly number[];
-  readonly state: Pick<RefreshState, 'wasFilled' | 'markFilled'>;
+  readonly bucketsToFill: () => readonly number[];
+  readonly refreshState: Pick<RefreshState, 'wasFilled' | 'markFilled'>;
   /** Whether a contact from a reply may be asked: it is dialable, not in the table and not quarantined. */
   readonly isEligible: (contact: EncodedContact) => boolean;
   readonly peers: Pick<RoutingPeers, 'findNode'>;
 }
 
 /** The time between two requests while any bucket is being filled for the first time. */
-const STEP_MS = 1_000 / limits.fillsPerSecond;
+const FIRST_FILL_INTERVAL_MS = 1_000 / limits.fillsPerSecond;
 /** The time between two requests when buckets are only being refilled. */
-const LATER_STEP_MS = 30_000;
-/**
- * If the timer fires this late, the process is busy. The filler then skips a request and doubles its
- * interval.
- */
-const LATE_MS = 20;
-const MAX_STEP_MS = 60_000;
+const REFILL_INTERVAL_MS = 30_000;
+/** A timer that fires later than this shows that the process is busy. */
+const MAX_TIMER_LAG_MS = 20;
+const MAX_INTERVAL_MS = 60_000;
 /**
  * Each timer that fires on time shrinks the interval between requests by this factor. The recovery is slow,
  * because many nodes may share the busy process.
  */
-const RECOVERY = 0.95;
+const RECOVERY_FACTOR = 0.95;
+/** The interval varies at random by this fraction, so that nodes do not send in step. */
+const INTERVAL_JITTER = 0.5;
 
 export class Filler {
   readonly #deps: FillerDeps;
   // One entry for each bucket that is being filled: about 20 in the largest networks.
   readonly #fills = new LazyMap<number, BucketFill>();
-  #inFlight = 0;
-  #stepMs = STEP_MS;
+  #requestsInFlight = 0;
+  #intervalMs = FIRST_FILL_INTERVAL_MS;
   #alarm: Alarm | undefined;
 
   constructor(deps: FillerDeps) {
@@ -65,68 +64,86 @@ export class Filler {
     this.#fills.clear();
   }
 
-  /** Schedules the next request. The alarm adapts the pace to the load, and repeats until no work is left. */
   #scheduleStep(): Alarm {
-    const { alarms, runtime, due, state } = this.#deps;
-    const minMs = due().every((bucket) => state.wasFilled(bucket)) ? LATER_STEP_MS : STEP_MS;
-    const ms = jittered(runtime, Math.max(this.#stepMs, minMs), 0.5);
-    const dueAt = runtime.now() + ms;
-    return alarms.after(ms, () => {
-      this.#alarm = undefined;
-      const isLate = runtime.now() - dueAt > LATE_MS;
-      this.#stepMs = isLate
-        ? Math.min(2 * this.#stepMs, MAX_STEP_MS)
-        : Math.max(STEP_MS, RECOVERY * this.#stepMs);
-      const mustWait = isLate || this.#inFlight >= limits.fillsAtOnce;
-      const hasAsked = !mustWait && this.#askNext();
-      if (mustWait || hasAsked || this.#inFlight > 0) this.#alarm = this.#scheduleStep();
-      else this.#fills.clear();
-    });
+    const { alarms, runtime, bucketsToFill, refreshState } = this.#deps;
+    const isOnlyRefilling = bucketsToFill().every((bucket) => refreshState.wasFilled(bucket));
+    const minIntervalMs = isOnlyRefilling ? REFILL_INTERVAL_MS : FIRST_FILL_INTERVAL_MS;
+    const delayMs = jittered(runtime, Math.max(this.#intervalMs, minIntervalMs), INTERVAL_JITTER);
+    const dueAt = runtime.now() + delayMs;
+    return alarms.after(delayMs, () => this.#step(dueAt));
   }
 
-  /** Sends the next request, for the emptiest bucket first. Returns false if there is no node to ask. */
-  #askNext(): boolean {
-    const { table, k, due } = this.#deps;
-    const emptiestFirst = [...due()].sort((a, b) => table.sizeOf(a) - table.sizeOf(b));
+  /** Sends one request if the load allows it, and schedules the next step unless all work is done. */
+  #step(dueAt: number): void {
+    this.#alarm = undefined;
+    const isProcessBusy = this.#deps.runtime.now() - dueAt > MAX_TIMER_LAG_MS;
+    this.#adaptInterval(isProcessBusy);
+    if (isProcessBusy || this.#requestsInFlight >= limits.fillsAtOnce) {
+      this.#alarm = this.#scheduleStep();
+      return;
+    }
+    const wasSent = this.#sendNextRequest();
+    if (wasSent || this.#requestsInFlight > 0) this.#alarm = this.#scheduleStep();
+    else this.#fills.clear();
+  }
+
+  #adaptInterval(isProcessBusy: boolean): void {
+    if (isProcessBusy) this.#intervalMs = Math.min(2 * this.#intervalMs, MAX_INTERVAL_MS);
+    else this.#intervalMs = Math.max(FIRST_FILL_INTERVAL_MS, RECOVERY_FACTOR * this.#intervalMs);
+  }
+
+  /** Sends one request, for the emptiest bucket that has one to send. Returns false if none has. */
+  #sendNextRequest(): boolean {
+    const { table, k, bucketsToFill } = this.#deps;
+    const emptiestFirst = [...bucketsToFill()].sort((a, b) => table.sizeOf(a) - table.sizeOf(b));
     for (const bucket of emptiestFirst) {
-      const fill = table.sizeOf(bucket) < k ? this.#fillOf(bucket) : undefined;
-      const request = fill?.next();
-      const peer = request && (request.peer ?? table.closest(request.target, 1)[0]?.contact);
-      if (fill !== undefined && request !== undefined && peer !== undefined) {
-        void this.#ask(fill, request, peer);
-        return true;
-      }
-      // If there is a request but nobody to send it to, every table entry has failed recently. Take the request
-      // back, so that the bucket is tried again later.
-      if (request !== undefined) fill?.recordFailure(request);
-      else if (fill === undefined || fill.isDone) this.#markFilled(bucket);
+      if (table.sizeOf(bucket) >= k) this.#markFilled(bucket);
+      else if (this.#sendRequestFor(bucket)) return true;
     }
     return false;
   }
 
+  /** Sends a request that looks for more nodes for the bucket. Returns false if there is nobody to ask. */
+  #sendRequestFor(bucket: number): boolean {
+    const fill = this.#getOrCreateFill(bucket);
+    const request = fill.next();
+    if (request === undefined) {
+      if (fill.isDone) this.#markFilled(bucket);
+      return false;
+    }
+    const peer = request.peer ?? this.#deps.table.closest(request.target, 1)[0]?.contact;
+    if (peer === undefined) {
+      // Every node in the table has failed recently. Take the request back, so that it is tried again later.
+      fill.recordFailure(request);
+      return false;
+    }
+    void this.#ask(fill, request, peer);
+    return true;
+  }
+
   #markFilled(bucket: number): void {
     this.#fills.delete(bucket);
-    this.#deps.state.markFilled(bucket, this.#deps.runtime.now());
+    this.#deps.refreshState.markFilled(bucket, this.#deps.runtime.now());
   }
 
   /** Sends the request, and offers the nodes in the reply to every bucket that is being filled. */
   async #ask(fill: BucketFill, request: FillRequest, peer: EncodedContact): Promise<void> {
-    this.#inFlight++;
+    this.#requestsInFlight++;
     try {
-      const named = await this.#deps.peers.findNode(peer, request.target);
-      fill.recordResponse(request, peer.key, named);
-      for (const other of this.#fills.values()) for (const contact of named) other.addCandidate(contact);
+      const listedNodes = await this.#deps.peers.findNode(peer, request.target);
+      fill.recordResponse(request, peer.key, listedNodes);
+      for (const runningFill of this.#fills.values())
+        for (const contact of listedNodes) runningFill.addCandidate(contact);
     } catch {
       fill.recordFailure(request);
     } finally {
-      this.#inFlight--;
+      this.#requestsInFlight--;
     }
   }
 
-  /** Returns the running fill of the bucket, or creates one. */
-  #fillOf(bucket: number): BucketFill {
-    const known = this.#fills.get(bucket);
-    if (known !== undefined) return known;
+  #getOrCreateFill(bucket: number): BucketFill {
+    const runningFill = this.#fills.get(bucket);
+    if (runningFill !== undefined) return runningFill;
     const { own, k, table, runtime, isEligible } = this.#deps;
     const entries = table.entriesOf(bucket).map(({ contact }) => contact);
     const randomBytes = (count: number) => runtime.randomBytes(count);

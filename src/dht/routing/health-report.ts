@@ -1,9 +1,7 @@
 // Builds the report on how well the routing table is filled.
 
-import type { RefreshState } from './refresh-state.js';
+import { FURTHEST_BUCKET, type RefreshState } from './refresh-state.js';
 import type { RoutingTable, TableEntry } from './routing-table.js';
-
-const FURTHEST_BUCKET = 255;
 
 export interface BucketHealth {
   /** The highest bit in which the bucket's keys differ from ours. Bucket 255 covers half of the key space. */
@@ -26,27 +24,41 @@ export interface RoutingHealth {
   readonly gaps: readonly number[];
 }
 
-export function healthReport(table: RoutingTable, refresh: RefreshState, now: number): RoutingHealth {
-  const all = [...table.entries()];
-  const indexes = [...new Set(all.map(({ bucket }) => bucket))].sort((a, b) => b - a);
-  const gaps: number[] = [];
-  const nearestBucket = indexes.at(-1) ?? FURTHEST_BUCKET;
-  for (let index = FURTHEST_BUCKET; index > nearestBucket; index--)
-    if (!indexes.includes(index)) gaps.push(index);
-  const buckets = indexes.map((index) => {
-    const entries = all.filter(({ bucket }) => bucket === index);
-    const lookedUpAt = refresh.lookedUpAt(index);
-    return {
-      index,
-      size: entries.length,
-      doubtful: countDoubtful(entries),
-      verifiedMsAgo: now - Math.max(...entries.map(({ verifiedAt }) => verifiedAt)),
-      ...(lookedUpAt !== undefined && { walkedMsAgo: now - lookedUpAt }),
-    };
+export function healthReport(table: RoutingTable, refreshState: RefreshState, now: number): RoutingHealth {
+  const allEntries = [...table.entries()];
+  const occupiedBuckets = [...new Set(allEntries.map(({ bucket }) => bucket))].sort((a, b) => b - a);
+  const buckets = occupiedBuckets.map((index) => {
+    const entries = allEntries.filter(({ bucket }) => bucket === index);
+    return bucketHealth(index, entries, refreshState.lookedUpAt(index), now);
   });
-  return { size: table.size, doubtful: countDoubtful(all), gaps, buckets };
+  return { size: table.size, doubtful: countFailing(allEntries), gaps: findGaps(occupiedBuckets), buckets };
 }
 
-function countDoubtful(entries: readonly TableEntry[]): number {
+function bucketHealth(
+  index: number,
+  entries: readonly TableEntry[],
+  lookedUpAt: number | undefined,
+  now: number,
+): BucketHealth {
+  const lastResponseAt = Math.max(...entries.map(({ verifiedAt }) => verifiedAt));
+  const health = {
+    index,
+    size: entries.length,
+    doubtful: countFailing(entries),
+    verifiedMsAgo: now - lastResponseAt,
+  };
+  return lookedUpAt === undefined ? health : { ...health, walkedMsAgo: now - lookedUpAt };
+}
+
+/** The empty buckets that are further from us than the nearest occupied one. */
+function findGaps(occupiedBuckets: readonly number[]): readonly number[] {
+  const gaps: number[] = [];
+  const nearestBucket = Math.min(FURTHEST_BUCKET, ...occupiedBuckets);
+  for (let index = FURTHEST_BUCKET; index > nearestBucket; index--)
+    if (!occupiedBuckets.includes(index)) gaps.push(index);
+  return gaps;
+}
+
+function countFailing(entries: readonly TableEntry[]): number {
   return entries.filter(({ failures }) => failures > 0).length;
 }

@@ -16,30 +16,33 @@ const HINT_BYTES = CONTACT_BYTES + 4 + 4 + 4 + 4 + 1 + 1 + 1;
 const CELL_BYTES = 4;
 const MIN_CELLS = 2;
 /** A full cache has at least this many hints per cell, on average. */
-const CELL_MEAN = 4;
+const MEAN_HINTS_PER_CELL = 4;
 /** The most hints in one cell. An attacker could otherwise choose keys that all fall into one cell. */
-const MAX_CELL = 32;
+const MAX_HINTS_PER_CELL = 32;
 const FIRST_CAPACITY = 16;
 /** How many cells an eviction compares to find a crowded one. */
 const CELLS_COMPARED = 4;
 /**
- * Keeps one peer from flooding the cache. A referrer is the peer whose reply listed a hint. Referrers are
- * divided into this many groups by the last byte of their key, and each group has a quota of unverified
- * hints.
+ * The peers that tell us about other nodes (referrers) are divided into this many groups. Each group has a
+ * quota, so that one peer cannot flood the cache.
  */
 const REFERRER_GROUPS = 256;
-/** Each group of referrers can supply `maxSize` / QUOTA_DIVISOR unverified hints, but at least MIN_QUOTA. */
+/** One group of referrers may fill a sixteenth of the cache, or MIN_QUOTA hints if that is more. */
 const QUOTA_DIVISOR = 16;
 const MIN_QUOTA = 64;
 
-/** How many leading bits of two keys `distance` compares. */
+/** Distances compare only this many leading bits of two keys, because a double holds no more. */
 const DISTANCE_BITS = 53;
 
-const NONE = -1;
+/** Ends a linked list of slots. A typed array cannot hold `undefined`. */
+const NO_SLOT = -1;
 /** Shared placeholders until the first hint arrives. Many nodes never get one. */
-const NO_INT32 = new Int32Array(0);
-const NO_UINT32 = new Uint32Array(0);
-const NO_UINT8 = new Uint8Array(0);
+const EMPTY_INT32 = new Int32Array(0);
+const EMPTY_UINT32 = new Uint32Array(0);
+const EMPTY_UINT8 = new Uint8Array(0);
+
+/** A hint is verified if its node has answered us, and unverified if a peer has only listed it. */
+type HintKind = 'verified' | 'unverified';
 
 export class Hints {
   /** The number of hints that fit into the budget. */
@@ -47,30 +50,30 @@ export class Hints {
   // The number of slots in the arrays below, one for each hint. Grows up to `maxSize`.
   #capacity = 0;
   /** How many leading bits of a key select its cell. */
-  #bits = 1;
-  /** The first slot of each cell. The cell's other slots are linked through `#next`. */
-  #cells = NO_INT32;
-  #next = NO_INT32;
-  /** The first 32 bits of each hint's key. `#low` has the next 32. */
-  #high = NO_UINT32;
-  #low = NO_UINT32;
+  #cellBits = 1;
+  /** The hints of each cell form a linked list. This array holds the head of each list. */
+  #firstSlotOfCell = EMPTY_INT32;
+  #nextSlot = EMPTY_INT32;
+  /** The first 32 bits of each hint's key. `#keyLow` has the next 32. */
+  #keyHigh = EMPTY_UINT32;
+  #keyLow = EMPTY_UINT32;
   /** When each hint was added or last renewed, in seconds. */
-  #seenAt = NO_UINT32;
-  #isVerified = NO_UINT8;
-  #referrerGroup = NO_UINT8;
-  #length = NO_UINT8;
-  #contacts = NO_UINT8;
+  #seenAt = EMPTY_UINT32;
+  #isVerified = EMPTY_UINT8;
+  #referrerGroup = EMPTY_UINT8;
+  #contactLength = EMPTY_UINT8;
+  #contactBytes = EMPTY_UINT8;
   /** The number of unverified hints that each group of referrers has supplied. */
-  #groupCounts = NO_UINT32;
-  /** The head of the free list, which is linked through `#next`. */
-  #free = NONE;
+  #hintsPerGroup = EMPTY_UINT32;
+  /** The head of the linked list of unused slots. */
+  #firstFreeSlot = NO_SLOT;
   #size = 0;
   #evictionCursor = 0;
 
   /** `bytes` is the total budget. If it is too small for one hint, none is kept. */
   constructor(bytes: number) {
-    const forHints = bytes - Uint32Array.BYTES_PER_ELEMENT * REFERRER_GROUPS - MIN_CELLS * CELL_BYTES;
-    this.maxSize = Math.max(0, Math.floor(forHints / (HINT_BYTES + CELL_BYTES / CELL_MEAN)));
+    const bytesForHints = bytes - Uint32Array.BYTES_PER_ELEMENT * REFERRER_GROUPS - MIN_CELLS * CELL_BYTES;
+    this.maxSize = Math.max(0, Math.floor(bytesForHints / (HINT_BYTES + CELL_BYTES / MEAN_HINTS_PER_CELL)));
   }
 
   get size(): number {
@@ -79,24 +82,38 @@ export class Hints {
 
   /** The current size of the arrays. */
   get bytes(): number {
-    return this.#capacity * HINT_BYTES + this.#cells.byteLength + this.#groupCounts.byteLength;
+    return this.#capacity * HINT_BYTES + this.#firstSlotOfCell.byteLength + this.#hintsPerGroup.byteLength;
   }
 
-  /** Adds an unverified hint from a reply. It replaces an existing hint only if that one is stale. */
+  /** Caches a node that the peer with the key `referrer` has listed in a reply. */
   addUnverified(contact: EncodedContact, referrer: Key, now: number): void {
-    this.#put(contact, referrer, now);
+    if (!this.#canStore(contact)) return;
+    const nowSeconds = Math.floor(now / 1_000);
+    const oldSlot = this.#slotOf(contact.key);
+    if (oldSlot !== NO_SLOT && !this.#isStale(oldSlot, nowSeconds)) {
+      // Being listed again renews an unverified hint. A verified one is renewed only by the node's own response.
+      if (this.#isVerified[oldSlot] === 0) this.#seenAt[oldSlot] = nowSeconds;
+      return;
+    }
+    if (oldSlot !== NO_SLOT) this.#remove(oldSlot);
+    const referrerGroup = referrer[keyBytes - 1] as number;
+    if (this.#hasReachedQuota(referrerGroup)) return;
+    if (!this.#makeRoomFor(contact.key, 'unverified', nowSeconds)) return;
+    const slot = this.#store(contact, 'unverified', nowSeconds);
+    this.#chargeQuota(slot, referrerGroup);
   }
 
-  /** Adds a verified hint. */
+  /** Caches a node that has answered us. Replaces any earlier hint for that node. */
   addVerified(contact: EncodedContact, now: number): void {
-    this.#put(contact, undefined, now);
+    if (!this.#canStore(contact)) return;
+    const nowSeconds = Math.floor(now / 1_000);
+    this.forget(contact.key);
+    if (this.#makeRoomFor(contact.key, 'verified', nowSeconds)) this.#store(contact, 'verified', nowSeconds);
   }
 
-  /** Removes the hint of a node that has failed or has entered the table. */
   forget(key: Key): void {
-    if (this.#size === 0) return;
-    const at = this.#slotOf(prefixOf(key), lowOf(key));
-    if (at !== NONE) this.#remove(at);
+    const slot = this.#slotOf(key);
+    if (slot !== NO_SLOT) this.#remove(slot);
   }
 
   /**
@@ -105,220 +122,255 @@ export class Hints {
    */
   closest(target: Key, count: number, now: number, closerThan?: Key): readonly EncodedContact[] {
     if (this.#size === 0) return [];
-    const high = prefixOf(target);
-    const low = lowOf(target);
-    const limit =
+    const targetHigh = prefixOf(target);
+    const targetLow = secondWordOf(target);
+    const distanceLimit =
       closerThan === undefined
         ? Number.POSITIVE_INFINITY
-        : distance(high, low, prefixOf(closerThan), lowOf(closerThan));
-    const seconds = Math.floor(now / 1_000);
-    const targetCell = this.#cellOf(high);
+        : distance(targetHigh, targetLow, prefixOf(closerThan), secondWordOf(closerThan));
+    const nowSeconds = Math.floor(now / 1_000);
+    const targetCell = this.#cellOf(targetHigh);
+    const cellCount = this.#firstSlotOfCell.length;
+    const cellWidth = 2 ** (DISTANCE_BITS - this.#cellBits);
     const slots: number[] = [];
     const distances: number[] = [];
-    // Visit the cells from the closest to the furthest. `rank` is a cell's XOR distance from the target's cell.
-    for (let rank = 0; rank < this.#cells.length && slots.length < count; rank++) {
-      // This cell and all later ones are entirely beyond the limit.
-      if (rank * 2 ** (DISTANCE_BITS - this.#bits) >= limit) break;
-      // The hints from earlier cells are all closer, so only those from `begin` on need sorting.
-      const begin = slots.length;
-      for (let at = this.#cells[targetCell ^ rank] as number, next = at; at !== NONE; at = next) {
-        next = this.#next[at] as number;
-        const toHint = distance(high, low, this.#high[at] as number, this.#low[at] as number);
-        if (toHint >= limit) continue;
-        if (this.#isStale(at, seconds)) {
-          this.#remove(at);
-          continue;
-        }
-        // Insert the hint in order of distance. If the result is full, its furthest hint drops out.
-        let place = slots.length;
-        if (place === count && toHint >= (distances[place - 1] as number)) continue;
-        if (place === count) place--;
-        for (; place > begin && (distances[place - 1] as number) > toHint; place--) {
-          distances[place] = distances[place - 1] as number;
-          slots[place] = slots[place - 1] as number;
-        }
-        distances[place] = toHint;
-        slots[place] = at;
+    // Visit the cells in order of their XOR distance from the target's cell.
+    for (let cellDistance = 0; cellDistance < cellCount && slots.length < count; cellDistance++) {
+      if (cellDistance * cellWidth >= distanceLimit) break;
+      let nextSlot = this.#firstSlotOfCell[targetCell ^ cellDistance] as number;
+      while (nextSlot !== NO_SLOT) {
+        const slot = nextSlot;
+        nextSlot = this.#nextSlot[slot] as number;
+        const hintDistance = distance(
+          targetHigh,
+          targetLow,
+          this.#keyHigh[slot] as number,
+          this.#keyLow[slot] as number,
+        );
+        if (hintDistance >= distanceLimit) continue;
+        if (this.#isStale(slot, nowSeconds)) this.#remove(slot);
+        else insertByDistance(slots, distances, slot, hintDistance, count);
       }
     }
-    return slots.map((at) => this.#contactAt(at));
+    return slots.map((slot) => this.#contactAt(slot));
   }
 
-  /**
-   * Stores or renews a hint, if the quota and the space allow. `referrer` is the key of the peer that listed
-   * the contact, or `undefined` if the node itself has answered us.
-   */
-  #put(contact: EncodedContact, referrer: Key | undefined, now: number): void {
-    const { bytes, key } = contact;
-    if (bytes.length > CONTACT_BYTES || this.maxSize === 0) return;
-    const high = prefixOf(key);
-    const low = lowOf(key);
-    const seconds = Math.floor(now / 1_000);
-    const known = this.#size === 0 ? NONE : this.#slotOf(high, low);
-    if (known !== NONE) {
-      const replacesKnown = referrer === undefined || this.#isStale(known, seconds);
-      if (!replacesKnown) {
-        // A repeated mention renews an unverified hint. Only a response renews a verified one.
-        if (this.#isVerified[known] === 0) this.#seenAt[known] = seconds;
-        return;
-      }
-      this.#remove(known);
-    }
-    const referrerGroup = referrer === undefined ? 0 : (referrer[keyBytes - 1] as number);
-    if (referrer !== undefined && (this.#groupCounts[referrerGroup] as number) >= this.#groupQuota) return;
-    if (!this.#makeRoomFor(high, referrer !== undefined, seconds)) return;
-    const at = this.#free;
-    this.#free = this.#next[at] as number;
+  #canStore(contact: EncodedContact): boolean {
+    return contact.bytes.length <= CONTACT_BYTES && this.maxSize !== 0;
+  }
+
+  /** Writes the contact into a free slot, which must exist. Returns that slot. */
+  #store({ bytes, key }: EncodedContact, kind: HintKind, nowSeconds: number): number {
+    const slot = this.#firstFreeSlot;
+    this.#firstFreeSlot = this.#nextSlot[slot] as number;
     this.#size++;
-    this.#high[at] = high;
-    this.#low[at] = low;
-    this.#seenAt[at] = seconds;
-    this.#isVerified[at] = referrer === undefined ? 1 : 0;
-    this.#referrerGroup[at] = referrerGroup;
-    if (referrer !== undefined)
-      this.#groupCounts[referrerGroup] = (this.#groupCounts[referrerGroup] as number) + 1;
-    this.#length[at] = bytes.length;
-    this.#contacts.set(bytes, at * CONTACT_BYTES);
-    this.#link(at);
+    this.#keyHigh[slot] = prefixOf(key);
+    this.#keyLow[slot] = secondWordOf(key);
+    this.#seenAt[slot] = nowSeconds;
+    this.#isVerified[slot] = kind === 'verified' ? 1 : 0;
+    this.#contactLength[slot] = bytes.length;
+    this.#contactBytes.set(bytes, slot * CONTACT_BYTES);
+    this.#linkIntoCell(slot);
+    return slot;
   }
 
-  get #groupQuota(): number {
-    return Math.max(MIN_QUOTA, this.maxSize / QUOTA_DIVISOR);
+  /** Whether a group of peers has already supplied its full share of the cache. */
+  #hasReachedQuota(referrerGroup: number): boolean {
+    const quota = Math.max(MIN_QUOTA, this.maxSize / QUOTA_DIVISOR);
+    return (this.#hintsPerGroup[referrerGroup] ?? 0) >= quota;
+  }
+
+  /** Counts the hint in `slot` against the group of peers that supplied it. */
+  #chargeQuota(slot: number, referrerGroup: number): void {
+    this.#referrerGroup[slot] = referrerGroup;
+    this.#hintsPerGroup[referrerGroup] = (this.#hintsPerGroup[referrerGroup] as number) + 1;
+  }
+
+  #refundQuota(slot: number): void {
+    const referrerGroup = this.#referrerGroup[slot] as number;
+    this.#hintsPerGroup[referrerGroup] = (this.#hintsPerGroup[referrerGroup] as number) - 1;
   }
 
   /** Frees a slot by growing the arrays or by evicting a hint. Returns false if neither is possible. */
-  #makeRoomFor(high: number, isUnverified: boolean, seconds: number): boolean {
-    if (this.#free === NONE && this.#capacity < this.maxSize) this.#grow();
-    const cell = this.#cellOf(high);
-    if (this.#countIn(cell) >= MAX_CELL && !this.#evictFrom(cell, isUnverified, seconds)) return false;
-    if (this.#free !== NONE) return true;
-    return this.#evictFrom(this.#nextCrowdedCell(), isUnverified, seconds);
+  #makeRoomFor(key: Key, newKind: HintKind, nowSeconds: number): boolean {
+    if (this.#firstFreeSlot === NO_SLOT && this.#capacity < this.maxSize) this.#grow();
+    const cell = this.#cellOf(prefixOf(key));
+    if (this.#countHintsIn(cell) >= MAX_HINTS_PER_CELL) return this.#evictFrom(cell, newKind, nowSeconds);
+    if (this.#firstFreeSlot !== NO_SLOT) return true;
+    return this.#evictFrom(this.#nextCrowdedCell(), newKind, nowSeconds);
   }
 
   /** The fullest of the next few cells. Evicting there keeps the hints spread over the key space. */
   #nextCrowdedCell(): number {
-    const cells = this.#cells.length;
+    const cellCount = this.#firstSlotOfCell.length;
     let fullest = this.#evictionCursor;
     for (let i = 0; i < CELLS_COMPARED; i++) {
-      this.#evictionCursor = (this.#evictionCursor + 1) % cells;
-      if (this.#countIn(this.#evictionCursor) > this.#countIn(fullest)) fullest = this.#evictionCursor;
+      this.#evictionCursor = (this.#evictionCursor + 1) % cellCount;
+      if (this.#countHintsIn(this.#evictionCursor) > this.#countHintsIn(fullest))
+        fullest = this.#evictionCursor;
     }
     return fullest;
   }
 
-  /**
-   * Evicts the cell's oldest hint, unverified ones first, and returns whether there was one to evict. If the
-   * room is for an unverified hint (`isUnverified`), fresh verified hints are spared.
-   */
-  #evictFrom(cell: number, isUnverified: boolean, seconds: number): boolean {
-    let victim = NONE;
-    for (let at = this.#cells[cell] as number; at !== NONE; at = this.#next[at] as number) {
-      const isSpared = isUnverified && this.#isVerified[at] === 1 && !this.#isStale(at, seconds);
-      if (!isSpared && (victim === NONE || this.#isEvictedBefore(at, victim))) victim = at;
+  /** Evicts the cell's least valuable hint to make room for a new one. Returns false if none may be evicted. */
+  #evictFrom(cell: number, newKind: HintKind, nowSeconds: number): boolean {
+    let victim = NO_SLOT;
+    const firstSlot = this.#firstSlotOfCell[cell] as number;
+    for (let slot = firstSlot; slot !== NO_SLOT; slot = this.#nextSlot[slot] as number) {
+      if (!this.#mayEvict(slot, newKind, nowSeconds)) continue;
+      if (victim === NO_SLOT || this.#isEvictedBefore(slot, victim)) victim = slot;
     }
-    if (victim !== NONE) this.#remove(victim);
-    return victim !== NONE;
+    if (victim === NO_SLOT) return false;
+    this.#remove(victim);
+    return true;
   }
 
-  #isEvictedBefore(a: number, b: number): boolean {
-    const verifiedA = this.#isVerified[a] as number;
-    const verifiedB = this.#isVerified[b] as number;
+  /** A node that we have only heard of never displaces one that has answered us recently. */
+  #mayEvict(slot: number, newKind: HintKind, nowSeconds: number): boolean {
+    return newKind === 'verified' || this.#isVerified[slot] === 0 || this.#isStale(slot, nowSeconds);
+  }
+
+  /** The order of eviction: unverified hints before verified ones, and then the oldest first. */
+  #isEvictedBefore(slotA: number, slotB: number): boolean {
+    const verifiedA = this.#isVerified[slotA] as number;
+    const verifiedB = this.#isVerified[slotB] as number;
     if (verifiedA !== verifiedB) return verifiedA < verifiedB;
-    return (this.#seenAt[a] as number) < (this.#seenAt[b] as number);
+    return (this.#seenAt[slotA] as number) < (this.#seenAt[slotB] as number);
   }
 
-  #isStale(at: number, seconds: number): boolean {
-    const ms = this.#isVerified[at] === 1 ? limits.hintAnsweredMs : limits.hintHeardMs;
-    return (seconds - (this.#seenAt[at] as number)) * 1_000 > ms;
+  #isStale(slot: number, nowSeconds: number): boolean {
+    const maxAgeMs = this.#isVerified[slot] === 1 ? limits.hintAnsweredMs : limits.hintHeardMs;
+    return (nowSeconds - (this.#seenAt[slot] as number)) * 1_000 > maxAgeMs;
   }
 
-  /** The slot of the hint whose key starts with these 64 bits, or NONE. */
-  #slotOf(high: number, low: number): number {
-    let at = this.#cells[this.#cellOf(high)] as number;
-    while (at !== NONE && (this.#high[at] !== high || this.#low[at] !== low)) at = this.#next[at] as number;
-    return at;
+  /** Finds the slot of the key's hint by comparing the first 64 bits. Returns NO_SLOT if there is none. */
+  #slotOf(key: Key): number {
+    if (this.#size === 0) return NO_SLOT;
+    const keyHigh = prefixOf(key);
+    const keyLow = secondWordOf(key);
+    const firstSlot = this.#firstSlotOfCell[this.#cellOf(keyHigh)] as number;
+    for (let slot = firstSlot; slot !== NO_SLOT; slot = this.#nextSlot[slot] as number)
+      if (this.#keyHigh[slot] === keyHigh && this.#keyLow[slot] === keyLow) return slot;
+    return NO_SLOT;
   }
 
-  #countIn(cell: number): number {
+  #countHintsIn(cell: number): number {
     let count = 0;
-    for (let at = this.#cells[cell] as number; at !== NONE; at = this.#next[at] as number) count++;
+    const firstSlot = this.#firstSlotOfCell[cell] as number;
+    for (let slot = firstSlot; slot !== NO_SLOT; slot = this.#nextSlot[slot] as number) count++;
     return count;
   }
 
   /** Puts the slot at the head of its cell's list. */
-  #link(at: number): void {
-    const cell = this.#cellOf(this.#high[at] as number);
-    this.#next[at] = this.#cells[cell] as number;
-    this.#cells[cell] = at;
+  #linkIntoCell(slot: number): void {
+    const cell = this.#cellOf(this.#keyHigh[slot] as number);
+    this.#nextSlot[slot] = this.#firstSlotOfCell[cell] as number;
+    this.#firstSlotOfCell[cell] = slot;
   }
 
-  /** Moves the slot to the free list. An unverified hint stops counting against its quota (REFERRER_GROUPS). */
-  #remove(at: number): void {
-    const cell = this.#cellOf(this.#high[at] as number);
-    const next = this.#next[at] as number;
-    if (this.#cells[cell] === at) this.#cells[cell] = next;
-    else {
-      let before = this.#cells[cell] as number;
-      while (this.#next[before] !== at) before = this.#next[before] as number;
-      this.#next[before] = next;
+  #unlinkFromCell(slot: number): void {
+    const cell = this.#cellOf(this.#keyHigh[slot] as number);
+    const nextSlot = this.#nextSlot[slot] as number;
+    if (this.#firstSlotOfCell[cell] === slot) {
+      this.#firstSlotOfCell[cell] = nextSlot;
+      return;
     }
-    const referrerGroup = this.#referrerGroup[at] as number;
-    if (this.#isVerified[at] === 0)
-      this.#groupCounts[referrerGroup] = (this.#groupCounts[referrerGroup] as number) - 1;
-    this.#next[at] = this.#free;
-    this.#free = at;
+    let previousSlot = this.#firstSlotOfCell[cell] as number;
+    while (this.#nextSlot[previousSlot] !== slot) previousSlot = this.#nextSlot[previousSlot] as number;
+    this.#nextSlot[previousSlot] = nextSlot;
+  }
+
+  #addToFreeList(slot: number): void {
+    this.#nextSlot[slot] = this.#firstFreeSlot;
+    this.#firstFreeSlot = slot;
+  }
+
+  #remove(slot: number): void {
+    this.#unlinkFromCell(slot);
+    if (this.#isVerified[slot] === 0) this.#refundQuota(slot);
+    this.#addToFreeList(slot);
     this.#size--;
   }
 
-  /** The first `#bits` bits of the key. */
-  #cellOf(high: number): number {
-    return high >>> (32 - this.#bits);
+  /** The cell (a slice of the key space) that contains a key, given the first 32 bits of that key. */
+  #cellOf(keyHigh: number): number {
+    return keyHigh >>> (32 - this.#cellBits);
   }
 
   /** Doubles the capacity and redistributes the hints over the cells. */
   #grow(): void {
-    const before = this.#capacity;
-    this.#capacity = Math.min(this.maxSize, Math.max(FIRST_CAPACITY, 2 * before));
-    this.#high = copyInto(this.#high, new Uint32Array(this.#capacity));
-    this.#low = copyInto(this.#low, new Uint32Array(this.#capacity));
+    const oldCapacity = this.#capacity;
+    this.#capacity = Math.min(this.maxSize, Math.max(FIRST_CAPACITY, 2 * oldCapacity));
+    this.#resizeArrays();
+    if (oldCapacity === 0) this.#hintsPerGroup = new Uint32Array(REFERRER_GROUPS);
+    this.#resetCells();
+    for (let slot = 0; slot < oldCapacity; slot++) this.#linkIntoCell(slot);
+    for (let slot = this.#capacity - 1; slot >= oldCapacity; slot--) this.#addToFreeList(slot);
+  }
+
+  /** Divides the key space into as many empty cells as suit the capacity. */
+  #resetCells(): void {
+    this.#nextSlot = new Int32Array(this.#capacity);
+    this.#cellBits = Math.max(1, Math.floor(Math.log2(this.#capacity / MEAN_HINTS_PER_CELL)));
+    this.#firstSlotOfCell = new Int32Array(2 ** this.#cellBits).fill(NO_SLOT);
+    this.#evictionCursor = 0;
+  }
+
+  #resizeArrays(): void {
+    this.#keyHigh = copyInto(this.#keyHigh, new Uint32Array(this.#capacity));
+    this.#keyLow = copyInto(this.#keyLow, new Uint32Array(this.#capacity));
     this.#seenAt = copyInto(this.#seenAt, new Uint32Array(this.#capacity));
     this.#isVerified = copyInto(this.#isVerified, new Uint8Array(this.#capacity));
     this.#referrerGroup = copyInto(this.#referrerGroup, new Uint8Array(this.#capacity));
-    this.#length = copyInto(this.#length, new Uint8Array(this.#capacity));
-    this.#contacts = copyInto(this.#contacts, new Uint8Array(this.#capacity * CONTACT_BYTES));
-    if (before === 0) this.#groupCounts = new Uint32Array(REFERRER_GROUPS);
-    this.#next = new Int32Array(this.#capacity);
-    this.#bits = Math.max(1, Math.floor(Math.log2(this.#capacity / CELL_MEAN)));
-    this.#cells = new Int32Array(2 ** this.#bits).fill(NONE);
-    this.#evictionCursor = 0;
-    for (let at = 0; at < before; at++) this.#link(at);
-    for (let at = this.#capacity - 1; at >= before; at--) {
-      this.#next[at] = this.#free;
-      this.#free = at;
-    }
+    this.#contactLength = copyInto(this.#contactLength, new Uint8Array(this.#capacity));
+    this.#contactBytes = copyInto(this.#contactBytes, new Uint8Array(this.#capacity * CONTACT_BYTES));
   }
 
-  #contactAt(at: number): EncodedContact {
-    const begin = at * CONTACT_BYTES;
-    return contactIn(this.#contacts, begin, begin + (this.#length[at] as number));
+  #contactAt(slot: number): EncodedContact {
+    const begin = slot * CONTACT_BYTES;
+    return contactIn(this.#contactBytes, begin, begin + (this.#contactLength[slot] as number));
   }
 }
 
 /**
- * The XOR distance between the first 53 bits of two keys: all 32 of `high`, and the top 21 of `low`. A double
- * holds 53 bits exactly, and they are enough to tell hints apart.
+ * The XOR distance between two keys, each given as its first two 32-bit words. Uses only 21 bits of the second
+ * word, so that the result fits a double exactly. That is enough to tell hints apart.
  */
 function distance(highA: number, lowA: number, highB: number, lowB: number): number {
   return ((highA ^ highB) >>> 0) * 2 ** 21 + ((lowA ^ lowB) >>> 11);
 }
 
-function copyInto<Of extends Uint8Array | Uint32Array>(from: Of, to: Of): Of {
+/**
+ * Inserts a slot and its distance into two parallel arrays that are sorted by distance. If they already have
+ * `maxLength` elements, the furthest slot drops out.
+ */
+function insertByDistance(
+  slots: number[],
+  distances: number[],
+  newSlot: number,
+  newDistance: number,
+  maxLength: number,
+): void {
+  let index = slots.length;
+  if (index === maxLength) {
+    if (newDistance >= (distances[index - 1] as number)) return;
+    index--;
+  }
+  for (; index > 0 && (distances[index - 1] as number) > newDistance; index--) {
+    distances[index] = distances[index - 1] as number;
+    slots[index] = slots[index - 1] as number;
+  }
+  distances[index] = newDistance;
+  slots[index] = newSlot;
+}
+
+function copyInto<Items extends Uint8Array | Uint32Array>(from: Items, to: Items): Items {
   to.set(from);
   return to;
 }
 
-/** The 32 bits of the key that follow its prefix. */
-function lowOf(key: Key): number {
-  const first = ((key[4] as number) << 24) | ((key[5] as number) << 16);
-  return (first | ((key[6] as number) << 8) | (key[7] as number)) >>> 0;
+/** Bytes 4 to 7 of the key, as an unsigned big-endian number. */
+function secondWordOf(key: Key): number {
+  const upperHalf = ((key[4] as number) << 24) | ((key[5] as number) << 16);
+  return (upperHalf | ((key[6] as number) << 8) | (key[7] as number)) >>> 0;
 }

@@ -11,84 +11,99 @@ import type { RoutingDeps } from './deps.js';
 
 export interface LostNodesDeps extends Pick<RoutingDeps, 'runtime' | 'alarms'> {
   /** Whether this node is one of the few that should probe the lost node. */
-  readonly isWanted: (contact: EncodedContact, isRecent: boolean) => boolean;
+  readonly shouldProbe: (contact: EncodedContact, wasLostRecently: boolean) => boolean;
   readonly probe: (contact: EncodedContact) => void;
-  readonly onBack: (contact: EncodedContact) => void;
+  readonly onNodeReturned: (contact: EncodedContact) => void;
 }
 
 /**
  * The time between two rounds of probes. It is long enough to stay within limits.dialsPerAddressPerMinute.
  */
 const ROUND_MS = 8_000;
-/** A round probes up to RECENT_PROBES nodes that were lost within RECENT_MS, and one older node. */
-const RECENT_MS = 180_000;
-const RECENT_PROBES = 3;
+const ROUND_JITTER = 0.2;
+/** A node is probed more often for this long after it stopped responding. */
+const RECENT_LOSS_MS = 180_000;
+/** The most probes in one round, for recently lost nodes and for older ones. */
+const PROBES_PER_ROUND = { recent: 3, older: 1 };
+
+interface LostNode {
+  readonly contact: EncodedContact;
+  readonly lostAt: number;
+  probeCount: number;
+}
 
 export class LostNodes {
   readonly #deps: LostNodesDeps;
-  readonly #lost = new LatestMap<ContactId, { contact: EncodedContact; at: number; probes: number }>(
-    limits.lostNodes,
-  );
+  readonly #nodes = new LatestMap<ContactId, LostNode>(limits.lostNodes);
   #alarm: Alarm | undefined;
-  /** Whether `answered` has probed all lost nodes in this round. It does so at most once per round. */
-  #hasProbedAll = false;
+  #hasProbedAllThisRound = false;
 
   constructor(deps: LostNodesDeps) {
     this.#deps = deps;
   }
 
   get size(): number {
-    return this.#lost.size;
+    return this.#nodes.size;
   }
 
   has({ id }: EncodedContact): boolean {
-    return this.#lost.has(id);
+    return this.#nodes.has(id);
   }
 
   add(contact: EncodedContact): void {
-    this.#lost.set(contact.id, { contact, at: this.#deps.runtime.now(), probes: 0 });
-    this.#alarm ??= this.#probeLater();
+    this.#nodes.set(contact.id, { contact, lostAt: this.#deps.runtime.now(), probeCount: 0 });
+    this.#alarm ??= this.#scheduleRound();
   }
 
   /** Forgets a node that has said goodbye, or whose address has a new owner. */
   forget({ id }: EncodedContact): void {
-    this.#lost.delete(id);
+    this.#nodes.delete(id);
   }
 
-  /**
-   * Called when a node has responded. If it was lost, a partition has probably healed, so all other lost
-   * nodes are probed at once.
-   */
+  /** Called when any node has responded. Does nothing unless the node had been lost. */
   recordResponse(node: EncodedContact): void {
-    if (!this.#lost.delete(node.id)) return;
-    this.#deps.onBack(node);
-    if (this.#hasProbedAll) return;
-    this.#hasProbedAll = true;
-    for (const { contact } of [...this.#lost.values()].reverse()) this.#deps.probe(contact);
+    if (!this.#nodes.delete(node.id)) return;
+    this.#deps.onNodeReturned(node);
+    if (this.#hasProbedAllThisRound) return;
+    this.#hasProbedAllThisRound = true;
+    // One node is back, so a partition has probably healed. The others may be back too.
+    for (const { contact } of this.#newestFirst()) this.#deps.probe(contact);
   }
 
   close(): void {
     this.#alarm?.cancel();
   }
 
-  /** Schedules a round that probes a few lost nodes, and forgets those lost for longer than limits.lostMs. */
-  #probeLater(): Alarm {
-    const { runtime, alarms, isWanted, probe } = this.#deps;
-    return alarms.after(jittered(runtime, ROUND_MS, 0.2), () => {
-      const probesLeft = { recent: RECENT_PROBES, older: 1 };
-      const leastProbedFirst = [...this.#lost.values()].reverse().sort((a, b) => a.probes - b.probes);
-      for (const lost of leastProbedFirst) {
-        const ageMs = runtime.now() - lost.at;
-        const kind = ageMs < RECENT_MS ? 'recent' : 'older';
-        if (ageMs > limits.lostMs) this.forget(lost.contact);
-        else if (probesLeft[kind] > 0 && isWanted(lost.contact, kind === 'recent')) {
-          probesLeft[kind]--;
-          lost.probes++;
-          probe(lost.contact);
-        }
-      }
-      this.#hasProbedAll = false;
-      this.#alarm = this.size > 0 ? this.#probeLater() : undefined;
+  #scheduleRound(): Alarm {
+    const { runtime, alarms } = this.#deps;
+    return alarms.after(jittered(runtime, ROUND_MS, ROUND_JITTER), () => {
+      this.#runRound();
+      this.#hasProbedAllThisRound = false;
+      this.#alarm = this.size > 0 ? this.#scheduleRound() : undefined;
     });
+  }
+
+  /** Probes a few of the lost nodes, and gives up on those that have been lost for too long. */
+  #runRound(): void {
+    const { runtime, shouldProbe, probe } = this.#deps;
+    const probesLeft = { ...PROBES_PER_ROUND };
+    const leastProbedFirst = this.#newestFirst().sort((a, b) => a.probeCount - b.probeCount);
+    for (const node of leastProbedFirst) {
+      const lostForMs = runtime.now() - node.lostAt;
+      if (lostForMs > limits.lostMs) {
+        this.forget(node.contact);
+        continue;
+      }
+      const wasLostRecently = lostForMs < RECENT_LOSS_MS;
+      const ageGroup = wasLostRecently ? 'recent' : 'older';
+      if (probesLeft[ageGroup] === 0 || !shouldProbe(node.contact, wasLostRecently)) continue;
+      probesLeft[ageGroup]--;
+      node.probeCount++;
+      probe(node.contact);
+    }
+  }
+
+  #newestFirst(): LostNode[] {
+    return [...this.#nodes.values()].reverse();
   }
 }

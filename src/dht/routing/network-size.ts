@@ -4,13 +4,14 @@ import type { Key } from '../../base/id/key.js';
 import { PREFIX_BITS, prefixOf } from '../../base/id/prefix.js';
 
 /**
- * Estimates the number of nodes from our k nearest neighbours, which `closest` lists closest first. The
+ * Estimates the number of nodes from our k nearest neighbours, listed closest first. The
  * result is usually within 25 % of the truth, and exact below k nodes.
  */
-export function networkSizeOf(own: Key, closest: readonly { readonly key: Key }[], k: number): number {
-  const furthest = closest[k - 1];
-  if (furthest === undefined) return closest.length;
-  // Assume that the whole key space is as dense as the part up to the kth node. The 1 avoids a division by 0.
-  const distance = ((prefixOf(own) ^ prefixOf(furthest.key)) >>> 0) + 1;
+export function networkSizeOf(ownKey: Key, neighbours: readonly { readonly key: Key }[], k: number): number {
+  const kthNeighbour = neighbours[k - 1];
+  if (kthNeighbour === undefined) return neighbours.length;
+  // Adding 1 avoids a division by zero.
+  const distance = ((prefixOf(ownKey) ^ prefixOf(kthNeighbour.key)) >>> 0) + 1;
+  // There are k nodes within that distance. Assume that the rest of the key space is equally dense.
   return Math.max(k, (k * 2 ** PREFIX_BITS) / distance);
 }

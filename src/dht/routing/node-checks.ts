@@ -12,104 +12,120 @@ import { Verifier } from './verifier.js';
 export interface CheckedTable {
   known(contact: EncodedContact): EncodedContact | undefined;
   isNeighbour(contact: EncodedContact): boolean;
-  newNeighbours(named: readonly EncodedContact[]): readonly EncodedContact[];
+  newNeighbours(listedNodes: readonly EncodedContact[]): readonly EncodedContact[];
   add(contact: EncodedContact): void;
   remove(id: ContactId): void;
   verify(contact: EncodedContact): void;
-  addressCheckFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void;
+  onAddressCheckFailed(contact: EncodedContact, failure: AddressCheckFailure): void;
+}
+
+export interface AddressCheckFailure {
+  readonly wasRequestSent: boolean;
+  /** Whether a node with another id answered at the address. */
+  readonly hasOtherNodeAnswered: boolean;
 }
 
 /** Local errors: the request was never sent. */
-const NOT_ASKED: ReadonlySet<string> = new Set(['ERR_BUSY', 'ERR_CLOSED']);
+const LOCAL_ERROR_CODES: ReadonlySet<string> = new Set(['ERR_BUSY', 'ERR_CLOSED']);
 
 export class NodeChecks {
   readonly #deps: RoutingDeps;
   readonly #table: CheckedTable;
   /** Checks of table entries, and of nodes that wait to enter the table. */
-  readonly #entries: Verifier;
+  readonly #livenessChecks: Verifier;
   /** Checks of unverified addresses. A separate queue keeps them from delaying the other checks. */
-  readonly #unverified: Verifier;
-  // The nodes whose old address `contest` is pinging: at most limits.verifications.
-  readonly #contested = new Set<ContactId>();
+  readonly #addressChecks: Verifier;
+  // Holds at most limits.verifications ids.
+  readonly #movedNodesBeingChecked = new Set<ContactId>();
   #isClosed = false;
 
   constructor(deps: RoutingDeps, table: CheckedTable) {
     this.#deps = deps;
     this.#table = table;
-    const time = { now: () => deps.runtime.now(), alarms: deps.alarms };
-    this.#entries = new Verifier({ ...time, atOnce: limits.checksAtOnce, check: (it) => this.#check(it) });
-    this.#unverified = new Verifier({
-      ...time,
-      atOnce: limits.claimsAtOnce,
-      check: (it) => this.#checkAddress(it),
+    const clock = { now: () => deps.runtime.now(), alarms: deps.alarms };
+    this.#livenessChecks = new Verifier({
+      ...clock,
+      maxConcurrentChecks: limits.checksAtOnce,
+      check: (contact) => this.#checkLiveness(contact),
+    });
+    this.#addressChecks = new Verifier({
+      ...clock,
+      maxConcurrentChecks: limits.claimsAtOnce,
+      check: (contact) => this.#checkAddress(contact),
     });
   }
 
   get size(): number {
-    return this.#entries.size + this.#unverified.size;
+    return this.#livenessChecks.size + this.#addressChecks.size;
   }
 
-  /** Whether the address of a node that has dialled us is being checked. */
-  get hasUnverified(): boolean {
-    return !this.#unverified.isIdle;
+  get hasPendingAddressChecks(): boolean {
+    return !this.#addressChecks.isIdle;
   }
 
   /** Queues a check of a table entry, or of a node that waits to enter the table. */
-  add(contact: EncodedContact): void {
-    this.#entries.add(contact);
+  queueLivenessCheck(contact: EncodedContact): void {
+    this.#livenessChecks.add(contact);
   }
 
-  /** Queues a check of the contact's address; see `Verifier.add`. Resolves to the error if it fails. */
-  addUnverified(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
+  /**
+   * Queues a ping of the contact's address.
+   * @param isOnDiallersMachine The address is on the machine that dialled us, so no rate limit applies.
+   * @returns A promise of the ping's error, if any. `undefined` if the queue is full.
+   */
+  queueAddressCheck(contact: EncodedContact, isOnDiallersMachine: boolean): Promise<unknown> | undefined {
     // Reuse a pending check: our check can make the node dial us back, which would start another one.
-    return this.#unverified.pending(contact) ?? this.#unverified.add(contact, isAtAsker);
+    return (
+      this.#addressChecks.pendingResultOf(contact) ?? this.#addressChecks.add(contact, isOnDiallersMachine)
+    );
   }
 
-  /** Cancels the queued checks of the contact. */
-  drop(contact: EncodedContact): void {
-    this.#entries.drop(contact);
-    this.#unverified.drop(contact);
+  cancelQueued(contact: EncodedContact): void {
+    this.#livenessChecks.cancelQueued(contact);
+    this.#addressChecks.cancelQueued(contact);
   }
 
   /** Resolves when the address checks that are pending now have ended. */
-  settled(): Promise<void> {
-    return this.#unverified.settled();
+  awaitAddressChecks(): Promise<void> {
+    return this.#addressChecks.settled();
   }
 
   /**
    * Called when a known node appears at a new address, but the arbiter prefers its old contact. Pings the old
-   * address, and replaces the table entry with `newcomer` if that fails.
+   * address, and replaces the table entry with `newContact` if that fails.
    */
-  async checkMovedNode(incumbent: EncodedContact, newcomer: EncodedContact): Promise<void> {
-    const { id } = incumbent;
-    if (this.#contested.has(id) || this.#contested.size >= limits.verifications) return;
-    this.#contested.add(id);
+  async checkMovedNode(oldContact: EncodedContact, newContact: EncodedContact): Promise<void> {
+    const { id } = oldContact;
+    if (this.#movedNodesBeingChecked.has(id) || this.#movedNodesBeingChecked.size >= limits.verifications)
+      return;
+    this.#movedNodesBeingChecked.add(id);
     try {
-      await this.#deps.peers.pingAddress(incumbent);
+      await this.#deps.peers.pingAddress(oldContact);
     } catch (error) {
-      if (this.#isClosed || wasNotAsked(error)) return;
+      if (this.#isClosed || isLocalError(error)) return;
       this.#table.remove(id);
-      this.#table.add(newcomer);
+      this.#table.add(newContact);
     } finally {
-      this.#contested.delete(id);
+      this.#movedNodesBeingChecked.delete(id);
     }
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#entries.close();
-    this.#unverified.close();
+    this.#livenessChecks.close();
+    this.#addressChecks.close();
   }
 
   /** Asks a node for the nodes near us, and verifies the new ones. Never rejects. */
   async askForNeighbours(contact: EncodedContact): Promise<void> {
-    const named = await this.#deps.peers.findNode(contact, this.#deps.own).catch(() => []);
-    for (const node of this.#table.newNeighbours(named)) this.#table.verify(node);
+    const listedNodes = await this.#deps.peers.findNode(contact, this.#deps.own).catch(() => []);
+    for (const node of this.#table.newNeighbours(listedNodes)) this.#table.verify(node);
   }
 
   /** Checks that a node is alive. Unless the table has exactly this contact, its address is verified too. */
-  async #check(contact: EncodedContact): Promise<unknown> {
-    if (!this.#table.known(contact)?.equals(contact)) return this.#checkAddress(contact);
+  async #checkLiveness(contact: EncodedContact): Promise<unknown> {
+    const isInTable = this.#table.known(contact)?.equals(contact);
+    if (!isInTable) return this.#checkAddress(contact);
     // Check a neighbour with FIND-NODE instead of PING. The reply also reveals new nodes near us, which
     // spreads the work of looking up our own key over time.
     if (this.#table.isNeighbour(contact)) return this.askForNeighbours(contact);
@@ -127,15 +143,16 @@ export class NodeChecks {
       this.#table.add(await this.#deps.peers.pingAddress(contact));
       return undefined;
     } catch (error) {
-      const wasAsked = !wasNotAsked(error);
-      const isReplaced = asDisgoverError(error).fault === 'ID_MISMATCH';
-      this.#table.addressCheckFailed(contact, wasAsked, isReplaced);
+      this.#table.onAddressCheckFailed(contact, {
+        wasRequestSent: !isLocalError(error),
+        hasOtherNodeAnswered: asDisgoverError(error).fault === 'ID_MISMATCH',
+      });
       return error;
     }
   }
 }
 
 /** Whether the error is local, and so says nothing about the other node. */
-function wasNotAsked(error: unknown): boolean {
-  return error instanceof DisgoverError && (wasNotDialled(error) || NOT_ASKED.has(error.code));
+function isLocalError(error: unknown): boolean {
+  return error instanceof DisgoverError && (wasNotDialled(error) || LOCAL_ERROR_CODES.has(error.code));
 }

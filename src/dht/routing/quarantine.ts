@@ -6,80 +6,99 @@ import { LatestMap } from '../../base/runtime/latest-map.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-interface Failed {
-  readonly strikes: number;
-  readonly at: number;
+interface QuarantineEntry {
+  readonly failureCount: number;
+  readonly since: number;
   readonly until: number;
   readonly contact: EncodedContact | undefined;
 }
 
 export class Quarantine {
-  readonly #failed = new LatestMap<ContactId, Failed>(limits.quarantined);
+  readonly #entries = new LatestMap<ContactId, QuarantineEntry>(limits.quarantined);
   readonly #decayMs: number;
-  readonly #maxMs: number;
+  readonly #maxBackoffMs: number;
 
-  /** Each `decayMs` without a failure halves the next backoff. `maxMs`: the longest backoff. */
-  constructor(decayMs = Number.POSITIVE_INFINITY, maxMs: number = limits.quarantineLastMs) {
-    this.#maxMs = maxMs;
+  /** @param decayMs Each period of this length without a failure halves the next backoff. By default, none does. */
+  constructor(decayMs = Number.POSITIVE_INFINITY, maxBackoffMs: number = limits.quarantineLastMs) {
+    this.#maxBackoffMs = maxBackoffMs;
     this.#decayMs = decayMs;
   }
 
   /**
-   * Quarantines the id after a failure: for `firstMs` at first, and twice as long after each further failure
-   * in a row. `contact` is the contact that failed, if it is known.
+   * Quarantines the id after a failure. The time doubles with each further failure in a row.
+   * @param contact The contact that failed, if it is known.
    */
   recordFailure(
     id: ContactId,
     now: number,
     contact?: EncodedContact,
-    firstMs: number = limits.quarantineFirstMs,
+    firstBackoffMs: number = limits.quarantineFirstMs,
   ): void {
-    const before = this.#failed.get(id);
-    // Requests that were in flight together count as one failure.
-    const isQuarantined = before !== undefined && now < before.until;
-    if (isQuarantined && (contact === undefined || before.contact?.equals(contact))) return;
-    // The backoff starts over if the last quarantine ended long ago, or was for another contact of the id.
-    const isInARow =
-      before !== undefined &&
-      now < before.until + limits.quarantineLastMs &&
-      (contact === undefined || before.contact === undefined || before.contact.equals(contact));
-    const forgivenStrikes = isInARow ? Math.floor(Math.max(now - before.until, 0) / this.#decayMs) : 0;
-    const strikes = isInARow ? Math.max(before.strikes - forgivenStrikes, 0) + 1 : 1;
-    const ms = Math.min(firstMs * 2 ** (strikes - 1), Math.max(firstMs, this.#maxMs));
-    this.#failed.set(id, { strikes, at: now, until: now + ms, contact });
+    const previous = this.#entries.get(id);
+    if (previous !== undefined && isAlreadyCounted(previous, now, contact)) return;
+    const earlierFailures = this.#countEarlierFailures(previous, now, contact);
+    const backoffMs = Math.min(
+      firstBackoffMs * 2 ** earlierFailures,
+      Math.max(firstBackoffMs, this.#maxBackoffMs),
+    );
+    this.#entries.set(id, { failureCount: earlierFailures + 1, since: now, until: now + backoffMs, contact });
   }
 
-  /**
-   * Extends a running quarantine to `until`, provided that the node failed at the addresses of the contact
-   * `at`.
-   */
-  prolong(id: ContactId, at: EncodedContact, now: number, until: number): void {
-    const failed = this.#failed.get(id);
-    if (failed?.contact === undefined || now >= failed.until || until <= failed.until) return;
-    if (haveSameAddresses(failed.contact, at)) this.#failed.set(id, { ...failed, until });
+  /** How many of a node's earlier failures still lengthen its next quarantine. */
+  #countEarlierFailures(
+    previous: QuarantineEntry | undefined,
+    now: number,
+    contact: EncodedContact | undefined,
+  ): number {
+    if (previous === undefined) return 0;
+    const endedLongAgo = now >= previous.until + limits.quarantineLastMs;
+    if (endedLongAgo) return 0;
+    const hasContactChanged =
+      contact !== undefined && previous.contact !== undefined && !previous.contact.equals(contact);
+    if (hasContactChanged) return 0;
+    const msSinceQuarantine = Math.max(now - previous.until, 0);
+    const forgivenFailures = Math.floor(msSinceQuarantine / this.#decayMs);
+    return Math.max(previous.failureCount - forgivenFailures, 0);
+  }
+
+  /** Extends a running quarantine to `until`, provided that the node failed at the contact's addresses. */
+  prolong(id: ContactId, contact: EncodedContact, now: number, until: number): void {
+    const entry = this.#entries.get(id);
+    if (entry?.contact === undefined || now >= entry.until || until <= entry.until) return;
+    if (haveSameAddresses(entry.contact, contact)) this.#entries.set(id, { ...entry, until });
   }
 
   clear(id: ContactId): void {
-    this.#failed.delete(id);
+    this.#entries.delete(id);
   }
 
-  /** Whether the id is in quarantine. */
   has(id: ContactId, now: number): boolean {
-    const failed = this.#failed.get(id);
-    return failed !== undefined && now < failed.until;
+    const entry = this.#entries.get(id);
+    return entry !== undefined && now < entry.until;
   }
 
   /** Whether the id's last quarantine began at or after `time`. */
   beganSince(id: ContactId, time: number): boolean {
-    return (this.#failed.get(id)?.at ?? Number.NEGATIVE_INFINITY) >= time;
+    const entry = this.#entries.get(id);
+    return (entry?.since ?? Number.NEGATIVE_INFINITY) >= time;
   }
 
   /** Whether exactly this contact is quarantined. False if a different contact of the same id has failed. */
   hasContact(contact: EncodedContact, now: number): boolean {
-    return this.has(contact.id, now) && this.#failed.get(contact.id)?.contact?.equals(contact) === true;
+    return this.has(contact.id, now) && this.#entries.get(contact.id)?.contact?.equals(contact) === true;
   }
 
   get size(): number {
-    return this.#failed.size;
+    return this.#entries.size;
   }
+}
+
+/** Requests that were in flight together fail one after another. Only the first of those failures counts. */
+function isAlreadyCounted(
+  previous: QuarantineEntry,
+  now: number,
+  contact: EncodedContact | undefined,
+): boolean {
+  if (now >= previous.until) return false;
+  return contact === undefined || previous.contact?.equals(contact) === true;
 }

@@ -3,58 +3,67 @@
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 
+/** The bucket of the keys that differ from ours in their first bit. */
+export const FURTHEST_BUCKET = 255;
+
 export class RefreshState {
-  readonly #own: Key;
+  readonly #ownKey: Key;
   // When each bucket last had a lookup or was filled. Each collection here has at most 256 entries.
   readonly #lookedUpAt = new Map<number, number>();
   // The buckets that have been filled. Any other bucket needs a refresh, even if it had a recent lookup.
-  readonly #filled = new Set<number>();
+  readonly #filledBuckets = new Set<number>();
   // Buckets that have lost an entry since their last fill.
-  readonly #lost = new Set<number>();
+  readonly #bucketsWithVacancy = new Set<number>();
 
-  constructor(own: Key) {
-    this.#own = own;
+  constructor(ownKey: Key) {
+    this.#ownKey = ownKey;
   }
 
   /** Records a lookup of `target`, which postpones the next refresh of its bucket. */
   recordLookup(target: Key, now: number): void {
-    const bucket = bucketIndex(this.#own, target);
+    const bucket = bucketIndex(this.#ownKey, target);
     if (bucket !== undefined) this.#lookedUpAt.set(bucket, now);
   }
 
   /** Records that no more nodes can be found for the bucket. */
   markFilled(bucket: number, now: number): void {
-    this.#filled.add(bucket);
-    this.#lost.delete(bucket);
+    this.#filledBuckets.add(bucket);
+    this.#bucketsWithVacancy.delete(bucket);
     this.#lookedUpAt.set(bucket, now);
   }
 
   /** Makes all buckets due for a refresh. */
   forgetFilled(): void {
-    this.#filled.clear();
+    this.#filledBuckets.clear();
   }
 
   /** Records that the bucket has lost an entry and has no replacement. */
   markUnfilled(bucket: number): void {
-    this.#lost.add(bucket);
+    this.#bucketsWithVacancy.add(bucket);
   }
 
   wasFilled(bucket: number): boolean {
-    return this.#filled.has(bucket);
+    return this.#filledBuckets.has(bucket);
   }
 
   /**
-   * The buckets that are unfilled or have seen no lookup within `msOf(bucket)`, furthest first. Stops at
-   * `nearest`, the bucket of our kth closest neighbour, because the lookup of our own key fills closer
-   * buckets.
+   * The buckets that need a refresh, furthest from us first.
+   * @param nearestBucket The last bucket to consider. The lookup of our own key already fills the closer ones.
    */
-  staleBuckets(nearest: number, now: number, msOf: (bucket: number) => number): readonly number[] {
-    const stale: number[] = [];
-    for (let bucket = 255; bucket >= nearest; bucket--) {
-      const isFilled = this.#filled.has(bucket) && !this.#lost.has(bucket);
-      if (!isFilled || (this.#lookedUpAt.get(bucket) as number) < now - msOf(bucket)) stale.push(bucket);
-    }
-    return stale;
+  staleBuckets(
+    nearestBucket: number,
+    now: number,
+    intervalMsOf: (bucket: number) => number,
+  ): readonly number[] {
+    const buckets: number[] = [];
+    for (let bucket = FURTHEST_BUCKET; bucket >= nearestBucket; bucket--)
+      if (this.#isStale(bucket, now, intervalMsOf)) buckets.push(bucket);
+    return buckets;
+  }
+
+  #isStale(bucket: number, now: number, intervalMsOf: (bucket: number) => number): boolean {
+    if (!this.#filledBuckets.has(bucket) || this.#bucketsWithVacancy.has(bucket)) return true;
+    return (this.#lookedUpAt.get(bucket) as number) < now - intervalMsOf(bucket);
   }
 
   lookedUpAt(bucket: number): number | undefined {

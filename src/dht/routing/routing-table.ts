@@ -45,9 +45,13 @@ export interface ClosestOptions {
   readonly reach?: Reach | undefined;
 }
 
-/** `kept`: the arbiter preferred the contact in the table. `full`: the bucket is full. */
 export type AddOutcome =
-  | { readonly type: 'added' | 'updated' | 'touched' | 'own' | 'full' }
+  | { readonly type: 'added' | 'updated' }
+  // The table already had exactly this contact.
+  | { readonly type: 'touched' }
+  // Not added, because it is our own node or its bucket is full.
+  | { readonly type: 'own' | 'full' }
+  // The arbiter preferred the contact that was already in the table.
   | { readonly type: 'kept'; readonly incumbent: EncodedContact };
 
 /** The part of `k-bucket` that we use. Its own types require a vector clock, which our arbiter ignores. */
@@ -57,38 +61,39 @@ interface Buckets {
   remove(key: Key): unknown;
   toIterable(): Iterable<TableEntry>;
   on(event: 'added' | 'removed', listener: (entry: TableEntry) => void): unknown;
-  on(event: 'updated', listener: (before: TableEntry, after: TableEntry) => void): unknown;
+  on(event: 'updated', listener: (oldEntry: TableEntry, newEntry: TableEntry) => void): unknown;
   on(event: 'ping', listener: () => void): unknown;
 }
 
 /** An entry that answers again within this time is not moved to the end of its bucket. Moving is slow. */
-const REORDER_MS = 1_000;
+const MIN_REORDER_INTERVAL_MS = 1_000;
 
 export class RoutingTable {
   readonly #options: RoutingTableOptions;
   /** Counts the entries by their set of transports. */
-  readonly #kinds = new KindCounts();
+  readonly #transportCounts = new KindCounts();
   // At most k entries in each of 256 buckets, least recently seen first.
   readonly #buckets: Buckets;
   // The entries of all buckets, unordered.
   readonly #entries: TableEntry[] = [];
-  /**
-   * The result of the running `add`. `k-bucket` reports it through synchronous events, whose handlers set
-   * this.
-   */
-  #outcome: AddOutcome | undefined;
+  /** The `k-bucket` package reports the result of an addition only through events. Their handlers store it here. */
+  #lastAddOutcome: AddOutcome | undefined;
 
   constructor(options: RoutingTableOptions) {
     this.#options = options;
-    const shape = { localNodeId: options.own, numberOfNodesPerKBucket: options.k, numberOfNodesToPing: 1 };
-    const arbiter = (incumbent: TableEntry, candidate: TableEntry) => this.#decide(incumbent, candidate);
-    this.#buckets = new KBucket({ ...shape, arbiter: arbiter as never }) as unknown as Buckets;
-    this.#buckets.on('added', (entry) => this.#added(entry));
-    this.#buckets.on('updated', (before, after) => this.#updated(before, after));
-    this.#buckets.on('removed', (entry) => this.#removed(entry));
+    const bucketOptions = {
+      localNodeId: options.own,
+      numberOfNodesPerKBucket: options.k,
+      numberOfNodesToPing: 1,
+    };
+    const arbiter = (incumbent: TableEntry, candidate: TableEntry) => this.#chooseEntry(incumbent, candidate);
+    this.#buckets = new KBucket({ ...bucketOptions, arbiter: arbiter as never }) as unknown as Buckets;
+    this.#buckets.on('added', (entry) => this.#onEntryAdded(entry));
+    this.#buckets.on('updated', (oldEntry, newEntry) => this.#onEntryUpdated(oldEntry, newEntry));
+    this.#buckets.on('removed', (entry) => this.#onEntryRemoved(entry));
     // `k-bucket` emits `ping` when it rejects a new entry because the bucket is full.
     this.#buckets.on('ping', () => {
-      this.#outcome = { type: 'full' };
+      this.#lastAddOutcome = { type: 'full' };
     });
   }
 
@@ -102,30 +107,27 @@ export class RoutingTable {
     const bucket = bucketIndex(this.#options.own, key);
     if (bucket === undefined) return { type: 'own' };
     const incumbent = this.at(key)?.contact;
-    const accepted =
-      incumbent === undefined
-        ? this.#dialableOr(this.#options.arbitrate(undefined, contact), contact)
-        : contact;
-    this.#outcome = undefined;
+    const contactToStore = incumbent === undefined ? this.#arbitrateNewNode(contact) : contact;
+    this.#lastAddOutcome = undefined;
     this.#buckets.add({
       key,
       id: key,
       prefix: prefixOf(key),
       bucket,
-      contact: accepted,
+      contact: contactToStore,
       verifiedAt: now,
       failures: 0,
       failedAt: 0,
     });
     // `k-bucket` emits no event if the arbiter keeps the old entry.
-    return this.#outcome ?? { type: 'kept', incumbent: incumbent as EncodedContact };
+    return this.#lastAddOutcome ?? { type: 'kept', incumbent: incumbent as EncodedContact };
   }
 
-  /** Records a response from the node. */
+  /** Records a response from the node, if the table has exactly this contact. */
   touch(contact: EncodedContact, now: number): void {
     const entry = this.at(contact.key);
     if (!entry?.contact.equals(contact)) return;
-    const shouldMoveToEnd = now - entry.verifiedAt >= REORDER_MS;
+    const shouldMoveToEnd = now - entry.verifiedAt >= MIN_REORDER_INTERVAL_MS;
     entry.verifiedAt = now;
     entry.failures = 0;
     if (shouldMoveToEnd) this.#buckets.add(entry);
@@ -135,54 +137,60 @@ export class RoutingTable {
     return this.at(keyOfId(id));
   }
 
-  /** Like `get`, but saves hashing the id. */
+  /** The entry of the node with this key. */
   at(key: Key): TableEntry | undefined {
     return this.#buckets.get(key) ?? undefined;
   }
 
   remove(key: Key): boolean {
-    const { size } = this;
+    const oldSize = this.size;
     this.#buckets.remove(key);
-    return this.size < size;
+    return this.size < oldSize;
   }
 
   /** The `count` entries closest to a key, closest first. */
-  closest(target: Key, count: number, { doubtful, reach }: ClosestOptions = {}): readonly TableEntry[] {
-    const filter = this.#filterOf(reach);
+  closest(
+    target: Key,
+    count: number,
+    { doubtful: includesFailing, reach }: ClosestOptions = {},
+  ): readonly TableEntry[] {
+    const filter = this.#transportFilterFor(reach);
     const closest = new ClosestList<TableEntry>(target, count);
     for (const entry of this.#entries) {
-      if (entry.failures > 0 && !doubtful) continue;
+      if (entry.failures > 0 && !includesFailing) continue;
       if (filter === undefined || isWithin(filter, entry.contact)) closest.add(entry, entry.prefix);
     }
     return closest.items;
   }
 
   /** Whether at least `count` healthy entries are closer to `target` than `reference` is. */
-  areCloser(count: number, target: Key, reference: Key, reach?: Reach): boolean {
+  hasCloserEntries(count: number, target: Key, reference: Key, reach?: Reach): boolean {
     if (this.size < count) return false;
-    const filter = this.#filterOf(reach);
-    const prefix = prefixOf(target);
-    const toReference = (prefixOf(reference) ^ prefix) >>> 0;
-    let closer = 0;
+    const filter = this.#transportFilterFor(reach);
+    const targetPrefix = prefixOf(target);
+    const referenceDistance = (prefixOf(reference) ^ targetPrefix) >>> 0;
+    let closerCount = 0;
     for (const entry of this.#entries) {
-      // Compare 32-bit prefixes, and the whole keys only on a tie.
-      const toEntry = (entry.prefix ^ prefix) >>> 0;
-      if (toEntry > toReference || entry.failures > 0) continue;
-      if (toEntry === toReference && compareDistance(target, entry.key, reference) >= 0) continue;
+      if (entry.failures > 0) continue;
+      // For speed, compare the first 32 bits of the keys, and the rest only on a tie.
+      const entryDistance = (entry.prefix ^ targetPrefix) >>> 0;
+      if (entryDistance > referenceDistance) continue;
+      if (entryDistance === referenceDistance && compareDistance(target, entry.key, reference) >= 0) continue;
       if (filter !== undefined && !isWithin(filter, entry.contact)) continue;
-      if (++closer === count) return true;
+      closerCount++;
+      if (closerCount === count) return true;
     }
     return false;
   }
 
   /** The transports to filter the entries by. `undefined` if all entries would pass, which saves testing each. */
-  #filterOf(reach: Reach | undefined): Reach | undefined {
-    return reach === undefined || this.#kinds.areAllWithin(reach) ? undefined : reach;
+  #transportFilterFor(reach: Reach | undefined): Reach | undefined {
+    return reach === undefined || this.#transportCounts.areAllWithin(reach) ? undefined : reach;
   }
 
   /** Whether the table has a node that cannot be dialled with the transports in `reach`. */
   hasNodeOutside(reach: Reach): boolean {
-    return !this.#kinds.areAllWithin(reach);
+    return !this.#transportCounts.areAllWithin(reach);
   }
 
   /** The bucket of the furthest among our `count` closest neighbours. */
@@ -213,45 +221,51 @@ export class RoutingTable {
   }
 
   /** The arbiter for `k-bucket`: chooses between an entry and a newly verified one of the same node. */
-  #decide(incumbent: TableEntry, candidate: TableEntry): TableEntry {
+  #chooseEntry(incumbent: TableEntry, candidate: TableEntry): TableEntry {
     if (incumbent === candidate) return incumbent;
-    const stored = incumbent.contact;
-    const latest = candidate.contact;
-    if (stored.equals(latest)) return { ...candidate, contact: stored };
+    const storedContact = incumbent.contact;
+    const latestContact = candidate.contact;
+    if (storedContact.equals(latestContact)) return { ...candidate, contact: storedContact };
     // If the address is unchanged, the node's latest contact wins. Otherwise the arbiter chooses.
-    const winner = haveSameAddresses(stored, latest) ? latest : this.#options.arbitrate(stored, latest);
-    return winner === stored ? incumbent : { ...candidate, contact: this.#dialableOr(winner, latest) };
+    const winner = haveSameAddresses(storedContact, latestContact)
+      ? latestContact
+      : this.#options.arbitrate(storedContact, latestContact);
+    return winner === storedContact
+      ? incumbent
+      : { ...candidate, contact: this.#dialableOr(winner, latestContact) };
   }
 
-  /**
-   * An arbiter that merges contacts can drop the only address that we can dial. In that case this returns
-   * `proved`, the contact that we have just verified. Otherwise it returns the arbiter's `winner`.
-   */
-  #dialableOr(winner: EncodedContact, proved: EncodedContact): EncodedContact {
-    return this.#options.isDialable(winner) ? winner : proved;
+  /** Falls back to the verified contact if the arbiter's merge has dropped every address that we can dial. */
+  #dialableOr(winner: EncodedContact, verifiedContact: EncodedContact): EncodedContact {
+    return this.#options.isDialable(winner) ? winner : verifiedContact;
   }
 
-  #added(entry: TableEntry): void {
-    this.#outcome = { type: 'added' };
+  /** The arbiter sees even the first contact of a node, and may change it. */
+  #arbitrateNewNode(contact: EncodedContact): EncodedContact {
+    return this.#dialableOr(this.#options.arbitrate(undefined, contact), contact);
+  }
+
+  #onEntryAdded(entry: TableEntry): void {
+    this.#lastAddOutcome = { type: 'added' };
     this.#entries.push(entry);
-    this.#kinds.add(entry.contact);
+    this.#transportCounts.add(entry.contact);
   }
 
-  /** Handles an update by `k-bucket`. If `touch` only moved the entry, `before` and `after` are one object. */
-  #updated(before: TableEntry, after: TableEntry): void {
-    const isSame = before.contact === after.contact;
-    this.#outcome = { type: isSame ? 'touched' : 'updated' };
-    if (before === after) return;
-    this.#entries[this.#entries.indexOf(before)] = after;
-    if (isSame) return;
-    this.#kinds.remove(before.contact);
-    this.#kinds.add(after.contact);
+  #onEntryUpdated(oldEntry: TableEntry, newEntry: TableEntry): void {
+    const hasSameContact = oldEntry.contact === newEntry.contact;
+    this.#lastAddOutcome = { type: hasSameContact ? 'touched' : 'updated' };
+    // The entry has only moved to the end of its bucket.
+    if (oldEntry === newEntry) return;
+    this.#entries[this.#entries.indexOf(oldEntry)] = newEntry;
+    if (hasSameContact) return;
+    this.#transportCounts.remove(oldEntry.contact);
+    this.#transportCounts.add(newEntry.contact);
   }
 
-  #removed(entry: TableEntry): void {
+  #onEntryRemoved(entry: TableEntry): void {
     // The list is unordered, so its last entry can fill the gap.
     const last = this.#entries.pop() as TableEntry;
     if (last !== entry) this.#entries[this.#entries.indexOf(entry)] = last;
-    this.#kinds.remove(entry.contact);
+    this.#transportCounts.remove(entry.contact);
   }
 }

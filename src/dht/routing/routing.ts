@@ -20,33 +20,29 @@ import { healthReport, type RoutingHealth } from './health-report.js';
 import { Hints } from './hints.js';
 import { LostNodes } from './lost-nodes.js';
 import { networkSizeOf } from './network-size.js';
-import { type CheckedTable, NodeChecks } from './node-checks.js';
+import { type AddressCheckFailure, type CheckedTable, NodeChecks } from './node-checks.js';
 import { Quarantine } from './quarantine.js';
 import { RefreshState } from './refresh-state.js';
 import { ReplacementCache } from './replacement-cache.js';
 import { RoutingTable, type TableEntry } from './routing-table.js';
-import { checkIntervalMs, nextToCheck, refreshIntervalMs, TICK_MS } from './schedule.js';
+import { checkIntervalMs, MAINTENANCE_INTERVAL_MS, nextToCheck, refreshIntervalMs } from './schedule.js';
 
-/** How many nodes a lookup asks first. `#hintsFor` uses it to decide which cached nodes are worth asking. */
-const FIRST_ASKED = 3;
-/** An entry is removed after this many consecutive failures. */
+/** How many nodes a lookup asks in its first round of requests. */
+const FIRST_ROUND_SIZE = 3;
+/** A node is removed from the routing table after this many consecutive failures. */
 const MAX_FAILURES = 2;
-/**
- * If a node dials us and its bucket is full, we verify it only if fewer nodes than this wait for room there.
- */
+/** How many spare nodes we try to keep for each full bucket, to replace entries that die. */
 const REPLACEMENTS_WANTED = 2;
-/**
- * A node that dials us is verified at once if its bucket has fewer entries than this. Otherwise it waits for
- * the maintenance that runs once a minute.
- */
+/** A bucket or table with fewer entries than this needs new nodes at once. */
 const FEW_ENTRIES = 4;
-/** A bucket with fewer entries than this counts as nearly empty. */
-const NEARLY_EMPTY = 2;
-/** A node that has answered within this time is not checked again. */
-const FRESH_MS = 60_000;
+const NEARLY_EMPTY_BUCKET_SIZE = 2;
+/** A node that has answered within this time is not checked again. That saves work when many nodes join at once. */
+const RECENT_RESPONSE_MS = 60_000;
 
 /** For this long after a node fails, the network may be partitioned, so holders may disagree. */
-const CALM_MS = 300_000;
+const RECENT_FAILURE_MS = 300_000;
+/** Timers vary at random by this fraction, so that nodes do not act in step. */
+const TIMER_JITTER = 0.2;
 
 export class Routing implements CheckedTable {
   readonly #deps: RoutingDeps;
@@ -54,19 +50,19 @@ export class Routing implements CheckedTable {
   readonly #replacements: ReplacementCache;
   readonly #hints: Hints;
   readonly #quarantine = new Quarantine(undefined, limits.nodeQuarantineMs);
-  // The node that last responded at each `addressKey`. This detects a process that restarts with a new id.
-  readonly #lastNodeAt = new LatestMap<string, { contact: EncodedContact; answeredAt: number }>(
+  // The node that last responded at each address. This detects a process that restarts with a new id.
+  readonly #lastNodeByAddress = new LatestMap<string, { contact: EncodedContact; answeredAt: number }>(
     limits.residents,
   );
   readonly #checks: NodeChecks;
-  readonly #lost: LostNodes;
+  readonly #lostNodes: LostNodes;
   readonly #refreshState: RefreshState;
   readonly #filler: Filler;
-  /** The cached value of `networkSize`. Reset when a table entry is added, removed, fails or recovers. */
-  #networkSize: number | undefined;
-  #tick: Alarm | undefined;
-  #nextCheck: Alarm | undefined;
-  #failedAt = Number.NEGATIVE_INFINITY;
+  /** Reset when a table entry is added, removed, fails or recovers. */
+  #cachedNetworkSize: number | undefined;
+  #maintenanceAlarm: Alarm | undefined;
+  #livenessCheckAlarm: Alarm | undefined;
+  #lastFailureAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
   constructor(deps: RoutingDeps) {
@@ -75,20 +71,20 @@ export class Routing implements CheckedTable {
     this.#replacements = new ReplacementCache(deps.own);
     this.#hints = new Hints(deps.hintBytes);
     this.#checks = new NodeChecks(deps, this);
-    this.#lost = new LostNodes({
+    this.#lostNodes = new LostNodes({
       ...deps,
-      isWanted: (contact, isRecent) => this.#shouldProbeLost(contact, isRecent),
-      probe: (contact) => this.#checks.add(contact),
-      // A lost node is back, perhaps after a partition. Ask it for nodes that joined on its side meanwhile.
-      onBack: (contact) => void this.#checks.askForNeighbours(contact),
+      shouldProbe: (contact, wasLostRecently) => this.#shouldProbeLost(contact, wasLostRecently),
+      probe: (contact) => this.#checks.queueLivenessCheck(contact),
+      // The node may have been behind a partition, where it met new nodes that we do not know.
+      onNodeReturned: (contact) => void this.#checks.askForNeighbours(contact),
     });
     this.#refreshState = new RefreshState(deps.own);
     this.#filler = new Filler({
       ...deps,
       table: this.#table,
-      state: this.#refreshState,
-      due: () => this.#dueBuckets(),
-      isEligible: (contact) => this.#isCandidate(contact),
+      refreshState: this.#refreshState,
+      bucketsToFill: () => this.#bucketsToFill(),
+      isEligible: (contact) => this.#isNewAndAskable(contact),
     });
   }
 
@@ -98,12 +94,11 @@ export class Routing implements CheckedTable {
 
   /** Whether the table is empty, and no node is about to enter it. */
   get knowsNobody(): boolean {
-    return this.#table.size === 0 && !this.#checks.hasUnverified;
+    return this.#table.size === 0 && !this.#checks.hasPendingAddressChecks;
   }
 
-  /** Whether no node has failed within CALM_MS. */
   get hasNoRecentFailure(): boolean {
-    return this.#deps.runtime.now() - this.#failedAt >= CALM_MS;
+    return this.#deps.runtime.now() - this.#lastFailureAt >= RECENT_FAILURE_MS;
   }
 
   get hasFullBucket(): boolean {
@@ -113,8 +108,8 @@ export class Routing implements CheckedTable {
   /** An estimate of the number of nodes in the network. */
   get networkSize(): number {
     const { own, k } = this.#deps;
-    this.#networkSize ??= networkSizeOf(own, this.closest(own, k), k);
-    return this.#networkSize;
+    this.#cachedNetworkSize ??= networkSizeOf(own, this.closest(own, k), k);
+    return this.#cachedNetworkSize;
   }
 
   /** Adds a node that has answered at these addresses, and forgets other nodes that were known there. */
@@ -129,73 +124,89 @@ export class Routing implements CheckedTable {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
     this.#quarantine.clear(contact.id);
     const outcome = this.#table.add(contact, this.#deps.runtime.now());
-    this.#networkSize = undefined;
-    this.#lost.recordResponse(contact);
+    this.#cachedNetworkSize = undefined;
+    this.#lostNodes.recordResponse(contact);
     if (outcome.type === 'added') this.#deps.events.onAdded(contact);
-    // A live entry is never evicted. The newcomer waits until a check finds a dead one.
-    if (outcome.type === 'full') {
-      this.#replacements.add(contact);
-      this.#hints.addVerified(contact, this.#deps.runtime.now());
-    } else {
-      this.#replacements.remove(contact);
-      this.#hints.forget(contact.key);
-    }
+    // A full bucket never evicts a live node. The new node waits until a check finds a dead one.
+    if (outcome.type === 'full') this.#addToCaches(contact);
+    else this.#removeFromCaches(contact);
     if (outcome.type === 'kept') void this.#checks.checkMovedNode(outcome.incumbent, contact);
-    this.#tick ??= this.#scheduleTick();
-    this.#nextCheck ??= this.#scheduleCheck();
+    this.#maintenanceAlarm ??= this.#scheduleMaintenance();
+    this.#livenessCheckAlarm ??= this.#scheduleLivenessCheck();
+  }
+
+  /** Remembers a node that does not fit into the table. It can replace a dead entry, and lookups can start at it. */
+  #addToCaches(contact: EncodedContact): void {
+    this.#replacements.add(contact);
+    this.#hints.addVerified(contact, this.#deps.runtime.now());
+  }
+
+  #removeFromCaches(contact: EncodedContact): void {
+    this.#replacements.remove(contact);
+    this.#hints.forget(contact.key);
   }
 
   /**
-   * Checks the contact's address, and adds the node if it responds.
-   * `isAtAsker`: the address is on the machine that dialled us, so the check is not rate-limited.
+   * Pings the contact's address, and adds the node to the table if it responds.
+   * @param isOnDiallersMachine The address is on the machine that dialled us, so no rate limit applies.
    */
-  verify(contact: EncodedContact, isAtAsker = false): void {
+  verify(contact: EncodedContact, isOnDiallersMachine = false): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
-    // Our check dials the node, which may then check us in turn. To end that cycle, skip an entry that has
-    // responded recently, and a node that already waits for room in a full bucket.
-    const isKnown = this.known(contact)?.equals(contact) && this.#isFresh(contact);
-    const hasToWait = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
-    if (!isKnown && !hasToWait) this.#checks.addUnverified(contact, isAtAsker);
+    const wasJustVerified = this.known(contact)?.equals(contact) && this.#hasRespondedRecently(contact);
+    const isWaitingForRoom = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
+    // Our check dials the node, which then checks us in turn. Skipping repeated checks ends that cycle.
+    if (wasJustVerified || isWaitingForRoom) return;
+    this.#checks.queueAddressCheck(contact, isOnDiallersMachine);
   }
 
   /**
    * Handles a node that has dialled us, and decides whether to verify its address now, later or not at all.
-   * `isAtAsker`: as in `verify`. `isBeingAsked`: our own request to the node is in flight.
+   * @param isOnDiallersMachine The address is on the machine that dialled us, so no rate limit applies.
+   * @param hasRequestInFlight We have sent the node a request, and are waiting for its response.
    */
-  onDialledBy(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
+  onDialledBy(contact: EncodedContact, isOnDiallersMachine: boolean, hasRequestInFlight = false): void {
     const bucket = bucketIndex(this.#deps.own, contact.key);
     if (this.#isClosed || bucket === undefined || !this.#deps.isDialable(contact)) return;
     const entry = this.#table.at(contact.key);
-    const size = this.#table.sizeOf(bucket);
-    const isFull = size >= this.#deps.k;
-    // If its bucket has room, a new node usually waits in `#replacements` until the periodic maintenance checks
-    // it. A joining node is busy now, and a short-lived one is gone by then.
-    const canWait = size >= FEW_ENTRIES && !this.#lost.has(contact);
-    if (entry === undefined && !isFull && (canWait || isBeingAsked)) return this.#replacements.add(contact);
-    // Verify a new node if its bucket has room, or if too few nodes wait for room there. Verify a known node if it
-    // failed its last request, or if its contact has changed.
-    const isWanted =
-      entry === undefined
-        ? !isFull || this.#replacements.countAt(contact.key) < REPLACEMENTS_WANTED
-        : entry.failures > 0 || !entry.contact.equals(contact);
-    if (isWanted) this.verify(contact, isAtAsker);
+    if (entry !== undefined) {
+      const hasFailedOrChanged = entry.failures > 0 || !entry.contact.equals(contact);
+      if (hasFailedOrChanged) this.verify(contact, isOnDiallersMachine);
+    } else if (this.#table.sizeOf(bucket) >= this.#deps.k) {
+      const needsReplacements = this.#replacements.countInBucketOf(contact.key) < REPLACEMENTS_WANTED;
+      if (needsReplacements) this.verify(contact, isOnDiallersMachine);
+    } else if (hasRequestInFlight || this.#canPostponeVerification(contact, bucket)) {
+      this.#replacements.add(contact);
+    } else {
+      this.verify(contact, isOnDiallersMachine);
+    }
   }
 
-  /** Checks the contact's address even if the node is known; see `NodeChecks.addUnverified`. */
-  checkAddress(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
-    return this.#isClosed ? undefined : this.#checks.addUnverified(contact, isAtAsker);
+  /**
+   * Whether a new node can wait for the maintenance that runs once a minute. Waiting saves work: a joining node
+   * is busy now, and a short-lived one is gone by then.
+   */
+  #canPostponeVerification(contact: EncodedContact, bucket: number): boolean {
+    return this.#table.sizeOf(bucket) >= FEW_ENTRIES && !this.#lostNodes.has(contact);
+  }
+
+  /**
+   * Pings the contact's address, even if the node is already in the table.
+   * @returns A promise of the ping's error, if any. `undefined` if the check could not be queued.
+   */
+  checkAddress(contact: EncodedContact, isOnDiallersMachine: boolean): Promise<unknown> | undefined {
+    return this.#isClosed ? undefined : this.#checks.queueAddressCheck(contact, isOnDiallersMachine);
   }
 
   /** Resolves when the address checks that are pending now have ended. */
   awaitAddressChecks(): Promise<void> {
-    return this.#checks.settled();
+    return this.#checks.awaitAddressChecks();
   }
 
   get(id: ContactId): EncodedContact | undefined {
     return this.#table.get(id)?.contact;
   }
 
-  /** Like `get`, but faster, because the contact has its key already. */
+  /** The contact that the table has for the same node. It may differ from the argument. */
   known({ key }: EncodedContact): EncodedContact | undefined {
     return this.#table.at(key)?.contact;
   }
@@ -207,59 +218,61 @@ export class Routing implements CheckedTable {
 
   /** Whether the table has the node under another address. */
   hasOtherAddress(contact: EncodedContact): boolean {
-    const known = this.known(contact);
-    return known !== undefined && !haveSameAddresses(known, contact);
+    const storedContact = this.known(contact);
+    return storedContact !== undefined && !haveSameAddresses(storedContact, contact);
   }
 
-  /** Caches the contacts that the node `referrer` has listed in a reply, as start nodes for later lookups. */
-  addHints(contacts: readonly EncodedContact[], { key: referrer }: EncodedContact): void {
+  /** Caches the contacts that another node (the referrer) has listed in a reply, as start nodes for later lookups. */
+  addHints(contacts: readonly EncodedContact[], { key: referrerKey }: EncodedContact): void {
     const { own, runtime, hintBytes } = this.#deps;
     if (hintBytes === 0 || this.#isClosed) return;
     const now = runtime.now();
     for (const contact of contacts)
       if (!equalBytes(contact.key, own) && !this.#quarantine.hasContact(contact, now))
-        this.#hints.addUnverified(contact, referrer, now);
+        this.#hints.addUnverified(contact, referrerKey, now);
   }
 
   /** Records a response, which resets the failure count of the node's table entry. */
   recordResponse(contact: EncodedContact): void {
-    if (this.#table.at(contact.key)?.failures) this.#networkSize = undefined;
+    const entry = this.#table.at(contact.key);
+    const hasRecovered = entry !== undefined && entry.failures > 0;
+    if (hasRecovered) this.#cachedNetworkSize = undefined;
     if (!this.#isClosed) this.#table.touch(contact, this.#deps.runtime.now());
   }
 
-  /**
-   * Records that a node did not respond at the address in `asked`. MAX_FAILURES in a row remove its table
-   * entry, unless the entry has another address. `askedAt` is when the request was sent: requests that were
-   * in flight together are treated as one failure.
-   */
-  recordFailure(asked: EncodedContact, askedAt = this.#deps.runtime.now()): void {
+  /** Records that a node did not respond at the contact's address to a request sent at `sentAt`. */
+  recordFailure(contact: EncodedContact, sentAt = this.#deps.runtime.now()): void {
     if (this.#isClosed) return;
     const now = this.#deps.runtime.now();
-    this.#failedAt = now;
-    this.#quarantine.recordFailure(asked.id, now, asked);
-    this.#hints.forget(asked.key);
-    const entry = this.#table.at(asked.key);
-    if (entry === undefined || this.hasOtherAddress(asked)) return;
-    const isAlreadyCounted = entry.failures > 0 && askedAt < entry.failedAt;
-    if (isAlreadyCounted) return;
-    entry.failedAt = now;
-    entry.failures++;
-    this.#networkSize = undefined;
-    if (entry.failures < MAX_FAILURES) this.#checks.add(entry.contact);
-    else {
-      this.#lost.add(entry.contact);
-      this.remove(asked.id);
-      this.#checkOldest(entry);
-    }
+    this.#lastFailureAt = now;
+    this.#quarantine.recordFailure(contact.id, now, contact);
+    this.#hints.forget(contact.key);
+    const entry = this.#table.at(contact.key);
+    if (entry === undefined || this.hasOtherAddress(contact)) return;
+    // Requests that were in flight together count as one failure.
+    const isAlreadyCounted = entry.failures > 0 && sentAt < entry.failedAt;
+    if (!isAlreadyCounted) this.#countFailure(contact.id, entry, now);
   }
 
-  /**
-   * Called when a dead entry has been removed. Its bucket may hold more dead entries, so if nodes are waiting for
-   * room there, this checks the least recently seen entry.
-   */
-  #checkOldest({ key, bucket }: TableEntry): void {
-    const [oldest] = this.#replacements.countAt(key) > 0 ? this.#table.entriesOf(bucket) : [];
-    if (oldest !== undefined && !this.#isFresh(oldest.contact)) this.#checks.add(oldest.contact);
+  /** Counts a failure against a table entry. Then checks the node again, or removes it if it has failed too often. */
+  #countFailure(id: ContactId, entry: TableEntry, now: number): void {
+    entry.failedAt = now;
+    entry.failures++;
+    this.#cachedNetworkSize = undefined;
+    if (entry.failures < MAX_FAILURES) {
+      this.#checks.queueLivenessCheck(entry.contact);
+      return;
+    }
+    this.#lostNodes.add(entry.contact);
+    this.remove(id);
+    // The bucket may hold more dead nodes, whose places the waiting replacements could take.
+    if (this.#replacements.countInBucketOf(entry.key) > 0) this.#checkLeastRecentlySeen(entry.bucket);
+  }
+
+  #checkLeastRecentlySeen(bucket: number): void {
+    const [oldest] = this.#table.entriesOf(bucket);
+    if (oldest === undefined || this.#hasRespondedRecently(oldest.contact)) return;
+    this.#checks.queueLivenessCheck(oldest.contact);
   }
 
   /** Removes a contact that this node is forbidden or unable to dial. The other node is not quarantined. */
@@ -270,10 +283,9 @@ export class Routing implements CheckedTable {
 
   /** Whether the node was the last to answer at the address, within the last hour. */
   hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
-    const owner = this.#lastNodeAt.get(addressKey(address));
-    return (
-      owner?.contact.id === contact.id && this.#deps.runtime.now() < owner.answeredAt + limits.registrationMs
-    );
+    const lastNode = this.#lastNodeByAddress.get(addressKey(address));
+    if (lastNode?.contact.id !== contact.id) return false;
+    return this.#deps.runtime.now() < lastNode.answeredAt + limits.registrationMs;
   }
 
   /** Removes the node from the table, and verifies a waiting node that could take its place. */
@@ -281,35 +293,47 @@ export class Routing implements CheckedTable {
     const entry = this.#table.get(id);
     if (entry === undefined) return;
     this.#table.remove(entry.key);
-    this.#networkSize = undefined;
+    this.#cachedNetworkSize = undefined;
     this.#deps.events.onRemoved(entry.contact);
-    this.#checkReplacement(entry.key);
+    this.#tryToFillVacancy(entry.key);
   }
 
-  /** Removes a node that has said goodbye. An entry of the same id at another address stays. */
+  /** Removes a node that has told us that it is closing, unless the table has it under another address. */
   onGoodbye(contact: EncodedContact): void {
     if (this.#isClosed) return;
-    const { id, key } = contact;
-    this.#checks.drop(contact);
+    this.#checks.cancelQueued(contact);
     if (this.hasOtherAddress(contact)) return;
-    // Requests that failed when the node hung up may have started a shorter quarantine than a goodbye does.
-    this.#quarantine.clear(id);
-    this.#quarantine.recordFailure(id, this.#deps.runtime.now(), contact, limits.goodbyeMs);
-    this.#hints.forget(key);
+    this.#quarantineClosedNode(contact);
     this.#filler.forget(contact);
-    this.#lost.forget(contact);
-    this.#replacements.remove(contact);
-    this.remove(id);
-    // If the table is nearly empty, check the remaining neighbours, because their replies list new nodes.
-    if (this.size < FEW_ENTRIES)
-      for (const entry of this.closest(this.#deps.own, FEW_ENTRIES)) this.#checks.add(entry);
+    this.#forgetNode(contact);
+    if (this.size < FEW_ENTRIES) this.#askNeighboursForMoreNodes();
     this.#deps.events.onReplaced(contact);
+  }
+
+  /** Makes lookups skip a closed node for as long as other nodes may still list it. */
+  #quarantineClosedNode(contact: EncodedContact): void {
+    // A request that failed as the node closed may have started a shorter quarantine, so clear that first.
+    this.#quarantine.clear(contact.id);
+    this.#quarantine.recordFailure(contact.id, this.#deps.runtime.now(), contact, limits.goodbyeMs);
+  }
+
+  /** Removes a node that is not expected to return. */
+  #forgetNode(contact: EncodedContact): void {
+    this.#removeFromCaches(contact);
+    this.#lostNodes.forget(contact);
+    this.remove(contact.id);
+  }
+
+  #askNeighboursForMoreNodes(): void {
+    // The liveness check of a neighbour is a FIND-NODE request, so its reply lists other nodes.
+    for (const neighbour of this.closest(this.#deps.own, FEW_ENTRIES))
+      this.#checks.queueLivenessCheck(neighbour);
   }
 
   /** Queues a liveness check if the node is in the table. */
   checkLiveness(contact: EncodedContact): void {
-    const known = this.known(contact);
-    if (!this.#isClosed && known !== undefined) this.#checks.add(known);
+    const storedContact = this.known(contact);
+    if (!this.#isClosed && storedContact !== undefined) this.#checks.queueLivenessCheck(storedContact);
   }
 
   /** Removes and quarantines a node that the application has reported as unreachable. */
@@ -319,13 +343,10 @@ export class Routing implements CheckedTable {
     this.remove(id);
   }
 
-  /**
-   * Extends a failed node's quarantine to `ms` from now. The caller is already probing the node at the
-   * addresses of `at`, so lookups need not retry it.
-   */
-  onProbed(id: ContactId, at: EncodedContact, ms: number): void {
+  /** Makes lookups skip a failed node for longer, because the caller is already pinging it to see if it returns. */
+  onProbed(id: ContactId, probedContact: EncodedContact, quarantineMs: number): void {
     const now = this.#deps.runtime.now();
-    this.#quarantine.prolong(id, at, now, now + ms);
+    this.#quarantine.prolong(id, probedContact, now, now + quarantineMs);
   }
 
   /** Whether the node has failed or said goodbye at or after `time`. */
@@ -333,27 +354,31 @@ export class Routing implements CheckedTable {
     return this.#quarantine.beganSince(id, time);
   }
 
-  /** Whether lookups skip the id. With `contact`, only a failure of exactly that contact counts. */
+  /**
+   * Whether lookups skip the node because it has failed or closed recently.
+   * @param contact If given, the node must have failed under exactly this contact.
+   */
   isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
     const now = this.#deps.runtime.now();
     return contact === undefined ? this.#quarantine.has(id, now) : this.#quarantine.hasContact(contact, now);
   }
 
   /**
-   * Whether we are too far from the key to be one of its holders: at least `times` × `replicas` nodes are
-   * closer to it than we are. With `reach`, only nodes that can be dialled with those transports count.
+   * Whether so many nodes are closer to the key that we cannot be one of its holders.
+   * @param reach Counts only the nodes that can be dialled with these transports.
+   * @param marginFactor Multiplies the number of closer nodes that is required.
    */
-  isTooFarToHold(key: Key, reach?: Reach, times = 1): boolean {
+  isTooFarToHold(key: Key, reach?: Reach, marginFactor = 1): boolean {
     const { own, k, replicas = k } = this.#deps;
-    return this.#table.areCloser(times * replicas, key, own, reach);
+    return this.#table.hasCloserEntries(marginFactor * replicas, key, own, reach);
   }
 
   /** Whether `key`, by default our own, would be among the `count` known nodes closest to the target. */
   isAmongClosest(target: Key, count: number, key = this.#deps.own): boolean {
-    return !this.#table.areCloser(count, target, key);
+    return !this.#table.hasCloserEntries(count, target, key);
   }
 
-  /** The healthy entries closest to a key, closest first. Replies to other nodes use this list. */
+  /** The table's nodes closest to the target, closest first. Leaves out those that failed their last request. */
   closest(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
     return this.#table.closest(target, count, { reach }).map(({ contact }) => contact);
   }
@@ -363,25 +388,23 @@ export class Routing implements CheckedTable {
     return this.#table.hasNodeOutside(reach);
   }
 
-  /**
-   * The nodes that a lookup starts from: the closest healthy entries, plus a few cached nodes from outside
-   * the table. If no entry is healthy, entries that failed their last request are used instead.
-   */
+  /** The nodes that a lookup starts from: the closest in the table, plus a few cached nodes from outside it. */
   start(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
-    const verified = this.closest(target, count, reach);
-    if (verified.length === 0)
+    const tableNodes = this.closest(target, count, reach);
+    // As a last resort, start from nodes that failed their last request.
+    if (tableNodes.length === 0)
       return this.#table.closest(target, count, { doubtful: true, reach }).map(({ contact }) => contact);
-    const hints = this.#hintsFor(target, verified, reach);
-    return hints.length === 0 ? verified : closestOf(target, [...hints, ...verified], count + hints.length);
+    const hints = this.#hintsFor(target, tableNodes, reach);
+    return hints.length === 0
+      ? tableNodes
+      : closestOf(target, [...hints, ...tableNodes], count + hints.length);
   }
 
-  /**
-   * Cached nodes from outside the table (hints) that are worth asking. `verified` lists table entries, closest
-   * first. A hint may be dead, so it is used only if it would rank among the first FIRST_ASKED of that list.
-   */
-  #hintsFor(target: Key, verified: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
+  /** Cached nodes from outside the table that would give a lookup a better start than `tableNodes` alone. */
+  #hintsFor(target: Key, tableNodes: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
     const now = this.#deps.runtime.now();
-    const closerThan = verified[FIRST_ASKED - 1]?.key;
+    // A cached node may be dead, so it is worth trying only if it is close enough to be asked in the first round.
+    const closerThan = tableNodes[FIRST_ROUND_SIZE - 1]?.key;
     return this.#hints
       .closest(target, limits.hintsAWalk, now, closerThan)
       .filter((contact) => !this.#quarantine.hasContact(contact, now))
@@ -401,7 +424,7 @@ export class Routing implements CheckedTable {
 
   /** Starts to fill the buckets that have room and have seen no recent lookup. */
   refresh(): void {
-    if (this.#deps.fillsBuckets && !this.#isClosed && this.#dueBuckets().length > 0) this.#filler.start();
+    if (this.#deps.fillsBuckets && !this.#isClosed && this.#bucketsToFill().length > 0) this.#filler.start();
   }
 
   health(): RoutingHealth {
@@ -413,18 +436,17 @@ export class Routing implements CheckedTable {
     return this.closest(this.#deps.own, this.#deps.k).some((other) => other.id === id);
   }
 
-  /**
-   * Selects from a reply the nodes that are new to us, can be asked, and would be among the k closest to us.
-   */
-  newNeighbours(named: readonly EncodedContact[]): readonly EncodedContact[] {
-    const { own, k } = this.#deps;
-    const furthest = this.closest(own, k)[k - 1];
-    const isNear = ({ key }: EncodedContact) => !furthest || compareDistance(own, key, furthest.key) < 0;
-    return named.filter((node) => isNear(node) && !equalBytes(node.key, own) && this.#isCandidate(node));
+  /** Selects from a reply the nodes that are new to us and would be among the k closest to us. */
+  newNeighbours(listedNodes: readonly EncodedContact[]): readonly EncodedContact[] {
+    const { own: ownKey, k } = this.#deps;
+    const kthNeighbour = this.closest(ownKey, k)[k - 1];
+    return listedNodes.filter((node) => {
+      const isNear = kthNeighbour === undefined || compareDistance(ownKey, node.key, kthNeighbour.key) < 0;
+      return isNear && !equalBytes(node.key, ownKey) && this.#isNewAndAskable(node);
+    });
   }
 
-  /** Whether a contact from a reply may be asked: it is dialable, not in the table and not quarantined. */
-  #isCandidate(contact: EncodedContact): boolean {
+  #isNewAndAskable(contact: EncodedContact): boolean {
     return (
       this.#table.at(contact.key) === undefined &&
       !this.isQuarantined(contact.id, contact) &&
@@ -432,14 +454,11 @@ export class Routing implements CheckedTable {
     );
   }
 
-  /**
-   * Records a failed address check, and tries the next node that waits for the same bucket. `wasAsked`: the
-   * request was really sent. `isReplaced`: a node with another id answered at the address.
-   */
-  addressCheckFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void {
-    if (isReplaced) this.#lost.forget(contact);
-    if (wasAsked) this.#quarantine.recordFailure(contact.id, this.#deps.runtime.now(), contact);
-    this.#checkReplacement(contact.key);
+  /** Records that a node could not be verified at its address, and tries another node for the same bucket. */
+  onAddressCheckFailed(contact: EncodedContact, failure: AddressCheckFailure): void {
+    if (failure.hasOtherNodeAnswered) this.#lostNodes.forget(contact);
+    if (failure.wasRequestSent) this.#quarantine.recordFailure(contact.id, this.#deps.runtime.now(), contact);
+    this.#tryToFillVacancy(contact.key);
   }
 
   sizes() {
@@ -448,13 +467,13 @@ export class Routing implements CheckedTable {
       replacements: this.#replacements.size,
       quarantine: this.#quarantine.size,
       verifications: this.#checks.size,
-      lost: this.#lost.size,
+      lost: this.#lostNodes.size,
       hints: this.#hints.size,
-      residents: this.#lastNodeAt.size,
+      residents: this.#lastNodeByAddress.size,
     };
   }
 
-  /** The number of hints that fit into `hintBytes`. */
+  /** How many nodes from outside the table can be cached within the memory budget. */
   get maxHints(): number {
     return this.#hints.maxSize;
   }
@@ -465,67 +484,67 @@ export class Routing implements CheckedTable {
 
   close(): void {
     this.#isClosed = true;
-    this.#tick?.cancel();
-    this.#nextCheck?.cancel();
+    this.#maintenanceAlarm?.cancel();
+    this.#livenessCheckAlarm?.cancel();
     this.#filler.close();
-    this.#lost.close();
+    this.#lostNodes.close();
     this.#checks.close();
   }
 
   /** Records that the node responds at this address, and forgets any other node that was known there. */
   #assignAddress(contact: EncodedContact, address: TransportInfo): void {
     const key = addressKey(address);
-    const former = this.#lastNodeAt.get(key)?.contact;
-    this.#lastNodeAt.set(key, { contact, answeredAt: this.#deps.runtime.now() });
-    if (former === undefined || former.id === contact.id) return;
-    const entry = this.#table.at(former.key)?.contact ?? former;
-    const hasFormerMoved = !addressesOf(entry).some((other) => addressKey(other) === key);
-    if (hasFormerMoved) return;
-    this.#hints.forget(former.key);
-    this.#replacements.remove(former);
-    this.#lost.forget(former);
-    this.remove(former.id);
-    this.#deps.events.onReplaced(former, contact);
+    const previousNode = this.#lastNodeByAddress.get(key)?.contact;
+    this.#lastNodeByAddress.set(key, { contact, answeredAt: this.#deps.runtime.now() });
+    if (previousNode === undefined || previousNode.id === contact.id) return;
+    const latestContact = this.known(previousNode) ?? previousNode;
+    const stillListsAddress = addressesOf(latestContact).some((other) => addressKey(other) === key);
+    // The previous node has moved to another address, so it may still be running.
+    if (!stillListsAddress) return;
+    this.#forgetNode(previousNode);
+    this.#deps.events.onReplaced(previousNode, contact);
   }
 
-  /** The buckets to fill now, furthest first. */
-  #dueBuckets(): readonly number[] {
+  /** The indexes of the buckets that are due for a search for more nodes, furthest from us first. */
+  #bucketsToFill(): readonly number[] {
     const { own, k, runtime } = this.#deps;
-    const nearest = this.#table.bucketOfNearest(k);
-    if (nearest === undefined) return [];
-    return this.#refreshState.staleBuckets(nearest, runtime.now(), (bucket) =>
+    const nearestBucket = this.#table.bucketOfNearest(k);
+    if (nearestBucket === undefined) return [];
+    return this.#refreshState.staleBuckets(nearestBucket, runtime.now(), (bucket) =>
       refreshIntervalMs(own, bucket),
     );
   }
 
-  /**
-   * Whether we should probe a node that became unresponsive. If the loss is recent, we do if the node's bucket has
-   * room. Later, only the node's closest neighbours keep probing. That is enough for lookups to find it again.
-   */
-  #shouldProbeLost({ key }: EncodedContact, isRecent: boolean): boolean {
-    if (isRecent) return this.#hasRoomFor(key);
-    // No lookup passes through a client-only node, so it keeps probing only if it knows nobody else.
+  /** Whether we should keep pinging a node that was removed from the table for not responding. */
+  #shouldProbeLost({ key }: EncodedContact, wasLostRecently: boolean): boolean {
+    if (wasLostRecently) return this.#hasRoomFor(key);
+    // No lookup passes through a node that accepts no connections, so its pings would help only itself.
     if (this.#deps.isClientOnly()) return this.size === 0;
-    // The entries of that bucket are closer to the lost node than we are. With so few, we are a close neighbour.
-    return this.#table.sizeOf(bucketIndex(this.#deps.own, key) as number) < NEARLY_EMPTY;
+    // Lookups find a returning node through its closest neighbours, so only those need to keep pinging it.
+    return this.#isCloseNeighbourOf(key);
   }
 
-  /** Whether the node has just answered. This saves repeated checks while many nodes join at once. */
-  #isFresh({ key }: EncodedContact): boolean {
+  #isCloseNeighbourOf(key: Key): boolean {
+    const bucket = bucketIndex(this.#deps.own, key) as number;
+    // Every node in the key's bucket is closer to the key than we are, so there must be few of them.
+    return this.#table.sizeOf(bucket) < NEARLY_EMPTY_BUCKET_SIZE;
+  }
+
+  #hasRespondedRecently({ key }: EncodedContact): boolean {
     const entry = this.#table.at(key);
-    return entry !== undefined && entry.verifiedAt > this.#deps.runtime.now() - FRESH_MS;
+    return entry !== undefined && entry.verifiedAt > this.#deps.runtime.now() - RECENT_RESPONSE_MS;
   }
 
   /**
    * If the bucket of `key` has room, verifies the newest node that waits for it. If none waits, marks the
    * bucket for a refresh.
    */
-  #checkReplacement(key: Key): void {
+  #tryToFillVacancy(key: Key): void {
     const bucket = bucketIndex(this.#deps.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
-    const replacement = this.#replacements.take(key);
+    const replacement = this.#replacements.takeNewest(key);
     if (replacement === undefined) this.#refreshState.markUnfilled(bucket);
-    else this.#checks.add(replacement);
+    else this.#checks.queueLivenessCheck(replacement);
   }
 
   #hasRoomFor(key: Key): boolean {
@@ -534,22 +553,23 @@ export class Routing implements CheckedTable {
   }
 
   /** Once a minute, refreshes the buckets and verifies waiting nodes whose bucket has room. */
-  #scheduleTick(): Alarm {
-    return this.#deps.alarms.after(jittered(this.#deps.runtime, TICK_MS, 0.2), () => {
-      this.#tick = this.#isClosed ? undefined : this.#scheduleTick();
+  #scheduleMaintenance(): Alarm {
+    const { alarms, runtime } = this.#deps;
+    return alarms.after(jittered(runtime, MAINTENANCE_INTERVAL_MS, TIMER_JITTER), () => {
+      this.#maintenanceAlarm = this.#isClosed ? undefined : this.#scheduleMaintenance();
       this.#deps.events.onTick();
       this.refresh();
-      for (const key of this.#replacements.keys()) this.#checkReplacement(key);
+      for (const key of this.#replacements.oneKeyPerBucket()) this.#tryToFillVacancy(key);
     });
   }
 
-  /** Checks the entries one by one, spread evenly over time. */
-  #scheduleCheck(): Alarm {
+  /** Checks that the table's nodes are alive, one at a time and spread evenly over time. */
+  #scheduleLivenessCheck(): Alarm {
     const { alarms, runtime } = this.#deps;
-    return alarms.after(jittered(runtime, checkIntervalMs(this.size), 0.2), () => {
-      this.#nextCheck = this.#isClosed ? undefined : this.#scheduleCheck();
+    return alarms.after(jittered(runtime, checkIntervalMs(this.size), TIMER_JITTER), () => {
+      this.#livenessCheckAlarm = this.#isClosed ? undefined : this.#scheduleLivenessCheck();
       const entry = nextToCheck(this.#table.entries(), runtime.now());
-      if (entry !== undefined) this.#checks.add(entry.contact);
+      if (entry !== undefined) this.#checks.queueLivenessCheck(entry.contact);
     });
   }
 }

@@ -4,27 +4,28 @@ import type { Key } from '../../base/id/key.js';
 import type { TableEntry } from './routing-table.js';
 
 /** The time between two rounds of bucket refresh. */
-export const TICK_MS = 60_000;
+export const MAINTENANCE_INTERVAL_MS = 60_000;
 /** The mean time between two checks of an entry, or two refreshes of a bucket. */
-const ROUND_MS = 900_000;
-/** An entry that has answered within this time is never checked. */
-const RECENT_MS = (ROUND_MS * 2) / 3;
+const FULL_ROUND_MS = 900_000;
+const MIN_IDLE_BEFORE_CHECK_MS = (FULL_ROUND_MS * 2) / 3;
 
 /** The refresh interval of a bucket: 10 to 20 minutes. The bytes of the node's key serve as jitter. */
-export function refreshIntervalMs(own: Key, bucket: number): number {
-  const jitter = (own[bucket % own.length] as number) / 255;
-  return (ROUND_MS * 2 * (1 + jitter)) / 3;
+export function refreshIntervalMs(ownKey: Key, bucket: number): number {
+  const jitter = (ownKey[bucket % ownKey.length] as number) / 255;
+  return (FULL_ROUND_MS * 2 * (1 + jitter)) / 3;
 }
 
-/** The time between two liveness checks, so that all `size` entries get their turn within ROUND_MS. */
-export function checkIntervalMs(size: number): number {
-  return Math.min(TICK_MS, ROUND_MS / size);
+/** The time between two liveness checks. It is short enough to check the whole table in one round. */
+export function checkIntervalMs(tableSize: number): number {
+  return Math.min(MAINTENANCE_INTERVAL_MS, FULL_ROUND_MS / tableSize);
 }
 
-/** The least recently seen entry, unless it has answered within RECENT_MS. */
+/** The entry that has gone longest without a response. `undefined` if all have responded recently. */
 export function nextToCheck(entries: Iterable<TableEntry>, now: number): TableEntry | undefined {
   let oldest: TableEntry | undefined;
-  for (const entry of entries)
-    if (entry.verifiedAt <= (oldest?.verifiedAt ?? now - RECENT_MS)) oldest = entry;
+  for (const entry of entries) {
+    if (entry.verifiedAt > now - MIN_IDLE_BEFORE_CHECK_MS) continue;
+    if (oldest === undefined || entry.verifiedAt <= oldest.verifiedAt) oldest = entry;
+  }
   return oldest;
 }

@@ -11,8 +11,8 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 export interface VerifierDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
-  /** The maximum number of parallel checks. Each may occupy a dial until it times out. */
-  readonly atOnce: number;
+  /** Limited, because each check may keep a connection attempt open until it times out. */
+  readonly maxConcurrentChecks: number;
   /** Checks one contact, and resolves to the outcome. It must not reject. */
   readonly check: (contact: EncodedContact) => Promise<unknown>;
 }
@@ -21,16 +21,16 @@ interface Check extends Resolvers<unknown> {
   readonly key: string;
   readonly contact: EncodedContact;
   /** Whether the address is on the machine that dialled us. If so, the check is not rate-limited. */
-  readonly isAtAsker: boolean;
+  readonly isOnDiallersMachine: boolean;
 }
 
 export class Verifier {
   readonly #deps: VerifierDeps;
   // Holds at most limits.verifications checks. Further contacts are not checked.
   readonly #queue = new LazyMap<string, Check>();
-  // Holds at most `atOnce` checks.
+  // Holds at most `maxConcurrentChecks` checks.
   readonly #inFlight = new Set<Check>();
-  readonly #rate = new RateLimit(limits.verificationsPerSecond, limits.verificationsPerSecond);
+  readonly #rateLimit = new RateLimit(limits.verificationsPerSecond, limits.verificationsPerSecond);
   #alarm: Alarm | undefined;
 
   constructor(deps: VerifierDeps) {
@@ -47,30 +47,30 @@ export class Verifier {
   }
 
   /** The result of the contact's queued or running check, if there is one. */
-  pending(contact: EncodedContact): Promise<unknown> | undefined {
-    const key = keyOf(contact);
+  pendingResultOf(contact: EncodedContact): Promise<unknown> | undefined {
+    const key = queueKeyOf(contact);
     const check = this.#queue.get(key) ?? [...this.#inFlight].find((other) => other.key === key);
     return check?.promise;
   }
 
   /**
-   * Queues a check. The promise resolves with its outcome, or when the verifier closes. Returns `undefined`
-   * if the queue is full. `isAtAsker`: the contact's address is on the machine that has dialled us.
+   * Queues a check of the contact.
+   * @param isOnDiallersMachine The address is on the machine that dialled us, so no rate limit applies.
+   * @returns A promise that resolves when the check ends or is cancelled. `undefined` if the queue is full.
    */
-  add(contact: EncodedContact, isAtAsker = false): Promise<unknown> | undefined {
-    const key = keyOf(contact);
-    const waiting = this.#queue.get(key);
-    if (waiting !== undefined) return waiting.promise;
+  add(contact: EncodedContact, isOnDiallersMachine = false): Promise<unknown> | undefined {
+    const key = queueKeyOf(contact);
+    const queuedCheck = this.#queue.get(key);
+    if (queuedCheck !== undefined) return queuedCheck.promise;
     if (this.#queue.size >= limits.verifications) return undefined;
-    const check = { key, contact, isAtAsker, ...withResolvers<unknown>() };
+    const check = { key, contact, isOnDiallersMachine, ...withResolvers<unknown>() };
     this.#queue.set(key, check);
     this.#startQueued();
     return check.promise;
   }
 
-  /** Cancels the contact's queued check. */
-  drop(contact: EncodedContact): void {
-    const key = keyOf(contact);
+  cancelQueued(contact: EncodedContact): void {
+    const key = queueKeyOf(contact);
     this.#queue.get(key)?.resolve(undefined);
     this.#queue.delete(key);
   }
@@ -86,7 +86,7 @@ export class Verifier {
     this.#alarm?.cancel();
   }
 
-  async #check(check: Check): Promise<void> {
+  async #runCheck(check: Check): Promise<void> {
     this.#inFlight.add(check);
     const outcome = await this.#deps.check(check.contact);
     this.#inFlight.delete(check);
@@ -98,10 +98,11 @@ export class Verifier {
   #startQueued(): void {
     const { now, alarms } = this.#deps;
     for (const [key, check] of this.#queue) {
-      if (this.#inFlight.size >= this.#deps.atOnce) break;
-      if (!check.isAtAsker && !this.#rate.take(now())) continue;
+      if (this.#inFlight.size >= this.#deps.maxConcurrentChecks) break;
+      const mayStart = check.isOnDiallersMachine || this.#rateLimit.take(now());
+      if (!mayStart) continue;
       this.#queue.delete(key);
-      void this.#check(check);
+      void this.#runCheck(check);
     }
     this.#alarm?.cancel();
     if (this.#queue.size > 0)
@@ -109,6 +110,6 @@ export class Verifier {
   }
 }
 
-function keyOf(contact: EncodedContact): string {
+function queueKeyOf(contact: EncodedContact): string {
   return `${contact.id} ${contact.addresses.map(addressKey).join()}`;
 }

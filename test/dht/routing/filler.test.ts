@@ -30,8 +30,8 @@ async function requestsIn(seconds: number, lateMs: number, lateForMs = 60_000): 
         alarms.after(ms + (runtime.now() - startedAt < lateForMs ? lateMs : 0), ring),
     } as Alarms,
     table,
-    due: () => [255],
-    state: { wasFilled: () => false, markFilled: () => {} },
+    bucketsToFill: () => [255],
+    refreshState: { wasFilled: () => false, markFilled: () => {} },
     isEligible: () => true,
     peers: { findNode: async () => [farthest(++requests)] },
   });

@@ -30,7 +30,7 @@ describe('Hints', () => {
     }
   });
 
-  it('gives the bytes that were heard', () => {
+  it('gives the bytes that were added', () => {
     const hints = new Hints(budget);
     const [contact] = nodes(1) as [EncodedContact];
     hints.addUnverified(contact, referrer, 0);

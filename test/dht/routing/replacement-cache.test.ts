@@ -12,9 +12,9 @@ describe('ReplacementCache', () => {
     const replacements = new ReplacementCache(own);
     const [first, second, elsewhere] = [at(8), at(9), at(16)];
     for (const contact of [first, second, elsewhere]) replacements.add(contact);
-    expect(replacements.take(at(12).key)).to.equal(second);
-    expect(replacements.take(at(12).key)).to.equal(first);
-    expect(replacements.take(at(12).key)).to.equal(undefined);
+    expect(replacements.takeNewest(at(12).key)).to.equal(second);
+    expect(replacements.takeNewest(at(12).key)).to.equal(first);
+    expect(replacements.takeNewest(at(12).key)).to.equal(undefined);
     expect(replacements.size).to.equal(1);
   });
 
@@ -24,7 +24,7 @@ describe('ReplacementCache', () => {
     const renewed = contactAtDistance(own, 8, { data: 'new' });
     for (const contact of [old, other, renewed]) replacements.add(contact);
     expect(replacements.size).to.equal(2);
-    expect(replacements.take(old.key)).to.equal(renewed);
+    expect(replacements.takeNewest(old.key)).to.equal(renewed);
   });
 
   it('keeps the ten newest of a bucket', () => {
@@ -32,13 +32,15 @@ describe('ReplacementCache', () => {
     const contacts = Array.from({ length: limits.replacementsPerBucket + 2 }, (_, i) => at(16 + i));
     for (const contact of contacts) replacements.add(contact);
     expect(replacements.size).to.equal(limits.replacementsPerBucket);
-    const taken = contacts.map(() => replacements.take(at(20).key)).filter((each) => each !== undefined);
+    const taken = contacts
+      .map(() => replacements.takeNewest(at(20).key))
+      .filter((each) => each !== undefined);
     expect(taken).to.deep.equal(contacts.slice(2).reverse());
   });
 
   it('never holds the local node', () => {
     const replacements = new ReplacementCache(own);
     replacements.add(at(0));
-    expect([replacements.size, replacements.take(own)]).to.deep.equal([0, undefined]);
+    expect([replacements.size, replacements.takeNewest(own)]).to.deep.equal([0, undefined]);
   });
 });

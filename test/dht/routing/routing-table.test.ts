@@ -216,8 +216,8 @@ describe('RoutingTable', () => {
         const closer = table
           .closest(target, 200)
           .filter(({ contact }) => distanceOf(target, contact.key) < distanceOf(target, than)).length;
-        expect(table.areCloser(Math.max(1, closer), target, than)).to.equal(closer > 0);
-        expect(table.areCloser(closer + 1, target, than)).to.equal(false);
+        expect(table.hasCloserEntries(Math.max(1, closer), target, than)).to.equal(closer > 0);
+        expect(table.hasCloserEntries(closer + 1, target, than)).to.equal(false);
       }
     });
 

@@ -298,7 +298,7 @@ describe('Routing', () => {
     });
   });
 
-  it('is calm until a node fails, and again after five minutes', async () => {
+  it('has no recent failure until a node fails, and again after five minutes', async () => {
     const table = new Table();
     table.add(encodedNodeOf('a'));
     expect(table.routing.hasNoRecentFailure).to.equal(true);

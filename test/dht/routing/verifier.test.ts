@@ -7,7 +7,7 @@ import { encodedNodeOf } from '../../support/contacts.js';
 
 const rate = limits.verificationsPerSecond;
 
-function setUp(atOnce = Number.POSITIVE_INFINITY) {
+function setUp(maxConcurrentChecks = Number.POSITIVE_INFINITY) {
   const runtime = new VirtualRuntime();
   const checked: string[] = [];
   /** While it is there, no check ends before it does. */
@@ -15,7 +15,7 @@ function setUp(atOnce = Number.POSITIVE_INFINITY) {
   const verifier = new Verifier({
     now: () => runtime.now(),
     alarms: new Alarms(runtime),
-    atOnce,
+    maxConcurrentChecks,
     check: async ({ id }) => {
       checked.push(id);
       await answers.pending;
