@@ -2,18 +2,19 @@
 
 import { admissionFor } from '../../base/arbiter/rules.js';
 import type { AdmissionContext, ArbiterAdmission, Verdict } from '../../base/contracts/arbiter.js';
-import { type FaultCode, quoteThrown, Refusal, typeName } from '../../base/errors.js';
+import { quoteThrown, Refusal, typeName } from '../../base/errors.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { ArbiterFault } from './arbitrate.js';
+import { type ArbiterFault, faultOf } from './arbitrate.js';
 
+/** How a contact reached this node. */
 export interface Circumstances extends Omit<AdmissionContext, 'now' | 'known'> {
+  /** The version of the id that this node already has, even if it is withdrawn. */
   readonly known: EncodedContact | undefined;
 }
 
 export class Admission {
-  // The admission functions that are known to check signatures, because they have returned `isVouched`. At most one
-  // per `byPrefix` rule.
-  readonly #vouching = new Set<ArbiterAdmission | undefined>();
+  // The admission functions that have verified an owner's signature. At most one per configured id prefix.
+  readonly #signatureCheckers = new Set<ArbiterAdmission | undefined>();
   readonly #admit: ArbiterAdmission;
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
@@ -24,17 +25,17 @@ export class Admission {
     this.#onFault = onFault;
   }
 
-  /** Whether an admission function applies to the id. With `byPrefix`, that depends on the id's prefix. */
+  /** Whether the user has configured an admission function for the id. Each id prefix can have its own. */
   appliesTo(id: string): boolean {
     return admissionFor(this.#admit, id) !== undefined;
   }
 
   /**
-   * Whether the id's contacts are signed by an owner, which we infer once its admission function has vouched
-   * for any contact. Holders keep one copy of a signed id, instead of one per host.
+   * Whether the id's contacts are signed by an owner. We assume so once the id's admission function has
+   * verified a signature on any contact.
    */
   isSigned(id: string): boolean {
-    return this.#vouching.has(admissionFor(this.#admit, id));
+    return this.#signatureCheckers.has(admissionFor(this.#admit, id));
   }
 
   /**
@@ -42,31 +43,33 @@ export class Admission {
    * valid verdict, the fault is reported and the candidate is refused.
    */
   ask(candidate: EncodedContact, { known, ...circumstances }: Circumstances): Verdict | Refusal {
-    // The user's function gets clones of the contacts (`draft`), because it might modify its arguments.
+    // The user's function might modify its arguments, so `draft` clones the contacts for it.
     const context = { ...circumstances, now: this.#now(), known: known?.draft() };
-    const fault = (code: FaultCode, detail: string, cause?: unknown): Refusal => {
-      const incumbent = known?.contact;
-      const thrown = cause !== undefined && { cause };
-      this.#onFault({ code, detail, incumbent, candidate: candidate.contact, ...thrown });
-      return new Refusal(code, detail);
-    };
-    let verdict: unknown;
+    let result: unknown;
     try {
-      verdict = this.#admit(candidate.draft(), context);
-      if (verdict instanceof Refusal) return verdict;
-      const read = readVerdict(verdict);
-      if (read?.isVouched) this.#vouching.add(admissionFor(this.#admit, context.about ?? candidate.id));
-      if (read !== undefined) return read;
+      result = this.#admit(candidate.draft(), context);
+      if (result instanceof Refusal) return result;
+      const verdict = readVerdict(result);
+      if (verdict?.isVouched)
+        this.#signatureCheckers.add(admissionFor(this.#admit, context.about ?? candidate.id));
+      if (verdict !== undefined) return verdict;
     } catch (cause) {
-      return fault('ARBITER_THREW', quoteThrown(cause), cause);
+      const refusal = new Refusal('ARBITER_THREW', quoteThrown(cause));
+      this.#onFault(faultOf(refusal, known, candidate, cause));
+      return refusal;
     }
-    // An async function is a fault. Catch its rejection anyway, because an unhandled one would end the process.
-    if (verdict instanceof Promise) verdict.catch(() => {});
-    return fault('ARBITER_BAD_RESULT', `expected a verdict or a Refusal, got ${typeName(verdict)}`);
+    // The function must not be async. If it is, catch its rejection, which would otherwise end the process.
+    if (result instanceof Promise) result.catch(() => {});
+    const refusal = new Refusal(
+      'ARBITER_BAD_RESULT',
+      `expected a verdict or a Refusal, got ${typeName(result)}`,
+    );
+    this.#onFault(faultOf(refusal, known, candidate));
+    return refusal;
   }
 }
 
-/** Copies the verdict, because the returned object may have getters or change later. */
+/** Validates the result of the user's function. Returns a copy, because the result may have getters or change. */
 function readVerdict(value: unknown): Verdict | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   const { isVouched, isEquivocal = false, isEcho = false } = value as Partial<Verdict>;

@@ -19,20 +19,17 @@ export interface ArbiterFault {
 }
 
 /** A circuit breaker: after this many faults in a row, the arbiter is skipped and the incumbent wins. */
-const FAULTS_ALLOWED = 100;
+const MAX_FAULTS_IN_A_ROW = 100;
 const PAUSE_MS = 60_000;
 
 /** Matches the descriptions of the built-in arbiters that never merge, but return one of their arguments. */
 const NEVER_MERGES = /^(vector-clock|last-write-wins|signed)\b/;
 
-/** The state of one arbiter function. A `byPrefix` arbiter consists of several such functions. */
-interface Rule {
+/** The state of one arbiter function. The user can configure a different function for each id prefix. */
+interface ArbiterState {
   readonly arbiter: ArbiterFunction;
-  /**
-   * True for built-in arbiters, which do not modify their arguments and so need no clones (bench: `micro
-   * arbiters`).
-   */
-  readonly onlyReads: boolean;
+  /** True for built-in arbiters. They need no clones of their arguments (bench: `micro arbiters`). */
+  readonly isReadOnly: boolean;
   readonly mayMerge: boolean;
   /** True once the arbiter has returned a merge: a contact that differs from both of its arguments. */
   hasMerged: boolean;
@@ -44,17 +41,17 @@ export class Arbitration {
   readonly #arbiter: ArbiterFunction;
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
-  readonly #parts: ArbiterParts | undefined;
-  // One entry per arbiter function, so at most one per `byPrefix` rule.
-  readonly #rules: Rule[] = [];
+  readonly #isLeasedSet: ArbiterParts | undefined;
+  // One entry per arbiter function, so at most one per configured id prefix.
+  readonly #states: ArbiterState[] = [];
 
   constructor(
     arbiter: ArbiterFunction,
     now: () => number,
     onFault: (fault: ArbiterFault) => void,
-    parts?: ArbiterParts,
+    isLeasedSet?: ArbiterParts,
   ) {
-    this.#parts = parts;
+    this.#isLeasedSet = isLeasedSet;
     this.#arbiter = arbiter;
     this.#now = now;
     this.#onFault = onFault;
@@ -62,7 +59,7 @@ export class Arbitration {
 
   /** False only if the arbiter of the id is known never to merge. */
   mayMerge(id: string): boolean {
-    return this.#ruleOf(id).mayMerge;
+    return this.#stateFor(id).mayMerge;
   }
 
   /**
@@ -70,38 +67,13 @@ export class Arbitration {
    * arbiter fails, the incumbent wins, or the candidate if there is no incumbent.
    */
   decide(incumbent: EncodedContact | undefined, candidate: EncodedContact): EncodedContact {
-    const rule = this.#ruleOf(candidate.id);
-    if (this.#now() < rule.pausedUntil) return incumbent ?? candidate;
+    const state = this.#stateFor(candidate.id);
+    if (this.#now() < state.pausedUntil) return incumbent ?? candidate;
     if (incumbent !== undefined && equalBytes(incumbent.bytes, candidate.bytes)) return incumbent;
-    const before = rule.onlyReads ? incumbent?.contact : incumbent?.draft();
-    const arriving = rule.onlyReads ? candidate.contact : candidate.draft();
-    let result: unknown;
-    try {
-      result = rule.arbiter(before, arriving);
-    } catch (cause) {
-      return this.#recordFault(
-        rule,
-        new Refusal('ARBITER_THREW', quoteThrown(cause)),
-        incumbent,
-        candidate,
-        cause,
-      );
-    }
-    if (rule.onlyReads) {
-      if (result === arriving)
-        return this.#recordSuccess(rule, incumbent?.equals(candidate) ? incumbent : candidate);
-      if (incumbent !== undefined && result === before) return this.#recordSuccess(rule, incumbent);
-    }
-    // The arbiter may have modified an argument and returned it, so compare the result by content.
-    const merged = readResult(result, candidate);
-    if (merged instanceof Refusal) return this.#recordFault(rule, merged, incumbent, candidate);
-    if (incumbent?.equals(merged)) return this.#recordSuccess(rule, incumbent);
-    if (candidate.equals(merged)) return this.#recordSuccess(rule, candidate);
-    rule.hasMerged ||= rule.mayMerge && incumbent !== undefined;
-    return this.#recordSuccess(rule, merged);
+    return this.#callArbiter(state, incumbent, candidate);
   }
 
-  /** Whether the arbiter prefers `stored`, unchanged, to `contact`. If so, `unregister(contact)` fails. */
+  /** Whether the two contacts differ, and the arbiter picks `stored` without merging anything into it. */
   prefersStored(stored: EncodedContact, contact: EncodedContact): boolean {
     if (stored.equals(contact)) return false;
     return this.decide(stored, contact) === stored;
@@ -112,25 +84,22 @@ export class Arbitration {
    * The contact must parse.
    */
   isKnownToMerge(contact: EncodedContact): boolean {
-    return this.#ruleOf(contact.id).hasMerged || this.isSet(contact);
+    return this.#stateFor(contact.id).hasMerged || this.isSet(contact);
   }
 
-  /**
-   * Whether the arbiter says that the contact is a set, either with leases (`isLeasedSet`) or without. The caller must
-   * have checked that the contact's bytes parse.
-   */
+  /** Whether the arbiter treats the contact as a set that several hosts add to. The contact must parse. */
   isSet(contact: EncodedContact): boolean {
-    const { arbiter, mayMerge } = this.#ruleOf(contact.id);
+    const { arbiter, mayMerge } = this.#stateFor(contact.id);
     return this.isLeasedSet(contact) || (mayMerge && isSetOf(arbiter, contact.contact));
   }
 
   /**
-   * Whether the contact belongs to a set with leases, in which each host registers its own members (its "part").
-   * The contact must parse.
+   * Whether the contact belongs to a leased set: a set in which each host's members last only as long as that
+   * host's registration. The contact must parse.
    */
   isLeasedSet(contact: EncodedContact): boolean {
     try {
-      return this.#parts?.(contact.contact) === true;
+      return this.#isLeasedSet?.(contact.contact) === true;
     } catch (cause) {
       const detail = quoteThrown(cause);
       const candidate = contact.contact;
@@ -139,47 +108,98 @@ export class Arbitration {
     }
   }
 
-  /** The state of the arbiter function that applies to the id. It is created on first use. */
-  #ruleOf(id: string): Rule {
-    const arbiter = arbiterFor(this.#arbiter, id);
-    for (const rule of this.#rules) if (rule.arbiter === arbiter) return rule;
-    const description = descriptionOf(arbiter);
-    const onlyReads = description !== undefined;
-    const mayMerge = !NEVER_MERGES.test(description ?? '');
-    const rule = { arbiter, onlyReads, mayMerge, hasMerged: false, faultsInARow: 0, pausedUntil: 0 };
-    this.#rules.push(rule);
-    return rule;
+  /** Runs the user's arbiter, and returns the contact to keep. */
+  #callArbiter(
+    state: ArbiterState,
+    incumbent: EncodedContact | undefined,
+    candidate: EncodedContact,
+  ): EncodedContact {
+    // An arbiter that might modify its arguments gets clones, which `draft` makes.
+    const incumbentArgument = state.isReadOnly ? incumbent?.contact : incumbent?.draft();
+    const candidateArgument = state.isReadOnly ? candidate.contact : candidate.draft();
+    let result: unknown;
+    try {
+      result = state.arbiter(incumbentArgument, candidateArgument);
+    } catch (cause) {
+      const refusal = new Refusal('ARBITER_THREW', quoteThrown(cause));
+      return this.#recordFault(state, refusal, incumbent, candidate, cause);
+    }
+    if (state.isReadOnly) {
+      if (result === candidateArgument)
+        return this.#recordSuccess(state, incumbent?.equals(candidate) ? incumbent : candidate);
+      if (incumbent !== undefined && result === incumbentArgument)
+        return this.#recordSuccess(state, incumbent);
+    }
+    // The arbiter may have modified an argument and returned it, so object identity proves nothing.
+    return this.#matchByContent(state, result, incumbent, candidate);
   }
 
-  #recordSuccess(rule: Rule, current: EncodedContact): EncodedContact {
-    rule.faultsInARow = 0;
-    return current;
+  /** Returns the incumbent or the candidate if the arbiter's result equals it. Any other valid result is a merge. */
+  #matchByContent(
+    state: ArbiterState,
+    result: unknown,
+    incumbent: EncodedContact | undefined,
+    candidate: EncodedContact,
+  ): EncodedContact {
+    const encoded = encodeResult(result, candidate);
+    if (encoded instanceof Refusal) return this.#recordFault(state, encoded, incumbent, candidate);
+    if (incumbent?.equals(encoded)) return this.#recordSuccess(state, incumbent);
+    if (candidate.equals(encoded)) return this.#recordSuccess(state, candidate);
+    if (state.mayMerge && incumbent !== undefined) state.hasMerged = true;
+    return this.#recordSuccess(state, encoded);
+  }
+
+  /** The state of the arbiter function that applies to the id. It is created on first use. */
+  #stateFor(id: string): ArbiterState {
+    const arbiter = arbiterFor(this.#arbiter, id);
+    for (const state of this.#states) if (state.arbiter === arbiter) return state;
+    const description = descriptionOf(arbiter);
+    const isReadOnly = description !== undefined;
+    const mayMerge = !NEVER_MERGES.test(description ?? '');
+    const state = { arbiter, isReadOnly, mayMerge, hasMerged: false, faultsInARow: 0, pausedUntil: 0 };
+    this.#states.push(state);
+    return state;
+  }
+
+  #recordSuccess(state: ArbiterState, winner: EncodedContact): EncodedContact {
+    state.faultsInARow = 0;
+    return winner;
   }
 
   /** Reports a fault of the arbiter, and returns the contact to keep. Too many faults pause the arbiter. */
   #recordFault(
-    rule: Rule,
-    { code, detail }: Refusal,
+    state: ArbiterState,
+    refusal: Refusal,
     incumbent: EncodedContact | undefined,
     candidate: EncodedContact,
     cause?: unknown,
   ): EncodedContact {
-    if (++rule.faultsInARow >= FAULTS_ALLOWED) {
-      rule.faultsInARow = 0;
-      rule.pausedUntil = this.#now() + PAUSE_MS;
+    if (++state.faultsInARow >= MAX_FAULTS_IN_A_ROW) {
+      state.faultsInARow = 0;
+      state.pausedUntil = this.#now() + PAUSE_MS;
     }
-    const thrown = cause !== undefined && { cause };
-    this.#onFault({ code, detail, incumbent: incumbent?.contact, candidate: candidate.contact, ...thrown });
+    this.#onFault(faultOf(refusal, incumbent, candidate, cause));
     return incumbent ?? candidate;
   }
 }
 
+/** Builds the event that tells the application that its arbiter or admission function has failed. */
+export function faultOf(
+  { code, detail }: Refusal,
+  incumbent: EncodedContact | undefined,
+  candidate: EncodedContact,
+  cause?: unknown,
+): ArbiterFault {
+  const fault = { code, detail, incumbent: incumbent?.contact, candidate: candidate.contact };
+  return cause === undefined ? fault : { ...fault, cause };
+}
+
 /** Encodes the arbiter's result. Catches errors, since reading it may run a getter or a Proxy trap. */
-function readResult(result: unknown, candidate: EncodedContact): EncodedContact | Refusal {
+function encodeResult(result: unknown, candidate: EncodedContact): EncodedContact | Refusal {
   try {
-    if (typeof (result as { then?: unknown } | null | undefined)?.then === 'function') {
-      // An async arbiter is a fault. Catch its rejection anyway, because an unhandled one would end the process.
-      (result as Promise<unknown>).then(undefined, () => {});
+    if (isThenable(result)) {
+      // The arbiter must not be async. If it is, catch its rejection, which would otherwise end the process.
+      result.then(undefined, () => {});
       return new Refusal('ARBITER_BAD_RESULT', 'got a promise: an arbiter decides at once');
     }
     if (typeof result !== 'object' || result === null)
@@ -192,4 +212,8 @@ function readResult(result: unknown, candidate: EncodedContact): EncodedContact 
   } catch (cause) {
     return new Refusal('ARBITER_BAD_RESULT', `its result cannot be read: ${quoteThrown(cause)}`);
   }
+}
+
+function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as { then?: unknown } | null | undefined)?.then === 'function';
 }

@@ -6,21 +6,21 @@ import { placeOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 export class DeadHosts {
-  // By address. The value is true if the host may still be running behind a partition.
-  readonly #places = new LatestMap<string, boolean>(limits.deadHosts);
+  // For each host that was declared dead: whether it may still be running behind a partition.
+  readonly #mayRunByAddress = new LatestMap<string, boolean>(limits.deadHosts);
 
   get size(): number {
-    return this.#places.size;
+    return this.#mayRunByAddress.size;
   }
 
   add(node: EncodedContact, mayRun: boolean): void {
-    const place = placeOf(node);
+    const addressKey = placeOf(node);
     // A contact without an address does not identify a host.
-    if (place !== '') this.#places.set(place, mayRun);
+    if (addressKey !== '') this.#mayRunByAddress.set(addressKey, mayRun);
   }
 
   delete(node: EncodedContact): void {
-    if (this.#places.size > 0) this.#places.delete(placeOf(node));
+    if (this.#mayRunByAddress.size > 0) this.#mayRunByAddress.delete(placeOf(node));
   }
 
   /**
@@ -28,11 +28,11 @@ export class DeadHosts {
    * claimant must probe it.
    */
   mayRun(contact: EncodedContact): boolean {
-    return this.#places.size > 0 && this.#places.get(placeOf(contact)) === true;
+    return this.#mayRunByAddress.size > 0 && this.#mayRunByAddress.get(placeOf(contact)) === true;
   }
 
   /** Whether the contact has the addresses of a dead host. */
   hasHostOf(contact: EncodedContact): boolean {
-    return this.#places.size > 0 && this.#places.has(placeOf(contact));
+    return this.#mayRunByAddress.size > 0 && this.#mayRunByAddress.has(placeOf(contact));
   }
 }

@@ -39,9 +39,7 @@ export interface ContactsDeps {
     readonly triggers: { onChallenged(id: ContactId): void };
     readonly winners: { checkDisplacement(id: ContactId, isConfirmed: boolean): void };
   };
-  /**
-   * Sends notices to hosts whose registrations have been superseded. The class `Notices` documents both methods.
-   */
+  /** Contacts the hosts whose registrations have been superseded. */
   readonly notices: {
     notifyLoser(loser: HostCopy, afterMs?: number): void;
     checkEarlierProcess(earlier: HostCopy): void;
@@ -57,4 +55,11 @@ export interface ContactStores {
   readonly deadHosts: DeadHosts;
   readonly takenOver: TakenOver;
   readonly values: Values;
+}
+
+export interface RecomputeOptions {
+  /** Whether the contact that has beaten ours so far competes again. Default false. */
+  readonly includesPreviousWinner?: boolean;
+  /** Whether the newly arrived contact has just been announced or confirmed by its host. Default false. */
+  readonly isConfirmed?: boolean;
 }

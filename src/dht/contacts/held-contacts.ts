@@ -9,12 +9,11 @@ import { limits } from '../../base/limits.js';
 import { isSurelyAt } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { keptCopyOf } from '../../base/wire/slab.js';
-import type { Copy } from './copy.js';
-import { type HostCopy, isHostCopy, lifetimeMsOf } from './copy.js';
+import { type Copy, type HostCopy, isHostCopy, lifetimeMsOf } from './copy.js';
 import { Tombstones } from './tombstones.js';
 
 /** The compact form of a copy. An `EncodedContact` takes twice the memory, or twelve times once parsed. */
-interface Held extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
+interface PackedCopy extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
   until: number;
   seenAt: number | undefined;
   readonly bytes: Uint8Array;
@@ -25,7 +24,7 @@ interface Held extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
    */
   readonly distance: number;
   /** The id's next copy. Most ids have one copy, and an array would cost each of them 50 more bytes. */
-  readonly next: Held | undefined;
+  readonly next: PackedCopy | undefined;
 }
 
 /** A full store evicts this fraction at once, furthest keys first, because each eviction scans all entries. */
@@ -33,7 +32,8 @@ const EVICTED_FRACTION = 0.05;
 
 /** The time within which a host republishes an evicted copy: one interval, plus a 10% margin. */
 const REPUBLISHED_WITHIN_MS = 1.1 * limits.republishMs;
-const ALMOST_FULL = 1 - 2 * EVICTED_FRACTION;
+const FULL = 1;
+const ALMOST_FULL = FULL - 2 * EVICTED_FRACTION;
 
 const ignore = () => {};
 
@@ -46,24 +46,21 @@ export class HeldContacts {
   /** The first bits of our own key. */
   readonly #ownPrefix: number;
   readonly #now: () => number;
-  // Each id's copies, as a linked list. Holds at most `maxSize` copies and `#maxBytes` bytes.
-  readonly #held = new Map<ContactId, Held>();
-  // The parsed contacts of the merged set that was read last. One write to a set reads its copies many times.
-  #parsed: { readonly id: ContactId; readonly contacts: WeakMap<Uint8Array, EncodedContact> } | undefined;
+  // Each id's copies, as a linked list. Eviction limits both the number of copies and their bytes.
+  readonly #listsById = new Map<ContactId, PackedCopy>();
+  // The parsed contacts of the merged set that was read last.
+  #parseCache: { readonly id: ContactId; readonly contacts: WeakMap<Uint8Array, EncodedContact> } | undefined;
   #size = 0;
   #bytes = 0;
   /** The distance of the nearest key that the last eviction dropped. */
-  #lastEvictionEdge = Number.POSITIVE_INFINITY;
-  /**
-   * Recent evictions may have dropped copies at a distance of `edge` or more. Their hosts will have republished
-   * them by the time `until`.
-   */
-  #evicted = { edge: Number.POSITIVE_INFINITY, until: 0 };
+  #lastEvictionCutoff = Number.POSITIVE_INFINITY;
+  /** Copies at `minDistance` or further may have been evicted. Their hosts will have republished them by `until`. */
+  #recentEvictions = { minDistance: Number.POSITIVE_INFINITY, until: 0 };
 
-  constructor(own: Key, now: () => number, maxBytes: number = limits.heldBytes) {
+  constructor(ownKey: Key, now: () => number, maxBytes: number = limits.heldBytes) {
     this.maxSize = Math.floor((limits.heldEntries * maxBytes) / limits.heldBytes);
     this.#maxBytes = maxBytes;
-    this.#ownPrefix = prefixOf(own);
+    this.#ownPrefix = prefixOf(ownKey);
     this.#now = now;
     this.tombstones = new Tombstones(now);
   }
@@ -78,22 +75,20 @@ export class HeldContacts {
   }
 
   ids(): Iterable<ContactId> {
-    return this.#held.keys();
+    return this.#listsById.keys();
   }
 
   /** The id's unexpired copies. A merge is returned only while some host's copy remains. */
   copiesOf(id: ContactId): readonly Copy[] {
     const now = this.#now();
     const copies: Copy[] = [];
-    const first = this.#held.get(id);
-    // A merged set is read many times in a row. Reuse its contact objects, so that each is parsed only once.
-    if (first?.isMerge && this.#parsed?.id !== id) this.#parsed = { id, contacts: new WeakMap() };
-    const parsed = first?.isMerge ? this.#parsed?.contacts : undefined;
-    for (let held = first; held !== undefined; held = held.next) {
-      if (held.until <= now) continue;
-      const contact = parsed?.get(held.bytes) ?? EncodedContact.ofBytes(held.bytes);
-      parsed?.set(held.bytes, contact);
-      copies.push(copyOf(held, contact, now));
+    const head = this.#listsById.get(id);
+    const parseCache = head?.isMerge ? this.#parseCacheFor(id) : undefined;
+    for (let entry = head; entry !== undefined; entry = entry.next) {
+      if (entry.until <= now) continue;
+      const contact = parseCache?.get(entry.bytes) ?? EncodedContact.ofBytes(entry.bytes);
+      parseCache?.set(entry.bytes, contact);
+      copies.push(unpackCopy(entry, contact, now));
     }
     return copies.some(isHostCopy) ? copies : [];
   }
@@ -104,35 +99,33 @@ export class HeldContacts {
 
   /** Whether the contact was turned away because the store is full, or because its id has too many hosts. */
   isDeclined(contact: EncodedContact): boolean {
-    const hasSeveralCopies = this.#held.get(contact.id)?.next !== undefined;
+    const hasSeveralCopies = this.#listsById.get(contact.id)?.next !== undefined;
     if (!hasSeveralCopies) return this.#wouldBeEvicted(contact);
     return this.copiesOf(contact.id).length >= limits.partsOfContact && !this.has(contact);
   }
 
   /** Whether a copy with this key may have been evicted, without its host knowing. */
   mayHaveEvicted(key: Key): boolean {
-    return this.#distanceOf({ key }) >= this.#evicted.edge && this.#now() < this.#evicted.until;
+    return (
+      this.#distanceOf({ key }) >= this.#recentEvictions.minDistance &&
+      this.#now() < this.#recentEvictions.until
+    );
   }
 
   /** Replaces the copies of the id. A merge is dropped when no host's copy remains. */
   set(id: ContactId, copies: readonly Copy[]): void {
-    const hosted = copies.find(isHostCopy);
-    if (hosted === undefined) return this.delete(id);
-    if (this.#wouldBeEvicted(hosted.contact)) return;
-    const first = this.#held.get(id);
-    const distance = first?.distance ?? this.#distanceOf(hosted.contact);
-    const storedBytes: Uint8Array[] = [];
-    for (let held = first; held !== undefined; held = held.next) storedBytes.push(held.bytes);
-    this.#updateTotals(first, -1);
-    // Build the linked list from its end, reusing the byte arrays that are already stored.
-    let next: Held | undefined;
-    for (const { contact, until, status, seenAt, stamp, host, leaseMs, isMerge } of copies.toReversed()) {
-      const bytes = storedBytes.includes(contact.bytes) ? contact.bytes : keptCopyOf(contact.bytes);
-      const { lifetimeSeconds } = contact;
-      next = { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge, distance, next };
+    const hostCopy = copies.find(isHostCopy);
+    if (hostCopy === undefined) {
+      this.delete(id);
+      return;
     }
-    this.#held.set(id, next as Held);
-    this.#updateTotals(next, 1);
+    if (this.#wouldBeEvicted(hostCopy.contact)) return;
+    const oldList = this.#listsById.get(id);
+    const distance = oldList?.distance ?? this.#distanceOf(hostCopy.contact);
+    const newList = toLinkedList(copies, distance, oldList);
+    this.#updateTotals(oldList, 'subtract');
+    this.#listsById.set(id, newList);
+    this.#updateTotals(newList, 'add');
     this.onChange(id);
     this.#makeRoom();
   }
@@ -142,22 +135,21 @@ export class HeldContacts {
    * id has exactly one copy, which is confirmed and identical to what `host` has announced.
    */
   renew(contact: EncodedContact, host: EncodedContact): boolean {
-    const { id, bytes, stamp, leaseMs, lifetimeSeconds } = contact;
-    const held = this.#held.get(id);
+    const entry = this.#listsById.get(contact.id);
     const now = this.#now();
-    if (held?.status !== 'confirmed' || held.next !== undefined || held.until <= now) return false;
-    const hasSameTerms = held.leaseMs === leaseMs && held.lifetimeSeconds === lifetimeSeconds;
-    if (held.host !== host.id || held.stamp !== stamp || !hasSameTerms || !equalBytes(held.bytes, bytes))
-      return false;
-    if (!isSurelyAt(contact, host)) return false;
-    held.seenAt = now;
-    held.until = now + lifetimeMsOf(contact);
+    if (entry?.status !== 'confirmed' || entry.until <= now) return false;
+    const isOnlyCopy = entry.next === undefined;
+    if (!isOnlyCopy || !isSameRegistration(entry, contact)) return false;
+    const isFromItsHost = entry.host === host.id && isSurelyAt(contact, host);
+    if (!isFromItsHost) return false;
+    entry.seenAt = now;
+    entry.until = now + lifetimeMsOf(contact);
     return true;
   }
 
   delete(id: ContactId): void {
-    this.#updateTotals(this.#held.get(id), -1);
-    if (this.#held.delete(id)) this.onChange(id);
+    this.#updateTotals(this.#listsById.get(id), 'subtract');
+    if (this.#listsById.delete(id)) this.onChange(id);
   }
 
   /** Removes and returns the copies that match `hasEnded`. `mayHaveEnded` is a cheap filter that runs first. */
@@ -165,17 +157,18 @@ export class HeldContacts {
     mayHaveEnded: (copy: Pick<Copy, 'until' | 'host'>) => boolean,
     hasEnded: (copy: Copy) => boolean = mayHaveEnded,
   ): readonly Copy[] {
-    const ended: Copy[] = [];
+    const endedCopies: Copy[] = [];
     // `forEach` allocates nothing; an iterator makes an array for each entry.
-    this.#held.forEach((first, id) => {
-      let held: Held | undefined = first;
-      while (held !== undefined && !mayHaveEnded(held)) held = held.next;
-      if (held === undefined) return;
-      const others: Copy[] = [];
-      for (const copy of this.copiesOf(id)) (hasEnded(copy) ? ended : others).push(copy);
-      this.set(id, others);
+    this.#listsById.forEach((head, id) => {
+      if (!someInList(head, mayHaveEnded)) return;
+      const remainingCopies: Copy[] = [];
+      for (const copy of this.copiesOf(id)) {
+        if (hasEnded(copy)) endedCopies.push(copy);
+        else remainingCopies.push(copy);
+      }
+      this.set(id, remainingCopies);
     });
-    return ended;
+    return endedCopies;
   }
 
   dropExpired(): void {
@@ -184,20 +177,27 @@ export class HeldContacts {
     this.tombstones.dropExpired();
   }
 
-  /** Adds (1) or subtracts (-1) one id's list of copies in the totals `#size` and `#bytes`. */
-  #updateTotals(first: Held | undefined, sign: 1 | -1): void {
-    // If an id has several copies, `Values` may cache their merge. Count their bytes twice to allow for that.
-    const times = first?.next === undefined ? 1 : 2;
-    for (let held = first; held !== undefined; held = held.next) {
-      if (!held.isMerge) this.#size += sign;
-      this.#bytes += sign * (times * held.bytes.length + limits.heldEntryOverheadBytes);
+  /** Caches the parsed contacts of one id at a time, because a merged set is read many times in a row. */
+  #parseCacheFor(id: ContactId): WeakMap<Uint8Array, EncodedContact> {
+    if (this.#parseCache?.id !== id) this.#parseCache = { id, contacts: new WeakMap() };
+    return this.#parseCache.contacts;
+  }
+
+  /** Updates the store's size and byte count for one id's list of copies. */
+  #updateTotals(head: PackedCopy | undefined, operation: 'add' | 'subtract'): void {
+    const sign = operation === 'add' ? 1 : -1;
+    // If an id has several copies, their merge may be cached too. Count their bytes twice to allow for that.
+    const byteFactor = head?.next === undefined ? 1 : 2;
+    for (let entry = head; entry !== undefined; entry = entry.next) {
+      if (!entry.isMerge) this.#size += sign;
+      this.#bytes += sign * (byteFactor * entry.bytes.length + limits.heldEntryOverheadBytes);
     }
   }
 
   #makeRoom(): void {
-    if (!this.#isFullerThan(1)) return;
+    if (!this.#isFullerThan(FULL)) return;
     this.dropExpired();
-    if (this.#isFullerThan(1)) this.#evictFurthest();
+    if (this.#isFullerThan(FULL)) this.#evictFurthest();
   }
 
   /** Whether the number of copies or their bytes exceed `fraction` (0 to 1) of the limit. */
@@ -210,21 +210,29 @@ export class HeldContacts {
    * key is closer to ours than all the keys that the last eviction dropped.
    */
   #wouldBeEvicted(contact: EncodedContact): boolean {
-    if (!this.#isFullerThan(ALMOST_FULL) || this.#held.has(contact.id)) return false;
-    return this.#distanceOf(contact) >= this.#lastEvictionEdge;
+    if (!this.#isFullerThan(ALMOST_FULL) || this.#listsById.has(contact.id)) return false;
+    return this.#distanceOf(contact) >= this.#lastEvictionCutoff;
   }
 
   /** Evicts the keys furthest from ours, so that a flood of random keys cannot push out the nearest. */
   #evictFurthest(): void {
-    const distances = Int32Array.from(this.#held.values(), ({ distance }) => distance);
-    const edge = distances.sort()[Math.floor(distances.length * (1 - EVICTED_FRACTION))] as number;
-    this.#held.forEach(({ distance }, id) => {
-      if (distance >= edge) this.delete(id);
+    const distances = Int32Array.from(this.#listsById.values(), ({ distance }) => distance);
+    const cutoff = distances.sort()[Math.floor(distances.length * (1 - EVICTED_FRACTION))] as number;
+    this.#listsById.forEach(({ distance }, id) => {
+      if (distance >= cutoff) this.delete(id);
     });
-    this.#lastEvictionEdge = edge;
+    this.#recordEviction(cutoff);
+  }
+
+  /** Remembers that the keys at the distance `cutoff` or further are missing until their hosts republish them. */
+  #recordEviction(cutoff: number): void {
+    this.#lastEvictionCutoff = cutoff;
     const now = this.#now();
-    const before = now < this.#evicted.until ? this.#evicted.edge : edge;
-    this.#evicted = { edge: Math.min(edge, before), until: now + REPUBLISHED_WITHIN_MS };
+    const overlapsEarlierEviction = now < this.#recentEvictions.until;
+    const minDistance = overlapsEarlierEviction
+      ? Math.min(cutoff, this.#recentEvictions.minDistance)
+      : cutoff;
+    this.#recentEvictions = { minDistance, until: now + REPUBLISHED_WITHIN_MS };
   }
 
   /** The first 31 bits of the XOR distance. V8 stores larger numbers as heap objects. */
@@ -233,9 +241,41 @@ export class HeldContacts {
   }
 }
 
+/** Packs one or more copies for storage. Byte arrays that `oldList` already stores are reused, not copied. */
+function toLinkedList(
+  copies: readonly Copy[],
+  distance: number,
+  oldList: PackedCopy | undefined,
+): PackedCopy {
+  const storedBytes: Uint8Array[] = [];
+  for (let entry = oldList; entry !== undefined; entry = entry.next) storedBytes.push(entry.bytes);
+  let next: PackedCopy | undefined;
+  for (const { contact, until, status, seenAt, stamp, host, leaseMs, isMerge } of copies.toReversed()) {
+    const bytes = storedBytes.includes(contact.bytes) ? contact.bytes : keptCopyOf(contact.bytes);
+    const { lifetimeSeconds } = contact;
+    next = { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge, distance, next };
+  }
+  return next as PackedCopy;
+}
+
+function someInList(head: PackedCopy, matches: (entry: PackedCopy) => boolean): boolean {
+  for (let entry: PackedCopy | undefined = head; entry !== undefined; entry = entry.next)
+    if (matches(entry)) return true;
+  return false;
+}
+
+function isSameRegistration(entry: PackedCopy, contact: EncodedContact): boolean {
+  return (
+    entry.stamp === contact.stamp &&
+    entry.leaseMs === contact.leaseMs &&
+    entry.lifetimeSeconds === contact.lifetimeSeconds &&
+    equalBytes(entry.bytes, contact.bytes)
+  );
+}
+
 /** Expands a stored copy. A merge has no host that could confirm it, so it always counts as just confirmed. */
-function copyOf(
-  { lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge }: Held,
+function unpackCopy(
+  { lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge }: PackedCopy,
   contact: EncodedContact,
   now: number,
 ): Copy {

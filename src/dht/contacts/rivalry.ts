@@ -20,7 +20,7 @@ export interface Rivalry {
   readonly state: 'unrivalled' | 'challenged' | 'displaced';
   /** The contact that the arbiter prefers to ours. Absent in the state `unrivalled`. */
   readonly rival?: Copy | undefined;
-  /** The rival of the last `displaced` event. It is kept while a different rival awaits confirmation. */
+  /** The winning contact that the application was last told about. It stays while a newer winner is unconfirmed. */
   readonly confirmed?: EncodedContact | undefined;
   /**
    * True if this node's contact was winning until another host announced a better one. That shows that the other
@@ -34,28 +34,32 @@ export type RivalryEvent =
   | { readonly type: 'ranked'; readonly rival: Copy | undefined }
   /** Another host has announced a contact that beats ours, which was winning until then. */
   | { readonly type: 'overtaken' }
-  /** The rival's host has confirmed that the rival is still registered. */
+  /** The host of the contact that beat ours has confirmed that it is still registered. */
   | { readonly type: 'confirmed' }
   /** The application has registered an identical contact again, and must be told anew if that contact loses. */
   | { readonly type: 'repeated' };
 
-/** The state of each new version of a registration. */
+/** The initial state of each version of a registration: no other contact has beaten it. */
 export const UNRIVALLED: Rivalry = { state: 'unrivalled', isOvertaken: false };
 
-export function transition(before: Rivalry, event: RivalryEvent): Rivalry {
+/** The next state of a registration that competes with other hosts' contacts for its id. */
+export function transition(rivalry: Rivalry, event: RivalryEvent): Rivalry {
   switch (event.type) {
     case 'ranked':
-      return withRival(before, event.rival);
+      return withRival(rivalry, event.rival);
     case 'overtaken':
-      return { ...before, isOvertaken: true };
+      return { ...rivalry, isOvertaken: true };
     case 'confirmed':
-      return withRival({ ...before, confirmed: before.rival?.contact }, before.rival);
+      return withRival({ ...rivalry, confirmed: rivalry.rival?.contact }, rivalry.rival);
     case 'repeated':
-      return withRival(UNRIVALLED, before.rival);
+      return withRival(UNRIVALLED, rivalry.rival);
   }
 }
 
-/** The state in which `rival` is the winner. It is `displaced` only if that very contact has been confirmed. */
+/**
+ * The state of our registration after the arbiter has preferred `rival` to it, or has chosen ours if there is
+ * no `rival`. Ours counts as displaced only once the other host has confirmed that very contact.
+ */
 function withRival({ confirmed, isOvertaken }: Rivalry, rival: Copy | undefined): Rivalry {
   if (rival === undefined) return isOvertaken ? { state: 'unrivalled', isOvertaken } : UNRIVALLED;
   if (rival.isMerge) return { state: 'challenged', rival, isOvertaken };

@@ -12,18 +12,19 @@ import { reportConflict } from './conflict.js';
 import { asConfirmed, asUnconfirmed, type Copy, lifetimeMsOf, unconfirmedCopy } from './copy.js';
 import type { ContactStores, ContactsDeps } from './deps.js';
 
-/**
- * How a contact has arrived. If this node stores no version of the id, the contact is compared with the field
- * `known` of `Circumstances`.
- */
-type How = Partial<Omit<Circumstances, 'from'>> & { readonly from?: EncodedContact | undefined };
+/** How a contact reached this node. */
+interface Arrival extends Partial<Omit<Circumstances, 'from'>> {
+  readonly from?: EncodedContact | undefined;
+  /** The version to compare the contact with, if this node stores none. */
+  readonly known?: EncodedContact | undefined;
+}
 
 /**
  * After a host adds elements to a set-valued contact, gossip brings them to every cluster member within this
  * time.
  */
-const LISTED_MS = 5_000;
-const NOT_VOUCHED: Verdict = Object.freeze({ isVouched: false });
+const GOSSIP_SPREAD_MS = 5_000;
+const ADMITTED_UNSIGNED: Verdict = Object.freeze({ isVouched: false });
 
 export class Screening {
   readonly #deps: ContactsDeps;
@@ -38,27 +39,30 @@ export class Screening {
    * Asks the arbiter's admission function about the contact, and reports conflicting signatures. Returns a Refusal
    * if the contact does not parse or is not admitted.
    */
-  verdictOn(contact: EncodedContact, how: How): Verdict | Refusal {
+  verdictOn(contact: EncodedContact, arrival: Arrival): Verdict | Refusal {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
-    const { admission, reports, self } = this.#deps;
-    if (!admission?.appliesTo(contact.id) || contact.id === self.contact.id) return NOT_VOUCHED;
-    const { from, isWithdrawal = false, isAnnounced = false, isFromHost = false } = how;
-    const known = this.#versionShowingOwner(contact.id) ?? how.known;
-    const verdict = admission.ask(contact, { known, isWithdrawal, isAnnounced, isFromHost, from: from?.id });
-    if (known === undefined) return verdict;
-    // If two keys have signed the id, this node cannot tell which one owns it, and reports a conflict. If the
-    // owner has signed two contacts and neither is newer, this node reports an equivocation.
-    if (verdict instanceof Refusal && verdict.code === 'ID_KEY_MISMATCH')
-      reportConflict(this.#deps, known, contact);
-    else if (!(verdict instanceof Refusal) && verdict.isEquivocal)
-      reports.emitAndCount('equivocation', { incumbent: known.contact, candidate: contact.contact });
-    known.forgetParsed(); // frees memory, which refused announces could otherwise tie up
+    const { admission, self } = this.#deps;
+    if (!admission?.appliesTo(contact.id) || contact.id === self.contact.id) return ADMITTED_UNSIGNED;
+    const { from, isWithdrawal = false, isAnnounced = false, isFromHost = false } = arrival;
+    const knownVersion = this.#versionShowingOwner(contact.id) ?? arrival.known;
+    const verdict = admission.ask(contact, {
+      known: knownVersion,
+      isWithdrawal,
+      isAnnounced,
+      isFromHost,
+      from: from?.id,
+    });
+    if (knownVersion === undefined) return verdict;
+    this.#reportSignatureConflict(verdict, knownVersion, contact);
+    // Free the parsed JSON. Otherwise refused announces could make every stored contact take more memory.
+    knownVersion.forgetParsed();
     return verdict;
   }
 
-  refusalOf(contact: EncodedContact, how: How = {}): Refusal | undefined {
-    const verdict = this.verdictOn(contact, how);
+  /** Why a contact from another node must be rejected, or `undefined` if it is acceptable. */
+  refusalOf(contact: EncodedContact, arrival: Arrival = {}): Refusal | undefined {
+    const verdict = this.verdictOn(contact, arrival);
     return verdict instanceof Refusal ? verdict : undefined;
   }
 
@@ -67,16 +71,10 @@ export class Screening {
    * nothing suggests that it is out of date.
    */
   staleness(copy: Copy): Staleness | undefined {
-    const { extensions, arbitration, self } = this.#deps;
     const { deadHosts, takenOver } = this.#stores;
-    const { contact } = copy;
     if (copy.isMerge) return undefined;
-    if (deadHosts.hasHostOf(contact) || takenOver.find(copy) !== undefined) return 'ended';
-    const staleness = extensions?.isEmpty === false ? extensions.vet(contact) : undefined;
-    if (staleness === undefined || arbitration.isLeasedSet(contact)) return undefined;
-    if (staleness === 'ended' || !haveSameAddresses(contact, self.contact)) return staleness;
-    // The doubtful copy has this node's address, so this node's own registrations settle the doubt.
-    return this.#stores.registrations.own(contact.id)?.equals(contact) ? undefined : 'ended';
+    if (deadHosts.hasHostOf(copy.contact) || takenOver.find(copy) !== undefined) return 'ended';
+    return this.#stalenessFromExtensions(copy.contact);
   }
 
   /**
@@ -84,33 +82,77 @@ export class Screening {
    * adds the contact that an extension, such as the cluster list, has for the id.
    */
   withoutEnded(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
-    const { extensions, arbitration, options } = this.#deps;
+    const { extensions, options } = this.#deps;
     const { deadHosts, takenOver } = this.#stores;
-    if (extensions?.isEmpty !== false && deadHosts.size + takenOver.size === 0) return copies;
+    const hasExtensions = extensions !== undefined && !extensions.isEmpty;
+    if (!hasExtensions && deadHosts.size === 0 && takenOver.size === 0) return copies;
     const now = options.runtime.now();
-    // A cluster member's part of a set reaches the cluster list within LISTED_MS of its announce. After that, the
-    // list is used instead of the copy. The time of the announce is `until` minus the lifetime.
-    const isListed = ({ contact, host, until }: Copy) =>
-      host &&
-      now >= until - lifetimeMsOf(contact) + LISTED_MS &&
-      extensions?.covers(host) &&
-      arbitration.isLeasedSet(contact);
-    const vetted = copies.flatMap((copy) => {
-      const staleness = isListed(copy) ? 'ended' : this.staleness(copy);
+    const remainingCopies = copies.flatMap((copy) => {
+      if (this.#isCoveredByClusterList(copy, now)) return [];
+      const staleness = this.staleness(copy);
       if (staleness === 'ended') return [];
       return staleness === 'doubtful' ? asUnconfirmed(copy) : copy;
     });
-    const contact = vetted.length < copies.length ? extensions?.find(id) : undefined;
-    if (contact === undefined || vetted.some((copy) => copy.contact.equals(contact))) return vetted;
-    const listed = asConfirmed(unconfirmedCopy(contact, now + limits.cacheMs), now);
-    return takenOver.find(listed) === undefined ? [...vetted, listed] : vetted;
+    if (remainingCopies.length === copies.length) return remainingCopies;
+    return this.#withListedContact(id, remainingCopies, now);
   }
 
-  /** A known version that shows which key owns the id. A withdrawn version will do. */
+  #reportSignatureConflict(
+    verdict: Verdict | Refusal,
+    incumbent: EncodedContact,
+    candidate: EncodedContact,
+  ): void {
+    if (verdict instanceof Refusal) {
+      // Two key pairs have signed the id, and this node cannot tell which of them owns it.
+      if (verdict.code === 'ID_KEY_MISMATCH') reportConflict(this.#deps, incumbent, candidate);
+    } else if (verdict.isEquivocal) {
+      // The owner has signed two different contacts, and neither is newer.
+      this.#deps.reports.emitAndCount('equivocation', {
+        incumbent: incumbent.contact,
+        candidate: candidate.contact,
+      });
+    }
+  }
+
+  /** Asks the extensions, such as the cluster list, whether the contact is out of date. */
+  #stalenessFromExtensions(contact: EncodedContact): Staleness | undefined {
+    const { extensions, arbitration, self } = this.#deps;
+    if (extensions === undefined || extensions.isEmpty) return undefined;
+    const staleness = extensions.vet(contact);
+    if (staleness === undefined || arbitration.isLeasedSet(contact)) return undefined;
+    if (staleness === 'ended' || !haveSameAddresses(contact, self.contact)) return staleness;
+    // The contact has this node's address, so our own registrations show whether it is current.
+    const isRegistered = this.#stores.registrations.own(contact.id)?.equals(contact);
+    return isRegistered ? undefined : 'ended';
+  }
+
+  /** Whether the copy is a cluster member's contribution to a set, which gossip has put in the cluster list by now. */
+  #isCoveredByClusterList({ contact, host, until }: Copy, now: number): boolean {
+    const { extensions, arbitration } = this.#deps;
+    if (!host) return false;
+    const announcedAt = until - lifetimeMsOf(contact);
+    if (now < announcedAt + GOSSIP_SPREAD_MS) return false;
+    const isHostInCluster = extensions?.covers(host) ?? false;
+    return isHostInCluster && arbitration.isLeasedSet(contact);
+  }
+
+  /** Adds the contact that an extension, such as the cluster list, has for the id. */
+  #withListedContact(id: ContactId, copies: readonly Copy[], now: number): readonly Copy[] {
+    const contact = this.#deps.extensions?.find(id);
+    if (contact === undefined || copies.some((copy) => copy.contact.equals(contact))) return copies;
+    const listedCopy = asConfirmed(unconfirmedCopy(contact, now + limits.cacheMs), now);
+    const isTakenOver = this.#stores.takenOver.find(listedCopy) !== undefined;
+    return isTakenOver ? copies : [...copies, listedCopy];
+  }
+
+  /** Any stored version of a signed id, even a withdrawn one. Its signature shows which key pair owns the id. */
   #versionShowingOwner(id: ContactId): EncodedContact | undefined {
     const { registrations, held, cache, values } = this.#stores;
-    const known =
-      registrations.current(id) ?? (values.arbitrate(held.copiesOf(id)) ?? cache.get(id))?.contact;
-    return known ?? held.tombstones.get(id);
+    return (
+      registrations.current(id) ??
+      values.arbitrate(held.copiesOf(id))?.contact ??
+      cache.get(id)?.contact ??
+      held.tombstones.get(id)
+    );
   }
 }

@@ -4,15 +4,15 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import { type Copy, type HostCopy, isSameHost } from './copy.js';
+import { type Copy, type HostCopy, isSameHost, NO_STAMP } from './copy.js';
 
 export class TakenOver {
-  /** The number of registrations. */
+  /** How many taken-over registrations are recorded, across all ids. */
   size = 0;
   // Holds at most limits.takenOver copies in all.
   readonly #copies = new LazyMap<ContactId, readonly HostCopy[]>();
 
-  /** Returns false if there is no room, or if the registration is here already. */
+  /** Records that a claim has taken over the registration. Returns false if it is a duplicate or there is no room. */
   add(copy: HostCopy): boolean {
     if (this.size >= limits.takenOver || this.find(copy) !== undefined) return false;
     const { id } = copy.contact;
@@ -21,27 +21,25 @@ export class TakenOver {
     return true;
   }
 
-  /** `taken` must be the same object that was passed to `add`. */
-  delete(taken: HostCopy): void {
-    const { id } = taken.contact;
-    const before = this.#copies.get(id) ?? [];
-    const after = before.filter((copy) => copy !== taken);
-    this.size -= before.length - after.length;
-    if (after.length > 0) this.#copies.set(id, after);
+  /** Forgets a takeover. The argument must be the very object that was added. */
+  delete(registration: HostCopy): void {
+    const { id } = registration.contact;
+    const copies = this.#copies.get(id) ?? [];
+    const remainingCopies = copies.filter((copy) => copy !== registration);
+    this.size -= copies.length - remainingCopies.length;
+    if (remainingCopies.length > 0) this.#copies.set(id, remainingCopies);
     else this.#copies.delete(id);
   }
 
-  /**
-   * The taken-over registration that the copy is a version of, if any. A claim keeps its timestamp (`stamp`) when
-   * it is updated. So a copy with a later stamp is a new registration, and does not match. A copy without a stamp
-   * (0) is compared by content.
-   */
+  /** The taken-over registration that the copy is a version of, if any. */
   find(copy: Copy): HostCopy | undefined {
     if (this.size === 0 || copy.isMerge) return undefined;
-    const isOf = (taken: HostCopy) =>
-      copy.stamp === 0
-        ? copy.contact.equals(taken.contact)
-        : copy.stamp <= taken.stamp && isSameHost(copy, taken);
-    return this.#copies.get(copy.contact.id)?.find(isOf);
+    return this.#copies.get(copy.contact.id)?.find((registration) => isVersionOf(copy, registration));
   }
+}
+
+function isVersionOf(copy: HostCopy, registration: HostCopy): boolean {
+  if (copy.stamp === NO_STAMP) return copy.contact.equals(registration.contact);
+  // Updating a claimed contact keeps its timestamp, so a later timestamp means a new registration.
+  return copy.stamp <= registration.stamp && isSameHost(copy, registration);
 }

@@ -3,7 +3,7 @@
 
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Arbitration } from './arbitrate.js';
-import { type Copy, isSameHost, weakestStatusOf } from './copy.js';
+import { type Copy, isSameHost, NO_STAMP, weakestStatusOf } from './copy.js';
 
 export interface ValuesDeps {
   readonly arbitration: Pick<Arbitration, 'decide' | 'isLeasedSet' | 'isSet'>;
@@ -11,7 +11,7 @@ export interface ValuesDeps {
 }
 
 /** A memoized result of the arbiter, with the bytes of its inputs. */
-interface Decided {
+interface Memo {
   readonly inputs: readonly Uint8Array[];
   readonly result: EncodedContact;
 }
@@ -20,10 +20,10 @@ export class Values {
   readonly #deps: ValuesDeps;
   // The arbiter's results, cached because a large set takes milliseconds to merge. Keyed by the first input's
   // bytes, and collected with them.
-  readonly #decided = new WeakMap<Uint8Array, Decided>();
+  readonly #memos = new WeakMap<Uint8Array, Memo>();
   // Maps the bytes of each stored merge to the bytes of the copies that are already merged into it. An entry is
   // collected with the merge.
-  readonly #contained = new WeakMap<Uint8Array, readonly Uint8Array[]>();
+  readonly #inputsOfMerge = new WeakMap<Uint8Array, readonly Uint8Array[]>();
 
   constructor(deps: ValuesDeps) {
     this.#deps = deps;
@@ -32,47 +32,51 @@ export class Values {
   /** Applies the arbiter to the copies of one id. Returns the winning copy itself, or a merge. */
   arbitrate(copies: readonly Copy[]): Copy | undefined {
     if (copies.length <= 1) return copies[0];
-    const ordered = copies.toSorted(inOrder);
-    const contact = this.#decide(ordered.map((copy) => copy.contact));
+    const sortedCopies = copies.toSorted(byRegistrationTime);
+    const contact = this.#decideMemoized(sortedCopies.map((copy) => copy.contact));
     const isLeasedSet = this.#deps.arbitration.isLeasedSet(contact);
-    const winner = ordered.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
-    // If one host's set happens to contain all the others, the result is still a merge and not a winner.
-    const canWinAlone = (one: Copy) => !this.isSet(one) || copies.every((copy) => isSameHost(copy, one));
-    if (winner !== undefined && canWinAlone(winner)) return winner;
+    const winner = sortedCopies.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
+    if (winner !== undefined && !this.#isSetOfSeveralHosts(winner, copies)) return winner;
     const expiries = copies.map(({ until }) => until);
     return {
       contact,
-      // A set with leases is valid until its first part expires. Any other merge lasts as long as its last copy.
+      // A leased set loses members as soon as one copy expires. Other merges last as long as any copy does.
       until: isLeasedSet ? Math.min(...expiries) : Math.max(...expiries),
       ...weakestStatusOf(copies),
-      stamp: 0,
+      stamp: NO_STAMP,
       isMerge: true,
       silent: copies.some(({ silent }) => silent !== undefined) ? 'parts' : undefined,
     };
   }
 
   /**
-   * Applies the arbiter to copies whose hosts respond (`living`) and copies whose hosts do not (`silent`). Living
-   * copies take precedence, but a set with leases includes both kinds. `alive` is the option of `find`, and leaves
-   * the silent copies out of such a set.
+   * Applies the arbiter, but prefers the copies whose hosts respond.
+   *
+   * @param responsiveCopies The copies whose hosts respond.
+   * @param silentCopies The copies whose hosts do not.
+   * @param aliveOnly Whether to leave the members of unresponsive hosts out of a set.
    */
-  arbitrateWithSilent(living: readonly Copy[], silent: readonly Copy[], alive: boolean): Copy | undefined {
-    const all = this.arbitrate([...living, ...silent]);
-    if (all === undefined || silent.length === 0) return all;
-    // For a signed id, the owner's latest version wins even if its host is unresponsive.
-    const isSigned = this.#deps.admission?.isSigned(all.contact.id) === true;
-    const isLatestSilent =
-      isSigned && !living.some(({ contact }) => contact.equals(all.contact)) && silent.includes(all);
-    if (living.length === 0 || isLatestSilent) return { ...all, silent: 'host' };
-    if (alive || !this.#deps.arbitration.isLeasedSet(all.contact)) return this.arbitrate(living);
-    // An unresponsive host's part stays in the set until its lease expires. The status comes from the living
-    // parts alone, so that the whole set does not look stale.
-    return { ...all, ...weakestStatusOf(living), silent: 'parts' };
+  arbitrateWithSilent(
+    responsiveCopies: readonly Copy[],
+    silentCopies: readonly Copy[],
+    aliveOnly: boolean,
+  ): Copy | undefined {
+    const bestOfAll = this.arbitrate([...responsiveCopies, ...silentCopies]);
+    if (bestOfAll === undefined || silentCopies.length === 0) return bestOfAll;
+    if (this.#winsDespiteSilentHost(bestOfAll, responsiveCopies, silentCopies))
+      return { ...bestOfAll, silent: 'host' };
+    // In a leased set, an unresponsive host's members stay until its registration expires.
+    const keepsSilentMembers = !aliveOnly && this.#deps.arbitration.isLeasedSet(bestOfAll.contact);
+    if (!keepsSilentMembers) return this.arbitrate(responsiveCopies);
+    // Take the status from the responsive hosts alone, so that the whole set does not look stale.
+    return { ...bestOfAll, ...weakestStatusOf(responsiveCopies), silent: 'parts' };
   }
 
-  /** Keeps only each host's latest version. Signed ids are left alone, because `seq` orders them, not the stamp. */
+  /** Keeps only each host's latest version. */
   latestPerHost(copies: readonly Copy[]): readonly Copy[] {
-    if (copies.length <= 1 || this.#deps.admission?.isSigned((copies[0] as Copy).contact.id)) return copies;
+    if (copies.length <= 1) return copies;
+    // Signed contacts are ordered by their owner's sequence number, so their timestamps prove nothing.
+    if (this.#deps.admission?.isSigned((copies[0] as Copy).contact.id)) return copies;
     return copies.filter(
       (copy) => !copies.some((other) => other.stamp > copy.stamp && isSameHost(other, copy)),
     );
@@ -91,19 +95,39 @@ export class Values {
 
   /** Records that `copies[0]` is the merge of the other copies, so that they are not merged into it again. */
   onMergeStored(copies: readonly Copy[]): void {
-    const all = copies.map(({ contact }) => contact.bytes);
-    if (copies[0]?.isMerge) this.#contained.set(copies[0].contact.bytes, all);
+    const merge = copies[0];
+    if (!merge?.isMerge) return;
+    const inputs = copies.map(({ contact }) => contact.bytes);
+    this.#inputsOfMerge.set(merge.contact.bytes, inputs);
+  }
+
+  /** A set that several hosts add to has no single winner, even if one host's copy has all the members. */
+  #isSetOfSeveralHosts(bestCopy: Copy, copies: readonly Copy[]): boolean {
+    return this.isSet(bestCopy) && copies.some((copy) => !isSameHost(copy, bestCopy));
+  }
+
+  /** Whether the arbiter's choice stands although it comes from an unresponsive host. */
+  #winsDespiteSilentHost(
+    bestCopy: Copy,
+    responsiveCopies: readonly Copy[],
+    silentCopies: readonly Copy[],
+  ): boolean {
+    const isSigned = this.#deps.admission?.isSigned(bestCopy.contact.id) === true;
+    if (responsiveCopies.length === 0) return true;
+    if (!isSigned) return false;
+    // A signed id never falls back from its owner's latest version to an earlier one.
+    const hasResponsiveHost = responsiveCopies.some(({ contact }) => contact.equals(bestCopy.contact));
+    return !hasResponsiveHost && silentCopies.includes(bestCopy);
   }
 
   /** The arbiter's result for the sorted contacts. It is cached if there are more than two. */
-  #decide(contacts: readonly EncodedContact[]): EncodedContact {
+  #decideMemoized(contacts: readonly EncodedContact[]): EncodedContact {
     const inputs = contacts.map(({ bytes }) => bytes);
     const [first] = inputs as [Uint8Array];
-    const known = this.#decided.get(first);
-    if (known?.inputs.length === inputs.length && known.inputs.every((bytes, i) => bytes === inputs[i]))
-      return known.result;
-    const result = this.#fromStoredMerge(contacts) ?? this.#mergeInHalves(contacts);
-    if (inputs.length > 2) this.#decided.set(first, { inputs, result });
+    const memo = this.#memos.get(first);
+    if (memo !== undefined && hasSameInputs(memo, inputs)) return memo.result;
+    const result = this.#extendStoredMerge(contacts) ?? this.#mergeInHalves(contacts);
+    if (inputs.length > 2) this.#memos.set(first, { inputs, result });
     return result;
   }
 
@@ -111,18 +135,18 @@ export class Values {
    * A shortcut for when one of the contacts is a stored merge: merges in only the contacts that it lacks.
    * Otherwise each write would cost one merge per host. Returns `undefined` if the shortcut does not apply.
    */
-  #fromStoredMerge(contacts: readonly EncodedContact[]): EncodedContact | undefined {
+  #extendStoredMerge(contacts: readonly EncodedContact[]): EncodedContact | undefined {
     const { arbitration } = this.#deps;
-    const merge = contacts.find(({ bytes }) => this.#contained.has(bytes));
+    const merge = contacts.find(({ bytes }) => this.#inputsOfMerge.has(bytes));
     if (merge === undefined) return undefined;
-    const contained = new Set(this.#contained.get(merge.bytes));
-    const others = contacts.filter(({ bytes }) => !contained.has(bytes));
-    if (others.length === 0) return merge;
-    const added = this.#mergeInHalves(others);
-    const result = arbitration.decide(merge, added);
-    // If swapping the arguments changes the result, the shortcut is unsafe. The caller then gives the arbiter all
-    // copies in the order of their registration.
-    return result.equals(arbitration.decide(added, merge)) ? result : undefined;
+    const mergedInputs = new Set(this.#inputsOfMerge.get(merge.bytes));
+    const newContacts = contacts.filter(({ bytes }) => !mergedInputs.has(bytes));
+    if (newContacts.length === 0) return merge;
+    const mergeOfNew = this.#mergeInHalves(newContacts);
+    const result = arbitration.decide(merge, mergeOfNew);
+    // Reusing the stored merge reorders the arbiter's inputs, which is safe only if their order does not matter.
+    const isCommutative = result.equals(arbitration.decide(mergeOfNew, merge));
+    return isCommutative ? result : undefined;
   }
 
   /** Merges by halves, so that most merges are of small sets. */
@@ -134,14 +158,18 @@ export class Values {
   }
 }
 
-/** Sorts by stamp, and breaks ties by the contacts' bytes. */
-function inOrder(a: Copy, b: Copy): number {
+function hasSameInputs(memo: Memo, inputs: readonly Uint8Array[]): boolean {
+  return memo.inputs.length === inputs.length && memo.inputs.every((bytes, i) => bytes === inputs[i]);
+}
+
+/** Sorts the earliest registration first, and breaks ties by the contacts' bytes. */
+function byRegistrationTime(a: Copy, b: Copy): number {
   return a.stamp - b.stamp || compareBytes(a.contact.bytes, b.contact.bytes);
 }
 
 /** Lexicographic order. A missing byte counts as -1, so a prefix sorts first. */
 function compareBytes(a: Uint8Array, b: Uint8Array): number {
-  let at = 0;
-  while (at < a.length && a[at] === b[at]) at++;
-  return (a[at] ?? -1) - (b[at] ?? -1);
+  let index = 0;
+  while (index < a.length && a[index] === b[index]) index++;
+  return (a[index] ?? -1) - (b[index] ?? -1);
 }

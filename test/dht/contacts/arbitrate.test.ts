@@ -199,7 +199,7 @@ describe('Arbitration', () => {
     });
   });
 
-  describe('keeps', () => {
+  describe('prefersStored', () => {
     it('is true when the arbiter returns the stored contact', () => {
       expect(guard((stored) => stored).arbitration.prefersStored(incumbent, candidate)).to.equal(true);
     });
