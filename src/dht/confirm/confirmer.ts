@@ -11,6 +11,7 @@ import {
   type Copy,
   type HostCopy,
   hasOwnAddress,
+  isHostCopy,
   isUsableUnasked,
 } from '../contacts/copy.js';
 import type { Values } from '../contacts/values.js';
@@ -29,7 +30,7 @@ export interface ConfirmOptions extends Wanted {
 
 /** A host can refer us to a better contact than its own. One call follows at most this many referrals. */
 const MAX_REFERRALS = 3;
-/** The burst size of the rate limit on following referrals. */
+/** How many referrals this node may follow in a burst, before its rate limit applies. */
 const REFERRAL_BURST = 100;
 
 export class Confirmer {
@@ -44,80 +45,131 @@ export class Confirmer {
    * The arbiter's result for the copies, after confirming stale ones with their hosts. Returns a promise only
    * if a host must be asked. Never rejects.
    */
-  valueOf(copies: readonly Copy[], needs: ConfirmOptions): Copy | undefined | Promise<Copy | undefined> {
-    const since = this.#deps.options.runtime.now() - needs.maxAgeMs;
+  valueOf(copies: readonly Copy[], options: ConfirmOptions): Copy | undefined | Promise<Copy | undefined> {
+    const freshSince = this.#deps.options.runtime.now() - options.maxAgeMs;
     const value = this.#deps.contacts.values.arbitrate(copies);
     if (value === undefined) return undefined;
-    const deciding = value.isMerge ? copies : [value];
-    return deciding.every((copy) => isUsableUnasked(copy, since))
-      ? value
-      : this.#confirm(copies, since, needs);
+    const contributingCopies = value.isMerge ? copies : [value];
+    if (contributingCopies.every((copy) => isUsableUnasked(copy, freshSince))) return value;
+    return new ConfirmationRound(copies, options, this.#referralLimit, this.#deps).run(freshSince);
+  }
+}
+
+/** Asks the hosts of one id about their stale copies, and computes the id's value from the responses. */
+class ConfirmationRound {
+  readonly #deps: ConfirmerDeps;
+  readonly #options: ConfirmOptions;
+  readonly #referralLimit: RateLimit;
+  readonly #deadline: number;
+  readonly #initialCopies: readonly Copy[];
+  /** The contacts that hosts have named as better than their own. */
+  readonly #referrals: Copy[] = [];
+  /** The copies that are confirmed or trusted, or are still waiting for their hosts' responses. */
+  readonly #candidates: Set<Copy>;
+  /** Copies that were confirmed in the past, but whose hosts do not respond now. */
+  readonly #copiesOfSilentHosts: Copy[] = [];
+  /** All copies that their hosts have neither confirmed nor denied. */
+  readonly #unansweredCopies: Copy[] = [];
+  readonly #pendingChecks = new Map<Copy, Promise<void>>();
+
+  constructor(
+    copies: readonly Copy[],
+    options: ConfirmOptions,
+    referralLimit: RateLimit,
+    deps: ConfirmerDeps,
+  ) {
+    this.#deps = deps;
+    this.#options = options;
+    this.#referralLimit = referralLimit;
+    this.#deadline = this.#now + options.waitMs;
+    this.#initialCopies = [...copies];
+    this.#candidates = new Set(copies);
   }
 
-  /**
-   * Confirms the copies that were last seen before `since`, and computes the value from those that remain.
-   * Asks all hosts in parallel, so that an unresponsive host of the best copy leaves time for the next best.
-   */
-  async #confirm(copies: readonly Copy[], since: number, needs: ConfirmOptions): Promise<Copy | undefined> {
-    const { contacts, hostChecks, options } = this.#deps;
-    const { values } = contacts;
-    const deadline = options.runtime.now() + needs.waitMs;
-    const seen = [...copies];
-    // The copies that are confirmed or trusted, or are still waiting for their hosts' responses.
-    const living = new Set(copies);
-    // Copies that were confirmed in the past, but whose hosts do not respond now.
-    const silent: Copy[] = [];
-    // All copies that their hosts have neither confirmed nor denied.
-    const unreached: Copy[] = [];
-    const pending = new Map<Copy, Promise<void>>();
-    // A watcher is notified when a host responds again, so it can accept any recent failure from the cache.
-    const maxAgeMs = needs.isWatched ? Infinity : needs.maxAgeMs;
-    const ask = (copy: HostCopy) => {
-      const confirmation = hostChecks.askWithin(copy, deadline - options.runtime.now(), maxAgeMs);
-      const handled = confirmation.then((answer) => onConfirmation(copy, answer));
-      pending.set(copy, handled);
-    };
-    const onConfirmation = (copy: Copy, confirmation: Confirmation) => {
-      pending.delete(copy);
-      living.delete(copy);
-      if (confirmation.type === 'confirmed') living.add(confirmation.copy);
-      else if (copy.status !== 'unconfirmed') {
-        if (confirmation.type === 'trusted') living.add(copy);
-        else if (confirmation.type === 'silent') {
-          // Without an address of its own, the host may still be running: it was a relay that refused the dial.
-          const hasExited = confirmation.isRefused && needs.dropsRefused && hasOwnAddress(copy.contact);
-          if (!hasExited) silent.push(copy);
-        }
-      }
-      if (confirmation.type !== 'confirmed' && confirmation.type !== 'denied') unreached.push(copy);
-      // If the host refers us to a better contact than its own, confirm that contact too.
-      const better = 'better' in confirmation ? confirmation.better : undefined;
-      if (better === undefined || seen.some(({ contact }) => contact.equals(better.contact))) return;
-      seen.push(better);
-      if (seen.length > copies.length + MAX_REFERRALS || !this.#referralLimit.take(options.runtime.now()))
-        return;
-      living.add(better);
-      ask(better);
-    };
-    for (const copy of copies) if (!copy.isMerge && !isUsableUnasked(copy, since)) ask(copy);
-    // Wait only until the best remaining copy needs no more confirmation. A merge needs all hosts' responses.
-    while (pending.size > 0) {
-      const value = values.arbitrate([...living]) as Copy;
-      if (!value.isMerge && !pending.has(value)) break;
-      await (pending.get(value) ?? Promise.all(pending.values()));
+  /** Checks the copies that were last confirmed before `freshSince`, and resolves to the id's value. */
+  async run(freshSince: number): Promise<Copy | undefined> {
+    // Ask all hosts in parallel, so that one unresponsive host cannot use up the time for the others.
+    for (const copy of this.#initialCopies)
+      if (!copy.isMerge && !isUsableUnasked(copy, freshSince)) this.#askHost(copy);
+    while (this.#pendingChecks.size > 0) {
+      const bestCopy = this.#deps.contacts.values.arbitrate([...this.#candidates]) as Copy;
+      // A merge depends on every host's response. A single winner depends only on its own host's.
+      if (bestCopy.isMerge) await Promise.all(this.#pendingChecks.values());
+      else if (this.#pendingChecks.has(bestCopy)) await this.#pendingChecks.get(bestCopy);
+      else break;
     }
-    const known = [...living].filter((copy) => !pending.has(copy));
-    // A stored merge has no host to confirm it. Return it only if some host's copy remains, even an
-    // unresponsive host's.
-    if (known.every(({ isMerge }) => isMerge))
-      return silent.length === 0
-        ? undefined
-        : values.arbitrateWithSilent([], [...known, ...silent], needs.alive);
-    const value = values.arbitrateWithSilent(known, silent, needs.alive) as Copy;
-    // If a copy in `unreached` would have won, mark the value with `silent: 'winner'`. Other nodes may be able
-    // to reach that copy's host.
-    const best =
-      values.isSet(value) || value.silent === 'host' ? value : values.arbitrate([value, ...unreached]);
-    return best?.contact.equals(value.contact) || best?.isMerge ? value : { ...value, silent: 'winner' };
+    return this.#computeValue();
+  }
+
+  get #now(): number {
+    return this.#deps.options.runtime.now();
+  }
+
+  #askHost(copy: HostCopy): void {
+    // A watcher is notified when a host responds again, so it can accept any cached failure of that host.
+    const maxFailureAgeMs = this.#options.isWatched ? Infinity : this.#options.maxAgeMs;
+    const check = this.#deps.hostChecks
+      .askWithin(copy, this.#deadline - this.#now, maxFailureAgeMs)
+      .then((confirmation) => this.#recordResult(copy, confirmation));
+    this.#pendingChecks.set(copy, check);
+  }
+
+  #recordResult(copy: Copy, confirmation: Confirmation): void {
+    this.#pendingChecks.delete(copy);
+    this.#candidates.delete(copy);
+    if (confirmation.type === 'silent' || confirmation.type === 'trusted') {
+      this.#recordUnanswered(copy, confirmation);
+      return;
+    }
+    if (confirmation.type === 'confirmed') this.#candidates.add(confirmation.copy);
+    if (confirmation.better !== undefined) this.#followReferral(confirmation.better);
+  }
+
+  /** Handles a copy whose host did not respond (`silent`), or could not be asked (`trusted`). */
+  #recordUnanswered(copy: Copy, confirmation: Extract<Confirmation, { type: 'silent' | 'trusted' }>): void {
+    this.#unansweredCopies.push(copy);
+    if (copy.status === 'unconfirmed') return;
+    if (confirmation.type === 'trusted') {
+      this.#candidates.add(copy);
+      return;
+    }
+    // A refused connection shows that the host has exited only if the address is its own, and not a relay's.
+    const hasHostExited = confirmation.isRefused && hasOwnAddress(copy.contact);
+    if (hasHostExited && this.#options.dropsRefused) return;
+    this.#copiesOfSilentHosts.push(copy);
+  }
+
+  /** Starts to confirm a contact that a host has named as better than its own. */
+  #followReferral(referral: HostCopy): void {
+    const hasSameContact = ({ contact }: Copy) => contact.equals(referral.contact);
+    if (this.#initialCopies.some(hasSameContact) || this.#referrals.some(hasSameContact)) return;
+    this.#referrals.push(referral);
+    if (this.#referrals.length > MAX_REFERRALS || !this.#referralLimit.take(this.#now)) return;
+    this.#candidates.add(referral);
+    this.#askHost(referral);
+  }
+
+  /** Applies the arbiter to the remaining copies, leaving out those that are still being checked. */
+  #computeValue(): Copy | undefined {
+    const { values } = this.#deps.contacts;
+    const { alive } = this.#options;
+    const usableCopies = [...this.#candidates].filter((copy) => !this.#pendingChecks.has(copy));
+    if (usableCopies.some(isHostCopy)) {
+      const value = values.arbitrateWithSilent(usableCopies, this.#copiesOfSilentHosts, alive) as Copy;
+      // Tell the caller if we could not reach the host of a better contact. Other nodes may be able to.
+      return this.#losesToUnansweredCopy(value) ? { ...value, silent: 'winner' } : value;
+    }
+    // A stored merge has no host to confirm it. It counts only while some host's copy remains, even if that
+    // host is unresponsive.
+    if (this.#copiesOfSilentHosts.length === 0) return undefined;
+    return values.arbitrateWithSilent([], [...usableCopies, ...this.#copiesOfSilentHosts], alive);
+  }
+
+  /** Whether another copy would have won instead of `value`, if its host had confirmed it. */
+  #losesToUnansweredCopy(value: Copy): boolean {
+    const { values } = this.#deps.contacts;
+    if (values.isSet(value) || value.silent === 'host') return false;
+    const bestCopy = values.arbitrate([value, ...this.#unansweredCopies]) as Copy;
+    return !bestCopy.contact.equals(value.contact) && !bestCopy.isMerge;
   }
 }

@@ -16,46 +16,48 @@ export interface NoticesDeps {
   readonly hostChecks: Pick<HostChecks, 'ask'>;
 }
 
-const PAUSE_MS = 15_000;
-const ATTEMPTS = times.awayMs / PAUSE_MS;
+const RETRY_PAUSE_MS = 15_000;
+const MAX_ATTEMPTS = times.awayMs / RETRY_PAUSE_MS;
 
 export class Notices {
   readonly #deps: NoticesDeps;
   // The id and host of each notice that is being sent. Has at most limits.noticesAtOnce entries.
-  readonly #running = new Set<string>();
+  readonly #noticesInFlight = new Set<string>();
 
   constructor(deps: NoticesDeps) {
     this.#deps = deps;
   }
 
   get size(): number {
-    return this.#running.size;
+    return this.#noticesInFlight.size;
   }
 
   /**
    * Called when a newer process uses the same key pair as the copy's host. Drops the copy unless the old
    * process responds.
    */
-  async checkEarlierProcess(earlier: HostCopy): Promise<void> {
+  async checkEarlierProcess(oldCopy: HostCopy): Promise<void> {
     const { options, hostChecks, contacts } = this.#deps;
     const askedAt = options.runtime.now();
-    if ((await hostChecks.ask(earlier)).type === 'silent') contacts.replicas.removeDenied(earlier, askedAt);
+    const confirmation = await hostChecks.ask(oldCopy);
+    if (confirmation.type === 'silent') contacts.replicas.removeDenied(oldCopy, askedAt);
   }
 
   /**
    * Tells the host of `loser` that its contact is superseded. Retries until the host responds or refuses the
-   * connection, at most ATTEMPTS times.
+   * connection, at most MAX_ATTEMPTS times.
    */
-  async notifyLoser(loser: HostCopy, afterMs = 0): Promise<void> {
+  async notifyLoser(loser: HostCopy, delayMs = 0): Promise<void> {
     const key = `${loser.contact.id} ${hostKeyOf(loser.contact, loser.host)}`;
-    if (this.#running.has(key) || this.#running.size >= limits.noticesAtOnce) return;
-    this.#running.add(key);
-    if (afterMs > 0) await this.#deps.alarms.sleep(afterMs);
-    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-      const confirmation = await this.#deps.hostChecks.ask(loser, true);
+    if (this.#noticesInFlight.has(key) || this.#noticesInFlight.size >= limits.noticesAtOnce) return;
+    this.#noticesInFlight.add(key);
+    if (delayMs > 0) await this.#deps.alarms.sleep(delayMs);
+    const isOutranked = true;
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      const confirmation = await this.#deps.hostChecks.ask(loser, isOutranked);
       if (confirmation.type !== 'silent' || confirmation.isRefused) break;
-      await this.#deps.alarms.sleep(PAUSE_MS);
+      await this.#deps.alarms.sleep(RETRY_PAUSE_MS);
     }
-    this.#running.delete(key);
+    this.#noticesInFlight.delete(key);
   }
 }

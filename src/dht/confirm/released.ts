@@ -14,9 +14,8 @@ import { asMerge, type Confirmation, type Copy, type HostCopy, unconfirmedCopy }
 type Arbiter = Pick<Arbitration, 'mayMerge' | 'isKnownToMerge' | 'prefersStored'>;
 
 /**
- * Whether the response comes from a newly started node of release 0.4.0, which does not fetch existing copies
- * when it joins. If most holders are such nodes, we ask the k closest, because former holders may still have
- * the copy.
+ * Whether the response comes from a newly started node that runs disgover 0.4.0. Such a node does not fetch
+ * existing replicas when it joins, so it may lack a contact that the former holders still have.
  */
 export function isYoungRelease({ isNew, unsure }: Pick<Nodes, 'isNew' | 'unsure'>): boolean {
   return isNew === true && unsure === undefined;
@@ -26,43 +25,41 @@ export function isYoungRelease({ isNew, unsure }: Pick<Nodes, 'isNew' | 'unsure'
  * A peer that runs an older version of disgover returns a contact without its age, and does not say whether
  * it is a merge. This guesses both. The contact is assumed to be stale unless that peer is its host.
  */
-export function assumedFacts(contact: EncodedContact, from: EncodedContact, arbiter: Arbiter): CopyFacts {
-  const ageMs = haveSameAddresses(contact, from) ? 0 : limits.registrationMs;
+export function assumedFacts(contact: EncodedContact, peer: EncodedContact, arbiter: Arbiter): CopyFacts {
+  const isPeerTheHost = haveSameAddresses(contact, peer);
+  const ageMs = isPeerTheHost ? 0 : limits.registrationMs;
   const isMerge = contact.addresses.length === 0 || arbiter.isKnownToMerge(contact);
   return { stamp: 0, ageMs, isMerge, silence: 'none' };
 }
 
-/**
- * Chooses between a holder's `copy` and `value`, the result of asking the host. Normally `value` wins. But if
- * the id's arbiter can merge, and the host has a losing contact or none, the copy may be either stale or a
- * merge. The holder does not say which, so we keep the copy as a merge whose host is unresponsive.
- */
-export function orMerge(copy: Copy, value: Copy | undefined, arbiter: Arbiter): Copy | undefined {
-  const isUnclear =
-    arbiter.mayMerge(copy.contact.id) &&
-    (value === undefined || arbiter.prefersStored(copy.contact, value.contact));
-  return isUnclear ? { ...asMerge(copy), silent: 'host' } : value;
+/** Chooses between the copy from a holder that runs an older version of disgover, and the host's own response. */
+export function orMerge(holderCopy: Copy, hostCopy: Copy | undefined, arbiter: Arbiter): Copy | undefined {
+  if (!arbiter.mayMerge(holderCopy.contact.id)) return hostCopy;
+  if (hostCopy !== undefined && !arbiter.prefersStored(holderCopy.contact, hostCopy.contact)) return hostCopy;
+  // The holder has a better contact than the host. It is either stale or a merge of several hosts' contacts, and
+  // the holder does not say which. Keep it as a merge whose host is unresponsive.
+  return { ...asMerge(holderCopy), silent: 'host' };
 }
 
 /**
- * Interprets the response of a host that runs an older version of disgover, and has returned a contact other
- * than `asked`. That contact can be a merge, an update, or another host's winning contact.
+ * Interprets the response of a host that runs an older version of disgover, when it differs from our copy. The
+ * returned contact can be a merge, an update, or another host's winning contact.
  */
-export function confirmationOfReleased(
-  asked: Copy,
-  seen: HostCopy,
-  contact: EncodedContact,
+export function interpretLegacyAnswer(
+  ourCopy: Copy,
+  refreshedCopy: HostCopy,
+  returnedContact: EncodedContact,
   arbiter: Arbiter,
 ): Confirmation {
-  if (arbiter.isKnownToMerge(contact) && asked.status !== 'unconfirmed')
-    return { type: 'confirmed', copy: seen };
+  const wasConfirmedBefore = ourCopy.status !== 'unconfirmed';
+  if (arbiter.isKnownToMerge(returnedContact) && wasConfirmedBefore)
+    return { type: 'confirmed', copy: refreshedCopy };
   // The same addresses mean the same host, unless they are a relay's: the relay may have asked another host.
-  if (haveSameAddresses(contact, asked.contact) && !isRelayedOnly(contact))
-    return { type: 'confirmed', copy: { ...seen, contact } };
-  const better = unconfirmedCopy(contact, asked.until);
-  return asked.status === 'unconfirmed'
-    ? { type: 'denied', better }
-    : { type: 'confirmed', copy: seen, better };
+  const isFromSameHost =
+    haveSameAddresses(returnedContact, ourCopy.contact) && !isRelayedOnly(returnedContact);
+  if (isFromSameHost) return { type: 'confirmed', copy: { ...refreshedCopy, contact: returnedContact } };
+  const better = unconfirmedCopy(returnedContact, ourCopy.until);
+  return wasConfirmedBefore ? { type: 'confirmed', copy: refreshedCopy, better } : { type: 'denied', better };
 }
 
 export interface LiftWithdrawalsDeps {
@@ -72,34 +69,59 @@ export interface LiftWithdrawalsDeps {
 }
 
 /**
- * A holder keeps a numbered record, a tombstone, of each withdrawn contact. If it runs an older version of
- * disgover, it ignores a new announce of that contact, and responds with its latest number (`first.mark`). This
- * repeats the announce with that number, and resolves to the response that the holder would have given without
- * tombstones. @throws as a request.
+ * Repeats an announce that a holder has ignored because the contact was withdrawn earlier. Only holders with an
+ * older version of disgover do that. Resolves to the response that the holder would otherwise have given.
+ * @throws if the request fails.
  */
 export async function liftWithdrawals(
   holder: EncodedContact,
   query: NodesQuery,
-  first: Nodes,
-  { client, contacts, relayService }: LiftWithdrawalsDeps,
+  firstResponse: Nodes,
+  deps: LiftWithdrawalsDeps,
   options: RequestOptions,
 ): Promise<Nodes> {
-  const isOwn = (contact: EncodedContact) => contacts.registrations.own(contact.id)?.equals(contact) === true;
-  const announced = query.announced?.filter((one) => isOwn(one) || relayService.isRelayed(one)) ?? [];
-  if (announced.length === 0) return first;
-  const second = await client.findNode(holder, { ...query, announced, afterMark: first.mark }, options);
-  const byId = new Map(announced.map((contact) => [contact.id, contact]));
-  const conflicts = [...second.conflicts];
-  for (const { id } of conflicts) byId.delete(id);
-  for (const before of first.conflicts) {
-    const contact = byId.get(before.id);
-    if (contact === undefined || before.equals(contact)) continue;
-    // `before` is a conflict that only the first response reports. Unless it is the tombstone that blocked us,
-    // our first announce has replaced it at the holder, and the caller still needs to hear of it.
-    if (before.parse() instanceof Refusal || !contacts.isBlockedByTombstone(before, contact))
-      conflicts.push(before);
-    // Caches may still have the withdrawn version. Record its tombstone, so that we register a newer version.
-    else if (isOwn(contact)) contacts.recordTombstone(before, holder);
+  const isStillRegistered = (contact: EncodedContact) =>
+    isOwnRegistration(contact, deps) || deps.relayService.isRelayed(contact);
+  const announced = query.announced?.filter(isStillRegistered) ?? [];
+  if (announced.length === 0) return firstResponse;
+  // The holder numbers the withdrawals, and `mark` is its latest number. Sending that number back proves that
+  // this announce is newer than the withdrawal.
+  const secondQuery = { ...query, announced, afterMark: firstResponse.mark };
+  const secondResponse = await deps.client.findNode(holder, secondQuery, options);
+  const conflicts = reconcileConflicts(announced, firstResponse, secondResponse, holder, deps);
+  return { ...secondResponse, conflicts };
+}
+
+/**
+ * Combines the conflicts that a holder has reported for two announces of the same contacts. Leaves out the
+ * withdrawn contacts (tombstones) that blocked only the first announce.
+ */
+function reconcileConflicts(
+  announcedContacts: readonly EncodedContact[],
+  firstResponse: Nodes,
+  secondResponse: Nodes,
+  holder: EncodedContact,
+  deps: LiftWithdrawalsDeps,
+): EncodedContact[] {
+  const acceptedContacts = new Map(announcedContacts.map((contact) => [contact.id, contact]));
+  const conflicts = [...secondResponse.conflicts];
+  for (const { id } of conflicts) acceptedContacts.delete(id);
+  for (const conflict of firstResponse.conflicts) {
+    const contact = acceptedContacts.get(conflict.id);
+    if (contact === undefined || conflict.equals(contact)) continue;
+    const isParsable = !(conflict.parse() instanceof Refusal);
+    const isTombstone = isParsable && deps.contacts.isBlockedByTombstone(conflict, contact);
+    if (!isTombstone) {
+      // Our first announce replaced this contact at the holder, so the second response no longer reports it.
+      conflicts.push(conflict);
+    } else if (isOwnRegistration(contact, deps)) {
+      // Caches may still have the withdrawn version. Record its tombstone, so that we register a newer version.
+      deps.contacts.recordTombstone(conflict, holder);
+    }
   }
-  return { ...second, conflicts };
+  return conflicts;
+}
+
+function isOwnRegistration(contact: EncodedContact, { contacts }: LiftWithdrawalsDeps): boolean {
+  return contacts.registrations.own(contact.id)?.equals(contact) === true;
 }

@@ -1,55 +1,64 @@
-// Converts copies to and from their form in a response. The wire format has no status, so an outranked copy
-// is sent with a very high age, and an unconfirmed copy with a lifetime of 0. Either makes nodes of every
-// release ask the host.
+// Converts copies to and from their form in a response. The wire format has no field that says "confirm this
+// with the host". So a copy that may be superseded is sent with a very high age, and an unconfirmed copy with a
+// lifetime of 0. Either makes nodes of every release ask the host.
 
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { CopyFacts, Exact, Silence } from '../../base/wire/messages.js';
 import { asMerge, type Copy, type Silent } from '../contacts/copy.js';
 
-const SILENCE_OF: Record<Silent, Silence> = { host: 'all', parts: 'some', winner: 'some' };
+const SILENCE_ON_WIRE: Record<Silent, Silence> = { host: 'all', parts: 'some', winner: 'some' };
+/** On the wire, this lifetime marks a copy that its host has not confirmed. */
+const UNCONFIRMED_TTL = 0;
 
-/** The copy as it is sent in the response to a request that arrived at `now`. */
+/** Converts a stored copy to its form in a FIND-NODE response, in which times are relative to `now`. */
 export function exactOf(copy: Copy, now: number): Exact {
   const { contact, until, status, stamp, host, leaseMs, isMerge = false, silent } = copy;
-  const silence = silent === undefined ? 'none' : SILENCE_OF[silent];
-  const facts = { stamp, host, leaseMs, ageMs: ageOf(copy, now), isMerge, silence };
-  const leftMs = Math.min(Math.max(0, until - now), limits.registrationMs);
-  return { contact, ttlMs: status === 'unconfirmed' && !isMerge ? 0 : leftMs, facts };
+  const silence = silent === undefined ? 'none' : SILENCE_ON_WIRE[silent];
+  const facts = { stamp, host, leaseMs, ageMs: ageToSend(copy, now), isMerge, silence };
+  const remainingMs = Math.min(Math.max(0, until - now), limits.registrationMs);
+  const needsConfirmation = status === 'unconfirmed' && !isMerge;
+  return { contact, ttlMs: needsConfirmation ? UNCONFIRMED_TTL : remainingMs, facts };
+}
+
+/** When a contact from a response expires. */
+export function expiryOf(ttlSeconds: number, askedAt: number): number {
+  // An unconfirmed contact arrives with no lifetime. Keep it briefly, so that there is time to ask its host.
+  const lifetimeMs = ttlSeconds === UNCONFIRMED_TTL ? limits.cacheMs : 1_000 * ttlSeconds;
+  return askedAt + Math.min(lifetimeMs, limits.registrationMs);
+}
+
+/** Converts a contact from a FIND-NODE response to a local copy. Its age and lifetime count from `askedAt`. */
+export function copyOfAnswer(
+  { contact, ttlSeconds }: { readonly contact: EncodedContact; readonly ttlSeconds: number },
+  facts: CopyFacts,
+  askedAt: number,
+): Copy {
+  const copy: Copy = {
+    contact,
+    until: expiryOf(ttlSeconds, askedAt),
+    status: 'confirmed',
+    seenAt: askedAt - facts.ageMs,
+    stamp: facts.stamp,
+    host: facts.host,
+    leaseMs: facts.leaseMs,
+    silent: whichHostWasSilent(facts),
+  };
+  return facts.isMerge ? asMerge(copy) : copy;
 }
 
 /**
- * When a contact from a response expires. A lifetime of 0 marks an unconfirmed copy, which is kept for
- * limits.cacheMs so that there is time to ask its host.
+ * Decodes which host did not respond: the contact's own `host`, the hosts of some `parts` of a merge, or the
+ * host of a better contact that would be the `winner`.
  */
-export function expiryOf(ttlSeconds: number, askedAt: number): number {
-  return askedAt + Math.min(1_000 * ttlSeconds || limits.cacheMs, limits.registrationMs);
-}
-
-/** The copy in the response to a request that was sent at `askedAt`. */
-export function copyOfAnswer(
-  { contact, ttlSeconds }: { readonly contact: EncodedContact; readonly ttlSeconds: number },
-  { ageMs, stamp, host, leaseMs, silence, isMerge }: CopyFacts,
-  askedAt: number,
-): Copy {
-  const until = expiryOf(ttlSeconds, askedAt);
-  const some: Silent = isMerge ? 'parts' : 'winner';
-  const silent = { none: undefined, some, all: 'host' as const }[silence];
-  const copy: Copy = {
-    contact,
-    until,
-    status: 'confirmed',
-    seenAt: askedAt - ageMs,
-    stamp,
-    host,
-    leaseMs,
-    silent,
-  };
-  return isMerge ? asMerge(copy) : copy;
+function whichHostWasSilent({ silence, isMerge }: CopyFacts): Silent | undefined {
+  if (silence === 'all') return 'host';
+  if (silence === 'some') return isMerge ? 'parts' : 'winner';
+  return undefined;
 }
 
 /** The age to send for the copy. It is inflated if the receiver has to confirm the copy with its host. */
-function ageOf(copy: Copy, now: number): number {
+function ageToSend(copy: Copy, now: number): number {
   if (copy.status === 'unconfirmed') return Number.POSITIVE_INFINITY;
   const ageMs = Math.ceil(Math.max(0, now - copy.seenAt));
   return copy.status === 'outranked' ? ageMs + limits.registrationMs : ageMs;

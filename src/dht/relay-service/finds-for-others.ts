@@ -8,67 +8,67 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { Wanted } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 
-interface Finds {
+interface RunningFinds {
   count: number;
-  readonly stop: AbortScope;
+  readonly abortScope: AbortScope;
 }
 
 /** The abort reason when the requester's session ends. No caller sees it. */
-const left = new DisgoverError('LINK_LOST', 'the asker has left');
-const tooMany = new Refusal('RATE_LIMITED', 'FIND-NODEs on behalf of others');
+const REQUESTER_LEFT = new DisgoverError('LINK_LOST', 'the asker has left');
+const RATE_LIMITED = new Refusal('RATE_LIMITED', 'FIND-NODEs on behalf of others');
 
 export class FindsForOthers<Found> {
-  readonly #find: (id: ContactId, wanted: Wanted, signal: Abortable) => Promise<Found | undefined>;
+  readonly #find: (id: ContactId, options: Wanted, signal: Abortable) => Promise<Found | undefined>;
   // The running finds of each requester. At most limits.findsForOthers in total, and
   // limits.findsForOthersPerSession for one requester.
-  readonly #inFlight = new LazyMap<Session, Finds>();
-  #count = 0;
+  readonly #findsByRequester = new LazyMap<Session, RunningFinds>();
+  #totalCount = 0;
 
   /** `find` must not ask another node to search on its behalf, or two nodes could pass a search back and forth. */
-  constructor(find: (id: ContactId, wanted: Wanted, signal: Abortable) => Promise<Found | undefined>) {
+  constructor(find: (id: ContactId, options: Wanted, signal: Abortable) => Promise<Found | undefined>) {
     this.#find = find;
   }
 
   get size(): number {
-    return this.#count;
+    return this.#totalCount;
   }
 
   /**
-   * Finds the id for `asker`. Gives a Refusal if too many finds are running, or if the find fails. Rejects only
+   * Finds the id for `requester`. Gives a Refusal if too many finds are running, or if the find fails. Rejects only
    * on internal errors.
    */
-  run(id: ContactId, asker: Session, wanted: Wanted): Promise<Found | undefined | Refusal> | Refusal {
-    const finds = this.#inFlight.get(asker) ?? { count: 0, stop: new AbortScope() };
-    if (this.#count >= limits.findsForOthers || finds.count >= limits.findsForOthersPerSession)
-      return tooMany;
-    this.#inFlight.set(asker, finds);
+  run(id: ContactId, requester: Session, options: Wanted): Promise<Found | undefined | Refusal> | Refusal {
+    const finds = this.#findsByRequester.get(requester) ?? { count: 0, abortScope: new AbortScope() };
+    if (this.#totalCount >= limits.findsForOthers || finds.count >= limits.findsForOthersPerSession)
+      return RATE_LIMITED;
+    this.#findsByRequester.set(requester, finds);
     finds.count++;
-    this.#count++;
-    return this.#run(id, asker, wanted, finds);
+    this.#totalCount++;
+    return this.#findAndFreeSlot(id, requester, options, finds);
   }
 
   /** Aborts the finds of a session that has ended. */
-  forget(asker: Session): void {
-    this.#inFlight.get(asker)?.stop.abort(left);
+  forget(requester: Session): void {
+    this.#findsByRequester.get(requester)?.abortScope.abort(REQUESTER_LEFT);
   }
 
-  async #run(
+  async #findAndFreeSlot(
     id: ContactId,
-    asker: Session,
-    wanted: Wanted,
-    finds: Finds,
+    requester: Session,
+    options: Wanted,
+    finds: RunningFinds,
   ): Promise<Found | undefined | Refusal> {
     try {
-      return await this.#find(id, wanted, finds.stop);
+      return await this.#find(id, options, finds.abortScope);
     } catch (error) {
       if (!(error instanceof DisgoverError)) throw error;
       // If this node knows no other node, there is nowhere else to search, so the result is "not found". Any
       // other failure is sent as a refusal, so that the requester does not conclude that the id is absent.
-      return error.code === 'ERR_NO_NODES' ? undefined : tooMany;
+      return error.code === 'ERR_NO_NODES' ? undefined : RATE_LIMITED;
     } finally {
-      this.#count--;
+      this.#totalCount--;
       finds.count--;
-      if (finds.count === 0) this.#inFlight.delete(asker);
+      if (finds.count === 0) this.#findsByRequester.delete(requester);
     }
   }
 }

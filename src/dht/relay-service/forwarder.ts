@@ -10,45 +10,47 @@ import type { Session } from '../../net/session/session.js';
 import { TokenBuckets } from '../../net/session/token-buckets.js';
 
 /** The rate limit of each host. It is keyed by node id, so a host that reconnects gets no new tokens. */
-const RATE = { atOnce: limits.onwardPerHostPerMinute, perSecond: limits.onwardPerHostPerMinute / 60 };
+const RATE_PER_HOST = {
+  atOnce: limits.onwardPerHostPerMinute,
+  perSecond: limits.onwardPerHostPerMinute / 60,
+};
 
 export interface ForwarderDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly randomBytes: (count: number) => Uint8Array;
   /** Whether this node knows nodes that the host cannot dial. */
-  readonly isBeyond: (host: Session) => boolean;
+  readonly knowsNodesUnreachableBy: (host: Session) => boolean;
   /** Sends the contact to its holders. Rejects if none answers. */
   readonly announce: (contact: EncodedContact, host: ContactId) => Promise<unknown>;
   readonly withdraw: (contact: EncodedContact, host: ContactId) => Promise<unknown>;
 }
 
 interface Update {
-  readonly how: 'announced' | 'withdrawn';
+  readonly type: 'announced' | 'withdrawn';
   readonly contact: EncodedContact;
-  /** The id of the host's node. */
-  readonly by: ContactId;
+  readonly hostId: ContactId;
 }
 
-interface Host {
+interface HostQueue {
   /** The latest update of each id, oldest first. Never empty. */
   readonly waiting: Map<ContactId, Update>;
   /** Identifies the token bucket that limits this host's rate. */
-  readonly slot: number;
+  readonly bucketSlot: number;
 }
 
 export class Forwarder {
   readonly #deps: ForwarderDeps;
-  // Hosts with waiting updates, in round-robin order. An entry can outlast its session. At most
-  // limits.onwardWaiting.
-  readonly #hosts = new LazyMap<Session, Host>();
+  // One queue for each host with waiting updates, in round-robin order. A queue can outlast its session. There
+  // are at most limits.onwardWaiting.
+  readonly #queues = new LazyMap<Session, HostQueue>();
   readonly #buckets: TokenBuckets;
   // The latest update of each id that is being sent. At most limits.onwardAtOnce.
   readonly #inFlight = new LazyMap<ContactId, Update>();
   // The number of waiting updates. Above limits.onwardWaiting, the longest queue of any host loses its oldest
   // update.
-  #size = 0;
-  #running = 0;
+  #waitingCount = 0;
+  #sendingCount = 0;
   #alarm: Alarm | undefined;
   #isClosed = false;
 
@@ -58,16 +60,15 @@ export class Forwarder {
   }
 
   get size(): number {
-    return this.#size;
+    return this.#waitingCount;
   }
 
   /** The number of hosts with waiting updates. */
-  get hosts(): number {
-    return this.#hosts.size;
+  get hostCount(): number {
+    return this.#queues.size;
   }
 
-  /** The number of token buckets in use. */
-  get shares(): number {
+  get bucketCount(): number {
     return this.#buckets.size;
   }
 
@@ -75,30 +76,26 @@ export class Forwarder {
    * Queues a host's announce or withdrawal for forwarding. Skips it if the host can dial all known nodes itself,
    * or if an identical update is in flight.
    */
-  add(how: Update['how'], contact: EncodedContact, session: Session): void {
-    if (this.#isClosed || !this.#deps.isBeyond(session)) return;
-    const update = { how, contact, by: (session.peer as EncodedContact).id };
+  add(type: Update['type'], contact: EncodedContact, session: Session): void {
+    if (this.#isClosed || !this.#deps.knowsNodesUnreachableBy(session)) return;
+    const update = { type, contact, hostId: (session.peer as EncodedContact).id };
     if (this.#isBeingSent(update, session)) return;
-    this.#dequeue(session, contact.id);
-    contact.forgetParsed();
-    const host = this.#hosts.get(session) ?? { waiting: new Map(), slot: this.#buckets.slotOf(update.by) };
-    this.#hosts.set(session, host);
-    host.waiting.set(contact.id, update);
-    if (++this.#size > limits.onwardWaiting) this.#evictFromLongestQueue();
+    this.#enqueue(session, update);
+    if (this.#waitingCount > limits.onwardWaiting) this.#evictFromLongestQueue();
     this.#sendWaiting();
   }
 
   /** Drops the announces of a session that has ended. Its withdrawals are still forwarded. */
   forget(session: Session): void {
-    for (const [id, { how }] of this.#hosts.get(session)?.waiting ?? [])
-      if (how === 'announced') this.#dequeue(session, id);
+    for (const [id, { type }] of this.#queues.get(session)?.waiting ?? [])
+      if (type === 'announced') this.#dequeue(session, id);
   }
 
   close(): void {
     this.#isClosed = true;
     this.#alarm?.cancel();
-    this.#hosts.clear();
-    this.#size = 0;
+    this.#queues.clear();
+    this.#waitingCount = 0;
   }
 
   /** Sends updates round-robin over the hosts, within the limits on concurrency and rate. */
@@ -106,17 +103,17 @@ export class Forwarder {
     if (this.#isClosed) return;
     const now = this.#deps.now();
     let nextTokenAt = Number.POSITIVE_INFINITY;
-    for (const [session, host] of this.#hosts) {
-      if (this.#running >= limits.onwardAtOnce) return;
-      const [update] = host.waiting.values();
+    for (const [session, queue] of this.#queues) {
+      if (this.#sendingCount >= limits.onwardAtOnce) return;
+      const [update] = queue.waiting.values();
       if (update === undefined) continue;
-      if (!this.#buckets.take(host.slot, 1, RATE, now)) {
-        nextTokenAt = Math.min(nextTokenAt, this.#buckets.readyAt(host.slot, RATE));
+      if (!this.#buckets.take(queue.bucketSlot, 1, RATE_PER_HOST, now)) {
+        nextTokenAt = Math.min(nextTokenAt, this.#buckets.readyAt(queue.bucketSlot, RATE_PER_HOST));
         continue;
       }
       this.#dequeue(session, update.contact.id);
       // If the host has more updates, move it to the end of the round-robin order.
-      if (this.#hosts.delete(session)) this.#hosts.set(session, host);
+      if (this.#queues.delete(session)) this.#queues.set(session, queue);
       void this.#send(update);
     }
     this.#alarm?.cancel();
@@ -125,48 +122,67 @@ export class Forwarder {
   }
 
   /** Whether an identical update is in flight, and the host has queued no newer one for the id. */
-  #isBeingSent({ how, contact, by }: Update, session: Session): boolean {
-    const sending = this.#inFlight.get(contact.id);
-    const hasNewerWaiting = this.#hosts.get(session)?.waiting.has(contact.id) ?? false;
-    return !hasNewerWaiting && sending?.how === how && sending.by === by && sending.contact.equals(contact);
+  #isBeingSent({ type, contact, hostId }: Update, session: Session): boolean {
+    if (this.#queues.get(session)?.waiting.has(contact.id)) return false;
+    const inFlight = this.#inFlight.get(contact.id);
+    if (inFlight === undefined) return false;
+    return inFlight.type === type && inFlight.hostId === hostId && inFlight.contact.equals(contact);
   }
 
   async #send(update: Update): Promise<void> {
-    const { how, contact, by } = update;
+    const { type, contact, hostId } = update;
     const { announce, withdraw } = this.#deps;
-    this.#running++;
+    this.#sendingCount++;
     this.#inFlight.set(contact.id, update);
     try {
-      await (how === 'announced' ? announce(contact, by) : withdraw(contact, by));
+      await (type === 'announced' ? announce(contact, hostId) : withdraw(contact, hostId));
     } catch {
       // No retry is needed: the host republishes, and a withdrawn contact expires.
     } finally {
-      this.#running--;
+      this.#sendingCount--;
       if (this.#inFlight.get(contact.id) === update) this.#inFlight.delete(contact.id);
       this.#sendWaiting();
     }
   }
 
+  /** Appends the update to its host's queue, and drops any earlier update of the same id from that queue. */
+  #enqueue(session: Session, update: Update): void {
+    const { contact, hostId } = update;
+    this.#dequeue(session, contact.id);
+    // Keep only the contact's bytes while it waits, to save memory.
+    contact.forgetParsed();
+    const queue = this.#queues.get(session) ?? {
+      waiting: new Map(),
+      bucketSlot: this.#buckets.slotOf(hostId),
+    };
+    this.#queues.set(session, queue);
+    queue.waiting.set(contact.id, update);
+    this.#waitingCount++;
+  }
+
   #dequeue(session: Session, id: ContactId): void {
-    const waiting = this.#hosts.get(session)?.waiting;
+    const waiting = this.#queues.get(session)?.waiting;
     if (!waiting?.delete(id)) return;
-    this.#size--;
-    if (waiting.size === 0) this.#hosts.delete(session);
+    this.#waitingCount--;
+    if (waiting.size === 0) this.#queues.delete(session);
   }
 
   /** Drops the oldest update of the host that has the most updates waiting. */
   #evictFromLongestQueue(): void {
-    let longest: readonly [Session, Host] | undefined;
+    const session = this.#sessionWithLongestQueue();
+    if (session === undefined) return;
+    const [oldestId] = (this.#queues.get(session) as HostQueue).waiting.keys();
+    if (oldestId !== undefined) this.#dequeue(session, oldestId);
+  }
+
+  #sessionWithLongestQueue(): Session | undefined {
+    let busiestSession: Session | undefined;
     let longestSize = 0;
-    for (const entry of this.#hosts) {
-      const { waiting } = entry[1];
+    for (const [session, { waiting }] of this.#queues) {
       if (waiting.size <= longestSize) continue;
-      longest = entry;
+      busiestSession = session;
       longestSize = waiting.size;
     }
-    if (longest === undefined) return;
-    const [session, host] = longest;
-    const [oldestId] = host.waiting.keys();
-    if (oldestId !== undefined) this.#dequeue(session, oldestId);
+    return busiestSession;
   }
 }

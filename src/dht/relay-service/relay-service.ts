@@ -2,9 +2,11 @@
 // runs finds for nodes that have fewer transports.
 
 import { Refusal } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import type { Abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Exact } from '../../base/wire/messages.js';
+import type { Exact, Wanted } from '../../base/wire/messages.js';
 import { reachOf } from '../../base/wire/reach.js';
 import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
@@ -35,19 +37,12 @@ export class RelayService {
     this.#arbitration = arbitration;
     this.#alarms = alarms;
     this.hosts = new RelayedHosts(self.contact.id);
-    this.finds = new FindsForOthers(async (id, { maxAgeMs, alive }, signal) => {
-      const now = runtime.now();
-      // A very high `maxAgeMs` would let the find return a cached contact of any age, so bypass the cache then.
-      const fresh = maxAgeMs > limits.cacheMs;
-      const asked = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
-      const value = await deps.finder.valueOf(id, asked);
-      return value && exactOf(value, now);
-    });
+    this.finds = new FindsForOthers((id, options, signal) => findForOtherNode(id, options, signal, deps));
     this.#forwarder = new Forwarder({
       now: () => runtime.now(),
       alarms,
       randomBytes: (count) => runtime.randomBytes(count),
-      isBeyond: (host) => deps.routing.hasNodeOutside(reachOf(host)),
+      knowsNodesUnreachableBy: (host) => deps.routing.hasNodeOutside(reachOf(host)),
       announce: (contact, host) => announceFor(contact, host, deps),
       withdraw: (contact, host) => withdraw(contact, deps, {}, host),
     });
@@ -63,10 +58,8 @@ export class RelayService {
    * id are routed to the session. But another host with a better contact keeps the route if it still responds.
    */
   handleAnnounce(contact: EncodedContact, session: Session): void {
-    if (this.hosts.serves(contact, session)) this.#forwarder.add('announced', contact, session);
-    const host = this.hosts.get(contact.id);
-    const hasOtherHost = host !== undefined && host.session.peer?.id !== session.peer?.id;
-    if (hasOtherHost && this.#arbitration.decide(host.contact, contact) === host.contact)
+    if (this.hosts.acceptHost(contact, session)) this.#forwarder.add('announced', contact, session);
+    if (this.#hasOtherHostWithBetterContact(contact, session))
       void this.#rerouteIfHostIsSilent(contact, session);
     else this.hosts.add(contact, session);
   }
@@ -74,7 +67,8 @@ export class RelayService {
   /** Removes the id's route to the session, and forwards the withdrawal if this node is a relay for the contact. */
   handleWithdrawal(contact: EncodedContact, session: Session): void {
     const wasRouted = this.hosts.remove(contact.id, session);
-    if (wasRouted || this.hosts.serves(contact, session)) this.#forwarder.add('withdrawn', contact, session);
+    if (wasRouted || this.hosts.acceptHost(contact, session))
+      this.#forwarder.add('withdrawn', contact, session);
   }
 
   /** Drops the routes, queued announces and running finds of a session that has ended. */
@@ -88,24 +82,30 @@ export class RelayService {
    * there are no hosts.
    */
   dismissHosts(): Promise<unknown> | undefined {
-    const answers = this.hosts.sessions.map(({ peer, pending }) => {
-      const query = { target: { id: (peer as EncodedContact).idBytes }, closing: { withdrawsAll: false } };
-      return pending.request((requestId) => ({ ...findNodeOf(query), requestId }), 'nodes', {
-        extraMs: times.closeSilenceMs,
-      });
-    });
-    return answers.length === 0
-      ? undefined
-      : Promise.race([Promise.allSettled(answers), this.#alarms.sleep(times.closeSilenceMs)]);
+    const responses = this.hosts.sessions.map(sendClosingNotice);
+    if (responses.length === 0) return undefined;
+    return Promise.race([Promise.allSettled(responses), this.#alarms.sleep(times.closeSilenceMs)]);
   }
 
+  /** The sizes of this service's tables and queues, for diagnostics. */
   sizes() {
-    const { size: waiting, hosts, shares } = this.#forwarder;
-    return { finds: this.finds.size, relayed: this.hosts.size, onward: { waiting, hosts, shares } };
+    const forwarder = this.#forwarder;
+    return {
+      finds: this.finds.size,
+      relayed: this.hosts.size,
+      onward: { waiting: forwarder.size, hosts: forwarder.hostCount, shares: forwarder.bucketCount },
+    };
   }
 
   close(): void {
     this.#forwarder.close();
+  }
+
+  /** Whether the id is already routed to a different host, and the arbiter prefers that host's contact. */
+  #hasOtherHostWithBetterContact(contact: EncodedContact, session: Session): boolean {
+    const currentHost = this.hosts.get(contact.id);
+    if (currentHost === undefined || currentHost.session.peer?.id === session.peer?.id) return false;
+    return this.#arbitration.decide(currentHost.contact, contact) === currentHost.contact;
   }
 
   /**
@@ -117,4 +117,27 @@ export class RelayService {
     const isSilent = !(answer instanceof Refusal) && answer?.contact === undefined;
     if (isSilent && session.endedBy === undefined) this.hosts.add(contact, session);
   }
+}
+
+/** Runs a find that another node has requested, and converts the result to its form in a response. */
+async function findForOtherNode(
+  id: ContactId,
+  { maxAgeMs, alive }: Wanted,
+  signal: Abortable,
+  deps: RelayServiceDeps,
+): Promise<Exact | undefined> {
+  const startedAt = deps.options.runtime.now();
+  // A very high `maxAgeMs` would let the find return a cached contact of any age, so bypass the cache then.
+  const fresh = maxAgeMs > limits.cacheMs;
+  const findOptions = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
+  const value = await deps.finder.valueOf(id, findOptions);
+  return value === undefined ? undefined : exactOf(value, startedAt);
+}
+
+/** Tells a host that this relay is closing, in a FIND-NODE request. Resolves when the host responds. */
+function sendClosingNotice(session: Session): Promise<unknown> {
+  const host = session.peer as EncodedContact;
+  const query = { target: { id: host.idBytes }, closing: { withdrawsAll: false } };
+  const makeRequest = (requestId: number) => ({ ...findNodeOf(query), requestId });
+  return session.pending.request(makeRequest, 'nodes', { extraMs: times.closeSilenceMs });
 }

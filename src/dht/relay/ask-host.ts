@@ -26,36 +26,37 @@ export interface AskingDeps {
 const RELAY_LATE_MS = 250;
 
 /**
- * Pings the host of `asked`, passes its current contact to `read`, and resolves to the result. `read` gets
- * `undefined` if the host, or every relay that answers, does not have the id.
+ * Pings the host of a contact, directly if possible and otherwise through its relays.
+ * @param mapResult Gets the host's current contact, or `undefined` if the host, or every relay that answers, does
+ * not have the id.
  * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`, the errors of a ping; the signal's reason.
  */
 export function askHost<Result>(
-  asked: EncodedContact,
+  target: EncodedContact,
   deps: AskingDeps,
   signal: Abortable | undefined,
-  read: (contact: EncodedContact | undefined, from?: EncodedContact) => Result,
+  mapResult: (contact: EncodedContact | undefined, from?: EncodedContact) => Result,
 ): Promise<Result> {
-  const addresses = addressesOf(asked);
+  const addresses = addressesOf(target);
   for (const { type } of addresses) {
     if (!deps.self.hasTransport(type)) continue;
-    return deps.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
-      // A visit is a link that does not add its peer to the routing table. If the peer is the very node that we
-      // asked for, offer it to the table anyway.
-      if (isVisit && peer?.id === asked.id) deps.routing.verify(peer);
-      return read(contactIn(pong, asked), peer);
+    return deps.client.ping(addresses, target.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
+      // A one-off connection (a visit) does not add its peer to the routing table. But if the caller was looking
+      // for this very node, offer it to the table.
+      if (isVisit && peer?.id === target.id) deps.routing.verify(peer);
+      return mapResult(checkedContactIn(pong, target), peer);
     });
   }
-  return askRelays(asked, deps, { signal }).then(({ contact }) => read(contact));
+  return askRelays(target, deps, { signal }).then(({ contact }) => mapResult(contact));
 }
 
 /**
  * Pings a host through its relays, and resolves to the host's first response. The result is empty if relays
  * respond but none gets an answer from the host.
- * @throws the same errors as `askHost`.
+ * @throws the last error if no relay responds, or the signal's reason.
  */
 export async function askRelays(
-  asked: EncodedContact,
+  target: EncodedContact,
   deps: AskingDeps,
   options: RequestOptions,
   question?: Question,
@@ -64,61 +65,73 @@ export async function askRelays(
   let hasRelayAnswered = false;
   let lastError: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can connect to');
   const hostAnswer = withResolvers<HostAnswer>();
-  const askOne = async (ask: () => Promise<HostAnswer>) => {
+  const tryRelay = async (pingRelay: () => Promise<HostAnswer>) => {
     try {
-      const answer = await ask();
-      if (contactIn(answer, asked) !== undefined || answer.confirmation !== undefined)
-        hostAnswer.resolve(answer);
+      const answer = await pingRelay();
+      if (isFromHost(answer, target)) hostAnswer.resolve(answer);
       hasRelayAnswered = true;
     } catch (error) {
-      if (signal?.aborted || (error instanceof DisgoverError && error.code === 'ERR_CLOSED'))
-        hostAnswer.reject(error);
+      if (signal?.aborted || isClosedError(error)) hostAnswer.reject(error);
       lastError = error;
     }
   };
-  const asks: Promise<void>[] = [];
-  for (const relay of relaysOf(asked)) {
-    const ask = askerOf(relay, asked, deps, options, question);
-    if (ask === undefined) continue;
-    asks.push(askOne(ask));
+  const attempts: Promise<void>[] = [];
+  for (const relay of relaysOf(target)) {
+    const pingRelay = prepareRelayPing(relay, target, deps, options, question);
+    if (pingRelay === undefined) continue;
+    const attempt = tryRelay(pingRelay);
+    attempts.push(attempt);
     // Move on to the next relay when this one is late, or finishes without an answer from the host.
-    const answer = await Promise.race([hostAnswer.promise, asks.at(-1), deps.alarms.sleep(RELAY_LATE_MS)]);
+    const answer = await Promise.race([hostAnswer.promise, attempt, deps.alarms.sleep(RELAY_LATE_MS)]);
     if (answer) return answer;
   }
-  const answer = await Promise.race([hostAnswer.promise, Promise.all(asks).then(() => undefined)]);
+  const answer = await Promise.race([hostAnswer.promise, Promise.all(attempts).then(() => undefined)]);
   if (answer) return answer;
   if (!hasRelayAnswered) throw lastError;
   return {};
 }
 
 /** Returns a function that asks the relay, or `undefined` if this node cannot reach the relay. */
-function askerOf(
-  { via, address }: RelayAddress,
-  asked: EncodedContact,
+function prepareRelayPing(
+  { via: relayId, address }: RelayAddress,
+  target: EncodedContact,
   { self, client, routing, relayService }: AskingDeps,
   options: RequestOptions,
   question: Question | undefined,
 ): (() => Promise<HostAnswer>) | undefined {
-  if (via === self.contact.id) {
-    return async () => {
-      const answer = await abortable(
-        Promise.resolve(relayService.hosts.ping(asked.id, undefined, question)),
-        options.signal,
-      );
-      if (answer instanceof Refusal) throw DisgoverError.from(answer);
-      return answer ?? {};
-    };
-  }
+  if (relayId === self.contact.id) return () => pingOwnRelayedHost(target, relayService, options, question);
   // Prefer the relay's address in the routing table. The address in the contact is the one that the host uses,
   // and might not work from here.
-  const known = routing.get(via);
-  if (known === undefined && !self.hasTransport(address.type)) return undefined;
-  const relay = known ?? EncodedContact.from({ id: via, transport: address });
-  return () => client.pingThrough(relay, asked.idBytes, options, question);
+  const relayInTable = routing.get(relayId);
+  if (relayInTable === undefined && !self.hasTransport(address.type)) return undefined;
+  const relay = relayInTable ?? EncodedContact.from({ id: relayId, transport: address });
+  return () => client.pingThrough(relay, target.idBytes, options, question);
+}
+
+/** Pings a host for which this node is itself the relay. The answer is empty if the host is not connected. */
+async function pingOwnRelayedHost(
+  target: EncodedContact,
+  relayService: AskingDeps['relayService'],
+  { signal }: RequestOptions,
+  question: Question | undefined,
+): Promise<HostAnswer> {
+  const pendingAnswer = Promise.resolve(relayService.hosts.ping(target.id, undefined, question));
+  const answer = await abortable(pendingAnswer, signal);
+  if (answer instanceof Refusal) throw DisgoverError.from(answer);
+  return answer ?? {};
+}
+
+/** Whether a relay's answer comes from the host. A relay that cannot reach the host sends an empty answer. */
+function isFromHost(answer: HostAnswer, target: EncodedContact): boolean {
+  return checkedContactIn(answer, target) !== undefined || answer.confirmation !== undefined;
+}
+
+function isClosedError(error: unknown): boolean {
+  return error instanceof DisgoverError && error.code === 'ERR_CLOSED';
 }
 
 /** The contact in the answer, if any. @throws `ERR_ID_MISMATCH` if its id is not the one that was asked for. */
-function contactIn({ contact }: HostAnswer, asked: EncodedContact): EncodedContact | undefined {
-  if (contact === undefined || contact.id === asked.id) return contact;
-  throw new DisgoverError('ID_MISMATCH', `asked ${asked.id} got ${contact.id}`);
+function checkedContactIn({ contact }: HostAnswer, target: EncodedContact): EncodedContact | undefined {
+  if (contact === undefined || contact.id === target.id) return contact;
+  throw new DisgoverError('ID_MISMATCH', `asked ${target.id} got ${contact.id}`);
 }

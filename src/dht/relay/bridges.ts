@@ -11,37 +11,37 @@ import { isBridging, type Reach } from '../../base/wire/reach.js';
 
 export class Bridges {
   readonly #ownTransports: Reach;
-  readonly #met = new LatestMap<ContactId, EncodedContact>(limits.bridges);
+  readonly #bridgesById = new LatestMap<ContactId, EncodedContact>(limits.bridges);
 
   constructor(ownTransports: Reach) {
     this.#ownTransports = ownTransports;
   }
 
   get size(): number {
-    return this.#met.size;
+    return this.#bridgesById.size;
   }
 
-  /** Most recently met first. */
+  /** The known bridges, starting with the one that responded most recently. */
   get contacts(): readonly EncodedContact[] {
-    return [...this.#met.values()].reverse();
+    return [...this.#bridgesById.values()].reverse();
   }
 
   /**
-   * Orders the candidates for this node's relays: the bridges, closest to `key` first, and then `others`. Bridges
+   * Orders the candidates for this node's relays: the bridges, closest to `key` first, and then `otherNodes`. Bridges
    * make better relays, because more nodes can dial them.
    */
-  bridgesFirst(others: readonly EncodedContact[], key: Key): readonly EncodedContact[] {
-    const bridges = closestOf(key, this.#met.values(), limits.bridges);
-    return [...bridges, ...others.filter(({ id }) => !this.#met.has(id))];
+  bridgesFirst(otherNodes: readonly EncodedContact[], key: Key): readonly EncodedContact[] {
+    const bridges = closestOf(key, this.#bridgesById.values(), limits.bridges);
+    return [...bridges, ...otherNodes.filter(({ id }) => !this.#bridgesById.has(id))];
   }
 
-  /** Remembers a node that has answered at its address if it is a bridge, and otherwise forgets it. */
+  /** Called when a node responds at its address. Keeps the node only if it has a transport that we lack. */
   recordResponse(contact: EncodedContact): void {
-    if (isBridging(this.#ownTransports, contact)) this.#met.set(contact.id, contact);
-    else this.#met.delete(contact.id);
+    if (isBridging(this.#ownTransports, contact)) this.#bridgesById.set(contact.id, contact);
+    else this.#bridgesById.delete(contact.id);
   }
 
   recordFailure(id: ContactId): void {
-    this.#met.delete(id);
+    this.#bridgesById.delete(id);
   }
 }

@@ -18,18 +18,19 @@ export interface OutOfReachDeps {
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }
 
+/** How long to cache a bridge's report that this node can dial all the nodes that the bridge knows. */
+const ALL_REACHABLE_CACHE_MS = 20_000;
 /**
- * How long to cache a bridge's report on whether it knows nodes that this node cannot dial. "Yes" lasts longer
- * than "no", because one bridge's "no" does not rule out that another bridge knows such nodes.
+ * How long to cache a report of nodes that this node cannot dial. It outlasts the opposite report, because a
+ * bridge that knows no such nodes cannot rule out that another bridge does.
  */
-const YES_MS = 60_000;
-const NO_MS = 20_000;
+const SOME_UNREACHABLE_CACHE_MS = 60_000;
 
 export class OutOfReach {
   readonly #deps: OutOfReachDeps;
-  #yesUntil = Number.NEGATIVE_INFINITY;
-  #noUntil = Number.NEGATIVE_INFINITY;
-  #asking: Promise<boolean | undefined> | undefined;
+  #someUnreachableUntil = Number.NEGATIVE_INFINITY;
+  #allReachableUntil = Number.NEGATIVE_INFINITY;
+  #pendingReport: Promise<boolean | undefined> | undefined;
 
   constructor(deps: OutOfReachDeps) {
     this.#deps = deps;
@@ -38,56 +39,71 @@ export class OutOfReach {
   /** Whether this node has several transports, and none of them reaches all the nodes that it knows. */
   get isDivided(): boolean {
     const { self, routing } = this.#deps;
-    const names = self.transportNames;
-    return names.size > 1 && [...names].every((name) => routing.hasNodeOutside(new Set([name])));
+    const transports = self.transportNames;
+    return (
+      transports.size > 1 &&
+      [...transports].every((transport) => routing.hasNodeOutside(new Set([transport])))
+    );
   }
 
-  /** Records whether a FIND-NODE response reports nodes that this node cannot dial (the flag `beyond`). */
-  recordResponse({ beyond, exact, copy }: Nodes, from: EncodedContact): void {
-    const { options, self, bridges } = this.#deps;
-    // A bridge's response without `beyond` means "no", with one exception. A peer that runs an older disgover
-    // version omits the flag whenever it returns a contact. Such a response has `exact` but no `copy`.
-    const mayHaveOmittedFlag = exact !== undefined && copy === undefined;
-    const isNo = bridges.size > 0 && !mayHaveOmittedFlag && isBridging(self.transportNames, from);
-    if (beyond) this.#yesUntil = options.runtime.now() + YES_MS;
-    else if (isNo) this.#noUntil = options.runtime.now() + NO_MS;
+  /** Caches what a FIND-NODE response says about nodes that this node cannot dial. */
+  recordResponse(response: Nodes, responder: EncodedContact): void {
+    const reportsUnreachableNodes = response.beyond;
+    if (reportsUnreachableNodes) this.#cacheSomeUnreachable();
+    else if (this.#wouldHaveReportedUnreachable(response, responder)) this.#cacheAllReachable();
   }
 
   /** Whether bridges know nodes that this node cannot dial. Asks a bridge if no report is cached. */
   async hasNodes(waitMs = 1_000): Promise<boolean> {
     const { options, alarms, bridges } = this.#deps;
     const now = options.runtime.now();
-    if (now < this.#yesUntil) return true;
-    if (now < this.#noUntil || bridges.size === 0) return false;
-    this.#asking ??= this.#ask(bridges.contacts[0] as EncodedContact);
-    // If the bridge does not respond in time, use the report that expired last. Without any report, assume yes,
-    // so that the find asks other bridges.
-    const answer = await Promise.race([this.#asking, alarms.sleep(waitMs)]);
-    return answer ?? this.#isPresumedYes;
+    if (now < this.#someUnreachableUntil) return true;
+    if (now < this.#allReachableUntil || bridges.size === 0) return false;
+    this.#pendingReport ??= this.#askBridge(bridges.contacts[0] as EncodedContact);
+    const report = await Promise.race([this.#pendingReport, alarms.sleep(waitMs)]);
+    return report ?? this.#presumesSomeUnreachable;
   }
 
   /**
-   * Whether to assume that some nodes cannot be dialled, when no bridge responds. Follows the report that
-   * expires last, and is true if there has been none.
+   * Whether to assume that some nodes cannot be dialled, when no bridge responds. The cached report that expires
+   * last decides. Without any report the answer is true, so that a find goes on to ask other bridges.
    */
-  get #isPresumedYes(): boolean {
-    return this.#yesUntil >= this.#noUntil;
+  get #presumesSomeUnreachable(): boolean {
+    return this.#someUnreachableUntil >= this.#allReachableUntil;
+  }
+
+  /** Whether the responder would have told us if it knew nodes that we cannot dial. */
+  #wouldHaveReportedUnreachable(response: Nodes, responder: EncodedContact): boolean {
+    const { self, bridges } = this.#deps;
+    if (bridges.size === 0) return false;
+    // Older versions of disgover do not report unreachable nodes in a response that contains a contact.
+    const isContactFromOlderVersion = response.exact !== undefined && response.copy === undefined;
+    if (isContactFromOlderVersion) return false;
+    return isBridging(self.transportNames, responder);
   }
 
   /** Asks whether the bridge knows nodes that this node cannot dial. Resolves to `undefined` if the request fails. */
-  async #ask(bridge: EncodedContact): Promise<boolean | undefined> {
+  async #askBridge(bridge: EncodedContact): Promise<boolean | undefined> {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
-    const { options } = this.#deps;
-    const nodes = await this.#deps.findNode(bridge, query, {}).catch((error) => {
-      // An unresponsive bridge will soon be forgotten, and without bridges a "not found" would wrongly look
-      // certain. So if this node presumes that some nodes are out of reach, cache that as a "yes".
-      if (isSilence(error) && this.#isPresumedYes) this.#yesUntil = options.runtime.now() + YES_MS;
+    const response = await this.#deps.findNode(bridge, query, {}).catch((error) => {
+      // We will soon forget an unresponsive bridge. Remember that there may be nodes behind it, or a find would
+      // wrongly treat "not found" as certain.
+      if (isSilence(error) && this.#presumesSomeUnreachable) this.#cacheSomeUnreachable();
       return undefined;
     });
-    this.#asking = undefined;
-    // Cache a "no" after any response. If the bridge said "yes", `heard` has cached that, and "yes" takes
-    // precedence.
-    if (nodes !== undefined) this.#noUntil = options.runtime.now() + NO_MS;
-    return nodes && nodes.beyond === true;
+    this.#pendingReport = undefined;
+    if (response === undefined) return undefined;
+    // This is safe even if the bridge has reported unreachable nodes. That report was cached when the response
+    // arrived, and takes precedence.
+    this.#cacheAllReachable();
+    return response.beyond === true;
+  }
+
+  #cacheSomeUnreachable(): void {
+    this.#someUnreachableUntil = this.#deps.options.runtime.now() + SOME_UNREACHABLE_CACHE_MS;
+  }
+
+  #cacheAllReachable(): void {
+    this.#allReachableUntil = this.#deps.options.runtime.now() + ALL_REACHABLE_CACHE_MS;
   }
 }

@@ -20,34 +20,36 @@ export class RelayedHosts {
   readonly #ownId: ContactId;
   // The host of each relayed id. Above limits.relayedIds entries, the host with the most ids loses its oldest
   // id.
-  readonly #hosts = new LazyMap<ContactId, RelayedHost>();
+  readonly #routes = new LazyMap<ContactId, RelayedHost>();
   // The ids of each session, oldest first. At most limits.sessions sets of limits.relayedIdsPerSession ids.
-  readonly #ids = new LazyMap<Session, Set<ContactId>>();
+  readonly #idsBySession = new LazyMap<Session, Set<ContactId>>();
   // The latest session of each host, even if its ids are routed to another host. At most limits.sessions.
   readonly #sessionOfHost = new LazyMap<ContactId, Session>();
   // PINGs in flight per requester. At most limits.sessions entries, each up to limits.requestsInFlightPerPeer.
-  readonly #inFlight = new LazyMap<Session, number>();
+  readonly #pingsInFlight = new LazyMap<Session, number>();
 
-  constructor(own: ContactId) {
-    this.#ownId = own;
+  constructor(ownId: ContactId) {
+    this.#ownId = ownId;
   }
 
   get size(): number {
-    return this.#hosts.size;
+    return this.#routes.size;
   }
 
   get sessions(): readonly Session[] {
-    return [...this.#ids.keys()];
+    return [...this.#idsBySession.keys()];
   }
 
   /**
-   * Whether this node is a relay for the contact: the contact names it, and the session's peer has no address of
-   * its own. If so, also records the session as the route to that peer.
+   * Accepts the session's peer as a host that this node relays for, and remembers the session. Returns false if
+   * the peer has an address of its own, or if the contact does not name this node as a relay.
    */
-  serves(contact: EncodedContact, session: Session): boolean {
+  acceptHost(contact: EncodedContact, session: Session): boolean {
     const peer = session.peer as EncodedContact;
     const hasOwnAddress = peer.contact.transport !== undefined;
-    if (hasOwnAddress || !relaysOf(contact).some(({ via }) => via === this.#ownId)) return false;
+    if (hasOwnAddress) return false;
+    const namesThisRelay = relaysOf(contact).some(({ via }) => via === this.#ownId);
+    if (!namesThisRelay) return false;
     if (session.endedBy === undefined) this.#sessionOfHost.set(peer.id, session);
     return true;
   }
@@ -55,89 +57,116 @@ export class RelayedHosts {
   /** Routes the id to the session if this relay serves the contact. The latest host of an id wins. */
   add(contact: EncodedContact, session: Session): void {
     const { id } = contact;
-    if (!this.serves(contact, session)) return void this.remove(id, session);
-    const ids = this.#ids.get(session) ?? new Set();
-    if (!ids.has(id) && ids.size >= limits.relayedIdsPerSession) return;
-    if (!ids.has(id)) this.#dropRoute(id);
-    this.#ids.set(session, ids.add(id));
-    this.#hosts.set(id, { session, contact });
-    if (this.#hosts.size > limits.relayedIds) this.#evictFromLargestHost();
+    if (!this.acceptHost(contact, session)) {
+      this.remove(id, session);
+      return;
+    }
+    const ids = this.#idsBySession.get(session) ?? new Set();
+    if (!ids.has(id)) {
+      if (ids.size >= limits.relayedIdsPerSession) return;
+      // The id may still be routed to another session.
+      this.#dropRoute(id);
+    }
+    this.#idsBySession.set(session, ids.add(id));
+    this.#routes.set(id, { session, contact });
+    if (this.#routes.size > limits.relayedIds) this.#evictFromLargestHost();
   }
 
   get(id: ContactId): RelayedHost | undefined {
-    return this.#hosts.get(id);
+    return this.#routes.get(id);
   }
 
   /** Removes the route of a withdrawn id. Returns false if the id is not routed to this session. */
   remove(id: ContactId, session: Session): boolean {
-    if (this.#hosts.get(id)?.session !== session) return false;
+    if (this.#routes.get(id)?.session !== session) return false;
     this.#dropRoute(id);
     return true;
   }
 
   /** Removes the routes of a session that has ended. */
   forget(session: Session): void {
-    for (const id of this.#ids.get(session) ?? []) this.#hosts.delete(id);
-    this.#ids.delete(session);
+    for (const id of this.#idsBySession.get(session) ?? []) this.#routes.delete(id);
+    this.#idsBySession.delete(session);
     if (session.peer && this.#sessionOfHost.get(session.peer.id) === session)
       this.#sessionOfHost.delete(session.peer.id);
   }
 
   /**
-   * Passes a PING on to the host that `question` names, or else to the host of the id. Returns `undefined` if
-   * that host is not connected or is the requester, and a Refusal if too many PINGs are in flight. Resolves to an
-   * empty response if the host is unresponsive. `asker` is the requester's session, and is absent if this node
-   * itself asks.
+   * Passes a PING on to a host. Resolves to its response, which is empty if the host is unresponsive.
+   * @param requester The session on which the PING arrived. Absent if this node itself asks.
+   * @param question May name the host to ask. By default, the PING goes to the current host of the id.
+   * @returns `undefined` if the host is not connected, or is the requester itself.
    */
-  ping(id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {
+  ping(id: ContactId, requester?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {
     const host =
-      question?.host === undefined ? this.#hosts.get(id)?.session : this.#sessionOfHost.get(question.host);
-    if (host === undefined || host === asker) return undefined;
-    const isAskerAtLimit = asker && (this.#inFlight.get(asker) ?? 0) >= limits.requestsInFlightPerPeer;
-    if (isAskerAtLimit || host.pending.size >= limits.requestsInFlightPerPeer)
-      return new Refusal('RATE_LIMITED', 'relayed PINGs');
-    return this.#ask(host, id, asker, question);
+      question?.host === undefined ? this.#routes.get(id)?.session : this.#sessionOfHost.get(question.host);
+    if (host === undefined || host === requester) return undefined;
+    if (this.#hasTooManyInFlight(host, requester)) return new Refusal('RATE_LIMITED', 'relayed PINGs');
+    return this.#forwardPing(host, id, requester, question);
+  }
+
+  #hasTooManyInFlight(host: Session, requester: Session | undefined): boolean {
+    const pingsOfRequester = requester === undefined ? 0 : (this.#pingsInFlight.get(requester) ?? 0);
+    return (
+      pingsOfRequester >= limits.requestsInFlightPerPeer ||
+      host.pending.size >= limits.requestsInFlightPerPeer
+    );
   }
 
   /** Sends the PING over the host's session. Resolves to an empty answer if that fails. */
-  async #ask(host: Session, id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> {
-    if (asker !== undefined) this.#countInFlight(asker, 1);
+  async #forwardPing(
+    host: Session,
+    id: ContactId,
+    requester?: Session,
+    question?: Question,
+  ): Promise<HostAnswer> {
+    if (requester !== undefined) this.#countInFlight(requester, 1);
     try {
       const makePing = (requestId: number) =>
         ({ type: 'ping', requestId, id: bytesOfContactId(id), question }) as const;
-      const { contact, confirmation } = await host.pending.request(makePing, 'pong', {});
-      // Take the host's id from the session, which has proved it, and not from the response.
-      return {
-        ...(contact?.id === id && { contact }),
-        ...(confirmation && { confirmation: { ...confirmation, host: host.peer?.id } }),
-      };
+      const pong = await host.pending.request(makePing, 'pong', {});
+      return answerToPassOn(pong, id, host);
     } catch {
-      return {}; // a timeout, an ERROR and a closed session look the same to the asker
+      // The requester gets the same empty answer for a timeout, an error response and a closed session.
+      return {};
     } finally {
-      if (asker !== undefined) this.#countInFlight(asker, -1);
+      if (requester !== undefined) this.#countInFlight(requester, -1);
     }
   }
 
-  #countInFlight(asker: Session, change: 1 | -1): void {
-    const count = (this.#inFlight.get(asker) ?? 0) + change;
-    if (count > 0) this.#inFlight.set(asker, count);
-    else this.#inFlight.delete(asker);
+  #countInFlight(requester: Session, change: 1 | -1): void {
+    const count = (this.#pingsInFlight.get(requester) ?? 0) + change;
+    if (count > 0) this.#pingsInFlight.set(requester, count);
+    else this.#pingsInFlight.delete(requester);
   }
 
   #dropRoute(id: ContactId): void {
-    const session = this.#hosts.get(id)?.session;
+    const session = this.#routes.get(id)?.session;
     if (session === undefined) return;
-    this.#hosts.delete(id);
-    const ids = this.#ids.get(session);
+    this.#routes.delete(id);
+    const ids = this.#idsBySession.get(session);
     ids?.delete(id);
-    if (ids?.size === 0) this.#ids.delete(session);
+    if (ids?.size === 0) this.#idsBySession.delete(session);
   }
 
   /** Evicts from the host with the most ids, so that one large host cannot push out the others. */
   #evictFromLargestHost(): void {
-    let largest = new Set<ContactId>();
-    for (const ids of this.#ids.values()) if (ids.size > largest.size) largest = ids;
-    const [oldest] = largest;
-    if (oldest !== undefined) this.#dropRoute(oldest);
+    let idsOfLargestHost = new Set<ContactId>();
+    for (const ids of this.#idsBySession.values())
+      if (ids.size > idsOfLargestHost.size) idsOfLargestHost = ids;
+    const [oldestId] = idsOfLargestHost;
+    if (oldestId !== undefined) this.#dropRoute(oldestId);
   }
+}
+
+/** What a relay passes on from a host's response. It leaves out a contact that does not have the requested id. */
+function answerToPassOn(
+  { contact, confirmation }: HostAnswer,
+  requestedId: ContactId,
+  host: Session,
+): HostAnswer {
+  const answer = contact?.id === requestedId ? { contact } : {};
+  if (confirmation === undefined) return answer;
+  // Take the host's id from the session, where the host has proved it. The response could claim any id.
+  return { ...answer, confirmation: { ...confirmation, host: host.peer?.id } };
 }

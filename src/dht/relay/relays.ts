@@ -36,40 +36,40 @@ interface Relay {
   /** The session over which the relay has received our announces. */
   session: Session;
   /** When `session` replaced an earlier session with this relay. */
-  renewedAt: number;
+  reconnectedAt: number;
 }
 
 /** The minimum time between two checks of the relays. */
-const CHECK_MS = 1_000;
-/** The usual minimum time between `onChanged` calls, so that a flapping relay does not cause constant announces. */
-const CHANGE_MS = limits.relayKeepAliveMs / 2;
+const MIN_CHECK_GAP_MS = 1_000;
+/** The usual minimum time between announces of new relay addresses. It limits the cost of a flapping relay. */
+const MIN_PUBLISH_GAP_MS = limits.relayKeepAliveMs / 2;
 
 /** How long a node with too few relays keeps checking whether a former relay has restarted. */
-const RESTART_MS = 30_000;
+const RESTART_WINDOW_MS = 30_000;
 /**
  * How long to wait for former relays to answer a ping, when looking for a replacement for a closing relay. It
  * is short, because the closing relay is waiting for our response.
  */
-const RECALL_MS = 250;
+const FORMER_RELAY_WAIT_MS = 250;
 
 export class Relays {
   readonly #deps: RelaysDeps;
   // The current relays, by node id. At most limits.relays.
   readonly #relays = new LazyMap<ContactId, Relay>();
   // Failed relays, each with the time until which it is skipped.
-  readonly #failed = new LatestMap<ContactId, number>(limits.relaysFailed);
+  readonly #failedRelays = new LatestMap<ContactId, number>(limits.relaysFailed);
   // Relays that have closed or failed, each with the time until which it is pinged in case it restarts.
-  readonly #former = new LatestMap<EncodedContact, number>(limits.relays);
+  readonly #formerRelays = new LatestMap<EncodedContact, number>(limits.relays);
   #addresses: readonly TransportInfo[] = [];
-  /** The relay addresses in this node's registrations. They lag behind `#addresses` until `onChanged` is called. */
+  /** The relay addresses in this node's registrations. They can lag behind, because publishing is rate-limited. */
   #publishedAddresses: readonly TransportInfo[] = [];
-  /** The last result of `onChanged`: if a promise, it resolves when the new relay addresses are announced. */
-  #announced: unknown;
-  #check: Promise<void> | undefined;
+  /** Await this to know that the last published relay addresses have been announced to the holders. */
+  #lastAnnounce: unknown;
+  #runningCheck: Promise<void> | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
-  #changedAt = Number.NEGATIVE_INFINITY;
+  #publishedAt = Number.NEGATIVE_INFINITY;
   #alarm: Alarm | undefined;
-  #alarmAt = Number.POSITIVE_INFINITY;
+  #nextCheckAt = Number.POSITIVE_INFINITY;
   #isClosed = false;
 
   constructor(deps: RelaysDeps) {
@@ -82,7 +82,7 @@ export class Relays {
 
   /** The number of failed relays that are remembered. */
   get failedCount(): number {
-    return this.#failed.size;
+    return this.#failedRelays.size;
   }
 
   /** The addresses to put into registered contacts. Empty until a relay is found. */
@@ -108,7 +108,7 @@ export class Relays {
 
   /** Called when a node enters the routing table. It may serve as a relay, even if it has failed before. */
   onNode({ id }: EncodedContact): void {
-    this.#failed.delete(id);
+    this.#failedRelays.delete(id);
     if (this.#relays.size < limits.relays && this.#deps.isNeeded()) this.#checkSoon();
   }
 
@@ -122,28 +122,25 @@ export class Relays {
    */
   replaceClosing({ id }: EncodedContact): Promise<unknown> | undefined {
     const relay = this.#relays.get(id);
-    if (relay === undefined && !this.#failed.has(id)) return undefined;
+    if (relay === undefined && !this.#failedRelays.has(id)) return undefined;
     // A former relay may have restarted by now, and could be the replacement.
-    const formerRelaysPinged =
-      this.#former.size > 0
-        ? Promise.race([this.#pingFormerRelays(), this.#deps.alarms.sleep(RECALL_MS)])
-        : undefined;
+    const formerRelaysPinged = this.#pingFormerRelaysBriefly();
     if (relay === undefined) this.#markFailed(id);
     else this.#drop(relay, { mayRestart: true });
     // A running check may have missed that the relay is closing, so wait for it and then run another.
     return Promise.resolve(formerRelaysPinged)
-      .then(() => this.#check)
+      .then(() => this.#runningCheck)
       .then(() => this.#checkNow())
-      .then(() => this.#announced);
+      .then(() => this.#lastAnnounce);
   }
 
   /** Releases the relays when nothing is registered any more. Their sessions close once they are idle. */
   releaseAll(): void {
     this.#alarm?.cancel();
-    this.#alarmAt = Number.POSITIVE_INFINITY;
+    this.#nextCheckAt = Number.POSITIVE_INFINITY;
     this.#relays.clear();
-    this.#failed.clear();
-    this.#former.clear();
+    this.#failedRelays.clear();
+    this.#formerRelays.clear();
     this.#addresses = [];
   }
 
@@ -154,68 +151,90 @@ export class Relays {
 
   /** Checks the relays, or joins the running check, and then schedules the next check. */
   #checkNow(): Promise<void> {
-    this.#check ??= this.#checkAll().finally(() => {
-      this.#check = undefined;
+    this.#runningCheck ??= this.#checkAll().finally(() => {
+      this.#runningCheck = undefined;
       void this.#pingFormerRelays();
-      this.#checkAt(this.#checkedAt + (this.#former.size > 0 ? CHECK_MS : limits.relayKeepAliveMs));
-      for (const { session } of this.#relays.values()) if (session.endedBy !== undefined) this.#checkSoon();
+      this.#scheduleNextCheck();
     });
-    return this.#check;
+    return this.#runningCheck;
+  }
+
+  #scheduleNextCheck(): void {
+    const isAwaitingRestart = this.#formerRelays.size > 0;
+    this.#scheduleCheck(this.#checkedAt + (isAwaitingRestart ? MIN_CHECK_GAP_MS : limits.relayKeepAliveMs));
+    // A relay's session may have ended while the last check was running.
+    for (const { session } of this.#relays.values()) if (session.endedBy !== undefined) this.#checkSoon();
   }
 
   /** Replaces relays that no longer answer. */
   async #checkAll(): Promise<void> {
     this.#checkedAt = this.#deps.now();
     await Promise.all(Array.from(this.#relays.values(), (relay) => this.#checkRelay(relay)));
-    // If no relay is a bridge (a node with a transport that this node lacks) but a candidate is, drop a relay to
-    // make room for it. Only a bridge can forward announces and withdrawals to other transports.
-    const last = this.contacts[limits.relays - 1];
-    const { isBridge } = this.#deps;
-    if (last && !this.contacts.some(isBridge) && this.#candidates().some(isBridge))
-      this.#relays.delete(last.id);
+    this.#makeRoomForBridge();
     while (!this.#isClosed && this.#relays.size < limits.relays) {
-      const next = this.#candidates().slice(0, limits.relays - this.#relays.size);
-      if (next.length === 0) break;
-      await Promise.all(next.map((candidate) => this.#tryAsRelay(candidate)));
+      const candidates = this.#candidates().slice(0, limits.relays - this.#relays.size);
+      if (candidates.length === 0) break;
+      await Promise.all(candidates.map((candidate) => this.#tryAsRelay(candidate)));
     }
     if (!this.#isClosed) this.#updateAddresses();
+  }
+
+  /**
+   * Drops one relay if that lets this node get its first bridge, a relay with a transport that this node lacks.
+   * Only a bridge can forward our announces and withdrawals to other transports.
+   */
+  #makeRoomForBridge(): void {
+    const { isBridge } = this.#deps;
+    const relays = this.contacts;
+    const relayInLastSlot = relays[limits.relays - 1];
+    if (relayInLastSlot === undefined || relays.some(isBridge)) return;
+    if (this.#candidates().some(isBridge)) this.#relays.delete(relayInLastSlot.id);
   }
 
   /** The nearby nodes that are not our relays yet, and have not failed recently. */
   #candidates(): readonly EncodedContact[] {
     const now = this.#deps.now();
-    return this.#deps
-      .candidates()
-      .filter(({ id }) => !this.#relays.has(id) && (this.#failed.get(id) ?? Number.NEGATIVE_INFINITY) <= now);
+    return this.#deps.candidates().filter(({ id }) => {
+      const skipUntil = this.#failedRelays.get(id);
+      const hasFailedRecently = skipUntil !== undefined && now < skipUntil;
+      return !this.#relays.has(id) && !hasFailedRecently;
+    });
   }
 
   /** Pings a relay. If it responds over a new session, it has lost its routes and gets all announces again. */
   async #checkRelay(relay: Relay): Promise<void> {
     const { contact } = relay;
-    const session = await this.#sessionWith(contact);
-    if (this.#relays.get(contact.id) !== relay || session === relay.session) return;
-    // Drop a relay that is unresponsive or whose sessions keep ending.
+    const session = await this.#pingForSession(contact);
+    const wasDroppedMeanwhile = this.#relays.get(contact.id) !== relay;
+    if (wasDroppedMeanwhile || session === relay.session) return;
     const now = this.#deps.now();
-    if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs)
-      return this.#drop(relay, { mayRestart: session === undefined });
+    const isUnresponsive = session === undefined;
+    const keepsDisconnecting = now - relay.reconnectedAt < limits.relayKeepAliveMs;
+    if (isUnresponsive || keepsDisconnecting) {
+      this.#drop(relay, { mayRestart: isUnresponsive });
+      return;
+    }
     relay.session = session;
-    relay.renewedAt = now;
+    relay.reconnectedAt = now;
     await this.#deps.announceAll(contact);
   }
 
   /** Makes the node one of our relays if it answers a ping. */
   async #tryAsRelay(contact: EncodedContact): Promise<void> {
-    const session = await this.#sessionWith(contact);
-    if (session === undefined) return this.#markFailed(contact.id);
+    const session = await this.#pingForSession(contact);
+    if (session === undefined) {
+      this.#markFailed(contact.id);
+      return;
+    }
     if (this.#isClosed) return;
-    this.#relays.set(contact.id, { contact, session, renewedAt: Number.NEGATIVE_INFINITY });
-    // A relay that our addresses already name was dropped earlier and has returned. It needs our announces
-    // again to route PINGs here.
-    if (this.#addresses.some(({ via }) => via === contact.id)) await this.#deps.announceAll(contact);
+    this.#relays.set(contact.id, { contact, session, reconnectedAt: Number.NEGATIVE_INFINITY });
+    // A relay that we dropped earlier needs our announces again, so that it can route PINGs to this node.
+    const isReturningRelay = this.#addresses.some(({ via }) => via === contact.id);
+    if (isReturningRelay) await this.#deps.announceAll(contact);
   }
 
   /** The session over which the node answers a ping, if it does. */
-  async #sessionWith(contact: EncodedContact): Promise<Session | undefined> {
+  async #pingForSession(contact: EncodedContact): Promise<Session | undefined> {
     try {
       const session = await this.#deps.ping(contact);
       return session.endedBy === undefined ? session : undefined;
@@ -224,11 +243,11 @@ export class Relays {
     }
   }
 
-  /** Stops using a relay. With `mayRestart`, remembers it for `#pingFormerRelays`. */
+  /** Stops using a relay. If it may restart, remembers it for a while, so that we keep pinging it. */
   #drop({ contact }: Relay, { mayRestart }: { mayRestart: boolean }): void {
     this.#relays.delete(contact.id);
     this.#markFailed(contact.id);
-    if (mayRestart) this.#former.set(contact, this.#deps.now() + RESTART_MS);
+    if (mayRestart) this.#formerRelays.set(contact, this.#deps.now() + RESTART_WINDOW_MS);
   }
 
   /**
@@ -236,17 +255,30 @@ export class Relays {
    * while, so it takes this ping to put it back into the routing table. Does not reject.
    */
   #pingFormerRelays(): Promise<unknown> {
-    for (const [contact, until] of this.#former)
-      if (until <= this.#deps.now() || this.#relays.has(contact.id) || this.size >= limits.relays)
-        this.#former.delete(contact);
+    this.#pruneFormerRelays();
     const ping = async (contact: EncodedContact) => {
-      if ((await this.#sessionWith(contact)) !== undefined) this.#former.delete(contact);
+      if ((await this.#pingForSession(contact)) !== undefined) this.#formerRelays.delete(contact);
     };
-    return Promise.all(Array.from(this.#former.keys(), ping));
+    return Promise.all(Array.from(this.#formerRelays.keys(), ping));
+  }
+
+  /** Pings former relays, and waits only briefly for their responses. Returns `undefined` if there are none. */
+  #pingFormerRelaysBriefly(): Promise<unknown> | undefined {
+    if (this.#formerRelays.size === 0) return undefined;
+    return Promise.race([this.#pingFormerRelays(), this.#deps.alarms.sleep(FORMER_RELAY_WAIT_MS)]);
+  }
+
+  /** Forgets the former relays whose restart is no longer worth waiting for. */
+  #pruneFormerRelays(): void {
+    const hasEnoughRelays = this.size >= limits.relays;
+    for (const [contact, giveUpAt] of this.#formerRelays) {
+      const isInUseAgain = this.#relays.has(contact.id);
+      if (giveUpAt <= this.#deps.now() || isInUseAgain || hasEnoughRelays) this.#formerRelays.delete(contact);
+    }
   }
 
   #markFailed(id: ContactId): void {
-    this.#failed.set(id, this.#deps.now() + limits.relayKeepAliveMs);
+    this.#failedRelays.set(id, this.#deps.now() + limits.relayKeepAliveMs);
   }
 
   /**
@@ -263,52 +295,60 @@ export class Relays {
 
   /** Puts changed relay addresses into this node's registrations, or schedules a check that will. */
   #publishAddresses(): void {
-    if (!this.#deps.isNeeded()) this.#publishedAddresses = this.#addresses; // no registration to update
+    const hasRegistrations = this.#deps.isNeeded();
+    if (!hasRegistrations) this.#publishedAddresses = this.#addresses;
     if (this.#publishedAddresses === this.#addresses) return;
     const now = this.#deps.now();
-    // New relay addresses are normally announced at most once per CHANGE_MS. Do not wait if this node's
-    // registrations have lost relays and name at most one that works. A deploy may close that relay next, and
-    // this node would then look dead.
-    const working = this.#publishedAddresses.filter(({ via }) => this.#relays.has(via as ContactId));
-    const hasLostRelays = working.length < this.#publishedAddresses.length;
-    const isUrgent = hasLostRelays && working.length <= 1;
-    if (!isUrgent && now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);
+    const hasPublishedRecently = now - this.#publishedAt < MIN_PUBLISH_GAP_MS;
+    if (hasPublishedRecently && !this.#isPublishingUrgent()) {
+      this.#scheduleCheck(this.#publishedAt + MIN_PUBLISH_GAP_MS);
+      return;
+    }
     this.#publishedAddresses = this.#addresses;
-    this.#changedAt = now;
-    this.#announced = this.#deps.onChanged();
+    this.#publishedAt = now;
+    this.#lastAnnounce = this.#deps.onChanged();
+  }
+
+  /**
+   * Whether this node's registrations have lost relays, and name at most one that still works. A deploy may close
+   * that relay next, and this node would then look dead.
+   */
+  #isPublishingUrgent(): boolean {
+    const workingAddresses = this.#publishedAddresses.filter(({ via }) => this.#relays.has(via as ContactId));
+    const hasLostRelays = workingAddresses.length < this.#publishedAddresses.length;
+    return hasLostRelays && workingAddresses.length <= 1;
   }
 
   #checkSoon(): void {
-    if (this.#check === undefined) this.#checkAt(Math.max(this.#deps.now(), this.#checkedAt + CHECK_MS));
+    if (this.#runningCheck === undefined)
+      this.#scheduleCheck(Math.max(this.#deps.now(), this.#checkedAt + MIN_CHECK_GAP_MS));
   }
 
   /** Schedules a check of the relays, unless an earlier one is already scheduled. */
-  #checkAt(moment: number): void {
-    if (this.#isClosed || moment >= this.#alarmAt) return;
+  #scheduleCheck(time: number): void {
+    if (this.#isClosed || time >= this.#nextCheckAt) return;
     this.#alarm?.cancel();
-    this.#alarmAt = moment;
-    this.#alarm = this.#deps.alarms.at(moment, () => {
-      this.#alarmAt = Number.POSITIVE_INFINITY;
+    this.#nextCheckAt = time;
+    this.#alarm = this.#deps.alarms.at(time, () => {
+      this.#nextCheckAt = Number.POSITIVE_INFINITY;
       if (this.#deps.isNeeded()) void this.#checkNow();
       else this.releaseAll();
     });
   }
 }
 
-/**
- * One address per relay, covering as many transports as possible. The relays are sorted by id, because a
- * different order would change the contact and cause a new announce.
- */
+/** Picks one address of each relay, covering as many transports as possible. */
 export function relayAddresses(relays: readonly EncodedContact[]): readonly TransportInfo[] {
-  const types = new Set<string>();
-  const chosen: TransportInfo[] = [];
-  const inOrder = [...relays].sort((a, b) => compareText(a.id, b.id));
-  for (const relay of inOrder.slice(0, limits.addressesInContact)) {
+  const coveredTransports = new Set<string>();
+  const chosenAddresses: TransportInfo[] = [];
+  // Use a fixed order, because reordered addresses would change our contacts and cause new announces.
+  const sortedRelays = [...relays].sort((a, b) => compareText(a.id, b.id));
+  for (const relay of sortedRelays.slice(0, limits.addressesInContact)) {
     const addresses = addressesOf(relay);
-    const address = addresses.find(({ type }) => !types.has(type)) ?? addresses[0];
+    const address = addresses.find(({ type }) => !coveredTransports.has(type)) ?? addresses[0];
     if (address === undefined) continue;
-    types.add(address.type);
-    chosen.push({ ...address, via: relay.id });
+    coveredTransports.add(address.type);
+    chosenAddresses.push({ ...address, via: relay.id });
   }
-  return chosen;
+  return chosenAddresses;
 }

@@ -14,70 +14,65 @@ export interface ListenerDeps {
   readonly alarms: Alarms;
   readonly client: Pick<RpcClient, 'poll'>;
   readonly signal: Abortable;
-  /**
-   * Whether a holder's notices cover every change. False if some hosts use another transport, which ends the
-   * polling.
-   */
-  readonly areHoldersEnough: () => Promise<boolean>;
+  /** Resolves to false if some hosts use a transport that our holders lack. The listener then stops polling. */
+  readonly doHoldersSeeAllChanges: () => Promise<boolean>;
   readonly onNotice: (id: ContactId, listener: Listener) => void;
-  /** The listener has ended, and its ids get no more notices. */
+  /** Called when the listener stops polling. Its ids get no more notices. */
   readonly onEnd: (listener: Listener) => void;
 }
 
 /** The minimum time between two polls. Notices from that time are batched into one frame. */
-const GAP_MS = 20;
+const MIN_POLL_GAP_MS = 20;
 
 export class Listener {
-  readonly node: EncodedContact;
+  readonly holder: EncodedContact;
   /** The holder's token for our subscriptions. If the holder no longer accepts it, the subscriptions are lost. */
   readonly token: number;
-  // The ids that we watch at this holder. This set and `#ended` have at most one entry for each watch.
+  // The ids that we watch at this holder. At most one for each watch.
   readonly ids = new Set<ContactId>();
-  /** The ids to unsubscribe from in the next poll. */
-  readonly #ended = new Set<ContactId>();
-  /** When the holder last responded. */
-  heardAt: number;
+  // The next poll sends these ids to the holder. At most one for each watch.
+  readonly #idsToUnsubscribe = new Set<ContactId>();
+  lastResponseAt: number;
 
-  constructor(node: EncodedContact, lease: number, deps: ListenerDeps) {
-    this.node = node;
-    this.token = lease;
-    this.heardAt = deps.now();
-    void this.#run(deps);
+  constructor(holder: EncodedContact, token: number, deps: ListenerDeps) {
+    this.holder = holder;
+    this.token = token;
+    this.lastResponseAt = deps.now();
+    void this.#pollUntilEnded(deps);
   }
 
   add(id: ContactId): void {
     this.ids.add(id);
-    this.#ended.delete(id);
+    this.#idsToUnsubscribe.delete(id);
   }
 
   remove(id: ContactId): void {
     this.ids.delete(id);
-    this.#ended.add(id);
+    this.#idsToUnsubscribe.add(id);
   }
 
   /** Polls until no ids are left, a poll fails, or the notices can no longer be relied on. Then calls `onEnd`. */
-  async #run({
-    now,
-    alarms,
-    client,
-    signal,
-    areHoldersEnough,
-    onNotice,
-    onEnd,
-  }: ListenerDeps): Promise<void> {
-    // Number the polls from the clock. An earlier listener may have used this lease, and the holder would
-    // treat a reused number as a retry.
-    let number = Math.floor(now()) >>> 0;
-    while ((await areHoldersEnough()) && this.ids.size > 0) {
-      const gap = alarms.sleep(GAP_MS);
-      const poll = { lease: this.token, number, ended: idsInPart(this.#ended) };
-      const news = await client.poll(this.node, poll, times.pollMs, signal).catch(() => undefined);
-      if (!news?.isLeased) break;
-      this.heardAt = now();
-      for (const id of news.changed) onNotice(id, this);
-      await gap;
-      number = (number + 1) >>> 0;
+  async #pollUntilEnded(deps: ListenerDeps): Promise<void> {
+    const { now, alarms, doHoldersSeeAllChanges, onNotice, onEnd } = deps;
+    // Take the first poll number from the clock. If we reused a number from an earlier listener, the holder
+    // would treat our poll as a retry.
+    let pollNumber = Math.floor(now()) >>> 0;
+    while ((await doHoldersSeeAllChanges()) && this.ids.size > 0) {
+      const minimumGap = alarms.sleep(MIN_POLL_GAP_MS);
+      const response = await this.#sendPoll(pollNumber, deps);
+      const isStillSubscribed = response?.isLeased === true;
+      if (!isStillSubscribed) break;
+      this.lastResponseAt = now();
+      for (const id of response.changed) onNotice(id, this);
+      await minimumGap;
+      pollNumber = (pollNumber + 1) >>> 0;
     }
     onEnd(this);
+  }
+
+  /** Sends one long poll, with as many ids to unsubscribe from as fit. Resolves to `undefined` if it fails. */
+  #sendPoll(pollNumber: number, { client, signal }: ListenerDeps) {
+    const poll = { lease: this.token, number: pollNumber, ended: idsInPart(this.#idsToUnsubscribe) };
+    return client.poll(this.holder, poll, times.pollMs, signal).catch(() => undefined);
   }
 }

@@ -2,7 +2,6 @@
 // sends one notice as soon as its response would be different, which ends the subscription. Notices travel by
 // long poll: each watcher keeps a PING open, and the PONG lists the changed ids.
 
-import { binaryText } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
@@ -18,6 +17,7 @@ import type { HostChecks } from '../confirm/host-checks.js';
 import { type HostCopy, hostKeyOf, isHostCopy, isUsableUnasked } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
+import { fingerprintOf, NO_CONTACT } from './fingerprint.js';
 
 export interface WatchersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'contacts' | 'routing'> {
   readonly confirmer: Pick<Confirmer, 'valueOf'>;
@@ -25,228 +25,278 @@ export interface WatchersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'con
 }
 
 interface Watcher {
-  /** A random token for the watcher's subscriptions, which lets it detect that we have lost them. Never 0. */
-  readonly lease: number;
-  readonly ids: Set<ContactId>;
-  readonly changed: Set<ContactId>;
-  /** The last response and its poll number. A retried poll gets the same ids, so that no notice is lost. */
-  last?: { readonly number: number; readonly ids: readonly ContactId[] };
-  heardAt: number;
-  /** Answers the open poll. */
-  wake?: () => void;
+  /** A random number that the watcher presents in each poll. A mismatch shows that we have lost its subscriptions. */
+  readonly token: number;
+  readonly subscribedIds: Set<ContactId>;
+  /** The ids to report in the response to the next poll. */
+  readonly changedIds: Set<ContactId>;
+  /** A retried poll gets this response again, so that no notice is lost. */
+  lastResponse?: { readonly pollNumber: number; readonly changedIds: readonly ContactId[] };
+  lastRequestAt: number;
+  answerOpenPoll?: () => void;
 }
 
-interface Watched {
+interface WatchedId {
   readonly key: Key;
   readonly watchers: Set<Watcher>;
   /** A fingerprint of the id's copies, taken when the first watcher subscribed. */
-  readonly copies: string;
-  /**
-   * The contact that this node returned to the watchers, encoded by `textOf`. Absent until the first response
-   * is ready.
-   */
-  told?: string;
+  readonly copiesFingerprint: string;
+  /** A fingerprint of the contact that we returned to the watchers. Absent until the first response is ready. */
+  responseFingerprint?: string;
 }
 
+/** For each host that has been pinged in one round of checks, whether it still has its registration. */
+type HostProbes = Map<string, Promise<boolean>>;
+
 /** How long to wait for a host to confirm a copy. */
-const WAIT_MS = 2_000;
-/** Lease tokens range from 1 to this. */
-const MAX_LEASE = 2 ** 32 - 1;
+const HOST_WAIT_MS = 2_000;
+/** A holder that has no room for a subscription returns this instead of a token. */
+export const SUBSCRIPTION_DECLINED = 0;
+/** Subscription tokens range from 1 to this. */
+const MAX_TOKEN = 2 ** 32 - 1;
 
 export class Watchers {
   readonly #deps: WatchersDeps;
-  // Keyed by process. Has at most limits.watchers entries.
+  // One entry for each process that watches ids here. At most limits.watchers.
   readonly #watchers = new LazyMap<string, Watcher>();
   // Has at most one entry for each subscription.
-  readonly #watched = new LazyMap<ContactId, Watched>();
+  readonly #watchedIds = new LazyMap<ContactId, WatchedId>();
   // The total number of subscriptions, at most limits.watchedForOthers.
-  #size = 0;
-  #isRunning = false;
+  #subscriptionCount = 0;
+  #isMonitoring = false;
 
   constructor(deps: WatchersDeps) {
     this.#deps = deps;
   }
 
   get size(): number {
-    return this.#size;
+    return this.#subscriptionCount;
   }
 
   /**
    * Subscribes the node to one notice, sent when `answer` becomes outdated. Returns the token that the node must
-   * present in its polls, or 0 if we have too many subscriptions.
+   * present in its polls, or SUBSCRIPTION_DECLINED if we have too many subscriptions.
    */
   add(id: ContactId, node: EncodedContact, answer: Exact | undefined | Promise<Exact | undefined>): number {
+    if (!this.#hasRoomFor(node)) return SUBSCRIPTION_DECLINED;
+    const watcher = this.#addOrRenewWatcher(node);
+    const watchedId = this.#subscribe(watcher, id);
+    void Promise.resolve(answer).then((response) => {
+      const isHostSilent = response?.facts.silence === 'all';
+      this.#notifyIfValueChanged(id, watchedId, isHostSilent ? NO_CONTACT : fingerprintOf(response?.contact));
+    });
+    void this.#monitorWhileWatched();
+    return watcher.token;
+  }
+
+  /** Handles a watcher's long poll. Resolves when one of its ids has changed, or after times.pollMs. */
+  async poll({ lease: token, number: pollNumber, ended: endedIds }: Poll, session: Session): Promise<News> {
+    const watcher = this.#authenticate(session, token);
+    if (watcher === undefined) return { isLeased: false, changed: [] };
+    watcher.lastRequestAt = this.#deps.options.runtime.now();
+    this.#cancelSubscriptions(watcher, endedIds);
+    const isRetry = watcher.lastResponse?.pollNumber === pollNumber;
+    if (!isRetry) {
+      watcher.answerOpenPoll?.();
+      requeueUnacknowledged(watcher, pollNumber);
+      if (watcher.changedIds.size === 0) await this.#waitForChangeOrTimeout(watcher);
+    }
+    return { isLeased: true, changed: takeChangedIds(watcher, pollNumber) };
+  }
+
+  /** Whether one more subscription of the node stays within the limits. */
+  #hasRoomFor(node: EncodedContact): boolean {
+    if (this.#subscriptionCount >= limits.watchedForOthers) return false;
+    const watcher = this.#watchers.get(processOf(node));
+    if (watcher === undefined) return this.#watchers.size < limits.watchers;
+    return watcher.subscribedIds.size + watcher.changedIds.size < limits.watches;
+  }
+
+  #addOrRenewWatcher(node: EncodedContact): Watcher {
     const { runtime } = this.#deps.options;
-    const known = this.#watchers.get(processOf(node));
-    const isFull =
-      known === undefined
-        ? this.#watchers.size >= limits.watchers
-        : known.ids.size + known.changed.size >= limits.watches;
-    if (isFull || this.#size >= limits.watchedForOthers) return 0;
-    const lease = 1 + Math.floor(randomFraction(runtime) * MAX_LEASE);
-    const watcher: Watcher = known ?? { lease, ids: new Set(), changed: new Set(), heardAt: 0 };
-    watcher.heardAt = runtime.now();
-    this.#watchers.set(processOf(node), watcher);
-    const watched = this.#watched.get(id) ?? {
+    const processKey = processOf(node);
+    const now = runtime.now();
+    const token = 1 + Math.floor(randomFraction(runtime) * MAX_TOKEN);
+    const watcher: Watcher = this.#watchers.get(processKey) ?? {
+      token,
+      subscribedIds: new Set(),
+      changedIds: new Set(),
+      lastRequestAt: now,
+    };
+    watcher.lastRequestAt = now;
+    this.#watchers.set(processKey, watcher);
+    return watcher;
+  }
+
+  #subscribe(watcher: Watcher, id: ContactId): WatchedId {
+    const watchedId = this.#watchedIds.get(id) ?? {
       key: keyOfId(id),
       watchers: new Set(),
-      copies: this.#fingerprintOfCopies(id),
+      copiesFingerprint: this.#fingerprintOfCopies(id),
     };
-    this.#watched.set(id, watched);
-    if (!watcher.ids.has(id)) this.#size++;
-    watcher.ids.add(id);
-    watched.watchers.add(watcher);
-    void Promise.resolve(answer).then((exact) =>
-      this.#notifyIfChanged(id, watched, textOf(exact?.contact, exact?.facts.silence === 'all')),
-    );
-    void this.#monitorWhileWatched();
-    return watcher.lease;
+    this.#watchedIds.set(id, watchedId);
+    if (!watcher.subscribedIds.has(id)) this.#subscriptionCount++;
+    watcher.subscribedIds.add(id);
+    watchedId.watchers.add(watcher);
+    return watchedId;
   }
 
-  /** Resolves when there are notices for the peer, or after times.pollMs. */
-  async poll({ lease, number, ended }: Poll, { peer, isProved }: Session): Promise<News> {
-    const { options, alarms } = this.#deps;
-    const watcher = peer && this.#watchers.get(processOf(peer));
-    if (watcher?.lease !== lease || !isProved) return { isLeased: false, changed: [] };
-    watcher.heardAt = options.runtime.now();
-    // `ended` lists the ids to unsubscribe from. The watcher may have subscribed to one again while this poll was
-    // on its way. So send a notice for each, which makes the watcher renew a subscription that it still needs.
-    for (const id of ended) if (watcher.ids.has(id)) this.#notifyAndUnsubscribe(watcher, id);
-    if (watcher.last?.number === number) return { isLeased: true, changed: watcher.last.ids };
-    // If an earlier poll of this watcher is still open, answer it now.
-    watcher.wake?.();
-    requeueUnacknowledged(watcher, number);
-    if (watcher.changed.size === 0)
-      await new Promise<void>((resolve) => {
-        const alarm = alarms.after(times.pollMs, resolve);
-        watcher.wake = () => {
-          alarm.cancel();
-          resolve();
-        };
-      });
-    if (watcher.last?.number !== number) {
-      // Another poll may have been answered while this one waited.
-      requeueUnacknowledged(watcher, number);
-      watcher.last = { number, ids: idsInPart(watcher.changed) };
-    }
-    return { isLeased: true, changed: watcher.last.ids };
+  /** The watcher at the other end of the session, if it has proved its node id and presents the right token. */
+  #authenticate({ peer, isProved }: Session, token: number): Watcher | undefined {
+    if (peer === undefined || !isProved) return undefined;
+    const watcher = this.#watchers.get(processOf(peer));
+    return watcher?.token === token ? watcher : undefined;
   }
 
-  /** Called when a copy or our own registration of the id may have changed. */
-  #onChange(id: ContactId): void {
-    const watched = this.#watched.get(id);
-    if (watched !== undefined && watched.copies !== this.#fingerprintOfCopies(id))
-      this.#notifyAll(id, watched);
+  #cancelSubscriptions(watcher: Watcher, ids: readonly ContactId[]): void {
+    // A watcher may cancel an id and then subscribe again, and the cancellation may arrive last. So send a notice
+    // too, which makes the watcher renew a subscription that it still needs.
+    for (const id of ids) if (watcher.subscribedIds.has(id)) this.#notifyAndUnsubscribe(watcher, id);
   }
 
-  /**
-   * While there are watchers, looks for changes to their ids, and drops the watchers that have stopped
-   * polling.
-   */
+  #waitForChangeOrTimeout(watcher: Watcher): Promise<void> {
+    return new Promise<void>((resolve) => {
+      const alarm = this.#deps.alarms.after(times.pollMs, resolve);
+      watcher.answerOpenPoll = () => {
+        alarm.cancel();
+        resolve();
+      };
+    });
+  }
+
+  /** While there are watchers, looks for changes to their ids, and drops those that have stopped polling. */
   async #monitorWhileWatched(): Promise<void> {
-    if (this.#isRunning) return;
-    this.#isRunning = true;
-    const { options, alarms, contacts } = this.#deps;
-    contacts.held.onChange = (id) => this.#onChange(id);
-    const stopListening = contacts.registrations.onChange(({ id }) => this.#onChange(id));
+    if (this.#isMonitoring) return;
+    this.#isMonitoring = true;
+    const { alarms, contacts } = this.#deps;
+    contacts.held.onChange = (id) => this.#notifyIfCopiesChanged(id);
+    const stopListening = contacts.registrations.onChange(({ id }) => this.#notifyIfCopiesChanged(id));
     while (this.#watchers.size > 0) {
       await alarms.sleep(times.pollMs);
-      for (const [node, watcher] of this.#watchers) {
-        if (options.runtime.now() - watcher.heardAt < times.watchLeaseMs) continue;
-        for (const id of watcher.ids) this.#notifyAndUnsubscribe(watcher, id);
-        this.#watchers.delete(node);
-      }
-      void this.#checkAll();
+      this.#dropIdleWatchers();
+      void this.#checkAllIds();
     }
     stopListening();
-    this.#isRunning = false;
+    this.#isMonitoring = false;
+  }
+
+  #dropIdleWatchers(): void {
+    for (const [processKey, watcher] of this.#watchers) {
+      const idleMs = this.#deps.options.runtime.now() - watcher.lastRequestAt;
+      if (idleMs < times.watchLeaseMs) continue;
+      for (const id of watcher.subscribedIds) this.#notifyAndUnsubscribe(watcher, id);
+      this.#watchers.delete(processKey);
+    }
+  }
+
+  /** Detects changes that nobody announces, such as a crashed host. */
+  async #checkAllIds(): Promise<void> {
+    const probes: HostProbes = new Map();
+    await Promise.all([...this.#watchedIds].map(([id, watchedId]) => this.#checkId(id, watchedId, probes)));
+  }
+
+  /** Pings the id's hosts, recomputes its value, and notifies its watchers if that value has changed. */
+  async #checkId(id: ContactId, watchedId: WatchedId, probes: HostProbes): Promise<void> {
+    const { contacts, confirmer, routing } = this.#deps;
+    if (this.#hasAppearedAsNode(id, watchedId) || routing.isTooFarToHold(watchedId.key)) {
+      this.#notifyAll(id, watchedId);
+      return;
+    }
+    const replicas = contacts.held.copiesOf(id).filter(isHostCopy);
+    const probeResults = await Promise.all(replicas.map((copy) => this.#probeHostOnce(copy, probes)));
+    const haveAllHostsConfirmed = probeResults.every(Boolean);
+    if (haveAllHostsConfirmed) this.#refreshStaleReplicas(replicas);
+    // If a host has failed its check, demand a new confirmation of every copy.
+    const maxAgeMs = haveAllHostsConfirmed ? limits.republishMs : 0;
+    const confirmOptions = { maxAgeMs, waitMs: HOST_WAIT_MS, alive: true };
+    const confirmedValue = await confirmer.valueOf(contacts.copiesOf(id), confirmOptions);
+    const value = contacts.orListedDuringRestart(id, confirmedValue);
+    if (watchedId.responseFingerprint === undefined) return;
+    const isHostSilent = value?.silent === 'host';
+    this.#notifyIfValueChanged(id, watchedId, isHostSilent ? NO_CONTACT : fingerprintOf(value?.contact));
   }
 
   /**
-   * Detects changes that nobody announces, such as a crashed host. Each host is pinged about just one of its
-   * copies. If the host does not confirm that copy, all its watched copies are checked at once.
+   * Whether we reported the id as absent, but now know a node with that id. Nodes have no replicas, so only the
+   * routing table shows this change.
    */
-  async #checkAll(): Promise<void> {
-    const { options, contacts, hostChecks, confirmer, routing } = this.#deps;
-    const hosts = new Map<string, Promise<boolean>>();
-    const doesHostConfirm = (copy: HostCopy) => {
-      const key = hostKeyOf(copy.contact, copy.host);
-      const answer =
-        hosts.get(key) ??
-        hostChecks.askWithin(copy, WAIT_MS, 0).then(({ type }) => type === 'confirmed' || type === 'trusted');
-      hosts.set(key, answer);
-      return answer;
-    };
-    const check = async ([id, watched]: [ContactId, Watched]) => {
-      // The watched id may be a node's id, of which holders keep no copies. If we reported the id as absent
-      // and the routing table now has that node, the watchers must find it again.
-      const hasNodeAppeared = watched.told === '' && routing.get(id) !== undefined;
-      if (hasNodeAppeared || routing.isTooFarToHold(watched.key)) return this.#notifyAll(id, watched);
-      const held = contacts.held.copiesOf(id).filter(isHostCopy);
-      const haveAllHostsConfirmed = !(await Promise.all(held.map(doesHostConfirm))).includes(false);
-      // Ask the hosts about copies that have not been confirmed recently, in case this node has missed a
-      // withdrawal. There is no need to wait: `ask` removes a withdrawn copy, and that notifies the watchers.
-      const since = options.runtime.now() - limits.cacheMs;
-      if (haveAllHostsConfirmed) {
-        for (const copy of held) if (!isUsableUnasked(copy, since)) void hostChecks.ask(copy);
-      }
-      // Recompute the value. If a host has failed its check, `maxAgeMs: 0` demands a new confirmation of each
-      // copy.
-      const needs = {
-        maxAgeMs: haveAllHostsConfirmed ? limits.republishMs : 0,
-        waitMs: WAIT_MS,
-        alive: true,
-      };
-      const value = contacts.orListedDuringRestart(id, await confirmer.valueOf(contacts.copiesOf(id), needs));
-      if (watched.told !== undefined)
-        this.#notifyIfChanged(id, watched, textOf(value?.contact, value?.silent === 'host'));
-    };
-    await Promise.all([...this.#watched].map(check));
+  #hasAppearedAsNode(id: ContactId, watchedId: WatchedId): boolean {
+    return watchedId.responseFingerprint === NO_CONTACT && this.#deps.routing.get(id) !== undefined;
   }
 
-  /** Notifies the watchers if `value` differs from what they were told. The first call only records the value. */
-  #notifyIfChanged(id: ContactId, watched: Watched, value: string): void {
-    watched.told ??= value;
-    if (watched.told !== value) this.#notifyAll(id, watched);
+  /**
+   * Resolves to false if the copy's host is unresponsive, or has ended the registration. To save requests, each
+   * host is asked about only one copy, and its other copies share that result.
+   */
+  #probeHostOnce(copy: HostCopy, probes: HostProbes): Promise<boolean> {
+    const hostKey = hostKeyOf(copy.contact, copy.host);
+    const earlierProbe = probes.get(hostKey);
+    if (earlierProbe !== undefined) return earlierProbe;
+    const maxFailureAgeMs = 0;
+    const probe = this.#deps.hostChecks
+      .askWithin(copy, HOST_WAIT_MS, maxFailureAgeMs)
+      .then(({ type }) => type === 'confirmed' || type === 'trusted');
+    probes.set(hostKey, probe);
+    return probe;
   }
 
-  #notifyAll(id: ContactId, { watchers }: Watched): void {
+  /** Asks the hosts about replicas that they have not confirmed recently, in case we have missed a withdrawal. */
+  #refreshStaleReplicas(replicas: readonly HostCopy[]): void {
+    const { options, hostChecks } = this.#deps;
+    const freshSince = options.runtime.now() - limits.cacheMs;
+    // There is no need to wait: `ask` removes a withdrawn replica, and that removal notifies the watchers.
+    for (const copy of replicas) if (!isUsableUnasked(copy, freshSince)) void hostChecks.ask(copy);
+  }
+
+  #notifyIfCopiesChanged(id: ContactId): void {
+    const watchedId = this.#watchedIds.get(id);
+    if (watchedId === undefined) return;
+    if (watchedId.copiesFingerprint !== this.#fingerprintOfCopies(id)) this.#notifyAll(id, watchedId);
+  }
+
+  /** Notifies the watchers if the value differs from the one that we sent them. The first call only records it. */
+  #notifyIfValueChanged(id: ContactId, watchedId: WatchedId, fingerprint: string): void {
+    if (watchedId.responseFingerprint === undefined) watchedId.responseFingerprint = fingerprint;
+    else if (watchedId.responseFingerprint !== fingerprint) this.#notifyAll(id, watchedId);
+  }
+
+  #notifyAll(id: ContactId, { watchers }: WatchedId): void {
     for (const watcher of watchers) this.#notifyAndUnsubscribe(watcher, id);
   }
 
   #notifyAndUnsubscribe(watcher: Watcher, id: ContactId): void {
-    const { watchers } = this.#watched.get(id) as Watched;
+    const { watchers } = this.#watchedIds.get(id) as WatchedId;
     watchers.delete(watcher);
-    if (watchers.size === 0) this.#watched.delete(id);
-    watcher.ids.delete(id);
-    this.#size--;
-    watcher.changed.add(id);
-    watcher.wake?.();
+    if (watchers.size === 0) this.#watchedIds.delete(id);
+    watcher.subscribedIds.delete(id);
+    this.#subscriptionCount--;
+    watcher.changedIds.add(id);
+    watcher.answerOpenPoll?.();
   }
 
+  /** A string that changes whenever our own registration of the id, or the contact in a replica, changes. */
   #fingerprintOfCopies(id: ContactId): string {
     const { held, registrations } = this.#deps.contacts;
     const contacts = [registrations.own(id), ...held.copiesOf(id).map(({ contact }) => contact)];
-    return contacts
-      .map((contact) => textOf(contact))
-      .sort()
-      .join();
+    return contacts.map(fingerprintOf).sort().join();
   }
 }
 
-/**
- * Queues the notices of the last response again, unless the poll with this `number` directly follows it. Only
- * that proves that the response arrived: a watcher that gives up on a poll starts again with an unrelated number.
- */
-function requeueUnacknowledged({ last, changed }: Watcher, number: number): void {
-  if (last === undefined || number === (last.number + 1) >>> 0) return;
-  for (const id of last.ids) changed.add(id);
+/** Removes and returns as many changed ids as fit in one response. A retried poll gets the same ids again. */
+function takeChangedIds(watcher: Watcher, pollNumber: number): readonly ContactId[] {
+  if (watcher.lastResponse?.pollNumber !== pollNumber) {
+    // Another poll may have been answered while this one waited, and that response may have been lost.
+    requeueUnacknowledged(watcher, pollNumber);
+    watcher.lastResponse = { pollNumber, changedIds: idsInPart(watcher.changedIds) };
+  }
+  return watcher.lastResponse.changedIds;
 }
 
-/**
- * The contact's bytes as a string, for detecting changes. Returns '' both if there is no contact and if its
- * host is unresponsive, because a watch reports either case as `undefined`.
- */
-export function textOf(contact: EncodedContact | undefined, isHostSilent = false): string {
-  return contact === undefined || isHostSilent ? '' : binaryText(contact.bytes);
+/** Queues the changed ids of our last response again, unless the new poll proves that the watcher received them. */
+function requeueUnacknowledged({ lastResponse, changedIds }: Watcher, pollNumber: number): void {
+  if (lastResponse === undefined) return;
+  // A watcher adds 1 to its poll number after each response. After a failed poll, it picks an unrelated number.
+  const isAcknowledged = pollNumber === (lastResponse.pollNumber + 1) >>> 0;
+  if (isAcknowledged) return;
+  for (const id of lastResponse.changedIds) changedIds.add(id);
 }

@@ -15,7 +15,7 @@
 // Why it holds: a holder reads the value and subscribes the watcher in one request, so no change falls
 // between the two. The holder repeats a notice until a poll acknowledges it. A notice that arrives during a
 // find causes another find. So does a failed poll or a lost subscription, and a failed find is retried. If no
-// holder can send notices, the watch runs a find every UNHEARD_MS.
+// holder can send notices, the watch runs a find every FALLBACK_GAP_MS.
 //
 // When it does not hold: while finds fail, as on a node that is cut off, readers keep the last value and get
 // no error. If both holders miss an announce, the watch lags until one of them learns of it. A watch is not a
@@ -33,8 +33,9 @@ import type { NodeDeps } from '../deps.js';
 import type { WatchedValue } from '../lookup/find.js';
 import { type AnsweredStep, reads } from '../lookup/reads.js';
 import { times } from '../times.js';
+import { fingerprintOf, NO_CONTACT } from './fingerprint.js';
 import { Listener } from './listener.js';
-import { textOf } from './watchers.js';
+import { SUBSCRIPTION_DECLINED } from './watchers.js';
 
 export type WatchesDeps = Pick<
   NodeDeps,
@@ -45,37 +46,32 @@ interface Watch {
   readonly id: ContactId;
   /** One wake-up callback for each iterator that the application has open. */
   readonly readers: Set<() => void>;
-  readonly stop: AbortScope;
+  readonly abortScope: AbortScope;
   value?: WatchedValue;
-  /** Whether the value is this node's registration. */
-  isOwn?: boolean;
+  isOwnRegistration?: boolean;
   listeners: readonly Listener[];
-  /**
-   * `due`: the watch needs a new find. `finding`: that find is running. `current`: its result is up to date.
-   * A notice during `finding` resets the state to `due`, because the running find may have read the old
-   * value.
-   */
+  /** Whether the watch needs a new find (`due`), is running one (`finding`), or is up to date (`current`). */
   state: 'due' | 'finding' | 'current';
   /** Ends the wait between two finds. */
-  wake?: () => void;
+  wakeFindLoop?: () => void;
 }
 
 /** A watch listens to two holders, because one may miss a change or fail. */
-const HOLDERS = 2;
-/** The pause between a watch's finds when no holder sends notices. */
-const UNHEARD_MS = 2_000;
+const HOLDERS_PER_WATCH = 2;
+/** The pause between a watch's finds when no holder sends notices. It also caps the backoff after failures. */
+const FALLBACK_GAP_MS = 2_000;
 /** The minimum pause between two finds of one watch. */
-const GAP_MS = 50;
+const MIN_FIND_GAP_MS = 50;
 
 export class Watches {
   readonly #deps: WatchesDeps;
-  // Has at most limits.watches entries.
+  // One entry for each watched id, shared by all its readers. At most limits.watches.
   readonly #watches = new LazyMap<ContactId, Watch>();
-  // Keyed by the holder's node id. Has at most HOLDERS entries for each watch.
+  // One listener for each holder that we poll, by node id. At most HOLDERS_PER_WATCH for each watch.
   readonly #listeners = new LazyMap<ContactId, Listener>();
   readonly #findSlots = new Semaphore(limits.lookups / 2, limits.watches, 'watches');
   readonly #closed = new AbortScope();
-  #forgetRegistrations: (() => void) | undefined;
+  #stopObservingRegistrations: (() => void) | undefined;
 
   constructor(deps: WatchesDeps) {
     this.#deps = deps;
@@ -89,36 +85,38 @@ export class Watches {
   current(id: ContactId): WatchedValue | undefined {
     const watch = this.#watches.get(id);
     if (watch?.state !== 'current') return undefined;
-    const since = this.#deps.options.runtime.now() - times.watchLeaseMs;
-    return watch.listeners.some(({ heardAt }) => heardAt > since) ? watch.value : undefined;
+    const cutoff = this.#deps.options.runtime.now() - times.watchLeaseMs;
+    const hasResponsiveHolder = watch.listeners.some(({ lastResponseAt }) => lastResponseAt > cutoff);
+    return hasResponsiveHolder ? watch.value : undefined;
   }
 
-  /** Yields the latest value whenever it differs from the last one. @throws `ERR_BUSY`. */
+  /**
+   * Yields the id's latest value whenever it differs from the last one.
+   * @throws `ERR_BUSY` if too many ids are watched.
+   */
   async *watch(
     id: ContactId,
     signal: Abortable | undefined,
   ): AsyncGenerator<EncodedContact | undefined, void, undefined> {
     if (signal?.aborted) return;
-    const watch = this.#watches.get(id) ?? this.#begin(id);
-    let wake = () => {};
-    const reader = () => wake();
-    const leave = () => {
-      if (watch.readers.delete(reader) && watch.readers.size === 0) this.#end(watch);
-      wake();
-    };
+    const watch = this.#watches.get(id) ?? this.#startWatch(id);
+    let endWait = () => {};
+    const reader = () => endWait();
+    const stopReading = () => this.#removeReader(watch, reader);
     watch.readers.add(reader);
-    const removers = [onAbort(signal, leave), onAbort(this.#closed, leave)];
+    const abortHandlerRemovers = [onAbort(signal, stopReading), onAbort(this.#closed, stopReading)];
     try {
-      for (let last: string | undefined; watch.readers.has(reader); ) {
+      let lastFingerprint: string | undefined;
+      while (watch.readers.has(reader)) {
         const { value } = watch;
-        const text = value && textOf(value.contact);
-        if (text === last) await new Promise<void>((resolve) => (wake = resolve));
+        const fingerprint = value === undefined ? undefined : fingerprintOf(value.contact);
+        if (fingerprint === lastFingerprint) await new Promise<void>((resolve) => (endWait = resolve));
         else yield value?.contact;
-        last = text;
+        lastFingerprint = fingerprint;
       }
     } finally {
-      leave();
-      for (const remove of removers) remove();
+      stopReading();
+      for (const remove of abortHandlerRemovers) remove();
     }
   }
 
@@ -132,21 +130,34 @@ export class Watches {
     this.#closed.abort(reason);
   }
 
-  #begin(id: ContactId): Watch {
+  #startWatch(id: ContactId): Watch {
     if (this.size >= limits.watches) throw new DisgoverError('BUSY', `${limits.watches} ids are watched`);
-    const watch: Watch = { id, readers: new Set(), stop: new AbortScope(), listeners: [], state: 'due' };
+    const watch: Watch = {
+      id,
+      readers: new Set(),
+      abortScope: new AbortScope(),
+      listeners: [],
+      state: 'due',
+    };
     this.#watches.set(id, watch);
-    this.#forgetRegistrations ??= this.#deps.contacts.registrations.onChange((change) =>
+    this.#stopObservingRegistrations ??= this.#deps.contacts.registrations.onChange((change) =>
       this.#requestFind(change.id),
     );
-    void this.#run(watch);
+    void this.#runFindLoop(watch);
     return watch;
   }
 
-  #end(watch: Watch): void {
+  /** Removes a reader, and wakes it so that its iterator finishes. The watch ends with its last reader. */
+  #removeReader(watch: Watch, wakeReader: () => void): void {
+    const wasReading = watch.readers.delete(wakeReader);
+    if (wasReading && watch.readers.size === 0) this.#endWatch(watch);
+    wakeReader();
+  }
+
+  #endWatch(watch: Watch): void {
     this.#watches.delete(watch.id);
-    watch.stop.abort(ENDED);
-    watch.wake?.();
+    watch.abortScope.abort(WATCH_ENDED);
+    watch.wakeFindLoop?.();
     for (const listener of watch.listeners) listener.remove(watch.id);
   }
 
@@ -154,133 +165,174 @@ export class Watches {
     const watch = this.#watches.get(id);
     if (watch === undefined) return;
     watch.state = 'due';
-    watch.wake?.();
+    watch.wakeFindLoop?.();
   }
 
   /** Runs a find whenever one is due, until the watch ends. Retries failed finds with growing pauses. */
-  async #run(watch: Watch): Promise<void> {
-    const { alarms, reports, contacts } = this.#deps;
-    for (let failures = 0; !watch.stop.aborted; ) {
+  async #runFindLoop(watch: Watch): Promise<void> {
+    const { alarms } = this.#deps;
+    let failureCount = 0;
+    while (!watch.abortScope.aborted) {
       try {
-        await this.#find(watch);
-        failures = 0;
+        await this.#findAndSubscribe(watch);
+        failureCount = 0;
       } catch (error) {
-        if (!(error instanceof DisgoverError)) reports.fault(error);
-        watch.state = 'due';
-        // If the last value was our own registration and that has ended, we can tell the readers without a
-        // find.
-        if (watch.isOwn && !contacts.registrations.has(watch.id))
-          this.#publishToReaders(watch, { contact: undefined, isAbsent: false });
-        await alarms.sleep(Math.min(GAP_MS * 4 ** failures++, UNHEARD_MS));
+        this.#onFindFailed(watch, error);
+        await alarms.sleep(Math.min(MIN_FIND_GAP_MS * 4 ** failureCount, FALLBACK_GAP_MS));
+        failureCount++;
       }
-      await alarms.sleep(GAP_MS);
-      if (watch.state !== 'current' || watch.stop.aborted) continue;
-      await new Promise<void>((resolve) => {
-        const alarm = watch.listeners.length === 0 ? alarms.after(UNHEARD_MS, resolve) : undefined;
-        watch.wake = () => {
-          alarm?.cancel();
-          resolve();
-        };
-      });
+      await alarms.sleep(MIN_FIND_GAP_MS);
+      if (watch.state === 'current' && !watch.abortScope.aborted) await this.#waitUntilFindIsDue(watch);
     }
   }
 
+  #onFindFailed(watch: Watch, error: unknown): void {
+    const { reports, contacts } = this.#deps;
+    if (!(error instanceof DisgoverError)) reports.fault(error);
+    watch.state = 'due';
+    // If the last value was our own registration and that has ended, we can tell the readers without a find.
+    if (watch.isOwnRegistration && !contacts.registrations.has(watch.id))
+      this.#publishToReaders(watch, { contact: undefined, isAbsent: false });
+  }
+
+  /** Waits until the id may have changed. Falls back on a timer if no holder would notify us of a change. */
+  #waitUntilFindIsDue(watch: Watch): Promise<void> {
+    return new Promise<void>((resolve) => {
+      const getsNotices = watch.listeners.length > 0;
+      const alarm = getsNotices ? undefined : this.#deps.alarms.after(FALLBACK_GAP_MS, resolve);
+      watch.wakeFindLoop = () => {
+        alarm?.cancel();
+        resolve();
+      };
+    });
+  }
+
   /** Finds the current value, passes it to the readers, and subscribes to its next change. */
-  async #find(watch: Watch): Promise<void> {
-    const { finder, contacts } = this.#deps;
-    const { id, stop: signal } = watch;
-    const release = await this.#findSlots.acquire(signal);
+  async #findAndSubscribe(watch: Watch): Promise<void> {
+    const signal = watch.abortScope;
+    const releaseSlot = await this.#findSlots.acquire(signal);
     watch.state = 'finding';
     const answers: AnsweredStep[] = [];
-    // Continue the find until HOLDERS nodes have accepted the subscription. A full holder declines with lease
-    // 0. A peer whose version of disgover has no watches returns no lease at all, and is counted as if it had
-    // accepted.
-    const onAnswer = (step: AnsweredStep) => {
-      answers.push(step);
-      return answers.filter(({ nodes }) => nodes.lease !== 0).length >= HOLDERS;
+    // The find goes on to further nodes until this callback returns true.
+    const collectAnswer = (answer: AnsweredStep) => {
+      answers.push(answer);
+      return hasEnoughSubscriptions(answers);
     };
     try {
-      const areHoldersEnough = await this.#areHoldersEnough();
-      const asked = { ...reads.living, agree: HOLDERS, signal, ...(areHoldersEnough && { onAnswer }) };
-      const contact = await finder.find(id, asked);
+      const shouldSubscribe = await this.#doHoldersSeeAllChanges();
+      const onAnswer = shouldSubscribe ? collectAnswer : undefined;
+      const findOptions = { ...reads.living, agree: HOLDERS_PER_WATCH, signal, onAnswer };
+      const contact = await this.#deps.finder.find(watch.id, findOptions);
       signal.throwIfAborted();
-      // If nothing was found, drop the id's cached result, which may be outdated.
-      if (contact === undefined) contacts.dropCached(id);
-      this.#publishToReaders(watch, {
-        contact,
-        // True if no response had a copy (`exact`), not even one from a dead host.
-        isAbsent: answers.every(({ nodes }) => nodes.exact === undefined) && !contact,
-      });
-      this.#chooseListeners(watch, answers);
-      if (watch.state === 'finding') watch.state = 'current';
+      this.#applyFindResult(watch, contact, answers);
     } finally {
-      release();
+      releaseSlot();
     }
+  }
+
+  #applyFindResult(
+    watch: Watch,
+    contact: EncodedContact | undefined,
+    answers: readonly AnsweredStep[],
+  ): void {
+    // If nothing was found, drop the id's cached result, which may be outdated.
+    if (contact === undefined) this.#deps.contacts.dropCached(watch.id);
+    // The id counts as absent only if no node has a replica, not even one from a crashed host.
+    const hasAnyReplica = answers.some(({ nodes }) => nodes.exact !== undefined);
+    this.#publishToReaders(watch, { contact, isAbsent: contact === undefined && !hasAnyReplica });
+    this.#replaceListeners(watch, answers);
+    // A change during the find sets the state to 'due'. Leave it so, because the find may have read the old value.
+    if (watch.state === 'finding') watch.state = 'current';
   }
 
   #publishToReaders(watch: Watch, value: WatchedValue): void {
     watch.value = value;
-    watch.isOwn =
+    watch.isOwnRegistration =
       value.contact !== undefined &&
       this.#deps.contacts.registrations.own(watch.id)?.equals(value.contact) === true;
     for (const wake of watch.readers) wake();
   }
 
-  /**
-   * Chooses the holders to long-poll after a find. A holder qualifies only if its response matched the find's
-   * result: one that lacks the winning contact might never see that contact change.
-   */
-  #chooseListeners(watch: Watch, answers: readonly AnsweredStep[]): void {
-    const { id } = watch;
-    const value = textOf(watch.value?.contact);
-    const listenerOf = ({ peer, nodes }: AnsweredStep) => {
-      const known = this.#listeners.get(peer.contact.id);
-      return known?.token === nodes.lease ? known : undefined;
-    };
-    const chosen = answers
-      .filter(
-        ({ peer, nodes }) =>
-          peer.isHolder &&
-          nodes.lease &&
-          textOf(nodes.exact?.contact, nodes.copy?.silence === 'all') === value,
-      )
-      // Prefer the holders that we already poll.
-      .sort((a, b) => Number(!listenerOf(a)) - Number(!listenerOf(b)))
-      .slice(0, HOLDERS);
-    // The find may have subscribed at every node that responded. Unsubscribe wherever we poll, and then add the id
-    // back at the chosen holders.
-    for (const listener of [...watch.listeners, ...answers.map(listenerOf)]) listener?.remove(id);
-    watch.listeners = chosen.map((answer) => listenerOf(answer) ?? this.#listenTo(answer));
-    for (const listener of watch.listeners) listener.add(id);
+  /** After a find, moves the watch to the holders that should notify it of the next change. */
+  #replaceListeners(watch: Watch, answers: readonly AnsweredStep[]): void {
+    const chosenAnswers = this.#chooseHolders(watch, answers);
+    for (const listener of watch.listeners) listener.remove(watch.id);
+    // The find may have subscribed at every node that responded, but only the chosen ones should keep the id.
+    for (const answer of answers) this.#existingListenerFor(answer)?.remove(watch.id);
+    watch.listeners = chosenAnswers.map(
+      (answer) => this.#existingListenerFor(answer) ?? this.#startListener(answer),
+    );
+    for (const listener of watch.listeners) listener.add(watch.id);
   }
 
-  #listenTo({ peer: { contact: node }, nodes }: AnsweredStep): Listener {
+  /** Chooses the holders to long-poll, from the nodes that answered a find. Prefers those that we already poll. */
+  #chooseHolders(watch: Watch, answers: readonly AnsweredStep[]): readonly AnsweredStep[] {
+    const resultFingerprint = fingerprintOf(watch.value?.contact);
+    const extraPollsFor = (answer: AnsweredStep) => (this.#existingListenerFor(answer) === undefined ? 1 : 0);
+    return answers
+      .filter((answer) => willReportNextChange(answer, resultFingerprint))
+      .sort((a, b) => extraPollsFor(a) - extraPollsFor(b))
+      .slice(0, HOLDERS_PER_WATCH);
+  }
+
+  /** The listener that already polls the answering node, unless that node has issued a new token (`lease`). */
+  #existingListenerFor({ peer, nodes: response }: AnsweredStep): Listener | undefined {
+    const listener = this.#listeners.get(peer.contact.id);
+    return listener?.token === response.lease ? listener : undefined;
+  }
+
+  /** Starts to long-poll the holder that gave this answer. */
+  #startListener({ peer, nodes: response }: AnsweredStep): Listener {
     const { options, alarms, client } = this.#deps;
-    const listener = new Listener(node, nodes.lease as number, {
+    const token = response.lease as number;
+    const listener = new Listener(peer.contact, token, {
       now: () => options.runtime.now(),
       alarms,
       client,
       signal: this.#closed,
-      areHoldersEnough: () => this.#areHoldersEnough(),
-      onNotice: (id, { ids }) => {
-        // A find subscribes before the id is added to `ids`, so a notice during a find counts too.
-        if (ids.has(id) || this.#watches.get(id)?.state === 'finding') this.#requestFind(id);
-      },
-      onEnd: (ended) => {
-        if (this.#listeners.get(node.id) === ended) this.#listeners.delete(node.id);
-        for (const id of ended.ids) this.#requestFind(id);
-      },
+      doHoldersSeeAllChanges: () => this.#doHoldersSeeAllChanges(),
+      onNotice: (id, source) => this.#onChangeNotice(id, source),
+      onEnd: (endedListener) => this.#onListenerEnded(endedListener),
     });
-    this.#listeners.set(node.id, listener);
+    this.#listeners.set(peer.contact.id, listener);
     return listener;
   }
 
+  #onChangeNotice(id: ContactId, listener: Listener): void {
+    // A find subscribes at once, but adds the id to the listener only when it ends. A notice can arrive in between.
+    const isFindRunning = this.#watches.get(id)?.state === 'finding';
+    if (listener.ids.has(id) || isFindRunning) this.#requestFind(id);
+  }
+
+  /** Forgets a listener that has stopped polling. Each of its ids needs a new find to subscribe again. */
+  #onListenerEnded(listener: Listener): void {
+    const holderId = listener.holder.id;
+    if (this.#listeners.get(holderId) === listener) this.#listeners.delete(holderId);
+    for (const id of listener.ids) this.#requestFind(id);
+  }
+
   /** Whether our holders see every change. They do not if some hosts use a different transport. */
-  async #areHoldersEnough(): Promise<boolean> {
+  async #doHoldersSeeAllChanges(): Promise<boolean> {
     const { outOfReach } = this.#deps;
     return !outOfReach.isDivided && !(await outOfReach.hasNodes());
   }
 }
 
+/** Whether enough nodes have accepted the subscription. A peer too old to support watches counts as accepting. */
+function hasEnoughSubscriptions(answers: readonly AnsweredStep[]): boolean {
+  return answers.filter(({ nodes }) => nodes.lease !== SUBSCRIPTION_DECLINED).length >= HOLDERS_PER_WATCH;
+}
+
+/** Whether the answering node can be relied on to notify us when the result of our find changes. */
+function willReportNextChange({ peer, nodes: response }: AnsweredStep, resultFingerprint: string): boolean {
+  if (!peer.isHolder) return false;
+  const hasAcceptedSubscription = response.lease !== undefined && response.lease !== SUBSCRIPTION_DECLINED;
+  if (!hasAcceptedSubscription) return false;
+  const isHostSilent = response.copy?.silence === 'all';
+  const holderFingerprint = isHostSilent ? NO_CONTACT : fingerprintOf(response.exact?.contact);
+  // A holder that lacks the winning contact might never see that contact change.
+  return holderFingerprint === resultFingerprint;
+}
+
 /** The abort reason when the last reader leaves. It never reaches the application. */
-const ENDED = new DisgoverError('CLOSED', 'the watch is closed');
+const WATCH_ENDED = new DisgoverError('CLOSED', 'the watch is closed');

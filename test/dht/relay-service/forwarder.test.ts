@@ -13,9 +13,9 @@ let sessions = 0;
 const session = (peer = encodedOf(`host-${sessions++}`)) =>
   ({ peer, endedBy: undefined }) as unknown as Session;
 /** What the pool does when a session ends. */
-function end(onward: Forwarder, host: Session): void {
+function end(forwarder: Forwarder, host: Session): void {
   Object.assign(host, { endedBy: new DisgoverError('LINK_LOST', 'gone') });
-  onward.forget(host);
+  forwarder.forget(host);
 }
 const things = (count: number, name = 'thing') =>
   Array.from({ length: count }, (_, i) => encodedOf(`${name}-${i}`));
@@ -28,11 +28,11 @@ class World {
   tellMs = 0;
   atOnce = 0;
   most = 0;
-  readonly onward = new Forwarder({
+  readonly forwarder = new Forwarder({
     now: () => this.runtime.now(),
     alarms: new Alarms(this.runtime),
     randomBytes: (count) => this.runtime.randomBytes(count),
-    isBeyond: () => this.beyond.is,
+    knowsNodesUnreachableBy: () => this.beyond.is,
     announce: ({ bytes }) => this.#tell(`+${nameIn(bytes)}`),
     withdraw: ({ bytes }) => this.#tell(`-${nameIn(bytes)}`),
   });
@@ -50,22 +50,22 @@ const nameIn = (bytes: Uint8Array): string => Buffer.from(bytes.subarray(1, 1 + 
 
 describe('Forwarder', () => {
   it('forwards the announces and withdrawals of a host', async () => {
-    const { onward, runtime, told } = new World();
+    const { forwarder, runtime, told } = new World();
     const host = session();
-    onward.add('announced', encodedOf('a'), host);
-    onward.add('withdrawn', encodedOf('a'), host);
+    forwarder.add('announced', encodedOf('a'), host);
+    forwarder.add('withdrawn', encodedOf('a'), host);
     await runtime.advance(100);
     expect(told).to.deep.equal(['+a', '-a']);
-    expect([onward.size, runtime.pendingTimers]).to.deep.equal([0, 0]);
+    expect([forwarder.size, runtime.pendingTimers]).to.deep.equal([0, 0]);
   });
 
   it('skips an announce that a host repeats while it is being forwarded', async () => {
     const world = new World();
     world.tellMs = 100;
-    const { onward, runtime, told } = world;
+    const { forwarder, runtime, told } = world;
     const host = session();
     const say = async (how: 'announced' | 'withdrawn') => {
-      onward.add(how, encodedOf('a'), host);
+      forwarder.add(how, encodedOf('a'), host);
       await runtime.advance(10);
     };
     await say('announced');
@@ -81,16 +81,16 @@ describe('Forwarder', () => {
   });
 
   it('forwards nothing if the host can reach all holders itself', () => {
-    const { onward, told, beyond } = new World();
+    const { forwarder, told, beyond } = new World();
     beyond.is = false;
-    onward.add('announced', encodedOf('a'), session());
-    expect([told, onward.size]).to.deep.equal([[], 0]);
+    forwarder.add('announced', encodedOf('a'), session());
+    expect([told, forwarder.size]).to.deep.equal([[], 0]);
   });
 
   it('forwards a burst for each host, and then limits its rate', async () => {
-    const { onward, runtime, told } = new World();
+    const { forwarder, runtime, told } = new World();
     const host = session();
-    for (const thing of things(3 * PER_MINUTE)) onward.add('announced', thing, host);
+    for (const thing of things(3 * PER_MINUTE)) forwarder.add('announced', thing, host);
     await runtime.advance(100);
     expect(told).to.have.length(PER_MINUTE);
     await runtime.advance(MINUTE);
@@ -102,10 +102,10 @@ describe('Forwarder', () => {
   });
 
   it('does not delay one host for the backlog of another', async () => {
-    const { onward, runtime, told } = new World();
+    const { forwarder, runtime, told } = new World();
     const [greedy, modest] = [session(), session()];
-    for (const thing of things(1_000, 'greedy')) onward.add('announced', thing, greedy);
-    onward.add('announced', encodedOf('modest'), modest);
+    for (const thing of things(1_000, 'greedy')) forwarder.add('announced', thing, greedy);
+    forwarder.add('announced', encodedOf('modest'), modest);
     await runtime.advance(100);
     expect(told).to.include('+modest');
   });
@@ -114,18 +114,18 @@ describe('Forwarder', () => {
     const world = new World();
     world.tellMs = 500;
     for (let i = 0; i < 4; i++)
-      for (const thing of things(10, `host-${i}`)) world.onward.add('announced', thing, session());
+      for (const thing of things(10, `host-${i}`)) world.forwarder.add('announced', thing, session());
     await world.runtime.advance(10_000);
     expect(world.told).to.have.length(40);
-    expect([world.most, world.onward.size]).to.deep.equal([limits.onwardAtOnce, 0]);
+    expect([world.most, world.forwarder.size]).to.deep.equal([limits.onwardAtOnce, 0]);
   });
 
   it('forwards only the latest waiting change of an id', async () => {
     const world = new World();
     const host = session();
-    for (const thing of things(PER_MINUTE)) world.onward.add('announced', thing, host);
-    world.onward.add('announced', encodedOf('late'), host);
-    world.onward.add('withdrawn', encodedOf('late'), host);
+    for (const thing of things(PER_MINUTE)) world.forwarder.add('announced', thing, host);
+    world.forwarder.add('announced', encodedOf('late'), host);
+    world.forwarder.add('withdrawn', encodedOf('late'), host);
     await world.runtime.advance(2 * MINUTE);
     expect(world.told.slice(PER_MINUTE)).to.deep.equal(['-late']);
   });
@@ -134,34 +134,34 @@ describe('Forwarder', () => {
     const world = new World();
     world.tellMs = 1_000;
     const [greedy, modest] = [session(), session()];
-    for (const thing of things(limits.onwardAtOnce + 1)) world.onward.add('announced', thing, modest);
+    for (const thing of things(limits.onwardAtOnce + 1)) world.forwarder.add('announced', thing, modest);
     for (const thing of things(2 * limits.onwardWaiting, 'greedy'))
-      world.onward.add('announced', thing, greedy);
-    expect(world.onward.size).to.equal(limits.onwardWaiting);
-    world.onward.forget(greedy);
-    expect(world.onward.size).to.equal(1);
+      world.forwarder.add('announced', thing, greedy);
+    expect(world.forwarder.size).to.equal(limits.onwardWaiting);
+    world.forwarder.forget(greedy);
+    expect(world.forwarder.size).to.equal(1);
   });
 
   it('drops the announces of a host that has left, and still forwards its withdrawals', async () => {
     const world = new World();
     const host = session();
-    for (const thing of things(PER_MINUTE + 5)) world.onward.add('announced', thing, host);
-    world.onward.add('withdrawn', encodedOf('withdrawn'), host);
+    for (const thing of things(PER_MINUTE + 5)) world.forwarder.add('announced', thing, host);
+    world.forwarder.add('withdrawn', encodedOf('withdrawn'), host);
     await world.runtime.advance(100);
-    end(world.onward, host);
+    end(world.forwarder, host);
     await world.runtime.advance(2 * MINUTE);
     expect(world.told.slice(PER_MINUTE)).to.deep.equal(['-withdrawn']);
-    expect([world.onward.size, world.runtime.pendingTimers]).to.deep.equal([0, 0]);
+    expect([world.forwarder.size, world.runtime.pendingTimers]).to.deep.equal([0, 0]);
   });
 
   it('keeps the rate limit of a host that reconnects', async () => {
-    const { onward, runtime, told } = new World();
+    const { forwarder, runtime, told } = new World();
     const peer = encodedOf('host');
     for (let i = 0; i < 5; i++) {
       const host = session(peer);
-      for (const thing of things(PER_MINUTE, `thing-${i}`)) onward.add('withdrawn', thing, host);
+      for (const thing of things(PER_MINUTE, `thing-${i}`)) forwarder.add('withdrawn', thing, host);
       await runtime.advance(100);
-      end(onward, host);
+      end(forwarder, host);
     }
     expect(told).to.have.length(PER_MINUTE);
     await runtime.advance(MINUTE);
@@ -169,26 +169,26 @@ describe('Forwarder', () => {
   });
 
   it('remembers the rate limits of a bounded number of hosts', async () => {
-    const { onward, runtime } = new World();
+    const { forwarder, runtime } = new World();
     for (let i = 0; i < 2 * limits.onwardShares; i++) {
-      onward.add('announced', encodedOf('thing'), session());
+      forwarder.add('announced', encodedOf('thing'), session());
       if (i % 100 === 0) await runtime.advance(1);
     }
-    expect(onward.shares).to.be.within(limits.onwardShares / 2, limits.onwardShares);
+    expect(forwarder.bucketCount).to.be.within(limits.onwardShares / 2, limits.onwardShares);
   });
 
   it('forgets a host that has nothing waiting', async () => {
     const world = new World();
     const ended = 2 * limits.onwardWaiting;
     world.tellMs = MINUTE;
-    for (const thing of things(limits.onwardAtOnce)) world.onward.add('announced', thing, session());
-    expect([world.onward.hosts, world.onward.size]).to.deep.equal([0, 0]);
+    for (const thing of things(limits.onwardAtOnce)) world.forwarder.add('announced', thing, session());
+    expect([world.forwarder.hostCount, world.forwarder.size]).to.deep.equal([0, 0]);
     for (let i = 0; i < ended; i++) {
       const host = session();
-      world.onward.add('withdrawn', encodedOf('thing'), host);
-      end(world.onward, host);
+      world.forwarder.add('withdrawn', encodedOf('thing'), host);
+      end(world.forwarder, host);
     }
-    expect([world.onward.hosts, world.onward.size]).to.deep.equal([
+    expect([world.forwarder.hostCount, world.forwarder.size]).to.deep.equal([
       limits.onwardWaiting,
       limits.onwardWaiting,
     ]);
@@ -197,11 +197,11 @@ describe('Forwarder', () => {
   it('forwards nothing once it is closed', async () => {
     const world = new World();
     const host = session();
-    for (const thing of things(PER_MINUTE + 5)) world.onward.add('announced', thing, host);
+    for (const thing of things(PER_MINUTE + 5)) world.forwarder.add('announced', thing, host);
     await world.runtime.advance(100);
-    world.onward.close();
-    world.onward.add('announced', encodedOf('late'), host);
-    expect([world.onward.size, world.runtime.pendingTimers]).to.deep.equal([0, 0]);
+    world.forwarder.close();
+    world.forwarder.add('announced', encodedOf('late'), host);
+    expect([world.forwarder.size, world.runtime.pendingTimers]).to.deep.equal([0, 0]);
     await world.runtime.advance(2 * MINUTE);
     expect(world.told).to.have.length(PER_MINUTE);
   });

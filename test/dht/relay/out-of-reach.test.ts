@@ -77,8 +77,8 @@ describe('OutOfReach', () => {
 
   it('is divided if none of its transports reaches all known nodes', () => {
     const self = { transportNames: new Set(['memory', 'ws']) };
-    const isDivided = (isBeyond: OutOfReachDeps['routing']['hasNodeOutside']) =>
-      setUp(undefined, { self, routing: { hasNodeOutside: isBeyond } }).outOfReach.isDivided;
+    const isDivided = (hasNodeOutside: OutOfReachDeps['routing']['hasNodeOutside']) =>
+      setUp(undefined, { self, routing: { hasNodeOutside } }).outOfReach.isDivided;
     expect([isDivided(() => true), isDivided((reach) => reach.has('ws'))]).to.deep.equal([true, false]);
   });
 });

@@ -116,7 +116,7 @@ describe('Watchers', () => {
     expect(holder.watchers.size).to.equal(0);
   });
 
-  it('gives no lease to a new watcher when it is full', () => {
+  it('gives no token to a new watcher when it is full', () => {
     const { watchers, lease } = new Holder();
     for (let i = 1; i < limits.watchers; i++) watchers.add(id, encodedNodeOf(`watcher-${i}`), undefined);
     expect(watchers.add(id, encodedNodeOf('extra'), undefined)).to.equal(0);
