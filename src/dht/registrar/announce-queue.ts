@@ -18,9 +18,9 @@ export interface AnnounceQueueDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   readonly publisher: Pick<Publisher, 'isWorthSweeping' | 'hasNodes'>;
-  /** Sends one id to its holders. A rejection counts as `none`. */
+  /** Sends one id to its holders. If it rejects, the id counts as unacknowledged. */
   readonly send: (id: ContactId, signal: Abortable) => Promise<AckLevel>;
-  /** Sends many ids. Those that it does not report to `onSwept` count as `none`. May reject. */
+  /** Sends many ids, and may reject. Ids that it does not report to `onSwept` count as unacknowledged. */
   readonly sweep: (ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable) => Promise<unknown>;
   readonly onDone: (id: ContactId, ackLevel: AckLevel) => void;
   /** The routing table has become empty. Queued ids wait for the next node. */
@@ -38,28 +38,31 @@ export interface Caller extends Waiter {
 /** The calls that wait for one id. Most ids have none, and `undefined` saves up to a million empty arrays. */
 type Callers = Caller[] | undefined;
 
-type Waiting = LazyMap<ContactId, Callers>;
+type CallersById = LazyMap<ContactId, Callers>;
 
-interface Sending {
+type IdSet = Pick<LazyMap<ContactId, unknown>, 'has' | 'keys'>;
+
+interface SingleSend {
   readonly callers: Callers;
-  readonly stop: AbortScope;
+  readonly abortScope: AbortScope;
 }
 
-/** A sweep waits GATHER_MS for more ids. It waits again if at least GATHER_GROWTH arrived in that time. */
-const GATHER_MS = 50;
-const GATHER_GROWTH = 1_000;
+/** How long to wait for more ids before sending the queued ones together. */
+const SWEEP_DELAY_MS = 50;
+/** If this many ids arrive while a sweep waits to start, it waits once more. */
+const FAST_GROWTH_IDS = 1_000;
 
 export class AnnounceQueue {
   readonly #deps: AnnounceQueueDeps;
-  /** Ends the running sweeps and the batches of `add`. */
-  #stop = new AbortScope();
+  /** Aborts the work on many ids: running sweeps, and ids that are still being enqueued. */
+  #bulkWorkScope = new AbortScope();
   /** Ids whose send has not started. At most one entry per registration or withdrawal. */
-  #waiting: Waiting = new LazyMap();
+  #queuedIds: CallersById = new LazyMap();
   // Ids that are being sent one by one. At most limits.announcesAtOnce entries.
-  readonly #running = new LazyMap<ContactId, Sending>();
+  readonly #singleSends = new LazyMap<ContactId, SingleSend>();
   // Ids of the running sweep. At most KeyOrder.maxItems entries.
-  #swept: Waiting = new LazyMap();
-  #gathering: Alarm | undefined;
+  #idsInSweep: CallersById = new LazyMap();
+  #sweepAlarm: Alarm | undefined;
   #isContinuePending = false;
   #isClosed = false;
 
@@ -68,72 +71,73 @@ export class AnnounceQueue {
   }
 
   /** Enqueues the id. Calls `caller.onDone` once the id is sent, or when the routing table is empty. */
-  join(id: ContactId, caller: Caller): void {
+  addWithCaller(id: ContactId, caller: Caller): void {
     if (this.#isClosed) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
     if (!this.#deps.publisher.hasNodes()) {
       this.add([id]);
       return caller.onDone();
     }
-    const callers = this.#waiting.get(id);
-    if (callers === undefined) this.#waiting.set(id, [caller]);
+    const callers = this.#queuedIds.get(id);
+    if (callers === undefined) this.#queuedIds.set(id, [caller]);
     else callers.push(caller);
     if (!this.#isContinuePending) void this.#continueSoon();
   }
 
   /** Enqueues ids for which no caller waits: one batch per turn of the event loop, the first one at once. */
   add(ids: Iterable<ContactId>): void {
-    void this.#addInBatches(ids, this.#stop);
+    void this.#addInBatches(ids, this.#bulkWorkScope);
   }
 
-  async #addInBatches(ids: Iterable<ContactId>, stop: Abortable): Promise<void> {
+  async #addInBatches(ids: Iterable<ContactId>, abortScope: Abortable): Promise<void> {
     let count = 0;
     for (const id of ids) {
-      if (!this.#waiting.has(id)) this.#waiting.set(id, undefined);
+      if (!this.#queuedIds.has(id)) this.#queuedIds.set(id, undefined);
       if (++count % BATCH_SIZE !== 0) continue;
-      void this.#runSoon();
+      void this.#startSendsSoon();
       await sleep(this.#deps.runtime, 0);
-      if (stop.aborted) return;
+      if (abortScope.aborted) return;
     }
-    void this.#runSoon();
+    void this.#startSendsSoon();
   }
 
   /** Whether the id waits or is being sent. */
   has(id: ContactId): boolean {
-    return this.#waiting.has(id) || this.#running.has(id) || this.#swept.has(id);
+    return this.#queuedIds.has(id) || this.#singleSends.has(id) || this.#idsInSweep.has(id);
   }
 
-  /** Dequeues the id, aborts its requests, and settles its callers. Does not call `deps.onDone`. */
+  /** Dequeues the id and aborts its requests. Its callers stop waiting, but the id is not reported as sent. */
   cancel(id: ContactId): void {
-    const running = this.#running.get(id);
-    for (const callers of [this.#waiting.get(id), this.#swept.get(id), running?.callers]) settle(callers);
-    for (const ids of [this.#waiting, this.#swept, this.#running]) ids.delete(id);
-    running?.stop.abort(OUTDATED);
+    const singleSend = this.#singleSends.get(id);
+    for (const callers of [this.#queuedIds.get(id), this.#idsInSweep.get(id), singleSend?.callers])
+      resolveCallers(callers);
+    for (const ids of [this.#queuedIds, this.#idsInSweep, this.#singleSends]) ids.delete(id);
+    singleSend?.abortScope.abort(OUTDATED_SEND);
   }
 
   /** Starts as many queued ids as the limits allow. */
-  run(): void {
+  startSends(): void {
     if (this.#isClosed || !this.#deps.publisher.hasNodes()) return;
-    if (this.#deps.publisher.isWorthSweeping(this.#waiting.size)) return this.#scheduleSweep();
-    for (const [id, callers] of this.#waiting) {
-      if (this.#running.size >= limits.announcesAtOnce) return;
-      if (this.#running.has(id) || this.#swept.has(id)) continue;
-      this.#waiting.delete(id);
-      void this.#send(id, callers);
+    if (this.#deps.publisher.isWorthSweeping(this.#queuedIds.size)) return this.#scheduleSweep();
+    for (const [id, callers] of this.#queuedIds) {
+      if (this.#singleSends.size >= limits.announcesAtOnce) return;
+      if (this.#singleSends.has(id) || this.#idsInSweep.has(id)) continue;
+      this.#queuedIds.delete(id);
+      void this.#sendSingle(id, callers);
     }
   }
 
   /** Waits for a microtask, so that ids which are enqueued in one loop can share a sweep. */
-  async #runSoon(): Promise<void> {
+  async #startSendsSoon(): Promise<void> {
     await undefined;
-    this.run();
+    this.startSends();
   }
 
-  /** Like `#runSoon`, but also releases the callers if the routing table is empty. */
+  /** Continues after a microtask, so that calls which are made in one loop can share a sweep. */
   async #continueSoon(): Promise<void> {
     this.#isContinuePending = true;
     await undefined;
     this.#isContinuePending = false;
-    this.#continue();
+    this.#startSendsOrReleaseCallers();
   }
 
   close(): void {
@@ -141,109 +145,123 @@ export class AnnounceQueue {
     this.abortAllBut(new LazyMap());
   }
 
-  /**
-   * Aborts all ids except those in `kept`, and rejects their callers with `ERR_CLOSED`. Each kept id
-   * continues its individual send if one is running, and is queued otherwise.
-   */
-  abortAllBut(kept: Pick<LazyMap<ContactId, unknown>, 'has' | 'keys'>): void {
-    const closed = new DisgoverError('CLOSED', 'the node is closed');
-    const abort = (callers: Callers) => {
-      for (const caller of callers ?? []) caller.onAbort(closed);
-    };
-    this.#gathering?.cancel();
-    this.#gathering = undefined;
-    this.#stop.abort(closed);
-    this.#stop = new AbortScope();
-    for (const [id, { callers, stop }] of this.#running) {
-      if (kept.has(id)) continue;
-      this.#running.delete(id);
-      abort(callers);
-      stop.abort(closed);
+  /** Aborts all ids except `keptIds`, and rejects their callers with `ERR_CLOSED`. */
+  abortAllBut(keptIds: IdSet): void {
+    const closeError = new DisgoverError('CLOSED', 'the node is closed');
+    this.#abortBulkWork(closeError);
+    this.#abortSingleSendsBut(keptIds, closeError);
+    const droppedCallers = this.#restartQueueWith(keptIds);
+    void forEachInSlices(droppedCallers, this.#deps.runtime, (callers) => abortCallers(callers, closeError));
+  }
+
+  #abortBulkWork(reason: DisgoverError): void {
+    this.#sweepAlarm?.cancel();
+    this.#sweepAlarm = undefined;
+    this.#bulkWorkScope.abort(reason);
+    this.#bulkWorkScope = new AbortScope();
+  }
+
+  #abortSingleSendsBut(keptIds: IdSet, reason: DisgoverError): void {
+    for (const [id, { callers, abortScope }] of this.#singleSends) {
+      if (keptIds.has(id)) continue;
+      this.#singleSends.delete(id);
+      abortCallers(callers, reason);
+      abortScope.abort(reason);
     }
-    const wereWaiting = this.#waiting;
-    const dropped = [wereWaiting, this.#swept] as const;
-    this.#waiting = new LazyMap();
-    this.#swept = new LazyMap();
-    // Move the callers of kept ids to the new queue. The callers that remain in `dropped` are aborted below.
-    for (const id of kept.keys()) {
-      const callers = dropped.flatMap((ids) => ids.get(id)?.splice(0) ?? []);
-      if (wereWaiting.has(id) || !this.#running.has(id)) this.#waiting.set(id, callers);
+  }
+
+  /** Starts a new queue with only `keptIds` and their callers. Returns the callers of all other ids. */
+  #restartQueueWith(keptIds: IdSet): Iterable<Caller[]> {
+    const oldQueue = this.#queuedIds;
+    const oldSweep = this.#idsInSweep;
+    this.#queuedIds = new LazyMap();
+    this.#idsInSweep = new LazyMap();
+    for (const id of keptIds.keys()) {
+      const callers = takeCallers(oldQueue, id).concat(takeCallers(oldSweep, id));
+      const isCoveredByRunningSend = !oldQueue.has(id) && this.#singleSends.has(id);
+      if (!isCoveredByRunningSend) this.#queuedIds.set(id, callers);
     }
-    void forEachInSlices(callersIn(...dropped), this.#deps.runtime, abort);
+    return callersIn(oldQueue, oldSweep);
   }
 
   /** Starts a sweep after a short wait for more ids. Does nothing while another sweep runs. */
   #scheduleSweep(): void {
-    if (this.#swept.size > 0) return;
-    const sizeBefore = this.#waiting.size;
-    this.#gathering ??= this.#deps.alarms.after(GATHER_MS, () => {
-      this.#gathering = undefined;
-      const sizeNow = this.#waiting.size;
-      const isGrowingFast = sizeNow >= sizeBefore + GATHER_GROWTH;
-      if (!this.#deps.publisher.hasNodes()) this.#releaseCallers();
-      else if (isGrowingFast && sizeNow < KeyOrder.maxItems) this.#scheduleSweep();
-      else void this.#sweep();
+    if (this.#idsInSweep.size > 0) return;
+    const queueSize = this.#queuedIds.size;
+    this.#sweepAlarm ??= this.#deps.alarms.after(SWEEP_DELAY_MS, () => {
+      this.#sweepAlarm = undefined;
+      this.#sweepUnlessGrowing(queueSize);
     });
+  }
+
+  /** Starts the sweep, or waits again if ids are still arriving fast and the sweep has room for more. */
+  #sweepUnlessGrowing(earlierQueueSize: number): void {
+    const queueSize = this.#queuedIds.size;
+    const isGrowingFast = queueSize >= earlierQueueSize + FAST_GROWTH_IDS;
+    if (!this.#deps.publisher.hasNodes()) this.#releaseCallers();
+    else if (isGrowingFast && queueSize < KeyOrder.maxItems) this.#scheduleSweep();
+    else void this.#sweep();
   }
 
   /** Sends the waiting ids in one sweep. Ids that the sweep gives up count as unacknowledged. */
   async #sweep(): Promise<void> {
-    const swept = this.#takeWaiting();
-    const stop = this.#stop;
-    this.#swept = swept;
+    const idsInSweep = this.#takeIdsForSweep();
+    const abortScope = this.#bulkWorkScope;
+    this.#idsInSweep = idsInSweep;
     const finish = (id: ContactId, ackLevel: AckLevel) => {
-      const callers = swept.get(id);
-      if (stop.aborted || !swept.delete(id)) return;
-      settle(callers);
+      const callers = idsInSweep.get(id);
+      if (abortScope.aborted || !idsInSweep.delete(id)) return;
+      resolveCallers(callers);
       this.#deps.onDone(id, ackLevel);
     };
     const onSwept: OnSwept = (ids, ackLevel) => {
       for (const id of ids) finish(id, ackLevel);
     };
-    await this.#deps.sweep([...swept.keys()], onSwept, stop).catch(() => {});
-    if (!stop.aborted) await forEachInSlices(swept.keys(), this.#deps.runtime, (id) => finish(id, 'none'));
-    this.#continue();
+    await this.#deps.sweep([...idsInSweep.keys()], onSwept, abortScope).catch(() => {});
+    if (!abortScope.aborted)
+      await forEachInSlices(idsInSweep.keys(), this.#deps.runtime, (id) => finish(id, 'none'));
+    this.#startSendsOrReleaseCallers();
   }
 
   /** Takes as many waiting ids as fit into a sweep, except those that are being sent one by one. */
-  #takeWaiting(): Waiting {
-    const taken = this.#waiting;
-    this.#waiting = new LazyMap();
-    for (const id of this.#running.keys()) this.#moveBack(id, taken);
-    if (taken.size > KeyOrder.maxItems) {
-      const excess = [...taken.keys()].slice(KeyOrder.maxItems);
-      for (const id of excess.reverse()) this.#moveBack(id, taken);
+  #takeIdsForSweep(): CallersById {
+    const idsForSweep = this.#queuedIds;
+    this.#queuedIds = new LazyMap();
+    for (const id of this.#singleSends.keys()) this.#returnToQueue(id, idsForSweep);
+    if (idsForSweep.size > KeyOrder.maxItems) {
+      const excess = [...idsForSweep.keys()].slice(KeyOrder.maxItems);
+      for (const id of excess.reverse()) this.#returnToQueue(id, idsForSweep);
     }
-    return taken;
+    return idsForSweep;
   }
 
-  #moveBack(id: ContactId, taken: Waiting): void {
-    if (taken.has(id)) this.#waiting.set(id, taken.get(id));
-    taken.delete(id);
+  #returnToQueue(id: ContactId, idsForSweep: CallersById): void {
+    if (idsForSweep.has(id)) this.#queuedIds.set(id, idsForSweep.get(id));
+    idsForSweep.delete(id);
   }
 
-  async #send(id: ContactId, callers: Callers): Promise<void> {
-    const stop = new AbortScope();
-    this.#running.set(id, { callers, stop });
-    const ackLevel = await this.#deps.send(id, stop).catch((): AckLevel => 'none');
-    if (!stop.aborted) {
-      this.#running.delete(id);
-      settle(callers);
+  async #sendSingle(id: ContactId, callers: Callers): Promise<void> {
+    const abortScope = new AbortScope();
+    this.#singleSends.set(id, { callers, abortScope });
+    const ackLevel = await this.#deps.send(id, abortScope).catch((): AckLevel => 'none');
+    if (!abortScope.aborted) {
+      this.#singleSends.delete(id);
+      resolveCallers(callers);
       this.#deps.onDone(id, ackLevel);
     }
-    this.#continue();
+    this.#startSendsOrReleaseCallers();
   }
 
-  #continue(): void {
+  #startSendsOrReleaseCallers(): void {
     if (this.#isClosed) return;
-    if (this.#deps.publisher.hasNodes()) this.run();
+    if (this.#deps.publisher.hasNodes()) this.startSends();
     else this.#releaseCallers();
   }
 
   /** With an empty routing table, callers stop waiting. Their ids stay queued. */
   #releaseCallers(): void {
-    void forEachInSlices(callersIn(this.#waiting), this.#deps.runtime, (callers) => {
-      if (!this.#deps.publisher.hasNodes()) settle(callers.splice(0));
+    void forEachInSlices(callersIn(this.#queuedIds), this.#deps.runtime, (callers) => {
+      if (!this.#deps.publisher.hasNodes()) resolveCallers(callers.splice(0));
     });
     this.#deps.onNoNodes?.();
   }
@@ -262,13 +280,22 @@ async function forEachInSlices<Item>(
   }
 }
 
-/** This error never reaches the application, so one instance is enough. */
-const OUTDATED = new DisgoverError('CLOSED', 'the send is outdated');
+/** The abort reason of a cancelled send. It never reaches the application, so one instance is enough. */
+const OUTDATED_SEND = new DisgoverError('CLOSED', 'the send is outdated');
 
-function settle(callers: Callers): void {
+function resolveCallers(callers: Callers): void {
   for (const caller of callers ?? []) caller.onDone();
 }
 
-function* callersIn(...all: readonly Waiting[]): Iterable<Caller[]> {
-  for (const waiting of all) for (const callers of waiting.values()) if (callers?.length) yield callers;
+function abortCallers(callers: Callers, reason: DisgoverError): void {
+  for (const caller of callers ?? []) caller.onAbort(reason);
+}
+
+/** Removes and returns the callers of the id. The id itself stays in the queue. */
+function takeCallers(queue: CallersById, id: ContactId): Caller[] {
+  return queue.get(id)?.splice(0) ?? [];
+}
+
+function* callersIn(...queues: readonly CallersById[]): Iterable<Caller[]> {
+  for (const queue of queues) for (const callers of queue.values()) if (callers?.length) yield callers;
 }

@@ -27,20 +27,26 @@ export interface AnnouncerDeps {
   readonly registrations: Pick<LocalRegistrations, 'has' | 'lifetimeMs'>;
 }
 
-/** The state of `withdrawAll`, while the node closes. */
+/** The progress of a closing node that withdraws all its registrations. */
 interface Shutdown {
-  readonly registered: Map<ContactId, EncodedContact>;
-  readonly withdrawalOf: (registered: EncodedContact) => EncodedContact | undefined;
-  hasAck: boolean;
+  /** The registrations whose withdrawal has not been sent yet. */
+  readonly remaining: Map<ContactId, EncodedContact>;
+  readonly withdrawalOf: (registration: EncodedContact) => EncodedContact | undefined;
+  hasAnyAck: boolean;
   /** Called for each withdrawal that a holder has acknowledged. */
   readonly onProgress: () => void;
-  readonly end: () => void;
+  readonly stopWaiting: () => void;
 }
 
-/** The longest random delay of `republishAll`. It spreads the load when a whole network recovers. */
-const SPREAD_MS = 10_000;
+interface Throttle {
+  readonly republishedAt: number;
+  deferredRepublish?: Alarm;
+}
 
-/** The minimum interval of `republishThrottled` for one id. */
+/** Republishing everything starts after a random delay, to spread the load when a whole network recovers. */
+const MAX_REPUBLISH_DELAY_MS = 10_000;
+
+/** The minimum time between two throttled republishes of one id. */
 const THROTTLE_MS = 10_000;
 
 export class Announcer {
@@ -50,9 +56,9 @@ export class Announcer {
   // Withdrawals that are queued, or scheduled for a retry. Its size is bounded by the former registrations.
   readonly #withdrawals = new LazyMap<ContactId, EncodedContact>();
   // Ids that were never announced because the routing table was empty. At most one id per registration.
-  readonly #unannounced = new Set<ContactId>();
-  // The last republish by `republishThrottled`, and the deferred next one. At most one id per registration.
-  readonly #throttled = new LazyMap<ContactId, { readonly at: number; next?: Alarm }>();
+  readonly #unannouncedIds = new Set<ContactId>();
+  // At most one id per registration.
+  readonly #throttles = new LazyMap<ContactId, Throttle>();
   #republishAllAlarm: Alarm | undefined;
   #shutdown: Shutdown | undefined;
   #isClosing = false;
@@ -63,8 +69,8 @@ export class Announcer {
       ...deps,
       send: (id, signal) => this.#send(id, signal),
       sweep: (ids, onSwept, signal) => this.#sweep(ids, onSwept, signal),
-      onDone: (id, ackLevel) => this.#onDone(id, ackLevel),
-      onNoNodes: () => this.#shutdown?.end(),
+      onDone: (id, ackLevel) => this.#onSent(id, ackLevel),
+      onNoNodes: () => this.#shutdown?.stopWaiting(),
     });
     this.#schedule = new RepublishSchedule({ ...deps, onDue: (ids) => this.#queue.add(ids) });
   }
@@ -72,6 +78,7 @@ export class Announcer {
   /** The scheduled republishes and the pending withdrawals, for snapshots. */
   sizes() {
     let republications = this.#schedule.size;
+    // The schedule also contains the retries of withdrawals.
     for (const id of this.#withdrawals.keys()) if (this.#schedule.has(id)) republications--;
     return { republications, withdrawals: this.#withdrawals.size };
   }
@@ -79,16 +86,16 @@ export class Announcer {
   /** Announces the id, then calls `caller.onDone`. With an empty routing table it calls that at once. */
   announce(id: ContactId, caller: Caller): void {
     if (this.#isClosing) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
-    if (!this.#deps.publisher.hasNodes() && !this.#schedule.has(id) && !this.#queue.has(id)) {
-      // No holder has the id yet. `onNodes` announces it once another node is known.
-      this.#unannounced.add(id);
+    if (!this.#deps.publisher.hasNodes() && !this.#isScheduledOrQueued(id)) {
+      // The id's first announce has to wait until another node is known.
+      this.#unannouncedIds.add(id);
       return caller.onDone();
     }
-    this.#unannounced.delete(id);
+    this.#unannouncedIds.delete(id);
     const wasBeingWithdrawn = this.#withdrawals.delete(id);
     if (wasBeingWithdrawn) this.#queue.cancel(id);
     this.#schedule.delete(id);
-    this.#queue.join(id, caller);
+    this.#queue.addWithCaller(id, caller);
   }
 
   /**
@@ -96,16 +103,16 @@ export class Announcer {
    * there is nothing to send, or if the routing table is empty.
    */
   withdraw(id: ContactId, withdrawal: EncodedContact | undefined, caller: Caller): void {
-    this.#throttled.get(id)?.next?.cancel();
-    this.#throttled.delete(id);
+    this.#throttles.get(id)?.deferredRepublish?.cancel();
+    this.#throttles.delete(id);
     const isBeingWithdrawn = this.#withdrawals.has(id);
     if (withdrawal === undefined && isBeingWithdrawn) return caller.onDone();
     if (!isBeingWithdrawn) this.#queue.cancel(id);
     this.#schedule.delete(id);
-    const wasNeverAnnounced = this.#unannounced.delete(id);
+    const wasNeverAnnounced = this.#unannouncedIds.delete(id);
     if (wasNeverAnnounced || withdrawal === undefined) return caller.onDone();
     this.#withdrawals.set(id, withdrawal);
-    this.#queue.join(id, caller);
+    this.#queue.addWithCaller(id, caller);
   }
 
   /**
@@ -113,29 +120,35 @@ export class Announcer {
    * built here on first use.
    */
   pendingWithdrawal(id: ContactId): EncodedContact | undefined {
-    const known = this.#withdrawals.get(id);
-    const registered = this.#shutdown?.registered.get(id);
-    if (known !== undefined || registered === undefined) return known;
-    const withdrawal = this.#shutdown?.withdrawalOf(registered);
+    const existingWithdrawal = this.#withdrawals.get(id);
+    if (existingWithdrawal !== undefined) return existingWithdrawal;
+    if (this.#shutdown === undefined) return undefined;
+    const registration = this.#shutdown.remaining.get(id);
+    if (registration === undefined) return undefined;
+    const withdrawal = this.#shutdown.withdrawalOf(registration);
     if (withdrawal !== undefined) this.#withdrawals.set(id, withdrawal);
     return withdrawal;
   }
 
   republish(id: ContactId): void {
-    if (!this.#isClosing && !this.#unannounced.has(id)) this.#queue.add([id]);
+    if (!this.#isClosing && !this.#unannouncedIds.has(id)) this.#queue.add([id]);
   }
 
   /** Republishes at most once in THROTTLE_MS. Requests within that time share one republish at its end. */
   republishThrottled(id: ContactId): void {
     if (this.#isClosing) return;
     const { runtime, alarms } = this.#deps;
-    const run = () => {
-      this.#throttled.set(id, { at: runtime.now() });
-      this.republish(id);
-    };
-    const last = this.#throttled.get(id);
-    if (last === undefined || (last.next === undefined && runtime.now() >= last.at + THROTTLE_MS)) run();
-    else last.next ??= alarms.at(last.at + THROTTLE_MS, run);
+    const throttle = this.#throttles.get(id);
+    if (throttle === undefined) return this.#republishAndThrottle(id);
+    if (throttle.deferredRepublish !== undefined) return;
+    const allowedAt = throttle.republishedAt + THROTTLE_MS;
+    if (runtime.now() >= allowedAt) this.#republishAndThrottle(id);
+    else throttle.deferredRepublish = alarms.at(allowedAt, () => this.#republishAndThrottle(id));
+  }
+
+  #republishAndThrottle(id: ContactId): void {
+    this.#throttles.set(id, { republishedAt: this.#deps.runtime.now() });
+    this.republish(id);
   }
 
   /**
@@ -145,36 +158,39 @@ export class Announcer {
   republishAll(): void {
     if (this.#isClosing || this.#schedule.size === 0) return;
     const { alarms, runtime } = this.#deps;
-    this.#republishAllAlarm ??= alarms.after(jittered(runtime, SPREAD_MS / 2, 1), () => {
+    this.#republishAllAlarm ??= alarms.after(jittered(runtime, MAX_REPUBLISH_DELAY_MS / 2, 1), () => {
       this.#republishAllAlarm = undefined;
       this.#queue.add(this.#schedule.takeAll());
     });
   }
 
   /** Starts the sends that have waited for a node to enter the routing table. */
-  onNodes(): void {
-    this.#queue.run();
-    if (!this.#isClosing && this.#unannounced.size > 0) this.#queue.add(drain(this.#unannounced));
+  onNodeAdded(): void {
+    this.#queue.startSends();
+    if (!this.#isClosing && this.#unannouncedIds.size > 0) this.#queue.add(drain(this.#unannouncedIds));
   }
 
   /**
-   * Aborts all announces, withdraws `registered`, and sends pending withdrawals one last time. Resolves when
-   * all were sent, when the first one gets no ack, or when the routing table becomes empty. Returns
-   * `undefined` if nothing can be sent. `withdrawalOf` is called just before sending, since signing a million
-   * withdrawals in advance would take minutes.
+   * Aborts all announces, withdraws the registrations, and sends pending withdrawals one last time.
+   * @param withdrawalOf Called just before sending, since signing a million withdrawals in advance takes
+   * minutes.
+   * @returns `undefined` if nothing can be sent. Otherwise a promise that resolves when all withdrawals were
+   * sent, when the first one gets no ack, or when the routing table becomes empty.
    */
   withdrawAll(
-    registered: Shutdown['registered'],
+    registrations: Map<ContactId, EncodedContact>,
     withdrawalOf: Shutdown['withdrawalOf'],
     onProgress = () => {},
   ): Promise<void> | undefined {
-    if (!this.#deps.publisher.hasNodes() || registered.size + this.#withdrawals.size === 0)
-      return void this.close();
+    if (!this.#deps.publisher.hasNodes() || registrations.size + this.#withdrawals.size === 0) {
+      this.close();
+      return undefined;
+    }
     this.#beginClosing();
     this.#queue.abortAllBut(this.#withdrawals);
-    return new Promise((end) => {
-      this.#shutdown = { registered, withdrawalOf, hasAck: false, onProgress, end };
-      this.#queue.add(registered.keys());
+    return new Promise((stopWaiting) => {
+      this.#shutdown = { remaining: registrations, withdrawalOf, hasAnyAck: false, onProgress, stopWaiting };
+      this.#queue.add(registrations.keys());
     });
   }
 
@@ -189,17 +205,21 @@ export class Announcer {
     this.#isClosing = true;
     this.#schedule.close();
     this.#republishAllAlarm?.cancel();
-    for (const { next } of this.#throttled.values()) next?.cancel();
+    for (const throttle of this.#throttles.values()) throttle.deferredRepublish?.cancel();
+  }
+
+  #isScheduledOrQueued(id: ContactId): boolean {
+    return this.#schedule.has(id) || this.#queue.has(id);
   }
 
   /** Whether the id's next send is a withdrawal rather than an announce. */
-  #isWithdrawn(id: ContactId): boolean {
+  #shouldSendWithdrawal(id: ContactId): boolean {
     return this.#isClosing || this.#withdrawals.has(id);
   }
 
   async #send(id: ContactId, signal: Abortable): Promise<AckLevel> {
     const { publisher } = this.#deps;
-    if (!this.#isWithdrawn(id)) return publisher.announce(id, signal);
+    if (!this.#shouldSendWithdrawal(id)) return publisher.announce(id, signal);
     const withdrawal = this.pendingWithdrawal(id);
     return withdrawal === undefined ? 'none' : publisher.withdraw(withdrawal, signal);
   }
@@ -207,50 +227,63 @@ export class Announcer {
   /** Sends many ids. Announces and withdrawals get separate sweeps, because withdrawals go to more nodes. */
   #sweep(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<unknown> {
     const { publisher } = this.#deps;
-    const announced = ids.filter((id) => !this.#isWithdrawn(id));
-    const withdrawn = ids.filter((id) => this.#isWithdrawn(id));
+    const idsToAnnounce = ids.filter((id) => !this.#shouldSendWithdrawal(id));
+    const idsToWithdraw = ids.filter((id) => this.#shouldSendWithdrawal(id));
+    const withdrawalOf = (id: ContactId) => this.pendingWithdrawal(id);
     return Promise.allSettled([
-      announced.length > 0 && publisher.announceMany(announced, onSwept, signal),
-      withdrawn.length > 0 &&
-        publisher.withdrawMany((id) => this.pendingWithdrawal(id), withdrawn, onSwept, signal),
+      idsToAnnounce.length > 0 ? publisher.announceMany(idsToAnnounce, onSwept, signal) : undefined,
+      idsToWithdraw.length > 0
+        ? publisher.withdrawMany(withdrawalOf, idsToWithdraw, onSwept, signal)
+        : undefined,
     ]);
   }
 
-  /** Called after the id was sent. Schedules its next send, if it needs one. */
-  #onDone(id: ContactId, ackLevel: AckLevel): void {
+  /** Schedules the id's next send, if it needs one. */
+  #onSent(id: ContactId, ackLevel: AckLevel): void {
     const { registrations } = this.#deps;
-    if (this.#isWithdrawn(id)) this.#onWithdrawn(id, ackLevel);
+    if (this.#shouldSendWithdrawal(id)) this.#onWithdrawalSent(id, ackLevel);
     else if (registrations.has(id)) this.#schedule.set(id, ackLevel, registrations.lifetimeMs(id));
     else this.#schedule.delete(id);
   }
 
   /**
-   * Called after a withdrawal was sent. If too few holders have acknowledged it, a backoff starts. Every step of
-   * the backoff repeats the withdrawal, even if enough holders respond by then. Replicas that remain after the
-   * last step are left to expire.
+   * Schedules a retry of the withdrawal, or forgets it. Replicas that survive the last retry are left to
+   * expire.
    */
-  #onWithdrawn(id: ContactId, ackLevel: AckLevel): void {
+  #onWithdrawalSent(id: ContactId, ackLevel: AckLevel): void {
     // If the id was queued again meanwhile, this method runs again after that send.
     if (this.#queue.has(id)) return;
-    const needsRetry = !this.#isClosing && (ackLevel !== 'enough' || this.#schedule.isBackingOff(id));
-    if (needsRetry) {
-      // `set` starts the backoff or advances it by one step, and ends it after the last step.
+    if (this.#shouldRetryWithdrawal(id, ackLevel)) {
+      // Reporting too few acks moves the backoff on by one step, which may be its last.
       this.#schedule.set(id, 'few', limits.registrationMs);
       const hasRetriesLeft = this.#schedule.isBackingOff(id);
       if (hasRetriesLeft) return;
     }
     this.#schedule.delete(id);
     this.#withdrawals.delete(id);
-    if (this.#shutdown === undefined) return;
-    const { registered, end } = this.#shutdown;
-    registered.delete(id);
-    this.#shutdown.hasAck ||= ackLevel !== 'none';
-    if (ackLevel !== 'none') this.#shutdown.onProgress();
-    // A closing node stops waiting if no holder acknowledged its first withdrawal, or if all have been sent.
-    if (!this.#shutdown.hasAck || registered.size + this.#withdrawals.size === 0) end();
+    if (this.#shutdown !== undefined) this.#advanceShutdown(this.#shutdown, id, ackLevel);
+  }
+
+  #shouldRetryWithdrawal(id: ContactId, ackLevel: AckLevel): boolean {
+    if (this.#isClosing) return false;
+    if (ackLevel !== 'enough') return true;
+    // Once the retries have started, they all run, even if enough holders respond by then.
+    return this.#schedule.isBackingOff(id);
+  }
+
+  #advanceShutdown(shutdown: Shutdown, withdrawnId: ContactId, ackLevel: AckLevel): void {
+    shutdown.remaining.delete(withdrawnId);
+    if (ackLevel !== 'none') {
+      shutdown.hasAnyAck = true;
+      shutdown.onProgress();
+    }
+    const areAllSent = shutdown.remaining.size + this.#withdrawals.size === 0;
+    // A closing node gives up early if no holder has acknowledged its first withdrawal.
+    if (areAllSent || !shutdown.hasAnyAck) shutdown.stopWaiting();
   }
 }
 
+/** Yields each id after removing it from the set. */
 function* drain(ids: Set<ContactId>): Iterable<ContactId> {
   for (const id of ids) if (ids.delete(id)) yield id;
 }

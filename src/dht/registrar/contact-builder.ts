@@ -13,15 +13,15 @@ import type { RegistrarDeps } from './deps.js';
 
 const RANDOM_ID_BYTES = 20;
 /** The length of random ids if contacts are signed. Ids of 20 bytes are then reserved for public keys. */
-const ADMITTED_ID_BYTES = 24;
+const SIGNED_RANDOM_ID_BYTES = 24;
 
 /** Options that users put into a contact by mistake, each with the advice for its warning. */
 const MISPLACED_OPTIONS = [
-  ['ttl', 'pass it as an option, in milliseconds: register(contact, { ttlMs })'],
-  ['ttlMs', 'pass it as an option: register(contact, { ttlMs })'],
-  ['leaseMs', 'pass it as an option: claim(contact, { leaseMs })'],
-  ['check', 'only an agent runs checks: register(contact, { check }) of AgentClient'],
-  ['standby', 'only an agent keeps standbys: register(contact, { standby }) of AgentClient'],
+  { field: 'ttl', advice: 'pass it as an option, in milliseconds: register(contact, { ttlMs })' },
+  { field: 'ttlMs', advice: 'pass it as an option: register(contact, { ttlMs })' },
+  { field: 'leaseMs', advice: 'pass it as an option: claim(contact, { leaseMs })' },
+  { field: 'check', advice: 'only an agent runs checks: register(contact, { check }) of AgentClient' },
+  { field: 'standby', advice: 'only an agent keeps standbys: register(contact, { standby }) of AgentClient' },
 ] as const;
 
 export class ContactBuilder {
@@ -40,78 +40,81 @@ export class ContactBuilder {
    * contact can be passed in to take over its entity. @throws `ERR_BAD_CONTACT`, `ERR_BAD_ID` and the like.
    */
   read(contact: unknown): EncodedContact {
-    const { self, reports } = this.#deps;
+    const { self } = this.#deps;
     const input = checkObject(contact);
     const id = parseContactId(givenId(input) ?? this.#idFor(nameIn(input)));
     if (id === self.contact.id)
       throw new DisgoverError('BAD_CONTACT', "the id is the node's own: see the option data");
-    const given = this.#encodeEntity(id, input);
-    for (const [field, advice] of MISPLACED_OPTIONS) {
+    const encoded = this.#encodeWithoutAddress(id, input);
+    this.#warnOfMisplacedOptions(input);
+    return encoded;
+  }
+
+  #warnOfMisplacedOptions(input: GivenContact): void {
+    for (const { field, advice } of MISPLACED_OPTIONS) {
       if (!Object.hasOwn(input, field) || input[field] === undefined) continue;
       const detail = `the field ${field} of a contact is only stored; ${advice}`;
-      reports.warn(new DisgoverError('OPTION_IN_CONTACT', detail));
+      this.#deps.reports.warn(new DisgoverError('OPTION_IN_CONTACT', detail));
     }
-    return given;
   }
 
   /** Validates and encodes the argument of `unregister`. @throws as `read`. */
   readWithdrawal(contact: unknown): EncodedContact {
-    const given = checkObject(withId(contact));
-    if (!Object.hasOwn(given, 'id')) throw new DisgoverError('BAD_CONTACT', 'id is missing');
-    return this.fill(this.#encode(descriptorsOf(given)).draft(), undefined);
+    const input = checkObject(withId(contact));
+    if (!Object.hasOwn(input, 'id')) throw new DisgoverError('BAD_CONTACT', 'id is missing');
+    return this.fill(this.#encode(descriptorsOf(input)).draft(), undefined);
   }
 
   /**
-   * Completes a contact with the address of this node or of its relays. The `arbiterDefaults` function then adds
-   * the fields for the version after `known`, and may mutate `given`.
-   * @throws if `arbiterDefaults` throws.
+   * Completes a contact with the address of this node or of its relays. The arbiter then adds the fields for
+   * the version after `previousVersion`, and may mutate `input`.
+   * @throws if the arbiter's defaults throw.
    */
-  fill(given: Contact, known: EncodedContact | undefined): EncodedContact {
+  fill(input: Contact, previousVersion: EncodedContact | undefined): EncodedContact {
     const { self } = this.#deps;
     const { addresses } = this.#relays;
     const transport = self.contact.contact.transport ?? (addresses.length > 0 ? addresses : undefined);
-    return self.fill(given, transport, known, known && this.#timeOfClaim(known));
+    const signingTime = previousVersion === undefined ? undefined : this.#timeOfClaim(previousVersion);
+    return self.fill(input, transport, previousVersion, signingTime);
+  }
+
+  /** Builds the version of the application's contact that follows `previousVersion`. */
+  nextOf(previousVersion: EncodedContact | undefined, input: EncodedContact): EncodedContact {
+    const asWritten = this.fill(input.draft(), previousVersion);
+    if (previousVersion === undefined) return asWritten;
+    if (!hasMetadataCopiedFrom(previousVersion, input) || asWritten.equals(previousVersion)) return asWritten;
+    // The application has passed an edited copy, such as `{ ...found, data }`, which still has the old version.
+    const withNewVersion = this.fill(this.#withoutArbiterFields(input, previousVersion), previousVersion);
+    // Some arbiters do not increment the version, so dropping the copied one can make the contact older.
+    return this.#deps.arbitration.prefersStored(previousVersion, withNewVersion) ? asWritten : withNewVersion;
+  }
+
+  #withoutArbiterFields(input: EncodedContact, previousVersion: EncodedContact): Contact {
+    const { id, data, ...metadata } = input.contact;
+    // Filling a bare id shows which fields the arbiter adds.
+    const arbiterFields = this.fill({ id }, previousVersion).contact;
+    const applicationFields = Object.entries(metadata).filter(
+      ([name]) => !Object.hasOwn(arbiterFields, name),
+    );
+    const idAndData = data === undefined ? { id } : { id, data };
+    return EncodedContact.from({ ...idAndData, ...Object.fromEntries(applicationFields) }).draft();
   }
 
   /**
-   * Like `fill`, but also handles `{ ...found, data }`. Such a copy still carries the version fields of
-   * `known`. They are dropped and filled in again, so that the copy becomes the next version.
+   * Builds the contact for a retry after `winner` has superseded ours.
+   * @throws if the arbiter's defaults throw.
    */
-  nextOf(known: EncodedContact | undefined, given: EncodedContact): EncodedContact {
-    const filled = this.fill(given.draft(), known);
-    if (known === undefined) return filled;
-    const { id, data, ...fields } = given.contact;
-    const names = Object.keys(fields);
-    if (names.length === 0 || !haveSameFields(names, given, known) || filled.equals(known)) return filled;
-    // Filling a bare id shows which fields the arbiter adds. Drop those, and keep the application's own fields.
-    const defaults = this.fill({ id }, known).contact;
-    const kept = Object.entries(fields).filter(([name]) => !Object.hasOwn(defaults, name));
-    const next = EncodedContact.from({
-      id,
-      ...(data !== undefined && { data }),
-      ...Object.fromEntries(kept),
-    });
-    const refilled = this.fill(next.draft(), known);
-    // Some arbiters do not increment the version. `refilled` is then older than `known`, so use `filled`.
-    return this.#deps.arbitration.prefersStored(known, refilled) ? filled : refilled;
-  }
-
-  /**
-   * Builds the contact for a retry after `rival` has superseded ours. If both have the same data, `nextOf` may
-   * increment a version that `given` shares with the rival. If the data differs, a shared version means two
-   * concurrent changes. `fill` leaves that version as it is, and the arbiter decides.
-   * @throws as `fill`.
-   */
-  nextAgainst(rival: EncodedContact, given: EncodedContact): EncodedContact {
-    return haveSameFields(['data'], given, rival)
-      ? this.nextOf(rival, given)
-      : this.fill(given.draft(), rival);
+  nextAgainst(winner: EncodedContact, input: EncodedContact): EncodedContact {
+    if (haveSameFields(['data'], input, winner)) return this.nextOf(winner, input);
+    // Different data under one version means two concurrent changes. Keep any version that the application has
+    // set, so that the arbiter decides between them.
+    return this.fill(input.draft(), winner);
   }
 
   /** The contact to send as withdrawal. `undefined` if the arbiter's defaults throw; replicas then expire. */
-  withdrawalOf(own: EncodedContact): EncodedContact | undefined {
+  withdrawalOf(ourContact: EncodedContact): EncodedContact | undefined {
     try {
-      return this.#deps.self.withdrawalOf(own);
+      return this.#deps.self.withdrawalOf(ourContact);
     } catch (error) {
       this.#deps.reports.fault(error);
       return undefined;
@@ -119,15 +122,17 @@ export class ContactBuilder {
   }
 
   /**
-   * The time when we won the claim, if `known` is our signed contact of a claimed id. Updates are signed with
-   * that time, because we may have lost the claim without knowing. An update with the current time would then be
-   * newer than the next owner's contact, and nodes would refuse that contact.
+   * The time with which to sign an update of our claimed contact: when we won the claim. `undefined` for any
+   * other contact.
    */
-  #timeOfClaim(known: EncodedContact): number | undefined {
+  #timeOfClaim(previousVersion: EncodedContact): number | undefined {
     const { admission, claims, contacts } = this.#deps;
-    const { id } = known;
-    const isClaimed = claims?.ownerships.isEstablished(id) && known === contacts.registrations.own(id);
-    return isClaimed && admission?.appliesTo(id) ? known.stamp : undefined;
+    const { id } = previousVersion;
+    if (!claims?.ownerships.isEstablished(id)) return undefined;
+    if (previousVersion !== contacts.registrations.own(id)) return undefined;
+    // We may have lost the claim without knowing. An update signed with the current time would then be newer
+    // than the next owner's contact, and nodes would refuse that contact.
+    return admission?.appliesTo(id) ? previousVersion.stamp : undefined;
   }
 
   /**
@@ -135,23 +140,27 @@ export class ContactBuilder {
    * application may be using `name` as an ordinary field.
    */
   #idFor(name: string | undefined): ContactId {
-    const { options, reports } = this.#deps;
-    const id = name === undefined ? undefined : idOfName(name);
+    if (name === undefined) return this.#randomId();
+    const id = idOfName(name);
     if (id !== undefined) return id;
-    if (name !== undefined)
-      reports.warn(
-        new DisgoverError('NAME_WITHOUT_ID', 'a name must be 1 to 255 bytes of UTF-8: the id is random'),
-      );
-    const { runtime, arbiterAdmission } = options;
-    const length = arbiterAdmission === undefined ? RANDOM_ID_BYTES : ADMITTED_ID_BYTES;
+    this.#deps.reports.warn(
+      new DisgoverError('NAME_WITHOUT_ID', 'a name must be 1 to 255 bytes of UTF-8: the id is random'),
+    );
+    return this.#randomId();
+  }
+
+  #randomId(): ContactId {
+    const { runtime, arbiterAdmission } = this.#deps.options;
+    const length = arbiterAdmission === undefined ? RANDOM_ID_BYTES : SIGNED_RANDOM_ID_BYTES;
     return contactIdOfBytes(runtime.randomBytes(length));
   }
 
-  #encodeEntity(id: ContactId, input: GivenContact): EncodedContact {
+  #encodeWithoutAddress(id: ContactId, input: GivenContact): EncodedContact {
     // Plain objects have a fast path. Anything else is read through its property descriptors.
-    const isPlain = Object.getPrototypeOf(input) === Object.prototype;
-    const encoded = isPlain && EncodedContact.encodeEntity(id, input);
-    if (encoded instanceof EncodedContact) return encoded;
+    if (Object.getPrototypeOf(input) === Object.prototype) {
+      const encoded = EncodedContact.encodeEntity(id, input);
+      if (encoded instanceof EncodedContact) return encoded;
+    }
     return this.#encode({ ...descriptorsOf(input), ...descriptorsOf({ id, transport: undefined }) });
   }
 
@@ -168,6 +177,12 @@ export class ContactBuilder {
       });
     throw DisgoverError.from(encoded);
   }
+}
+
+/** Whether `input` has fields besides its id and data, and all of them have the same values in `original`. */
+function hasMetadataCopiedFrom(original: EncodedContact, input: EncodedContact): boolean {
+  const metadataNames = Object.keys(input.contact).filter((name) => name !== 'id' && name !== 'data');
+  return metadataNames.length > 0 && haveSameFields(metadataNames, input, original);
 }
 
 function haveSameFields(

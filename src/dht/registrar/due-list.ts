@@ -11,61 +11,60 @@ const TICK_MS = 100;
 export class DueList<Item> {
   readonly #startMs: number;
   // Each item's due time, in ticks since `#startMs`. At most one id per registration.
-  readonly #dueAt = new LazyMap<Item, number>();
+  readonly #dueTicks = new LazyMap<Item, number>();
   // The tick of the first item. Cached, because finding the first entry of a Map is slow after many deletions.
-  #soonest = Number.POSITIVE_INFINITY;
+  #firstDueTick = Number.POSITIVE_INFINITY;
 
-  /** `startMs`: the current time, on the same clock as the due times. */
+  /** @param startMs The current time, on the same clock as the due times. */
   constructor(startMs: number) {
     this.#startMs = startMs;
   }
 
   get size(): number {
-    return this.#dueAt.size;
+    return this.#dueTicks.size;
   }
 
-  /** The due time of the first item, or `Infinity`. It may be too early after a `delete`. */
-  get soonest(): number {
-    return this.#timeOf(this.#soonest);
+  /** When the first item is due, or `Infinity` if there is none. It may be too early after a deletion. */
+  get nextDueAt(): number {
+    return this.#timeOf(this.#firstDueTick);
   }
 
   has(item: Item): boolean {
-    return this.#dueAt.has(item);
+    return this.#dueTicks.has(item);
   }
 
   set(item: Item, dueAt: number): void {
     const tick = Math.ceil((dueAt - this.#startMs) / TICK_MS);
-    this.#dueAt.delete(item);
-    this.#dueAt.set(item, tick);
-    this.#soonest = Math.min(this.#soonest, tick);
+    this.#dueTicks.delete(item);
+    this.#dueTicks.set(item, tick);
+    this.#firstDueTick = Math.min(this.#firstDueTick, tick);
   }
 
   delete(item: Item): void {
-    this.#dueAt.delete(item);
+    this.#dueTicks.delete(item);
   }
 
-  /** The number of items that are due. */
-  count(now: number): number {
+  countDue(now: number): number {
     let count = 0;
-    for (const _item of this.#due(now)) count++;
+    for (const _item of this.#dueItems(now)) count++;
     return count;
   }
 
   /** Removes and returns up to `max` due items. */
-  take(now: number, max: number): Item[] {
-    const due: Item[] = [];
-    for (const item of this.#due(now)) {
-      if (due.length === max) break;
-      due.push(item);
-      this.#dueAt.delete(item);
+  takeDue(now: number, max: number): Item[] {
+    const dueItems: Item[] = [];
+    for (const item of this.#dueItems(now)) {
+      if (dueItems.length === max) break;
+      dueItems.push(item);
+      this.#dueTicks.delete(item);
     }
-    const [firstTick] = this.#dueAt.values();
-    this.#soonest = firstTick ?? Number.POSITIVE_INFINITY;
-    return due;
+    const [firstTick] = this.#dueTicks.values();
+    this.#firstDueTick = firstTick ?? Number.POSITIVE_INFINITY;
+    return dueItems;
   }
 
-  *#due(now: number): Iterable<Item> {
-    for (const [item, tick] of this.#dueAt) {
+  *#dueItems(now: number): Iterable<Item> {
+    for (const [item, tick] of this.#dueTicks) {
       if (this.#timeOf(tick) > now) return;
       yield item;
     }

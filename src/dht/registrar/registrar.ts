@@ -34,6 +34,7 @@ import type { Question } from '../../base/wire/messages.js';
 import { isBridging } from '../../base/wire/reach.js';
 import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { Session } from '../../net/session/session.js';
+import type { HostCopy } from '../contacts/copy.js';
 import { Relays } from '../relay/relays.js';
 import { times } from '../times.js';
 import { Announcer } from './announcer.js';
@@ -74,8 +75,7 @@ export class Registrar {
         node.claims?.ownerships.onDisplaced(displacement);
         reports.emitAndCount('displaced', displacement);
       },
-      onSilentRival: (rival) =>
-        isRelayedOnly(rival.contact) ? node.notices.notifyLoser(rival) : publisher.notifyLater(rival.contact),
+      onUnresponsiveWinner: (winner) => this.#notifyHostOf(winner),
     });
     const publisher = new Publisher(node, relays, relayed, winners);
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
@@ -89,8 +89,8 @@ export class Registrar {
   }
 
   /** Resolves to the current contact of the id. @throws as `Disgover.register`. */
-  register(contact: unknown, options: RegisterOptions, terms?: ClaimSettings): Promise<Contact> {
-    return this.#deps.calls.start(new RegisterCall(this.#deps, contact, options, terms));
+  register(contact: unknown, options: RegisterOptions, claimSettings?: ClaimSettings): Promise<Contact> {
+    return this.#deps.calls.start(new RegisterCall(this.#deps, contact, options, claimSettings));
   }
 
   /** Validates and encodes the argument of `register`. @throws as `ContactBuilder.read`. */
@@ -111,15 +111,15 @@ export class Registrar {
     const { contacts } = this.#node;
     const { calls, announcer, builder } = this.#deps;
     calls.closeError = new DisgoverError('CLOSED', 'the node is closed');
-    const registered = contacts.releaseAll();
-    if (!notifiesHolders) registered.clear();
-    else this.#publisher.withdrawsAll = true;
-    const sent = announcer.withdrawAll(
-      registered,
-      (own) => builder.withdrawalOf(own),
+    const registrations = contacts.releaseAll();
+    if (notifiesHolders) this.#publisher.isWithdrawingAll = true;
+    else registrations.clear();
+    const allSent = announcer.withdrawAll(
+      registrations,
+      (registration) => builder.withdrawalOf(registration),
       () => patience.onProgress(),
     );
-    return sent && patience.waitFor(sent);
+    return allSent === undefined ? undefined : patience.waitFor(allSent);
   }
 
   /** The relays through which others reach this node, if it is client-only. */
@@ -127,40 +127,47 @@ export class Registrar {
     return this.#deps.relays.connected;
   }
 
-  /** See `Relays.replaceClosing`. */
-  leaveRelay(closing: EncodedContact): Promise<unknown> | undefined {
-    return this.#deps.relays.replaceClosing(closing);
+  /** Replaces a relay that is about to close. */
+  leaveRelay(closingRelay: EncodedContact): Promise<unknown> | undefined {
+    return this.#deps.relays.replaceClosing(closingRelay);
   }
 
   /** A node has entered the routing table. */
   onNode(contact: EncodedContact): void {
-    this.#deps.announcer.onNodes();
+    this.#deps.announcer.onNodeAdded();
     this.triggers.onTableChanged('added');
     this.#deps.relays.onNode(contact);
   }
 
   /** Responds to a request to confirm our registration of the id. */
   answerAbout(id: ContactId, { isOutranked }: Question): HostAnswer {
-    const { contacts, options, self, claims } = this.#node;
-    const { registrations } = contacts;
-    const contact = registrations.own(id);
-    const better = this.winners.winnerOver(id);
-    // `isOutranked`: the asker knows a contact that supersedes ours. If we know of none, announce again, so that
-    // the holders report it.
-    if (contact !== undefined && isOutranked && better === undefined) this.triggers.onChallenged(id);
-    this.winners.onAsked(id, isOutranked);
-    // A process that has just restarted may be about to register the id again. `isStarting` tells the asker so.
-    const hasJustStarted = options.runtime.now() - this.#startedAt < times.startingMs;
-    const isStarting = hasJustStarted && contact === undefined && !registrations.hasEnded(id);
+    const { contacts, self, claims } = this.#node;
+    const contact = contacts.registrations.own(id);
+    const winner = this.winners.winnerOver(id);
+    if (isOutranked) {
+      // The asker knows a contact that beats ours. If we know of none, announce again, so that holders report it.
+      if (contact !== undefined && winner === undefined) this.triggers.onChallenged(id);
+      this.winners.onSupersededNotice(id);
+    } else {
+      this.winners.recheckStaleWinner(id);
+    }
+    const isStarting = contact === undefined && this.#mayRegisterSoon(id);
     const confirmation = {
       stamp: contact?.stamp ?? 0,
       host: self.contact.id,
       isStarting,
       isClaiming: claims?.isClaiming(id),
       isOwner: claims?.ownerships.has(id),
-      better,
+      better: winner,
     };
     return contact === undefined ? { confirmation } : { contact, confirmation };
+  }
+
+  /** A process that has just restarted may be about to register the id again, unless it has unregistered it. */
+  #mayRegisterSoon(id: ContactId): boolean {
+    const { contacts, options } = this.#node;
+    const hasJustStarted = options.runtime.now() - this.#startedAt < times.startingMs;
+    return hasJustStarted && !contacts.registrations.hasEnded(id);
   }
 
   onSessionClosed(session: Session): void {
@@ -185,8 +192,23 @@ export class Registrar {
     this.#deps.relays.close();
   }
 
+  /** Tells the unresponsive host of a conflicting contact about our registration, in case that host comes back. */
+  #notifyHostOf(otherCopy: HostCopy): void {
+    if (isRelayedOnly(otherCopy.contact)) this.#node.notices.notifyLoser(otherCopy);
+    else this.#publisher.announceToHostOf(otherCopy.contact);
+  }
+
+  /** Pings with a FIND-NODE for the relay's own id, because its response says whether the relay is closing. */
+  #pingRelay(relay: EncodedContact): Promise<Session> {
+    const query = { target: { id: relay.idBytes }, exactWillDo: true };
+    return this.#node.client.findNode(relay, query, {}, (response, session) => {
+      if (response.unsure === 'closing') throw new DisgoverError('CLOSED', 'the relay is closing');
+      return session;
+    });
+  }
+
   #createRelays(): Relays {
-    const { options, self, contacts, alarms, routing, bridges, client, selfLookup } = this.#node;
+    const { options, self, contacts, alarms, routing, bridges, selfLookup } = this.#node;
     const { key } = self.contact;
     return new Relays({
       now: () => options.runtime.now(),
@@ -195,17 +217,7 @@ export class Registrar {
       meetNeighbours: () => selfLookup.runNow(),
       candidates: () => bridges.bridgesFirst(routing.closest(key, options.k), key),
       isBridge: (node) => isBridging(self.transportNames, node),
-      // The ping is a FIND-NODE for the relay's own id. Its response also says whether the relay is closing.
-      ping: (relay) =>
-        client.findNode(
-          relay,
-          { target: { id: relay.idBytes }, exactWillDo: true },
-          {},
-          ({ unsure }, session) => {
-            if (unsure === 'closing') throw new DisgoverError('CLOSED', 'the relay is closing');
-            return session;
-          },
-        ),
+      ping: (relay) => this.#pingRelay(relay),
       announceAll: async (relay) => {
         await this.#publisher.announceAllTo(relay);
         this.triggers.onRelayReconnected();

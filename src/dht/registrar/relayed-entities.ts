@@ -18,8 +18,8 @@ export class RelayedEntities {
   readonly #builder: ContactBuilder;
   readonly #relays: Pick<Relays, 'addresses'>;
   // Each contact as the application passed it to `register`. At most one id per registration.
-  readonly #given = new LazyMap<ContactId, EncodedContact>();
-  readonly #announced = new WeakSet<EncodedContact>();
+  readonly #inputs = new LazyMap<ContactId, EncodedContact>();
+  readonly #announcedVersions = new WeakSet<EncodedContact>();
 
   constructor(deps: RegistrarDeps, builder: ContactBuilder, relays: Pick<Relays, 'addresses'>) {
     this.#deps = deps;
@@ -28,72 +28,87 @@ export class RelayedEntities {
   }
 
   get size(): number {
-    return this.#given.size;
+    return this.#inputs.size;
   }
 
   get ids(): Iterable<ContactId> {
-    return this.#given.keys();
+    return this.#inputs.keys();
   }
 
-  /** `given` is the application's contact, with its id and without a transport. */
-  keep(given: EncodedContact): void {
-    given.forgetParsed();
-    this.#given.set(given.id, given);
+  /** Remembers the application's contact, which has an id but no address, to build later versions from it. */
+  keep(input: EncodedContact): void {
+    input.forgetParsed();
+    this.#inputs.set(input.id, input);
   }
 
   forget(id: ContactId): void {
-    this.#given.delete(id);
+    this.#inputs.delete(id);
   }
 
-  onAnnounced(own: EncodedContact): void {
-    this.#announced.add(own);
+  onAnnounced(ourContact: EncodedContact): void {
+    this.#announcedVersions.add(ourContact);
   }
 
-  /**
-   * Whether our contact needs a new version: its relays have changed, or holders would treat another announce
-   * as a replay. False if the contact is signed and another host has taken the id, since signing a new
-   * version would take the id back.
-   */
+  /** Whether our contact needs a new version before it is announced again. */
   isOutdated(id: ContactId): boolean {
     const { registrations } = this.#deps.contacts;
-    const own = registrations.own(id);
-    const current = registrations.current(id);
-    const transport = this.#relays.addresses;
-    if (own === undefined || current === undefined || transport.length === 0) return false;
-    const isStale =
-      !isSameJson(own.contact.transport, transport) ||
-      (this.#announced.has(own) && this.#looksLikeReplay(own));
-    const isOutdated = isStale && (!this.#deps.admission?.appliesTo(id) || current === own);
-    own.forgetParsed(); // saves memory with many registrations
+    const ourContact = registrations.own(id);
+    const winningContact = registrations.current(id);
+    const relayAddresses = this.#relays.addresses;
+    if (ourContact === undefined || winningContact === undefined || relayAddresses.length === 0) return false;
+    const isOutdated =
+      this.#isUnfitToResend(ourContact, relayAddresses) &&
+      !this.#isSignedAndSuperseded(ourContact, winningContact);
+    ourContact.forgetParsed(); // saves memory with many registrations
     return isOutdated;
+  }
+
+  #isUnfitToResend(ourContact: EncodedContact, relayAddresses: Relays['addresses']): boolean {
+    const haveRelaysChanged = !isSameJson(ourContact.contact.transport, relayAddresses);
+    if (haveRelaysChanged) return true;
+    return this.#announcedVersions.has(ourContact) && this.#looksLikeReplay(ourContact);
+  }
+
+  /** A signed contact that has lost must not get a new version, which would take the id back from the winner. */
+  #isSignedAndSuperseded(ourContact: EncodedContact, winningContact: EncodedContact): boolean {
+    return this.#deps.admission?.appliesTo(ourContact.id) === true && winningContact !== ourContact;
   }
 
   /** Registers the next version of the entity. @throws if the arbiter's defaults throw. */
   renew(id: ContactId): void {
-    const { contacts, arbitration } = this.#deps;
-    const { registrations } = contacts;
-    const given = this.#given.get(id);
-    const own = registrations.own(id);
-    const current = registrations.current(id);
-    if (given === undefined || own === undefined || current === undefined) return;
-    // Try the application's contact first. If it has fixed version fields, the result is no newer than
-    // before, so try again with only its id and data.
-    const { data } = given.contact;
-    const isOursCurrent = current === own;
-    const attempts = isOursCurrent ? [given.contact, { id, ...(data !== undefined && { data }) }] : [];
-    for (const fields of attempts) {
-      const renewed = this.#builder.fill(copyOfJson(fields), current);
-      const winner = arbitration.decide(own, renewed);
-      if (winner.equals(own) || !isSameJson(winner.contact.transport, this.#relays.addresses)) continue;
-      contacts.register(renewed, { keepsStamp: true });
-      return;
+    const { contacts } = this.#deps;
+    const input = this.#inputs.get(id);
+    const ourContact = contacts.registrations.own(id);
+    const winningContact = contacts.registrations.current(id);
+    if (input === undefined || ourContact === undefined || winningContact === undefined) return;
+    // If another host has won, we build no newer version, because that would take the id back.
+    const newerVersion =
+      winningContact === ourContact ? this.#buildNewerVersion(ourContact, input) : undefined;
+    if (newerVersion === undefined) this.#updateAddressesOnly(ourContact);
+    else contacts.register(newerVersion, { keepsStamp: true });
+  }
+
+  /** Returns `undefined` if no new version beats our contact, as with an arbiter that has no versions. */
+  #buildNewerVersion(ourContact: EncodedContact, input: EncodedContact): EncodedContact | undefined {
+    const { data } = input.contact;
+    const idAndData = data === undefined ? { id: ourContact.id } : { id: ourContact.id, data };
+    // The application's contact may set a fixed version, so the second attempt uses only its id and data.
+    for (const fields of [input.contact, idAndData]) {
+      const candidate = this.#builder.fill(copyOfJson(fields), ourContact);
+      const winner = this.#deps.arbitration.decide(ourContact, candidate);
+      if (!winner.equals(ourContact) && isSameJson(winner.contact.transport, this.#relays.addresses))
+        return candidate;
     }
-    // Either the arbiter has no versions, or another host has won and a newer version would take the id back.
-    // So keep the version, and change only the addresses.
-    const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
-    moved.stamp = own.stamp;
+    return undefined;
+  }
+
+  /** Puts the current relays into our contact, and keeps its version and its time of registration. */
+  #updateAddressesOnly(ourContact: EncodedContact): void {
+    const { admission, contacts } = this.#deps;
+    const movedContact = EncodedContact.from({ ...ourContact.contact, transport: this.#relays.addresses });
+    movedContact.stamp = ourContact.stamp;
     // A signed contact is left as it is, because new addresses would break its signature.
-    if (!this.#deps.admission?.appliesTo(id)) contacts.replaceRegistration(moved);
+    if (!admission?.appliesTo(ourContact.id)) contacts.replaceRegistration(movedContact);
   }
 
   /**
@@ -101,25 +116,31 @@ export class RelayedEntities {
    * keeps.
    */
   batches(): Iterable<readonly EncodedContact[]> {
-    return framesOf(this.#contacts());
+    return framesOf(this.#contactsUpToRelayLimit());
   }
 
-  *#contacts(): Iterable<EncodedContact> {
+  *#contactsUpToRelayLimit(): Iterable<EncodedContact> {
     let count = 0;
-    for (const id of this.#given.keys()) {
-      const own = this.#deps.contacts.registrations.own(id);
-      if (own === undefined) continue;
+    for (const id of this.#inputs.keys()) {
+      const ourContact = this.#deps.contacts.registrations.own(id);
+      if (ourContact === undefined) continue;
       if (++count > limits.relayedIdsPerSession) return;
-      yield own;
+      yield ourContact;
     }
   }
 
   /** Whether a holder would treat another announce of this version as a replay by a third party. */
-  #looksLikeReplay(own: EncodedContact): boolean {
+  #looksLikeReplay(ourContact: EncodedContact): boolean {
     const { admission, self } = this.#deps;
     const { id } = self.contact;
-    const how = { known: own, isWithdrawal: false, isAnnounced: true, isFromHost: false, from: id };
-    const verdict = admission?.ask(own, how);
+    const circumstances = {
+      known: ourContact,
+      isWithdrawal: false,
+      isAnnounced: true,
+      isFromHost: false,
+      from: id,
+    };
+    const verdict = admission?.ask(ourContact, circumstances);
     return verdict !== undefined && !(verdict instanceof Refusal) && verdict.isEcho === true;
   }
 }

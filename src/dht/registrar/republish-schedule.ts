@@ -20,7 +20,7 @@ const RETRY_MS = 10_000;
  * After too few acks, the republish period is halved this many times, to about 9 seconds. It then doubles
  * with each announce. This costs seven extra announces, and reaches holders soon after they return.
  */
-const FIRST_HALVINGS = 7;
+const FIRST_BACKOFF_HALVINGS = 7;
 const JITTER = 0.1;
 /** How many ids are queued for sending in one turn of the event loop. A million would block it for a second. */
 export const BATCH_SIZE = 8_192;
@@ -34,15 +34,20 @@ export interface RepublishScheduleDeps {
   readonly onDue: (ids: readonly ContactId[]) => void;
 }
 
+interface BatchOptions {
+  readonly maxIds: number;
+  readonly dueBy: number;
+  readonly includesDueSoon?: boolean;
+}
+
 export class RepublishSchedule {
   readonly #deps: RepublishScheduleDeps;
   // One list per period. The index says how often limits.republishMs is halved. At most one id per registration.
-  readonly #lists: (DueList<ContactId> | undefined)[] = [];
+  readonly #listsByHalvings: (DueList<ContactId> | undefined)[] = [];
   // Ids that no holder has acknowledged. At most one id per registration.
   readonly #retries: DueList<ContactId>;
-  // All of the lists above.
-  readonly #all: DueList<ContactId>[];
-  // Ids in backoff, each with the index of its current period in `#lists`. At most one id per registration.
+  readonly #allLists: DueList<ContactId>[];
+  // Ids in backoff, each with how often its period is currently halved. At most one id per registration.
   readonly #backoffs = new LazyMap<ContactId, number>();
   /** Whether the last batch was full, so that more ids may be due. */
   #wasBatchFull = false;
@@ -52,56 +57,57 @@ export class RepublishSchedule {
   constructor(deps: RepublishScheduleDeps) {
     this.#deps = deps;
     this.#retries = new DueList(deps.runtime.now());
-    this.#all = [this.#retries];
+    this.#allLists = [this.#retries];
     this.#listOf(0);
   }
 
   get size(): number {
-    return this.#all.reduce((sum, { size }) => sum + size, 0);
+    return this.#allLists.reduce((sum, { size }) => sum + size, 0);
   }
 
   has(id: ContactId): boolean {
-    return this.#all.some((list) => list.has(id));
+    return this.#allLists.some((list) => list.has(id));
   }
 
   isBackingOff(id: ContactId): boolean {
     return this.#backoffs.has(id);
   }
 
-  /** Schedules the next announce of an id that was just sent. `lifetimeMs`: how long holders keep it. */
+  /** Schedules the next announce of an id that was just sent, and that holders keep for `lifetimeMs`. */
   set(id: ContactId, ackLevel: AckLevel, lifetimeMs: number): void {
-    this.#remove(id);
-    // A shorter lifetime needs a shorter period. `normal` is how many times the period is halved when there is no
-    // backoff: 0 for the default lifetime, 1 for half of it, and so on.
-    const normal = Math.ceil(Math.log2(limits.registrationMs / lifetimeMs));
-    const halvings = ackLevel === 'none' ? normal : this.#advanceBackoff(id, ackLevel, normal);
-    const periodMs = limits.republishMs / 2 ** halvings;
-    const isRetried = ackLevel === 'none' && RETRY_MS < periodMs;
-    const dueMs = jittered(this.#deps.runtime, isRetried ? RETRY_MS : periodMs, JITTER);
-    const list = isRetried ? this.#retries : this.#listOf(halvings);
-    list.set(id, this.#deps.runtime.now() + dueMs);
+    this.#removeFromLists(id);
+    const normalHalvings = halvingsForLifetime(lifetimeMs);
+    const halvings =
+      ackLevel === 'none' ? normalHalvings : this.#advanceBackoff(id, ackLevel, normalHalvings);
+    const periodMs = periodMsOf(halvings);
+    if (ackLevel === 'none' && RETRY_MS < periodMs) this.#addTo(this.#retries, id, RETRY_MS);
+    else this.#addTo(this.#listOf(halvings), id, periodMs);
     this.#setAlarm();
   }
 
+  #addTo(list: DueList<ContactId>, id: ContactId, delayMs: number): void {
+    const { runtime } = this.#deps;
+    const jitteredDelayMs = jittered(runtime, delayMs, JITTER);
+    list.set(id, runtime.now() + jitteredDelayMs);
+  }
+
   delete(id: ContactId): void {
-    this.#remove(id);
+    this.#removeFromLists(id);
     this.#backoffs.delete(id);
   }
 
-  #remove(id: ContactId): void {
-    for (const list of this.#all) list.delete(id);
+  #removeFromLists(id: ContactId): void {
+    for (const list of this.#allLists) list.delete(id);
   }
 
-  /**
-   * Starts, advances or ends the id's backoff. Returns how many times limits.republishMs is halved to give
-   * the next delay. Once started, a backoff continues up to the normal period, even if enough holders
-   * acknowledge.
-   */
-  #advanceBackoff(id: ContactId, ackLevel: AckLevel, normal: number): number {
-    const before = this.#backoffs.get(id);
-    if (before === undefined && ackLevel === 'enough') return normal;
-    const halvings = Math.max(normal, before === undefined ? FIRST_HALVINGS : before - 1);
-    if (halvings > normal) this.#backoffs.set(id, halvings);
+  /** Starts, advances or ends the id's backoff. Returns how often to halve the republish period this time. */
+  #advanceBackoff(id: ContactId, ackLevel: AckLevel, normalHalvings: number): number {
+    const previousHalvings = this.#backoffs.get(id);
+    if (previousHalvings === undefined && ackLevel === 'enough') return normalHalvings;
+    // Once started, a backoff doubles the delay up to the normal period, even if enough holders acknowledge.
+    const backoffHalvings = previousHalvings === undefined ? FIRST_BACKOFF_HALVINGS : previousHalvings - 1;
+    const halvings = Math.max(normalHalvings, backoffHalvings);
+    if (halvings > normalHalvings) this.#backoffs.set(id, halvings);
     else this.#backoffs.delete(id);
     return halvings;
   }
@@ -113,11 +119,13 @@ export class RepublishSchedule {
   /** One alarm serves all ids. It is set to the earliest due time. */
   #setAlarm(): void {
     const { runtime, alarms } = this.#deps;
-    const soonest = this.#wasBatchFull ? runtime.now() : Math.min(...this.#all.map((list) => list.soonest));
-    if (soonest >= this.#alarmAt) return;
+    const nextDueAt = this.#wasBatchFull
+      ? runtime.now()
+      : Math.min(...this.#allLists.map((list) => list.nextDueAt));
+    if (nextDueAt >= this.#alarmAt) return;
     this.#alarm?.cancel();
-    this.#alarmAt = soonest;
-    this.#alarm = alarms.at(soonest, () => {
+    this.#alarmAt = nextDueAt;
+    this.#alarm = alarms.at(nextDueAt, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
       this.#deps.onDue(this.#takeDue());
       this.#setAlarm();
@@ -127,16 +135,18 @@ export class RepublishSchedule {
   /** Takes one batch of due ids. It includes ids that are due soon if that makes a sweep worthwhile. */
   #takeDue(): ContactId[] {
     const now = this.#deps.runtime.now();
-    const soon = (halvings: number) => now + (EARLY_SHARE * limits.republishMs) / 2 ** halvings;
-    const countDueSoon = () =>
-      this.#lists.reduce((sum, list, halvings) => sum + (list?.count(soon(halvings)) ?? 0), 0);
-    const willSweep =
-      this.#wasBatchFull || this.#deps.publisher.isWorthSweeping(this.#retries.count(now) + countDueSoon());
-    const due = this.#take(BATCH_SIZE, (halvings) =>
-      willSweep && halvings !== undefined ? soon(halvings) : now,
-    );
-    this.#wasBatchFull = due.length === BATCH_SIZE;
-    return due;
+    const willSweep = this.#wasBatchFull || this.#deps.publisher.isWorthSweeping(this.#countDueSoon(now));
+    const dueIds = this.#takeBatch({ maxIds: BATCH_SIZE, dueBy: now, includesDueSoon: willSweep });
+    this.#wasBatchFull = dueIds.length === BATCH_SIZE;
+    return dueIds;
+  }
+
+  /** The number of ids that are due, or close enough to their due time to be sent early. */
+  #countDueSoon(now: number): number {
+    let count = this.#retries.countDue(now);
+    for (const [halvings, list] of this.#listsByHalvings.entries())
+      if (list !== undefined) count += list.countDue(now + maxEarlyMsOf(halvings));
+    return count;
   }
 
   /**
@@ -144,28 +154,45 @@ export class RepublishSchedule {
    * ids that are scheduled again meanwhile cannot keep the loop running.
    */
   *takeAll(): Iterable<ContactId> {
-    for (let left = this.size; left > 0; left -= BATCH_SIZE)
-      yield* this.#take(Math.min(left, BATCH_SIZE), () => Number.POSITIVE_INFINITY);
+    for (let idsLeft = this.size; idsLeft > 0; idsLeft -= BATCH_SIZE)
+      yield* this.#takeBatch({ maxIds: Math.min(idsLeft, BATCH_SIZE), dueBy: Number.POSITIVE_INFINITY });
   }
 
-  /**
-   * Removes and returns up to `max` ids, retries first. `until` gives the latest due time to take from each
-   * list. It is called without `halvings` for the list of retries.
-   */
-  #take(max: number, until: (halvings?: number) => number): ContactId[] {
-    const taken = this.#retries.take(until(), max);
-    for (const [halvings, list] of this.#lists.entries())
-      if (list !== undefined) taken.push(...list.take(until(halvings), max - taken.length));
-    return taken;
+  /** Removes and returns due ids, retries first. Retries are never taken early. */
+  #takeBatch({ maxIds, dueBy, includesDueSoon }: BatchOptions): ContactId[] {
+    const ids = this.#retries.takeDue(dueBy, maxIds);
+    for (const [halvings, list] of this.#listsByHalvings.entries()) {
+      if (list === undefined) continue;
+      const latestDueAt = includesDueSoon ? dueBy + maxEarlyMsOf(halvings) : dueBy;
+      ids.push(...list.takeDue(latestDueAt, maxIds - ids.length));
+    }
+    return ids;
   }
 
   /** The list whose period is limits.republishMs halved `halvings` times. Created on first use. */
   #listOf(halvings: number): DueList<ContactId> {
-    const known = this.#lists[halvings];
-    if (known !== undefined) return known;
+    const existingList = this.#listsByHalvings[halvings];
+    if (existingList !== undefined) return existingList;
     const list = new DueList<ContactId>(this.#deps.runtime.now());
-    this.#lists[halvings] = list;
-    this.#all.push(list);
+    this.#listsByHalvings[halvings] = list;
+    this.#allLists.push(list);
     return list;
   }
+}
+
+/**
+ * How often the republish period is halved for a short-lived contact: never for the default lifetime, once
+ * for half of it, and so on.
+ */
+function halvingsForLifetime(lifetimeMs: number): number {
+  return Math.ceil(Math.log2(limits.registrationMs / lifetimeMs));
+}
+
+function periodMsOf(halvings: number): number {
+  return limits.republishMs / 2 ** halvings;
+}
+
+/** How long before its due time an id may be republished, in order to be sent together with others. */
+function maxEarlyMsOf(halvings: number): number {
+  return EARLY_SHARE * periodMsOf(halvings);
 }

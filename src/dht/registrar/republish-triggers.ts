@@ -38,25 +38,27 @@ export class RepublishTriggers {
   constructor(deps: RepublishTriggersDeps) {
     this.#deps = deps;
     this.#sleepWatch = new SleepWatch(deps.runtime);
-    this.#churn = this.#noChurn();
+    this.#churn = this.#newChurnCounts();
   }
 
   /**
    * Called when a node responds after a series of failed requests. If several nodes, or all known ones, were
    * failing for long enough, this node was probably cut off, so it republishes everything.
    */
-  onOutageEnded({ ms, nodes }: Outage): void {
+  onOutageEnded(outage: Outage): void {
     const { routing, announcer } = this.#deps;
-    if (ms >= times.outageMs && nodes >= Math.min(OUTAGE_NODES, routing.size)) announcer.republishAll();
+    if (outage.ms < times.outageMs) return;
+    if (outage.nodes >= Math.min(OUTAGE_NODES, routing.size)) announcer.republishAll();
   }
 
   /** Counts a change of the routing table, and republishes everything once CHURN_SHARE of it has changed. */
   onTableChanged(change: 'added' | 'removed'): void {
     const { runtime, routing, announcer } = this.#deps;
     // The periodic republish has already made up for older changes.
-    if (runtime.now() - this.#churn.since > limits.republishMs) this.#churn = this.#noChurn();
-    if (++this.#churn[change] < CHURN_SHARE * routing.size) return;
-    this.#churn = this.#noChurn();
+    if (runtime.now() - this.#churn.since > limits.republishMs) this.#churn = this.#newChurnCounts();
+    this.#churn[change]++;
+    if (this.#churn[change] < CHURN_SHARE * routing.size) return;
+    this.#churn = this.#newChurnCounts();
     announcer.republishAll();
   }
 
@@ -65,7 +67,7 @@ export class RepublishTriggers {
     if (this.#sleepWatch.hasSlept()) this.#deps.announcer.republishAll();
   }
 
-  /** A timer of `Alarms` has fired 10 seconds late or more, so the process was stopped. */
+  /** Called when a timer fires at least 10 seconds late, which means that the process was stopped. */
   onStalled(): void {
     this.#deps.announcer.republishAll();
   }
@@ -82,10 +84,14 @@ export class RepublishTriggers {
 
   /** Republishes all relayed contacts: they list their relays, so each needs a new version. */
   onRelaysChanged(): Promise<unknown> {
-    const { relayed, announcer } = this.#deps;
-    const announce = (id: ContactId) =>
-      new Promise<unknown>((done) => announcer.announce(id, { onDone: () => done(id), onAbort: done }));
-    return Promise.all(Array.from(relayed.ids, announce));
+    return Promise.all(Array.from(this.#deps.relayed.ids, (id) => this.#announce(id)));
+  }
+
+  /** Resolves when the announce was sent or aborted. */
+  #announce(id: ContactId): Promise<unknown> {
+    return new Promise((resolve) =>
+      this.#deps.announcer.announce(id, { onDone: () => resolve(id), onAbort: resolve }),
+    );
   }
 
   /**
@@ -97,7 +103,7 @@ export class RepublishTriggers {
     for (const id of relayed.ids) if (relayed.isOutdated(id)) announcer.republish(id);
   }
 
-  #noChurn() {
+  #newChurnCounts() {
     return { added: 0, removed: 0, since: this.#deps.runtime.now() };
   }
 }

@@ -25,6 +25,7 @@ export class ExactVersions implements Versions, IdRules {
     this.#node = node;
   }
 
+  /** The arbiter that applies to the id. */
   ruleOf(id: string): object {
     return arbiterFor(this.#node.options.arbiter, id);
   }
@@ -34,27 +35,39 @@ export class ExactVersions implements Versions, IdRules {
     return this.#node.admission?.appliesTo(id) === true;
   }
 
-  /** Builds a proof: a contact with the id `statement`, signed by the arbiter of the id `about`. */
-  prove(statement: Contact['id'], about: string): Contact {
-    return this.#node.self.proofOf(statement, about).contact;
+  /**
+   * Signs a statement as the arbiter would sign contacts of `subjectId`. The proof is a contact whose id is
+   * the statement.
+   */
+  prove(statement: Contact['id'], subjectId: string): Contact {
+    return this.#node.self.proofOf(statement, subjectId).contact;
   }
 
   /**
-   * Whether the arbiter's admission check, if there is one, accepts `proof` as a statement about the id
-   * `about`.
+   * Whether the arbiter accepts `proof` as a statement about `subjectId`. An arbiter without an admission
+   * check accepts any proof.
    */
-  isProof(proof: Contact, about: string): boolean {
-    const how = { about, known: undefined, isWithdrawal: false, isAnnounced: false, isFromHost: false };
-    return !(this.#node.admission?.ask(EncodedContact.from(proof), how) instanceof Refusal);
+  isProof(proof: Contact, subjectId: string): boolean {
+    const circumstances = {
+      about: subjectId,
+      known: undefined,
+      isWithdrawal: false,
+      isAnnounced: false,
+      isFromHost: false,
+    };
+    const verdict = this.#node.admission?.ask(EncodedContact.from(proof), circumstances);
+    return !(verdict instanceof Refusal);
   }
 
   latest(id: ContactId): Contact | undefined {
     return this.#deps.contacts.latestVersion(id)?.contact;
   }
 
-  next(contact: ContactInput, known: Contact | undefined): PackedContact {
+  /** Builds the version of the contact that follows `previous`, without registering it. */
+  next(contact: ContactInput, previous: Contact | undefined): PackedContact {
     const { builder } = this.#deps;
-    return builder.nextOf(known && EncodedContact.from(known), builder.read(contact));
+    const previousVersion = previous ? EncodedContact.from(previous) : undefined;
+    return builder.nextOf(previousVersion, builder.read(contact));
   }
 
   own(id: ContactId): EncodedContact | undefined {
@@ -64,12 +77,11 @@ export class ExactVersions implements Versions, IdRules {
   /** The contact that supersedes our registration. With `withWithdrawals`, it may be a withdrawn contact. */
   rival(id: ContactId, withWithdrawals = true): Contact | undefined {
     const { contacts, winners } = this.#deps;
-    const own = this.own(id);
-    // If the rival was not confirmed recently, check it again in the background.
-    winners.onAsked(id, false);
-    if (own === undefined) return undefined;
-    const rival = withWithdrawals ? contacts.versionToBeat(own) : contacts.livingRival(id)?.contact;
-    return rival?.contact;
+    const ourContact = this.own(id);
+    winners.recheckStaleWinner(id);
+    if (ourContact === undefined) return undefined;
+    const winner = withWithdrawals ? contacts.versionToBeat(ourContact) : contacts.livingRival(id)?.contact;
+    return winner?.contact;
   }
 
   /** Whether our contact was winning until another host announced a better one. */
@@ -77,6 +89,7 @@ export class ExactVersions implements Versions, IdRules {
     return this.#deps.contacts.registrations.rivalry(id).isOvertaken;
   }
 
+  /** Registers and announces exactly this version. Calls `onDone` afterwards, even if the announce is aborted. */
   publish(packed: PackedContact, onDone: () => void = ignore): void {
     const { contacts, builder } = this.#deps;
     const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
@@ -84,7 +97,7 @@ export class ExactVersions implements Versions, IdRules {
     contacts.replaceRegistration(contact);
     contacts.reinstate(contact.id);
     registerVersion(this.#deps, contact, {
-      get given() {
+      get input() {
         return builder.read(contact.contact);
       },
       lifetimeSeconds: contact.lifetimeSeconds,
@@ -98,10 +111,11 @@ export class ExactVersions implements Versions, IdRules {
   }
 
   withdraw(id: ContactId): void {
-    const own = this.own(id);
-    if (own !== undefined) endRegistration(this.#deps, own, 'release', NO_CALLER);
+    const ourContact = this.own(id);
+    if (ourContact !== undefined) endRegistration(this.#deps, ourContact, 'always', NO_CALLER);
   }
 
+  /** Sends a withdrawal for a contact that this process has not registered. */
   retract({ contact }: PackedContact): void {
     const withdrawal = this.#deps.builder.withdrawalOf(EncodedContact.from(contact));
     // Do not withdraw an id that this process has registered, because that registration is the newer state.

@@ -1,5 +1,6 @@
-// Moves a registration from `challenged` to `displaced` (see `contacts/rivalry.ts`). A rival reported by a holder
-// may have been withdrawn since, so a find confirms it first. That find is called a review.
+// Detects that another host's contact has beaten one of our registrations, which then moves from `challenged` to
+// `displaced` (see `contacts/rivalry.ts`). A winning contact that a holder reports may have been withdrawn since,
+// so a find confirms it first.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -14,70 +15,78 @@ import type { RegistrarDeps } from './deps.js';
 
 export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitration' | 'finder'> {
   readonly options: { readonly runtime: { now(): number } };
-  /** Whether a `register` is running for the id. That call may still win, and runs its own review at the end. */
+  /** Whether a `register` is running for the id. That call may still win, and checks the winner when it ends. */
   readonly isRegistering: (id: ContactId) => boolean;
   readonly onDisplaced: (displacement: Displacement) => void;
   /** Called when a better contact is ignored because its host is unresponsive. That host may come back. */
-  readonly onSilentRival: (rival: HostCopy) => void;
+  readonly onUnresponsiveWinner: (winner: HostCopy) => void;
 }
 
 /**
  * When another host's contact supersedes ours, several holders notify us. To avoid one find per notice,
  * notices are ignored for this long after the winning contact was confirmed.
  */
-const NOTICED_MS = 5_000;
+const IGNORE_NOTICES_MS = 5_000;
 
 export class Winners {
   readonly #deps: WinnersDeps;
-  // The reviews in progress, which concurrent callers share. At most one id per registration.
-  readonly #reviews = new LazyMap<ContactId, Promise<boolean>>();
-  readonly #slots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'reviews');
+  // The finds in progress, which concurrent callers share. At most one id per registration.
+  readonly #runningConfirmations = new LazyMap<ContactId, Promise<boolean>>();
+  readonly #findSlots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'reviews');
 
   constructor(deps: WinnersDeps) {
     this.#deps = deps;
   }
 
   /**
-   * Calls `onDisplaced` if a new contact from another host now supersedes our registration. `isConfirmed` means
-   * that the other host has just confirmed its contact. Otherwise a find checks the contact first.
+   * Reports a displacement if a new contact from another host now supersedes our registration.
+   * @param isConfirmed Whether that host has just confirmed its contact. If not, a find checks the contact
+   * first.
    */
   checkDisplacement(id: ContactId, isConfirmed: boolean): void {
     const { contacts, onDisplaced, isRegistering } = this.#deps;
-    const own = contacts.registrations.own(id);
+    const ourContact = contacts.registrations.own(id);
     const winner = this.winnerOver(id);
-    if (own === undefined || winner === undefined || isRegistering(id)) return;
-    if (contacts.registrations.rivalry(id).state === 'displaced') return;
-    if (!isConfirmed) return void this.confirmWinner(id);
-    contacts.registrations.apply(id, { type: 'confirmed' });
-    onDisplaced({ own: own.contact, standing: winner.contact.contact });
+    if (ourContact === undefined || winner === undefined || isRegistering(id)) return;
+    const isAlreadyReported = contacts.registrations.rivalry(id).state === 'displaced';
+    if (isAlreadyReported) return;
+    if (isConfirmed) {
+      contacts.registrations.apply(id, { type: 'confirmed' });
+      onDisplaced({ own: ourContact.contact, standing: winner.contact.contact });
+    } else {
+      void this.confirmWinner(id);
+    }
   }
 
   /**
-   * Called when we are asked about an id. If our registration has lost to a contact that was not confirmed
-   * recently, a find checks that contact again, because nobody tells us when it is withdrawn. `isNotice`: the
-   * asker says that our registration is superseded.
+   * If our registration has lost to a contact that was not confirmed within `maxAgeMs`, checks that contact
+   * again in the background. Nobody tells us when it is withdrawn.
    */
-  onAsked(id: ContactId, isNotice: boolean): void {
+  recheckStaleWinner(id: ContactId, maxAgeMs: number = limits.cacheMs): void {
     const { options, isRegistering } = this.#deps;
-    const since = options.runtime.now() - (isNotice ? NOTICED_MS : limits.cacheMs);
+    const freshSince = options.runtime.now() - maxAgeMs;
     const winner = this.winnerOver(id);
-    if (winner !== undefined && !isConfirmedSince(winner, since) && !isRegistering(id))
-      void this.confirmWinner(id);
+    if (winner === undefined || isConfirmedSince(winner, freshSince)) return;
+    if (!isRegistering(id)) void this.confirmWinner(id);
+  }
+
+  /** Called when another node tells us that a better contact has superseded our registration. */
+  onSupersededNotice(id: ContactId): void {
+    this.recheckStaleWinner(id, IGNORE_NOTICES_MS);
   }
 
   /** The last known contact from another host that supersedes our registration. */
   winnerOver(id: ContactId): HostCopy | undefined {
-    const rival = this.#deps.contacts.livingRival(id);
-    return rival?.isMerge ? undefined : rival;
+    const otherCopy = this.#deps.contacts.livingRival(id);
+    // A merge of several contacts does not displace ours.
+    return otherCopy?.isMerge ? undefined : otherCopy;
   }
 
-  /**
-   * The contact to return when someone pings the id without asking for a confirmation. A rival may have been
-   * withdrawn, so we return it only after its host has confirmed it.
-   */
+  /** The contact with which we answer a plain ping for the id. */
   current(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.#deps;
     if (this.winnerOver(id) === undefined) return contacts.hostedContact(id);
+    // The contact that beat ours may have been withdrawn, so return it only after its host has confirmed it.
     return contacts.registrations.rivalry(id).confirmed ?? contacts.registrations.own(id);
   }
 
@@ -86,14 +95,17 @@ export class Winners {
    * set. That contact could have been withdrawn since, and only a find can tell.
    */
   needsConfirmation(id: ContactId): boolean {
-    const { contacts, arbitration } = this.#deps;
-    // A part is one host's share of a set. When this node stores a new part as a holder, the id's cache entry is
-    // cleared. So look at the stored replicas too.
-    const cached = contacts.cache.get(id);
-    const other = cached?.status === 'unconfirmed' ? cached : contacts.held.copiesOf(id)[0];
-    return (
-      this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isLeasedSet(other.contact))
-    );
+    const otherCopy = this.#cachedOrHeldCopy(id);
+    if (this.winnerOver(id) !== undefined) return true;
+    return otherCopy !== undefined && this.#deps.arbitration.isLeasedSet(otherCopy.contact);
+  }
+
+  #cachedOrHeldCopy(id: ContactId): Copy | undefined {
+    const { cache, held } = this.#deps.contacts;
+    const cachedCopy = cache.get(id);
+    if (cachedCopy?.status === 'unconfirmed') return cachedCopy;
+    // Storing another host's share of a set clears the id's cache entry, so look at the stored replicas too.
+    return held.copiesOf(id)[0];
   }
 
   /**
@@ -101,67 +113,84 @@ export class Winners {
    * supersedes ours. Never rejects.
    */
   confirmWinner(id: ContactId): Promise<boolean> {
-    const review = this.#reviews.get(id) ?? this.#review(id);
-    this.#reviews.set(id, review);
-    return review;
+    const confirmation = this.#runningConfirmations.get(id) ?? this.#runConfirmation(id);
+    this.#runningConfirmations.set(id, confirmation);
+    return confirmation;
   }
 
   /**
-   * Runs `review` at the end of a `register` call. Returns `undefined` if no review is needed. `replaced` is
-   * the version that the call has replaced.
+   * Checks at the end of a `register` call whether another running host's contact supersedes ours. Returns
+   * `undefined` if there is nothing to check.
    */
-  confirmAfterRegister(id: ContactId, replaced: EncodedContact | undefined): Promise<boolean> | undefined {
-    const isStale = () => replaced !== undefined && this.#hasOldPart(replaced);
-    if (!this.needsConfirmation(id) && !isStale()) return undefined;
-    return this.confirmWinner(id).then(async (isOutranked) => {
-      // The merged set still contains elements that we have removed. They may come from a former holder,
-      // which no longer gets our announces. A fresh find makes that node ask us for the current version.
-      if (isStale()) await this.#deps.finder.valueOf(id, reads.current).catch(() => {});
-      return isOutranked;
+  confirmAfterRegister(
+    id: ContactId,
+    replacedVersion: EncodedContact | undefined,
+  ): Promise<boolean> | undefined {
+    if (!this.needsConfirmation(id) && !this.#cachedSetHasRemovedElements(replacedVersion)) return undefined;
+    return this.confirmWinner(id).then(async (isSuperseded) => {
+      // Elements that we have removed may come from a former holder, which no longer gets our announces.
+      // A fresh find makes that node ask us for the current version.
+      if (this.#cachedSetHasRemovedElements(replacedVersion))
+        await this.#deps.finder.valueOf(id, reads.current).catch(() => {});
+      return isSuperseded;
     });
   }
 
-  /**
-   * Whether the cached set still has elements that our `old` contact added and our current one has dropped.
-   */
-  #hasOldPart(old: EncodedContact): boolean {
+  /** Whether the cached set still has elements that our old contact added and our current one has dropped. */
+  #cachedSetHasRemovedElements(oldVersion: EncodedContact | undefined): boolean {
     const { contacts, arbitration } = this.#deps;
-    const includesOld = (set: EncodedContact | undefined) =>
-      set !== undefined && arbitration.decide(set, old) === set;
-    return (
-      arbitration.isLeasedSet(old) &&
-      includesOld(contacts.registeredValue(old.id)) &&
-      !includesOld(contacts.registrations.own(old.id))
-    );
+    if (oldVersion === undefined || !arbitration.isLeasedSet(oldVersion)) return false;
+    const cachedSet = contacts.registeredValue(oldVersion.id);
+    if (!this.#includesAll(cachedSet, oldVersion)) return false;
+    const currentVersion = contacts.registrations.own(oldVersion.id);
+    return !this.#includesAll(currentVersion, oldVersion);
+  }
+
+  /** A set includes another if merging the two leaves it unchanged. */
+  #includesAll(set: EncodedContact | undefined, subset: EncodedContact): boolean {
+    return set !== undefined && this.#deps.arbitration.decide(set, subset) === set;
   }
 
   /** Learns the holders' best contact for the id, without asking its host to confirm it. Never rejects. */
   async readFromHolders(id: ContactId): Promise<void> {
-    const release = await this.#slots.acquire(new AbortScope());
+    const release = await this.#findSlots.acquire(new AbortScope());
     await this.#deps.finder.valueOf(id, reads.held).catch(() => {});
     release();
   }
 
-  /** Runs the find for `review`. Reports a displacement if the find returns a contact that supersedes ours. */
-  async #review(id: ContactId): Promise<boolean> {
-    const { contacts, arbitration, finder, onSilentRival } = this.#deps;
-    const release = await this.#slots.acquire(new AbortScope());
-    const own = contacts.registrations.own(id);
-    const stamp = own?.stamp;
+  /** Runs a find for the id. Resolves to whether it has confirmed a contact that supersedes ours. */
+  async #runConfirmation(id: ContactId): Promise<boolean> {
+    const { registrations } = this.#deps.contacts;
+    const release = await this.#findSlots.acquire(new AbortScope());
+    const ourContact = registrations.own(id);
+    const registeredAt = ourContact?.stamp;
     const previousWinner = this.winnerOver(id);
-    // If our contact is part of a set, read the merged set. Otherwise look only for contacts of running hosts.
-    const read = own !== undefined && arbitration.isLeasedSet(own) ? reads.set : reads.living;
-    const value = own && (await finder.valueOf(id, read).catch(() => undefined));
+    const foundCopy = ourContact === undefined ? undefined : await this.#findBestCopy(ourContact);
     release();
-    this.#reviews.delete(id);
-    // The stamp is the time of registration. If it has changed during the find, the result confirms nothing.
-    const isSameRegistration = contacts.registrations.own(id)?.stamp === stamp;
-    if (isSameRegistration && value === undefined) return false;
+    this.#runningConfirmations.delete(id);
+    if (registrations.own(id)?.stamp !== registeredAt) {
+      // Our registration has changed during the find, so the result confirms nothing.
+      const isConfirmed = false;
+      this.checkDisplacement(id, isConfirmed);
+      return isConfirmed;
+    }
+    if (foundCopy === undefined) return false;
+    return this.#handleFoundCopy(id, foundCopy, previousWinner);
+  }
+
+  /** Finds the merged set if our contact is part of a set, and otherwise the best contact of a running host. */
+  #findBestCopy(ourContact: EncodedContact): Promise<Copy | undefined> {
+    const { arbitration, finder } = this.#deps;
+    const readMode = arbitration.isLeasedSet(ourContact) ? reads.set : reads.living;
+    return finder.valueOf(ourContact.id, readMode).catch(() => undefined);
+  }
+
+  /** Reports a displacement, and returns true, if a find has returned the contact that supersedes ours. */
+  #handleFoundCopy(id: ContactId, foundCopy: Copy, previousWinner: HostCopy | undefined): boolean {
     // If the find did not return the previous winner, that winner's host may be unresponsive.
-    if (isSameRegistration && value && previousWinner && !previousWinner.contact.equals(value.contact))
-      onSilentRival(previousWinner);
-    const isConfirmed =
-      isSameRegistration && this.winnerOver(id)?.contact.equals((value as Copy).contact) === true;
+    if (previousWinner !== undefined && !previousWinner.contact.equals(foundCopy.contact))
+      this.#deps.onUnresponsiveWinner(previousWinner);
+    const isConfirmed = this.winnerOver(id)?.contact.equals(foundCopy.contact) === true;
     this.checkDisplacement(id, isConfirmed);
     return isConfirmed;
   }

@@ -12,7 +12,8 @@ import { idOf } from '../../support/ids.js';
 const MANY = 100;
 const SWEEP_MS = 1_000;
 
-const join = (queue: AnnounceQueue, id: ContactId) => whenDone((caller) => queue.join(id, caller));
+const addAndWait = (queue: AnnounceQueue, id: ContactId) =>
+  whenDone((caller) => queue.addWithCaller(id, caller));
 
 class Fixture {
   readonly runtime = new VirtualRuntime();
@@ -50,7 +51,7 @@ class Fixture {
   readonly ids = Array.from({ length: MANY }, (_, i) => idOf(`entity-${i}`));
 
   joinAll(): Promise<unknown> {
-    return Promise.all(this.ids.map((id) => join(this.queue, id)));
+    return Promise.all(this.ids.map((id) => addAndWait(this.queue, id)));
   }
 }
 
@@ -94,7 +95,7 @@ describe('AnnounceQueue', () => {
     void fixture.joinAll();
     await fixture.runtime.advance(SWEEP_MS / 2);
     const startMs = fixture.runtime.now();
-    await fixture.runtime.run(join(fixture.queue, idOf('one')));
+    await fixture.runtime.run(addAndWait(fixture.queue, idOf('one')));
     expect(fixture.runtime.now() - startMs).to.equal(10);
     fixture.queue.add(Array.from({ length: MANY }, (_, i) => idOf(`more-${i}`)));
     await fixture.runtime.advance(3 * SWEEP_MS);
@@ -116,11 +117,11 @@ describe('AnnounceQueue', () => {
         publisher: { isWorthSweeping: () => false, hasNodes: () => true },
         onDone: () => {},
       });
-      const outdated = join(queue, idOf('a'));
+      const outdated = addAndWait(queue, idOf('a'));
       await runtime.advance(1);
       queue.cancel(idOf('a'));
       await outdated;
-      void join(queue, idOf('a')).catch(() => {});
+      void addAndWait(queue, idOf('a')).catch(() => {});
       await runtime.advance(1);
       expect(told).to.equal(2);
       queue.close();
@@ -152,7 +153,7 @@ describe('AnnounceQueue', () => {
     it('rejects waiting callers, swept or not, and keeps no timer', async () => {
       for (const ms of [0, 20, SWEEP_MS / 2]) {
         const fixture = new Fixture();
-        const codes = fixture.ids.map((id) => join(fixture.queue, id).catch(({ code }) => code));
+        const codes = fixture.ids.map((id) => addAndWait(fixture.queue, id).catch(({ code }) => code));
         await fixture.runtime.advance(ms);
         fixture.queue.close();
         const outcomes = await fixture.runtime.run(Promise.all(codes));

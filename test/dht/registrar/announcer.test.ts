@@ -194,7 +194,7 @@ describe('Announcer', () => {
       await announcing.announce('a');
       expect(announcing.announced).to.deep.equal([]);
       announcing.hasNodes = true;
-      announcing.announcer.onNodes();
+      announcing.announcer.onNodeAdded();
       await announcing.runtime.advance(1);
       expect(announcing.timesOf('a')).to.have.length(1);
     });
@@ -209,7 +209,7 @@ describe('Announcer', () => {
     await announcing.announce('b');
     for (const name of ['a', 'b']) await withdrawAt(announcing.announcer, encodedOf(name));
     announcing.hasNodes = true;
-    announcing.announcer.onNodes();
+    announcing.announcer.onNodeAdded();
     expect(announcing.told.map(({ id }) => id)).to.deep.equal([idOf('a')]);
     expect(announcing.timesOf('a')).to.have.length(1);
   });
@@ -224,7 +224,7 @@ describe('Announcer', () => {
       await announcing.runtime.run(waiting);
       expect(announcing.timesOf('a')).to.have.length(1);
       announcing.hasNodes = true;
-      announcing.announcer.onNodes();
+      announcing.announcer.onNodeAdded();
       await announcing.runtime.advance(SECOND);
       expect(announcing.timesOf('a')).to.have.length(2);
     });
@@ -377,7 +377,7 @@ describe('Announcer', () => {
       announcing.announcer.close();
       await expectCode(announceAt(announcing.announcer, idOf('a')), 'ERR_CLOSED');
       announcing.announcer.republishThrottled(idOf('a'));
-      announcing.announcer.onNodes();
+      announcing.announcer.onNodeAdded();
       await announcing.runtime.advance(2 * limits.republishMs);
       expect(announcing.timesOf('a')).to.have.length(1);
     });
@@ -418,7 +418,7 @@ describe('Announcer, with withdrawals', () => {
     await runtime.run(withdrawAt(announcer, encodedOf('a')));
     expect(told).to.deep.equal([]);
     announcing.hasNodes = true;
-    announcer.onNodes();
+    announcer.onNodeAdded();
     expect(told).to.have.length(1);
   });
 

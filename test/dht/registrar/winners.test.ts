@@ -19,7 +19,7 @@ class Host extends Finding {
     options: { runtime: this.hosts.runtime },
     onDisplaced: ({ standing }: Displacement) => this.displacedBy.push(standing),
     isRegistering: () => this.isRegistering,
-    onSilentRival: ({ contact }: Copy) => this.silentRivals.push(contact),
+    onUnresponsiveWinner: ({ contact }: Copy) => this.silentRivals.push(contact),
   });
 
   constructor() {
@@ -70,10 +70,10 @@ describe('Winners', () => {
   it('does not report the winner over a version that was replaced during the find', async () => {
     const host = new Host();
     host.holds.set(1, rival.contact);
-    const review = host.winners.confirmWinner(host.id);
+    const confirmation = host.winners.confirmWinner(host.id);
     await host.runtime.advance(5);
     host.contacts.register(hostedAt('own', { clock: 3 }));
-    await host.runtime.run(review);
+    await host.runtime.run(confirmation);
     expect(host.displacedBy).to.deep.equal([]);
   });
 });

@@ -25,8 +25,10 @@ export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'rep
   readonly relayed: RelayedEntities;
 }
 
-/** `done` and `failed`: the wait is over, and the call continues when the queue calls `resume`. */
-type State = 'queued' | 'waiting' | 'done' | 'failed' | 'ended';
+/** A call whose wait is over stays in one of the two `readyTo` states until the queue resumes it. */
+type State = 'queued' | 'waiting' | 'readyToContinue' | 'readyToFail' | 'ended';
+
+export type Outcome = 'succeeded' | 'failed';
 
 type QueuedCall = Pick<Call<unknown>, 'begin' | 'resume' | 'onAbort'>;
 
@@ -37,26 +39,26 @@ type QueuedCall = Pick<Call<unknown>, 'begin' | 'resume' | 'onAbort'>;
 export class CallQueue {
   /** Once set, each call that has not yet begun or not yet registered its contact rejects with this error. */
   closeError: DisgoverError | undefined;
-  readonly #beginning: TimeSlicer<QueuedCall>;
+  readonly #callsToBegin: TimeSlicer<QueuedCall>;
   /**
-   * Calls whose wait is over. Kept apart from `#beginning`, so that an aborted call can reject without waiting
-   * for all queued calls to begin.
+   * Calls whose wait is over. They have their own queue, so that an aborted call can reject without waiting
+   * for all new calls to begin.
    */
-  readonly #resuming: TimeSlicer<QueuedCall>;
+  readonly #callsToResume: TimeSlicer<QueuedCall>;
 
   constructor(runtime: Runtime) {
-    this.#resuming = new TimeSlicer(runtime, (call) => call.resume());
-    this.#beginning = new TimeSlicer(runtime, (call) =>
+    this.#callsToResume = new TimeSlicer(runtime, (call) => call.resume());
+    this.#callsToBegin = new TimeSlicer(runtime, (call) =>
       this.closeError === undefined ? call.begin() : call.onAbort(this.closeError),
     );
   }
 
   /** Begins the call at once if possible, and queues it otherwise. */
   start<Result>(call: Call<Result>): Promise<Result> {
-    if (this.#beginning.tryNow(call)) return call.result;
+    if (this.#callsToBegin.tryNow(call)) return call.result;
     try {
       call.copyArguments();
-      this.#beginning.add(call);
+      this.#callsToBegin.add(call);
     } catch (error) {
       call.onAbort(error);
     }
@@ -65,7 +67,7 @@ export class CallQueue {
 
   /** Resumes the call asynchronously, so that it never runs inside the code that reports its outcome. */
   resumeLater(call: QueuedCall): void {
-    this.#resuming.add(call);
+    this.#callsToResume.add(call);
   }
 }
 
@@ -76,7 +78,7 @@ export abstract class Call<Result> implements Caller {
   #resolve!: (result: Result) => void;
   #reject!: (reason: unknown) => void;
   #state: State = 'queued';
-  #reason: unknown;
+  #abortReason: unknown;
 
   /** `signal` must not be aborted yet. */
   constructor(deps: CallDeps, signal: AbortSignal | undefined) {
@@ -92,37 +94,37 @@ export abstract class Call<Result> implements Caller {
   /** Copies the arguments, since the application may change them while the call is queued. May throw. */
   abstract copyArguments(): void;
 
-  /** A step returns the result, or `undefined` to wait for `onDone`. A step that throws rejects the call. */
+  /** A step returns the call's result, or `undefined` if it has started a wait. If it throws, the call rejects. */
   protected abstract firstStep(): Result | undefined;
   protected abstract nextStep(): Result | undefined;
 
   /** Runs once, before the application sees the outcome. Must not throw. */
-  protected cleanUp(_hasFailed: boolean): void {}
+  protected cleanUp(_outcome: Outcome): void {}
 
   begin(): void {
-    if (this.#state === 'queued') this.#run(this.firstStep);
+    if (this.#state === 'queued') this.#runStep(this.firstStep);
   }
 
   resume(): void {
-    if (this.#state === 'done') this.#run(this.nextStep);
-    else if (this.#state === 'failed') this.#fail(this.#reason);
+    if (this.#state === 'readyToContinue') this.#runStep(this.nextStep);
+    else if (this.#state === 'readyToFail') this.#fail(this.#abortReason);
   }
 
   onDone(): void {
     if (this.#state !== 'waiting') return;
-    this.#state = 'done';
+    this.#state = 'readyToContinue';
     this.deps.calls.resumeLater(this);
   }
 
   onAbort(reason: unknown): void {
     if (this.#state !== 'queued' && this.#state !== 'waiting') return;
-    this.#state = 'failed';
-    this.#reason = reason;
+    this.#state = 'readyToFail';
+    this.#abortReason = reason;
     this.deps.calls.resumeLater(this);
   }
 
   /** Runs one step, and settles the call if the step returns a result or throws. */
-  #run(step: () => Result | undefined): void {
+  #runStep(step: () => Result | undefined): void {
     this.#state = 'waiting';
     let result: Result | undefined;
     try {
@@ -131,18 +133,18 @@ export abstract class Call<Result> implements Caller {
       return this.#fail(error);
     }
     if (result === undefined) return;
-    this.#end(false);
+    this.#end('succeeded');
     this.#resolve(result);
   }
 
   #fail(reason: unknown): void {
-    this.#end(true);
+    this.#end('failed');
     this.#reject(reason);
   }
 
-  #end(hasFailed: boolean): void {
+  #end(outcome: Outcome): void {
     this.#state = 'ended';
     if (this.signal !== undefined) unwait(this.signal, this);
-    this.cleanUp(hasFailed);
+    this.cleanUp(outcome);
   }
 }

@@ -6,49 +6,53 @@ import { LazyMap } from '../../../base/runtime/lazy-map.js';
 /** The concurrent calls of `register` for one id. */
 export interface Overlap {
   readonly id: ContactId;
-  calls: number;
+  runningCalls: number;
   /** The sequence number of the last `register` or `unregister` that has begun. */
-  last: number;
+  lastCallBegun: number;
   /** The sequence number of the last call that has changed the registration. */
-  decidedBy: number;
+  lastCallApplied: number;
   /** One of the calls has created the registration, and no call has succeeded since. */
   isTentative: boolean;
 }
 
 export class Overlaps {
   // Its size is bounded by the application's running calls.
-  readonly #open = new LazyMap<ContactId, Overlap>();
+  readonly #byId = new LazyMap<ContactId, Overlap>();
 
   /** The number of ids with a running `register`. */
   get size(): number {
-    return this.#open.size;
+    return this.#byId.size;
   }
 
-  /** Records that a `register` begins. The field `last` of the result is the call's sequence number. */
+  /** Records that a `register` begins, and gives it the next sequence number for its id. */
   begin(id: ContactId): Overlap {
-    const overlap = this.#open.get(id) ?? {
+    const overlap = this.#byId.get(id) ?? {
       id,
-      calls: 0,
-      last: 0,
-      decidedBy: 0,
+      runningCalls: 0,
+      lastCallBegun: 0,
+      lastCallApplied: 0,
       isTentative: false,
     };
-    if (overlap.calls++ === 0) this.#open.set(id, overlap);
-    overlap.last++;
+    if (overlap.runningCalls === 0) this.#byId.set(id, overlap);
+    overlap.runningCalls++;
+    overlap.lastCallBegun++;
     return overlap;
   }
 
   end(overlap: Overlap): void {
-    if (--overlap.calls === 0) this.#open.delete(overlap.id);
+    overlap.runningCalls--;
+    if (overlap.runningCalls === 0) this.#byId.delete(overlap.id);
   }
 
   has(id: ContactId): boolean {
-    return this.#open.has(id);
+    return this.#byId.has(id);
   }
 
   /** Called when the id is unregistered. Stops earlier `register` calls from registering it again. */
   overrule(id: ContactId): void {
-    const overlap = this.#open.get(id);
-    if (overlap !== undefined) overlap.decidedBy = ++overlap.last;
+    const overlap = this.#byId.get(id);
+    if (overlap === undefined) return;
+    overlap.lastCallBegun++;
+    overlap.lastCallApplied = overlap.lastCallBegun;
   }
 }

@@ -1,4 +1,4 @@
-// One call of `register`. It announces the contact, and then a newer version if holders have a rival contact.
+// One call of `register`. It announces the contact, and then a newer version if holders have a better contact.
 // A failed call rolls back a new registration, but keeps a contact that has replaced an earlier one.
 
 import type { RegisterOptions } from '../../../base/call-options.js';
@@ -9,15 +9,15 @@ import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
 import type { StampOptions } from '../../contacts/contacts.js';
 import type { Caller } from '../announce-queue.js';
-import { Call, type CallDeps } from './call.js';
+import { Call, type CallDeps, type Outcome } from './call.js';
 import type { Overlap } from './overlaps.js';
 import { UnregisterCall } from './unregister-call.js';
 
-export interface Registering extends Caller {
+export interface RegisterRequest extends Caller {
   /** The contact as the application wrote it. */
-  readonly given: EncodedContact;
+  readonly input: EncodedContact;
   readonly lifetimeSeconds: number | undefined;
-  readonly terms?: ClaimSettings | undefined;
+  readonly claimSettings?: ClaimSettings | undefined;
 }
 
 /**
@@ -33,13 +33,13 @@ export interface ClaimSettings extends StampOptions {
 }
 
 /** Stores and announces the contact, then calls `call.onDone`. */
-export function registerVersion(deps: CallDeps, contact: EncodedContact, call: Registering): void {
+export function registerVersion(deps: CallDeps, contact: EncodedContact, call: RegisterRequest): void {
   const { contacts, self, relayed, announcer } = deps;
   const { id } = contact;
-  const own = contacts.register(contact, call.terms);
-  own.lifetimeSeconds = call.lifetimeSeconds;
-  own.leaseMs = call.terms?.leaseMs ?? own.leaseMs;
-  if (self.isClientOnly) relayed.keep(call.given);
+  const registration = contacts.register(contact, call.claimSettings);
+  registration.lifetimeSeconds = call.lifetimeSeconds;
+  registration.leaseMs = call.claimSettings?.leaseMs ?? registration.leaseMs;
+  if (self.isClientOnly) relayed.keep(call.input);
   announcer.announce(id, call);
 }
 
@@ -47,48 +47,52 @@ export function registerVersion(deps: CallDeps, contact: EncodedContact, call: R
  * The maximum number of versions that one call announces. A limit is needed because each announce may reveal
  * an even newer conflicting contact.
  */
-const ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
-export class RegisterCall extends Call<Contact> implements Registering {
+export class RegisterCall extends Call<Contact> implements RegisterRequest {
   readonly lifetimeSeconds: number | undefined;
-  readonly terms: ClaimSettings | undefined;
-  /** The application's argument; after `ContactBuilder.read`, its encoded form. */
-  #given: unknown;
-  /** Shared by all running calls for this id. `firstStep` sets it, and numbers this call among them. */
+  readonly claimSettings: ClaimSettings | undefined;
+  /** The application's contact. It is replaced by its encoded form on first use. */
+  #input: unknown;
+  /** The state that all running calls for this id share. Set when this call begins. */
   #overlap: Overlap | undefined;
   #sequenceNumber = 0;
-  /** The version that was announced last. */
-  #announced: EncodedContact | undefined;
+  #lastAnnouncedVersion: EncodedContact | undefined;
   #attempts = 0;
   /** The registration before this call, if there was one. */
-  #replaced: EncodedContact | undefined;
+  #replacedVersion: EncodedContact | undefined;
   /** Set once the call has started a find to check whether a conflicting contact is still registered. */
-  #hasStartedReview = false;
-  #isRivalConfirmed = false;
+  #hasStartedWinnerCheck = false;
+  #isWinnerConfirmed = false;
 
-  constructor(deps: CallDeps, contact: unknown, { signal, ttlMs }: RegisterOptions, terms?: ClaimSettings) {
+  constructor(
+    deps: CallDeps,
+    contact: unknown,
+    { signal, ttlMs }: RegisterOptions,
+    claimSettings?: ClaimSettings,
+  ) {
     super(deps, signal);
-    this.terms = terms;
-    this.#given = contact;
-    const isDefault = ttlMs === undefined || ttlMs === limits.registrationMs;
-    this.lifetimeSeconds = isDefault ? undefined : Math.ceil(ttlMs / 1_000);
+    this.claimSettings = claimSettings;
+    this.#input = contact;
+    const hasDefaultLifetime = ttlMs === undefined || ttlMs === limits.registrationMs;
+    this.lifetimeSeconds = hasDefaultLifetime ? undefined : Math.ceil(ttlMs / 1_000);
   }
 
-  /** @throws as `ContactBuilder.read`. */
-  get given(): EncodedContact {
-    const given = this.#given instanceof EncodedContact ? this.#given : this.deps.builder.read(this.#given);
-    this.#given = given;
-    return given;
+  /** The application's contact, validated and encoded on first use. @throws if it is invalid. */
+  get input(): EncodedContact {
+    const input = this.#input instanceof EncodedContact ? this.#input : this.deps.builder.read(this.#input);
+    this.#input = input;
+    return input;
   }
 
   copyArguments(): void {
-    this.#given = copyOfPlain(this.#given) ?? this.given;
+    this.#input = copyOfPlain(this.#input) ?? this.input;
   }
 
   protected firstStep(): Contact | undefined {
-    this.#overlap = this.deps.overlaps.begin(this.given.id);
-    this.#sequenceNumber = this.#overlap.last;
-    if (!this.deps.self.isClientOnly) return this.#announceFirst();
+    this.#overlap = this.deps.overlaps.begin(this.input.id);
+    this.#sequenceNumber = this.#overlap.lastCallBegun;
+    if (!this.deps.self.isClientOnly) return this.#announceFirstVersion();
     // A client-only node needs relays first, because the contact contains their addresses.
     this.deps.relays.ready().then(
       () => this.onDone(),
@@ -97,101 +101,110 @@ export class RegisterCall extends Call<Contact> implements Registering {
     return undefined;
   }
 
-  /**
-   * Runs each time a wait ends: for relays, for an announce, or for the find that checks a conflict.
-   * Announces a newer version if ours has lost, and finally returns the id's current contact.
-   */
+  /** Runs each time a wait ends: for relays, for an announce, or for the find that checks a conflict. */
   protected nextStep(): Contact | undefined {
-    const { winners } = this.deps;
-    const announced = this.#announced;
-    if (announced === undefined) return this.#announceFirst();
-    const mayRetry = this.#isLatest && this.#attempts < ATTEMPTS && !this.terms?.keepsStamp;
-    const next = mayRetry ? this.#versionAfter(announced) : undefined;
-    if (next !== undefined) {
-      this.terms?.check?.();
-      return this.#announce(next);
+    const announcedVersion = this.#lastAnnouncedVersion;
+    if (announcedVersion === undefined) return this.#announceFirstVersion();
+    const newerVersion = this.#mayRetry() ? this.#buildRetryVersion(announcedVersion) : undefined;
+    if (newerVersion !== undefined) {
+      this.claimSettings?.check?.();
+      return this.#announce(newerVersion);
     }
-    const review = this.#hasStartedReview
-      ? undefined
-      : winners.confirmAfterRegister(announced.id, this.#replaced);
-    if (review === undefined) return this.#currentContact(announced);
-    this.#hasStartedReview = true;
-    void review.then((isConfirmed) => {
-      this.#isRivalConfirmed = isConfirmed;
+    const mustWait = this.#startWinnerCheck(announcedVersion.id);
+    return mustWait ? undefined : this.#currentContact(announcedVersion);
+  }
+
+  #mayRetry(): boolean {
+    const isUpdateOfClaim = this.claimSettings?.keepsStamp;
+    return this.#isLastCallApplied && this.#attempts < MAX_ATTEMPTS && !isUpdateOfClaim;
+  }
+
+  /** Starts a find to check that a conflicting contact is still registered. Returns false if none is needed. */
+  #startWinnerCheck(id: ContactId): boolean {
+    if (this.#hasStartedWinnerCheck) return false;
+    const confirmation = this.deps.winners.confirmAfterRegister(id, this.#replacedVersion);
+    if (confirmation === undefined) return false;
+    this.#hasStartedWinnerCheck = true;
+    void confirmation.then((isConfirmed) => {
+      this.#isWinnerConfirmed = isConfirmed;
       this.onDone();
     });
-    return undefined;
+    return true;
   }
 
   /**
-   * If another contact has superseded `announced`, builds a version that may win against it. Returns
+   * If another contact has superseded `announcedVersion`, builds a version that may win against it. Returns
    * `undefined` if there is no conflict, or if a retry cannot win.
    */
-  #versionAfter(announced: EncodedContact): EncodedContact | undefined {
+  #buildRetryVersion(announcedVersion: EncodedContact): EncodedContact | undefined {
     const { contacts, builder } = this.deps;
-    const rival = contacts.versionToBeat(announced);
-    const next = rival && builder.nextAgainst(rival, this.given);
+    const winner = contacts.versionToBeat(announcedVersion);
+    if (winner === undefined) return undefined;
+    const nextVersion = builder.nextAgainst(winner, this.input);
+    if (!nextVersion.equals(announcedVersion)) return nextVersion;
     // Announcing an identical contact again helps only if the arbiter lets the later registration win a tie.
-    return next?.equals(announced) && !contacts.wouldWinLater(announced) ? undefined : next;
+    return contacts.wouldWinLater(announcedVersion) ? nextVersion : undefined;
   }
 
   /**
    * Rolls back a new registration that has failed, and checks whether another host's contact has displaced
    * ours.
    */
-  protected override cleanUp(hasFailed: boolean): void {
+  protected override cleanUp(outcome: Outcome): void {
     const overlap = this.#overlap;
     if (overlap === undefined) return;
-    // A new registration is tentative until one of the overlapping calls succeeds. If it is still tentative when
-    // the last call ends, they have all failed.
-    overlap.isTentative &&= hasFailed;
-    const haveAllFailed = overlap.isTentative && overlap.calls === 1;
-    const hasFailedToCreate = hasFailed && this.#replaced === undefined && this.#isLatest;
-    if (haveAllFailed || hasFailedToCreate) this.#rollBack(overlap.id);
+    if (outcome === 'succeeded') overlap.isTentative = false;
+    else if (this.#failureNeedsRollback(overlap)) this.#rollBack(overlap.id);
     this.deps.overlaps.end(overlap);
-    this.deps.winners.checkDisplacement(
-      overlap.id,
-      this.#hasStartedReview && this.#isRivalConfirmed && !hasFailed,
-    );
+    const isWinnerConfirmed =
+      outcome === 'succeeded' && this.#hasStartedWinnerCheck && this.#isWinnerConfirmed;
+    this.deps.winners.checkDisplacement(overlap.id, isWinnerConfirmed);
+  }
+
+  #failureNeedsRollback(overlap: Overlap): boolean {
+    // A new registration is tentative until one of the concurrent calls for its id succeeds.
+    const haveAllCallsFailed = overlap.isTentative && overlap.runningCalls === 1;
+    const wasCreatedByThisCall = this.#replacedVersion === undefined && this.#isLastCallApplied;
+    return haveAllCallsFailed || wasCreatedByThisCall;
   }
 
   /** True until a later call changes the registration. */
-  get #isLatest(): boolean {
-    return this.#overlap?.decidedBy === this.#sequenceNumber;
+  get #isLastCallApplied(): boolean {
+    return this.#overlap?.lastCallApplied === this.#sequenceNumber;
   }
 
   /**
    * Builds and announces the first version. If a later call has overruled this one, returns the result
    * instead.
    */
-  #announceFirst(): Contact | undefined {
+  #announceFirstVersion(): Contact | undefined {
     const { contacts, builder } = this.deps;
     const overlap = this.#overlap as Overlap;
     const { id } = overlap;
-    this.terms?.check?.();
-    const first = builder.nextOf(this.#predecessor(id), this.given);
-    const isOverruledByLaterCall = overlap.decidedBy > this.#sequenceNumber;
-    if (isOverruledByLaterCall) return this.#currentContact(first);
-    this.#replaced = contacts.registrations.own(id);
-    overlap.isTentative ||= this.#replaced === undefined;
-    overlap.decidedBy = this.#sequenceNumber;
-    return this.#announce(first);
+    this.claimSettings?.check?.();
+    const firstVersion = builder.nextOf(this.#predecessor(id), this.input);
+    const isOverruledByLaterCall = overlap.lastCallApplied > this.#sequenceNumber;
+    if (isOverruledByLaterCall) return this.#currentContact(firstVersion);
+    this.#replacedVersion = contacts.registrations.own(id);
+    if (this.#replacedVersion === undefined) overlap.isTentative = true;
+    overlap.lastCallApplied = this.#sequenceNumber;
+    return this.#announce(firstVersion);
   }
 
   /** The known contact that the new version must supersede. */
   #predecessor(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.deps;
     // An update of a claim builds on our own version, so that it does not take the id back from a new owner.
-    if (this.terms?.keepsStamp) return contacts.registrations.own(id);
-    return contacts.latestVersion(id, this.terms?.follows);
+    if (this.claimSettings?.keepsStamp) return contacts.registrations.own(id);
+    return contacts.latestVersion(id, this.claimSettings?.follows);
   }
 
   /** Stores and announces the version, or fails the call if the node has closed. */
   #announce(version: EncodedContact): undefined {
     this.signal?.throwIfAborted();
-    this.#announced = version;
+    this.#lastAnnouncedVersion = version;
     this.#attempts++;
-    this.#hasStartedReview = false; // this announce can reveal new conflicts, which need their own check
+    this.#hasStartedWinnerCheck = false; // this announce can reveal new conflicts, which need their own check
     const { closeError } = this.deps.calls;
     if (closeError === undefined) registerVersion(this.deps, version, this);
     else this.onAbort(closeError);

@@ -7,10 +7,10 @@ import type { Caller } from '../announce-queue.js';
 import { Call, type CallDeps } from './call.js';
 
 /**
- * `unregister` has no effect if the arbiter prefers the known contact to the given one. `release` always ends
- * the registration.
+ * When a registration is ended: always, or only if the arbiter does not prefer a known version to the
+ * caller's.
  */
-type Ending = 'unregister' | 'release';
+type EndCondition = 'unlessOutdated' | 'always';
 
 /**
  * Ends the registration at once. Calls `caller.onDone` once the withdrawal is sent. Returns false, and
@@ -19,14 +19,15 @@ type Ending = 'unregister' | 'release';
 export function endRegistration(
   deps: CallDeps,
   contact: EncodedContact,
-  how: Ending,
+  condition: EndCondition,
   caller: Caller,
 ): boolean {
   const { contacts, self, relayed, announcer } = deps;
   const { id } = contact;
-  const registered = contacts.registrations.own(id);
-  const withdrawal = registered && self.withdrawalOf(registered);
-  if (id === self.contact.id || (how === 'unregister' && contacts.hasNewerVersion(contact))) return false;
+  const ourContact = contacts.registrations.own(id);
+  const withdrawal = ourContact === undefined ? undefined : self.withdrawalOf(ourContact);
+  if (id === self.contact.id) return false;
+  if (condition === 'unlessOutdated' && contacts.hasNewerVersion(contact)) return false;
   contacts.release(id, withdrawal);
   relayed.forget(id);
   announcer.withdraw(id, withdrawal, caller);
@@ -34,30 +35,31 @@ export function endRegistration(
 }
 
 export class UnregisterCall extends Call<boolean> {
-  /** The application's id or contact; after `ContactBuilder.readWithdrawal`, the encoded contact. */
-  #given: unknown;
+  /** The id or contact that the application has passed. A queued call keeps a copy, which may be encoded. */
+  #idOrContact: unknown;
 
   constructor(deps: CallDeps, contact: unknown, signal: AbortSignal | undefined) {
     super(deps, signal);
-    this.#given = contact;
+    this.#idOrContact = contact;
   }
 
   copyArguments(): void {
-    const given = this.#given;
-    if (typeof given === 'string') return;
-    if (isIdAlone(given)) this.#given = contactIdOf(given);
-    else this.#given = copyOfPlain(given) ?? this.deps.builder.readWithdrawal(given);
+    const idOrContact = this.#idOrContact;
+    if (typeof idOrContact === 'string') return;
+    if (isIdAlone(idOrContact)) this.#idOrContact = contactIdOf(idOrContact);
+    else this.#idOrContact = copyOfPlain(idOrContact) ?? this.deps.builder.readWithdrawal(idOrContact);
   }
 
   /** Ends the registration. A bare id always ends it; for a whole contact, the arbiter decides. */
   protected firstStep(): boolean | undefined {
     const { contacts, builder, overlaps } = this.deps;
-    const given = this.#given;
-    if (given instanceof EncodedContact) return this.#withdraw(given, 'unregister');
-    if (!isIdAlone(given)) return this.#withdraw(builder.readWithdrawal(given), 'unregister');
-    const id = contactIdOf(given);
-    const own = contacts.registrations.own(id);
-    if (own !== undefined) return this.#withdraw(own, 'release');
+    const idOrContact = this.#idOrContact;
+    if (idOrContact instanceof EncodedContact) return this.#withdraw(idOrContact, 'unlessOutdated');
+    if (!isIdAlone(idOrContact)) return this.#withdraw(builder.readWithdrawal(idOrContact), 'unlessOutdated');
+    const id = contactIdOf(idOrContact);
+    const ourContact = contacts.registrations.own(id);
+    if (ourContact !== undefined) return this.#withdraw(ourContact, 'always');
+    // Nothing is registered yet, but an earlier call may be about to register the id.
     overlaps.overrule(id);
     return true;
   }
@@ -70,8 +72,8 @@ export class UnregisterCall extends Call<boolean> {
   }
 
   /** Returns false if the registration stays, or `undefined` to wait until the withdrawal is sent. */
-  #withdraw(contact: EncodedContact, how: Ending): false | undefined {
-    if (!endRegistration(this.deps, contact, how, this)) return false;
+  #withdraw(contact: EncodedContact, condition: EndCondition): false | undefined {
+    if (!endRegistration(this.deps, contact, condition, this)) return false;
     this.deps.overlaps.overrule(contact.id);
     return undefined;
   }

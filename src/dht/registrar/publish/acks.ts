@@ -17,59 +17,67 @@ export type AckLevel = 'enough' | 'few' | 'none';
  */
 export type Receipt = 'stored' | 'passedOn' | 'deferred';
 
-export function receiptOf({ deferred, unreached, unsure }: Nodes): Receipt {
-  if (deferred || unreached) return 'deferred';
-  return unsure === 'closing' ? 'passedOn' : 'stored';
+export function receiptOf(response: Nodes): Receipt {
+  if (response.deferred || response.unreached) return 'deferred';
+  return response.unsure === 'closing' ? 'passedOn' : 'stored';
 }
 
 /** Reports ids that a sweep has finished. */
 export type OnSwept = (ids: readonly ContactId[], ackLevel: AckLevel) => void;
 
 /** The fraction of acks that is enough. It is below 1 because routing tables always name a few dead nodes. */
-const ENOUGH = 0.75;
+const ENOUGH_ACKS_SHARE = 0.75;
 
 export class AckCounter {
-  readonly #closest: ClosestList<EncodedContact>;
-  readonly #isOwn: (id: ContactId) => boolean;
+  readonly #closestNodes: ClosestList<EncodedContact>;
+  readonly #isHostedHere: (id: ContactId) => boolean;
   // At most one per request of the lookup.
-  readonly #acked = new Set<ContactId>();
+  readonly #ackedNodeIds = new Set<ContactId>();
   // Nodes that we are not allowed to dial, so no ack is expected. At most one per request of the lookup.
-  readonly #excluded = new Set<ContactId>();
+  readonly #excludedNodeIds = new Set<ContactId>();
+  // Nodes that have refused the connection. At most one per request of the lookup.
+  readonly #exitedNodeIds = new Set<ContactId>();
 
-  /** `count`: the number of intended holders. `isOwn`: whether an id belongs to this node. */
-  constructor(target: Key, count: number, isOwn: (id: ContactId) => boolean) {
-    this.#closest = new ClosestList(target, count);
-    this.#isOwn = isOwn;
+  constructor(target: Key, holderCount: number, isHostedHere: (id: ContactId) => boolean) {
+    this.#closestNodes = new ClosestList(target, holderCount);
+    this.#isHostedHere = isHostedHere;
   }
 
   /** Adds candidates for the closest nodes, whether they answer or not. */
   add(nodes: Iterable<EncodedContact>): void {
     for (const node of nodes)
-      if (!this.#isOwn(node.id) && !this.#excluded.has(node.id)) this.#closest.add(node);
+      if (!this.#isHostedHere(node.id) && !this.#excludedNodeIds.has(node.id)) this.#closestNodes.add(node);
   }
 
   ack({ id }: EncodedContact): void {
-    this.#acked.add(id);
+    this.#ackedNodeIds.add(id);
   }
 
   exclude({ id, key }: EncodedContact): void {
-    this.#excluded.add(id);
-    this.#closest.remove(key);
+    this.#excludedNodeIds.add(id);
+    this.#closestNodes.remove(key);
   }
 
-  /** The closest nodes that have not acknowledged. */
-  get missing(): readonly EncodedContact[] {
-    return this.#closest.items.filter(({ id }) => !this.#acked.has(id));
+  markExited({ id }: EncodedContact): void {
+    this.#exitedNodeIds.add(id);
+  }
+
+  /** The closest nodes that have not acknowledged, and may still be running. */
+  get holdersToRetry(): readonly EncodedContact[] {
+    return this.#closestNodes.items.filter(
+      ({ id }) => !this.#ackedNodeIds.has(id) && !this.#exitedNodeIds.has(id),
+    );
   }
 
   get ackLevel(): AckLevel {
-    if (this.#acked.size === 0) return 'none';
-    const nodes = this.#closest.items;
-    return ackLevelOf(nodes.filter(({ id }) => this.#acked.has(id)).length, nodes.length);
+    if (this.#ackedNodeIds.size === 0) return 'none';
+    const holders = this.#closestNodes.items;
+    const ackCount = holders.filter(({ id }) => this.#ackedNodeIds.has(id)).length;
+    return ackLevelOf(ackCount, holders.length);
   }
 }
 
-/** Whether `acks` of `nodes` intended holders are enough or too few. `acks` must be at least 1. */
-export function ackLevelOf(acks: number, nodes: number): AckLevel {
-  return acks < ENOUGH * nodes ? 'few' : 'enough';
+/** Whether enough of the intended holders have acknowledged. At least one of them must have done so. */
+export function ackLevelOf(ackCount: number, holderCount: number): AckLevel {
+  return ackCount < ENOUGH_ACKS_SHARE * holderCount ? 'few' : 'enough';
 }

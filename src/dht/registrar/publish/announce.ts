@@ -26,14 +26,14 @@ export interface AnnounceDeps extends AnswersDeps {
 }
 
 /** The dependencies needed to send to holders without handling their responses. */
-type Deps = Pick<AnnounceDeps, 'contacts' | 'lookupRunner'>;
+type SendDeps = Pick<AnnounceDeps, 'contacts' | 'lookupRunner'>;
 
-interface Options extends Pick<ConvergeOptions, 'signal' | 'start'> {
+interface SendOptions extends Pick<ConvergeOptions, 'signal' | 'start'> {
   /**
-   * Set when resending a version. Holders may refuse a signed one as a replay, so `STALE_SEQ` does not end a
-   * claim.
+   * Set when this version was sent before. Holders may then refuse a signed contact as a replay, and such a
+   * refusal must not end our claim of the id.
    */
-  readonly mayBeEcho?: boolean;
+  readonly isResend?: boolean;
 }
 
 /** A query that announces the contacts and targets the first of them. */
@@ -46,46 +46,65 @@ export function announceQuery(announced: readonly EncodedContact[]) {
  * @throws `ERR_NO_NODES`, `ERR_LOOKUP_TIMEOUT`, `ERR_CLOSED`, or the signal's reason.
  */
 export async function announce(
-  own: EncodedContact,
+  ourContact: EncodedContact,
   deps: AnnounceDeps,
-  { mayBeEcho, ...options }: Options = {},
+  { isResend, ...options }: SendOptions = {},
 ): Promise<AckLevel> {
-  // If another host's contact has superseded ours, send that one too. Otherwise a new holder would know only
-  // our losing contact, and return it to finds.
-  const rival = deps.contacts.livingRival(own.id);
-  const ttlSeconds = rival && Math.floor(Math.min(rival.until - deps.now(), limits.registrationMs) / 1_000);
-  const handedOver = rival && [{ contact: rival.contact, ttlSeconds: ttlSeconds as number, origin: rival }];
-  const query = { ...announceQuery([own]), handedOver };
+  const query = { ...announceQuery([ourContact]), handedOver: winnerToForward(ourContact.id, deps) };
   const answers = new Answers(deps);
   // For each error code, the last holder that refused the announce with it.
   const refusedBy = new Map<FaultCode, EncodedContact>();
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => {
     refusedBy.set(fault, holder);
-    if (fault === 'STALE_SEQ' && !mayBeEcho) answers.handleOutdated(own, fault);
+    if (fault === 'STALE_SEQ' && !isResend) answers.handleOutdated(ourContact, fault);
   };
-  const onNodes = (nodes: Nodes, from: EncodedContact) => answers.handle(nodes, from, [own], true);
-  const onMissed = (holder: EncodedContact) => deps.redelivery.toHolder(holder, own.id);
+  const onResponse = (response: Nodes, holder: EncodedContact) =>
+    answers.handleSingle(response, holder, ourContact);
+  const onMissed = (holder: EncodedContact) => deps.redelivery.toHolder(holder, ourContact.id);
   // Limit the time: the next announce waits for this one, and must arrive before the copies expire.
-  const timeoutMs = Math.min(limits.lookupMs, lifetimeMsOf(own) / 4);
-  const timed = { ...options, timeoutMs };
+  const timeoutMs = Math.min(limits.lookupMs, lifetimeMsOf(ourContact) / 4);
   try {
-    const ackLevel = await sendToHolders(query, deps, timed, { onNodes, onRefused, onMissed });
-    // A refusal does not include the rival contact, so look it up. A failed lookup does not fail the announce.
-    const hasRival = (step: QueryStep) =>
-      step.type !== 'failed' && answers.handleExact(own, step.nodes, step.peer.contact);
-    if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
-      await deps.lookupRunner
-        .run({ target: query.target, wanted: ANY_COPY }, { signal: options.signal }, hasRival)
-        .catch(() => {});
+    const ackLevel = await sendToHolders(
+      query,
+      deps,
+      { ...options, timeoutMs },
+      { onResponse, onRefused, onMissed },
+    );
+    const hasConflict = [...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code));
+    if (hasConflict) await lookUpConflict(ourContact, answers, deps.lookupRunner, options.signal);
     await deps.redelivery.flush();
     return ackLevel;
   } finally {
-    for (const [code, holder] of refusedBy) deps.onNotHeld(own, holder, code);
+    for (const [code, holder] of refusedBy) deps.onNotHeld(ourContact, holder, code);
   }
 }
 
+/**
+ * The contact that has beaten ours, if any, to send along with our announce. Without it, a new holder would
+ * know only our losing contact, and return that to finds.
+ */
+function winnerToForward(id: ContactId, deps: AnnounceDeps): NodesQuery['handedOver'] {
+  const winner = deps.contacts.livingRival(id);
+  if (winner === undefined) return undefined;
+  const ttlMs = Math.min(winner.until - deps.now(), limits.registrationMs);
+  return [{ contact: winner.contact, ttlSeconds: Math.floor(ttlMs / 1_000), origin: winner }];
+}
+
+/** Looks up the contact that made a holder refuse ours, since a refusal does not include it. Never rejects. */
+function lookUpConflict(
+  ourContact: EncodedContact,
+  answers: Answers,
+  lookupRunner: LookupRunner,
+  signal: SendOptions['signal'],
+): Promise<unknown> {
+  const query = { target: { id: ourContact.idBytes }, wanted: ANY_COPY };
+  const stopAtConflict = (step: QueryStep) =>
+    step.type !== 'failed' && answers.recordReturnedContact(ourContact, step.nodes, step.peer.contact);
+  return lookupRunner.run(query, { signal }, stopAtConflict).catch(() => {});
+}
+
 /** Announces a contact for a host that this node relays. Ignores conflicts. @throws as `announce`. */
-export function announceFor(contact: EncodedContact, host: ContactId, deps: Deps): Promise<AckLevel> {
+export function announceFor(contact: EncodedContact, host: ContactId, deps: SendDeps): Promise<AckLevel> {
   return sendToHolders({ ...announceQuery([contact]), host }, deps, {});
 }
 
@@ -98,22 +117,26 @@ export function withdrawalFanout(replicas: number): number {
 }
 
 /** How long an urgent send looks for holders. A closing node cannot wait for unresponsive nodes to time out. */
-export const PATIENCE_MS = 500;
+export const URGENT_LOOKUP_MS = 500;
 
-/** Sends a withdrawal to the holders. `host`: the node for which a relay does so. @throws as `announce`. */
+/**
+ * Sends a withdrawal to the holders.
+ * @param host Set if this node is a relay, and withdraws the contact for that host.
+ * @throws as `announce`.
+ */
 export function withdraw(
-  own: EncodedContact,
-  deps: Deps,
-  options: Options = {},
+  withdrawal: EncodedContact,
+  deps: SendDeps,
+  options: SendOptions = {},
   host?: ContactId,
 ): Promise<AckLevel> {
-  const query = { target: { id: own.idBytes }, withdrawn: [own], host };
+  const query = { target: { id: withdrawal.idBytes }, withdrawn: [withdrawal], host };
   const count = withdrawalFanout(deps.lookupRunner.replicas);
-  return sendToHolders(query, deps, { ...options, count, approachMs: PATIENCE_MS });
+  return sendToHolders(query, deps, { ...options, count, approachMs: URGENT_LOOKUP_MS });
 }
 
 interface Listeners {
-  readonly onNodes?: (nodes: Nodes, from: EncodedContact) => void;
+  readonly onResponse?: (response: Nodes, holder: EncodedContact) => void;
   readonly onRefused?: (holder: EncodedContact, refusal: RequestRefused) => void;
   /** Called for each holder that has not acknowledged, unless it is known to be down. */
   readonly onMissed?: (holder: EncodedContact) => void;
@@ -122,41 +145,50 @@ interface Listeners {
 /** Looks up the holders of the query's target, sends them the query, and counts their acks. */
 async function sendToHolders(
   query: NodesQuery & { readonly target: { readonly id: Uint8Array } },
-  { lookupRunner, contacts }: Deps,
+  { lookupRunner, contacts }: SendDeps,
   options: ConvergeOptions,
-  { onNodes, onRefused, onMissed }: Listeners = {},
+  listeners: Listeners = {},
 ): Promise<AckLevel> {
-  const isOwn = (id: ContactId) => contacts.hostedContact(id) !== undefined;
-  const acks = new AckCounter(keyOf(query.target.id), lookupRunner.replicas, isOwn);
-  const gone = new Set<ContactId>(); // at most one entry per request of the lookup
+  const isHostedHere = (id: ContactId) => contacts.hostedContact(id) !== undefined;
+  const acks = new AckCounter(keyOf(query.target.id), lookupRunner.replicas, isHostedHere);
   const onNodesListed = (nodes: readonly EncodedContact[]) => acks.add(nodes);
-  // Counts the acks. Always returns false, because true would end the lookup early.
   const visit = (step: QueryStep) => {
-    const { contact } = step.peer;
     if (step.type === 'answered') {
-      onNodes?.(step.nodes, contact);
-      acks.add([contact, ...step.nodes.contacts]);
-      // A closing holder's response is not an ack. That holder hands its replicas to other nodes, but loses
-      // any that arrive just before it exits.
-      if (step.nodes.unsure === 'closing' && query.announced !== undefined) return false;
+      listeners.onResponse?.(step.nodes, step.peer.contact);
+      countResponse(acks, step.peer.contact, step.nodes, query);
     } else {
-      const { error } = step;
-      if (error instanceof RequestRefused) onRefused?.(contact, error);
-      else if (wasNotDialled(error)) acks.exclude(contact);
-      else if (isRefused(error)) gone.add(contact.id);
-      if (!isContactRefused(error)) return false;
+      countFailure(acks, step.peer.contact, step.error, listeners);
     }
-    acks.ack(contact);
-    return false;
+    return false; // true would end the lookup early
   };
   try {
     await converge(lookupRunner, query, { ...options, onNodesListed }, visit);
   } catch (error) {
     // The lookup throws if some nodes are late, or if all refuse the contact. But one ack is enough for the send
-    // to succeed. A holder that refuses the contact has received it, so that counts as an ack too.
+    // to succeed.
     const isIncomplete = INCOMPLETE_LOOKUP.has((error as DisgoverError).code);
     if (!isIncomplete || acks.ackLevel === 'none') throw error;
   }
-  for (const holder of acks.missing) if (!gone.has(holder.id)) onMissed?.(holder);
+  for (const holder of acks.holdersToRetry) listeners.onMissed?.(holder);
   return acks.ackLevel;
+}
+
+function countResponse(acks: AckCounter, holder: EncodedContact, response: Nodes, query: NodesQuery): void {
+  acks.add([holder, ...response.contacts]);
+  // A closing holder hands its replicas to other nodes, but loses any that arrive just before it exits.
+  const mayLoseContact = response.unsure === 'closing' && query.announced !== undefined;
+  if (!mayLoseContact) acks.ack(holder);
+}
+
+function countFailure(
+  acks: AckCounter,
+  holder: EncodedContact,
+  error: DisgoverError,
+  listeners: Listeners,
+): void {
+  if (error instanceof RequestRefused) listeners.onRefused?.(holder, error);
+  else if (wasNotDialled(error)) acks.exclude(holder);
+  else if (isRefused(error)) acks.markExited(holder);
+  // A holder that refuses the contact has received it, so that counts as an ack.
+  if (isContactRefused(error)) acks.ack(holder);
 }

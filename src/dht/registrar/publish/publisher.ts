@@ -31,7 +31,7 @@ const SHORT_LIFETIME_MS = 120_000;
 
 export class Publisher {
   /** Set when the node closes, and all its registrations end. */
-  withdrawsAll = false;
+  isWithdrawingAll = false;
   readonly #deps: RegistrarDeps;
   readonly #relays: Relays;
   readonly #relayed: RelayedEntities;
@@ -47,7 +47,7 @@ export class Publisher {
   readonly #lastSweep: LastSweep;
 
   constructor(deps: RegistrarDeps, relays: Relays, relayed: RelayedEntities, winners: Winners) {
-    const { contacts, lookupRunner, alarms, arbitration, reports } = deps;
+    const { contacts, alarms } = deps;
     const { runtime } = deps.options;
     this.#deps = deps;
     this.#relays = relays;
@@ -58,10 +58,18 @@ export class Publisher {
     this.#redelivery = new Redelivery({
       now,
       alarms,
-      send: (to, announced) => this.#redeliver(to, announced),
-      own: (id) => contacts.registrations.own(id),
+      send: (receiver, announced) => this.#redeliver(receiver, announced),
+      registrationOf: (id) => contacts.registrations.own(id),
     });
-    this.#sendDeps = {
+    this.#sendDeps = this.#createSendDeps(now);
+    this.#lastSweep = new LastSweep(this.#sendDeps);
+  }
+
+  #createSendDeps(now: () => number): SweepDeps & AnnounceDeps {
+    const deps = this.#deps;
+    const { contacts, lookupRunner, alarms, arbitration, reports } = deps;
+    const { runtime } = deps.options;
+    return {
       runtime,
       alarms,
       contacts,
@@ -71,14 +79,14 @@ export class Publisher {
       now,
       redelivery: this.#redelivery,
       holderCount: () => Math.min(deps.options.replicas, deps.routing.size),
-      count: (what) => reports.count(what),
-      onBadAnswer: (from, refusal) => reports.refused(from.id, refusal),
-      onNotHeld: (own, holder, code) => this.#reportRefusal(own, holder, code),
+      count: (metric) => reports.count(metric),
+      onBadAnswer: (holder, refusal) => reports.refused(holder.id, refusal),
+      onNotHeld: (ourContact, holder, code) => this.#reportRefusal(ourContact, holder, code),
       admission: deps.admission,
-      onReceipt: (sent, from, receipt) => deps.claims?.ownerships.onReceipt(sent, from.id, receipt),
-      onRejected: (own, code) => this.#onRejected(own, code),
+      onReceipt: (sentContacts, holder, receipt) =>
+        deps.claims?.ownerships.onReceipt(sentContacts, holder.id, receipt),
+      onRejected: (ourContact, code) => this.#onRejected(ourContact, code),
     };
-    this.#lastSweep = new LastSweep(this.#sendDeps);
   }
 
   hasNodes(): boolean {
@@ -88,45 +96,64 @@ export class Publisher {
   /** Whether `count` ids should be sent together in a sweep (see `sweep.ts`) rather than one by one. */
   isWorthSweeping(count: number): boolean {
     const { options, self, routing, contacts } = this.#deps;
+    if (count <= limits.announcesAtOnce) return false;
     // A client-only host may need new relays for each announce, so it announces ids one by one. It can sweep once
     // it has no registrations left, because only withdrawals remain.
-    if (count <= limits.announcesAtOnce || (self.isClientOnly && contacts.registrations.size > 0))
-      return false;
-    // If some nodes lack one of our transports, each transport has its own holders. A sweep cannot handle
-    // that.
-    if ([...self.transportNames].some((name) => routing.hasNodeOutside(new Set([name])))) return false;
+    if (self.isClientOnly && contacts.registrations.size > 0) return false;
+    if (this.#hasHoldersPerTransport()) return false;
     return count * options.replicas >= MIN_IDS_PER_REGION * routing.networkSize;
+  }
+
+  /** If some nodes lack one of our transports, each transport has its own holders. A sweep cannot handle that. */
+  #hasHoldersPerTransport(): boolean {
+    const { self, routing } = this.#deps;
+    return [...self.transportNames].some((name) => routing.hasNodeOutside(new Set([name])));
   }
 
   /**
    * Announces our registration of the id to its holders and our relays. @throws as `announce.ts` does.
    */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
-    const { contacts, self, arbitration, options } = this.#deps;
+    const { contacts, self, options } = this.#deps;
     if (self.isClientOnly) await this.#renewRelayed(id, signal);
-    const own = contacts.registrations.own(id);
-    if (own === undefined || signal.aborted) return 'none';
+    const ourContact = contacts.registrations.own(id);
+    if (ourContact === undefined || signal.aborted) return 'none';
     const sentAt = options.runtime.now();
-    const toRelays = this.#sendToRelays(announceQuery([own]), signal);
-    // A claim has already found the id's holders, so start from those. With several transports that list is
-    // not enough, because each transport has its own holders.
-    const start = self.transportNames.size === 1 ? this.#deps.claims?.ownerships.holdersOf(id) : undefined;
-    const [ackLevel] = await Promise.all([announce(own, this.#sendDeps, { signal, start }), toRelays]);
-    if (self.isClientOnly) this.#relayed.onAnnounced(own);
-    const hasUndiallableNodes = await this.#findRivalsViaBridges([id]);
-    // If no rival has shown up, record the time of the announce. For a while, finds on this node can then return
-    // our contact without a lookup. A part of a set is excluded, because a find needs the other hosts' parts too.
-    const isUnrivalled =
-      !hasUndiallableNodes && ackLevel === 'enough' && !this.#winners.needsConfirmation(id);
-    if (isUnrivalled && contacts.registrations.own(id) === own && !arbitration.isLeasedSet(own))
+    const relaySends = this.#sendToRelays(announceQuery([ourContact]), signal);
+    const start = this.#holdersFoundByClaim(id);
+    const [ackLevel] = await Promise.all([
+      announce(ourContact, this.#sendDeps, { signal, start }),
+      relaySends,
+    ]);
+    if (self.isClientOnly) this.#relayed.onAnnounced(ourContact);
+    const hasUndiallableNodes = await this.#findConflictsViaBridges([id]);
+    // If our contact is the only one, finds on this node can return it for a while without a lookup.
+    if (!hasUndiallableNodes && ackLevel === 'enough' && this.#isOnlyKnownContact(ourContact))
       contacts.onAnnounceAcked(id, sentAt);
     return ackLevel;
   }
 
+  /** The holders that our claim of the id has already found, so that an announce can start from them. */
+  #holdersFoundByClaim(id: ContactId): readonly EncodedContact[] | undefined {
+    const { self, claims } = this.#deps;
+    // One list of holders is not enough for several transports, because each transport has its own.
+    if (self.transportNames.size !== 1) return undefined;
+    return claims?.ownerships.holdersOf(id);
+  }
+
+  /** Whether our contact is still registered, and no other host's contact may beat it or be merged with it. */
+  #isOnlyKnownContact(ourContact: EncodedContact): boolean {
+    const { contacts, arbitration } = this.#deps;
+    if (this.#winners.needsConfirmation(ourContact.id)) return false;
+    if (contacts.registrations.own(ourContact.id) !== ourContact) return false;
+    // Other hosts may have added elements to a set.
+    return !arbitration.isLeasedSet(ourContact);
+  }
+
   /** Sends the withdrawal to its holders and our relays. @throws as the function `withdraw`. */
   async withdraw(contact: EncodedContact, signal: Abortable): Promise<AckLevel> {
-    const toRelays = this.#sendToRelays({ target: { id: contact.idBytes }, withdrawn: [contact] }, signal);
-    const [ackLevel] = await Promise.all([withdraw(contact, this.#deps, { signal }), toRelays]);
+    const relaySends = this.#sendToRelays({ target: { id: contact.idBytes }, withdrawn: [contact] }, signal);
+    const [ackLevel] = await Promise.all([withdraw(contact, this.#deps, { signal }), relaySends]);
     return ackLevel;
   }
 
@@ -136,21 +163,21 @@ export class Publisher {
     const answers = new Answers(this.#sendDeps);
     // Contacts that a holder refused. A refusal omits the conflicting contact, so each is announced again on
     // its own, which looks up the conflict. At most one entry per id of a region.
-    const refused: EncodedContact[] = [];
+    const refusedContacts: EncodedContact[] = [];
     const task: SweepTask = {
       how: 'announced',
       isUrgent: ids.some((id) => contacts.registrations.lifetimeMs(id) <= SHORT_LIFETIME_MS),
       ids,
       contactOf: (id) => contacts.registrations.own(id),
-      onAnswer: (nodes, from, sent) => answers.handle(nodes, from, sent),
-      onRefused: (own) => refused.push(own),
-      onMissed: (holder, missed) => {
-        for (const { id } of missed) this.#redelivery.toHolder(holder, id);
+      onAnswer: (response, holder, sentContacts) => answers.handleBatch(response, holder, sentContacts),
+      onRefused: (ourContact) => refusedContacts.push(ourContact),
+      onMissed: (holder, missedContacts) => {
+        for (const { id } of missedContacts) this.#redelivery.toHolder(holder, id);
       },
-      onSwept: async (swept, ackLevel) => {
-        await Promise.all([this.#announceEach(refused.splice(0), signal), this.#redelivery.flush()]);
-        await Promise.all([this.#findRivalsViaBridges(swept), this.#regionBudget.next()]);
-        onSwept(swept, ackLevel);
+      onSwept: async (sweptIds, ackLevel) => {
+        await Promise.all([this.#announceEach(refusedContacts.splice(0), signal), this.#redelivery.flush()]);
+        await Promise.all([this.#findConflictsViaBridges(sweptIds), this.#regionBudget.next()]);
+        onSwept(sweptIds, ackLevel);
       },
     };
     await new Sweep(task, this.#sendDeps, signal).run();
@@ -168,21 +195,36 @@ export class Publisher {
       isUrgent: true,
       ids,
       contactOf,
-      onSwept: async (swept, ackLevel) => {
-        const relayed = this.#relays.size === 0 ? [] : swept.flatMap((id) => contactOf(id) ?? []);
-        const toRelays = Array.from(framesOf(relayed), (withdrawn) =>
-          this.#sendToRelays({ target: { key: this.#deps.self.contact.key }, withdrawn }, signal),
-        );
-        await Promise.all([...toRelays, this.#regionBudget.next()]);
-        onSwept(swept, ackLevel);
+      onSwept: async (sweptIds, ackLevel) => {
+        const relaySends = this.#withdrawFromRelays(sweptIds, contactOf, signal);
+        await Promise.all([...relaySends, this.#regionBudget.next()]);
+        onSwept(sweptIds, ackLevel);
       },
     };
-    const { self, admission } = this.#deps;
-    // A closing node can withdraw all its contacts from a holder with one request. That does not work if
-    // withdrawals must be signed, or forwarded by a relay.
-    if (this.withdrawsAll && admission === undefined && !self.isClientOnly)
+    if (this.#canWithdrawAllAtOnce())
       return this.#lastSweep.run(task, this.#deps.routing.networkSize, signal);
     return new Sweep(task, this.#sendDeps, signal).run();
+  }
+
+  /** Whether this node is closing, and can withdraw all its contacts from a holder with one request. */
+  #canWithdrawAllAtOnce(): boolean {
+    const mustSignEachWithdrawal = this.#deps.admission !== undefined;
+    const needsRelays = this.#deps.self.isClientOnly;
+    return this.isWithdrawingAll && !mustSignEachWithdrawal && !needsRelays;
+  }
+
+  /** Sends the withdrawals to all our relays, and returns one promise for each frame. */
+  #withdrawFromRelays(
+    ids: readonly ContactId[],
+    withdrawalOf: SweepTask['contactOf'],
+    signal: Abortable,
+  ): Promise<void>[] {
+    if (this.#relays.size === 0) return [];
+    const { key } = this.#deps.self.contact;
+    const withdrawals = ids.flatMap((id) => withdrawalOf(id) ?? []);
+    return Array.from(framesOf(withdrawals), (frame) =>
+      this.#sendToRelays({ target: { key }, withdrawn: frame }, signal),
+    );
   }
 
   /** Sends all registrations to one relay. Never rejects. */
@@ -193,9 +235,9 @@ export class Publisher {
   }
 
   /** Announces our registration to the host of another contact of its id, until that host answers. */
-  notifyLater(other: EncodedContact): void {
-    if (this.#deps.self.isAt(addressesOf(other))) return;
-    this.#redelivery.toHost(other);
+  announceToHostOf(otherContact: EncodedContact): void {
+    if (this.#deps.self.isAt(addressesOf(otherContact))) return;
+    this.#redelivery.toHost(otherContact);
     void this.#redelivery.flush();
   }
 
@@ -211,75 +253,83 @@ export class Publisher {
    * Looks for conflicting contacts on nodes that share no transport with us, through a bridge: a node that has
    * both transports. Resolves to false if there are no nodes beyond our transports.
    */
-  async #findRivalsViaBridges(ids: readonly ContactId[]): Promise<boolean> {
-    const { outOfReach, contacts, arbitration } = this.#deps;
-    if (!(await outOfReach.hasNodes())) return false;
-    const asked = ids.map((id) => {
-      const own = contacts.registrations.own(id);
-      // If we already know a rival, skip the find. `register` needs that rival to build a higher version, and a
-      // find would make us forget a rival that was withdrawn.
-      if (own === undefined || this.#winners.winnerOver(id)) return undefined;
-      // Both calls run a find. A set needs its parts confirmed; otherwise the holders' best contact is enough.
-      return arbitration.isLeasedSet(own)
-        ? this.#winners.confirmWinner(id)
-        : this.#winners.readFromHolders(id);
-    });
-    await Promise.all(asked);
+  async #findConflictsViaBridges(ids: readonly ContactId[]): Promise<boolean> {
+    if (!(await this.#deps.outOfReach.hasNodes())) return false;
+    await Promise.all(ids.map((id) => this.#findConflict(id)));
     return true;
   }
 
-  /**
-   * Passes the holders' rejection on to the id's claim, unless the id was registered again since the
-   * announce. `STALE_SEQ` rejects only the announced version. Other codes, such as that of a takeover, also
-   * apply to later updates of the same claim, which have the same `stamp`.
-   */
-  #onRejected(announced: EncodedContact, code: FaultCode): void {
+  /** Runs a find for other hosts' contacts of an id that we have registered. */
+  #findConflict(id: ContactId): Promise<unknown> | undefined {
+    const { contacts, arbitration } = this.#deps;
+    const ourContact = contacts.registrations.own(id);
+    if (ourContact === undefined) return undefined;
+    // If we already know a contact that beats ours, we need it to build a higher version. A find would make us
+    // forget that contact if it was withdrawn.
+    if (this.#winners.winnerOver(id)) return undefined;
+    // The elements of a set must be confirmed by their hosts. For other contacts, the holders' word is enough.
+    if (arbitration.isLeasedSet(ourContact)) return this.#winners.confirmWinner(id);
+    return this.#winners.readFromHolders(id);
+  }
+
+  /** Passes the holders' rejection on to our claim of the id, unless the id was registered again meanwhile. */
+  #onRejected(rejectedVersion: EncodedContact, code: FaultCode): void {
     const { contacts, claims } = this.#deps;
-    const own = contacts.registrations.own(announced.id);
-    const appliesToCurrent = code === 'STALE_SEQ' ? own === announced : own?.stamp === announced.stamp;
-    if (appliesToCurrent) claims?.ownerships.onRejected(announced.id, code);
+    const currentVersion = contacts.registrations.own(rejectedVersion.id);
+    const isSameVersion = currentVersion === rejectedVersion;
+    const isSameClaim = currentVersion?.stamp === rejectedVersion.stamp;
+    // `STALE_SEQ` rejects one version. Other codes, such as that of a takeover, also reject later updates.
+    const stillApplies = code === 'STALE_SEQ' ? isSameVersion : isSameClaim;
+    if (stillApplies) claims?.ownerships.onRejected(rejectedVersion.id, code);
   }
 
-  /**
-   * Emits `registrationRefused` once per registration and code, unless the registration was replaced or
-   * superseded. Rate limits are temporary, so they are not reported.
-   */
-  #reportRefusal(own: EncodedContact, holder: EncodedContact, code: FaultCode): void {
+  /** Emits `registrationRefused`, at most once per registration and code. */
+  #reportRefusal(ourContact: EncodedContact, holder: EncodedContact, code: FaultCode): void {
     const { contacts, claims, reports } = this.#deps;
-    const reported = this.#reportedRefusals.get(own) ?? new Set();
+    const reportedCodes = this.#reportedRefusals.get(ourContact) ?? new Set();
     // Another key pair owns the id. Remember that even if no event is emitted.
-    if (code === 'ID_KEY_MISMATCH') contacts.markOwnedByOtherKey(own);
-    if (code === 'RATE_LIMITED' || reported.has(code)) return;
-    if (contacts.registrations.own(own.id) !== own || this.#winners.winnerOver(own.id)) return;
-    this.#reportedRefusals.set(own, reported.add(code));
-    claims?.ownerships.onRefused(own.id, code);
-    reports.registrationRefused({ id: own.id, holder: holder.id, code });
+    if (code === 'ID_KEY_MISMATCH') contacts.markOwnedByOtherKey(ourContact);
+    if (reportedCodes.has(code) || !this.#isRefusalRelevant(ourContact, code)) return;
+    this.#reportedRefusals.set(ourContact, reportedCodes.add(code));
+    claims?.ownerships.onRefused(ourContact.id, code);
+    reports.registrationRefused({ id: ourContact.id, holder: holder.id, code });
   }
 
-  /**
-   * Builds a new version of a client-only node's contact if needed, for example after its relays have
-   * changed. The old version is announced first, so that the responses reveal whether another host has taken
-   * the id.
-   */
+  #isRefusalRelevant(ourContact: EncodedContact, code: FaultCode): boolean {
+    const isTemporary = code === 'RATE_LIMITED';
+    if (isTemporary) return false;
+    const isStillRegistered = this.#deps.contacts.registrations.own(ourContact.id) === ourContact;
+    return isStillRegistered && this.#winners.winnerOver(ourContact.id) === undefined;
+  }
+
+  /** Builds a new version of a client-only node's contact if needed, for example after its relays have changed. */
   async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
     const { contacts, reports, alarms } = this.#deps;
     await this.#relays.ready();
-    const own = contacts.registrations.own(id);
-    if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
-    const ackLevel = await announce(own, this.#sendDeps, { signal, mayBeEcho: true });
-    // Too few holders may respond, as after a partition. The missing ones may know that another host has taken
-    // the id, so wait for the retry to reach them.
-    // The owner of a claim cannot wait, because it looks dead until it announces its new relays. Nor does it need
-    // to: if the claim was taken over, holders refuse every version of it.
-    if (ackLevel !== 'enough' && !this.#deps.claims?.ownerships.has(id))
-      await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(own) / 8));
-    await this.#findRivalsViaBridges([id]);
+    const ourContact = contacts.registrations.own(id);
+    if (ourContact === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
+    // Announce the old version first, so that the responses reveal whether another host has taken the id.
+    const ackLevel = await announce(ourContact, this.#sendDeps, { signal, isResend: true });
+    if (this.#shouldAwaitMissingHolders(id, ackLevel))
+      await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(ourContact) / 8));
+    await this.#findConflictsViaBridges([id]);
     if (signal.aborted || !this.#relayed.isOutdated(id)) return;
     try {
       this.#relayed.renew(id);
     } catch (error) {
       reports.fault(error); // the old version is announced instead
     }
+  }
+
+  /**
+   * Whether a new version must wait until a retry has reached the holders that missed our announce, as after
+   * a partition. They may know that another host has taken the id.
+   */
+  #shouldAwaitMissingHolders(id: ContactId, ackLevel: AckLevel): boolean {
+    if (ackLevel === 'enough') return false;
+    // The owner of a claim cannot wait, because it looks dead until it announces its new relays. Nor does it need
+    // to: if the claim was taken over, holders refuse every version of it.
+    return !this.#deps.claims?.ownerships.has(id);
   }
 
   async #sendToRelays(query: NodesQuery, signal: Abortable): Promise<void> {
@@ -293,9 +343,10 @@ export class Publisher {
 
   /** Announces a few at a time. Failures are ignored, since the next republish retries them. */
   async #announceEach(contacts: readonly EncodedContact[], signal: Abortable): Promise<void> {
-    const rest = contacts.values();
+    const remainingContacts = contacts.values();
     const worker = async () => {
-      for (const own of rest) await announce(own, this.#sendDeps, { signal }).catch(() => {});
+      for (const ourContact of remainingContacts)
+        await announce(ourContact, this.#sendDeps, { signal }).catch(() => {});
     };
     await Promise.all(Array.from({ length: Math.min(contacts.length, limits.announcesAtOnce) }, worker));
   }
@@ -304,22 +355,24 @@ export class Publisher {
    * Announces the contacts to one node. Resolves to false if that should be retried: the node is unresponsive,
    * or has not verified our address.
    */
-  async #redeliver(to: Receiver, announced: readonly EncodedContact[]): Promise<boolean> {
+  async #redeliver(receiver: Receiver, announced: readonly EncodedContact[]): Promise<boolean> {
     const answers = new Answers(this.#sendDeps);
     const query = { ...announceQuery(announced), exactWillDo: true };
+    const firstContact = announced[0] as EncodedContact;
     try {
-      // A holder is given by its contact, and a rival host by its addresses.
-      if (to instanceof EncodedContact) {
-        const nodes = await this.#deps.findNode(to, query, {});
-        answers.handle(nodes, to, announced, announced.length === 1);
+      // A holder is given by its contact, and another host by its addresses.
+      if (receiver instanceof EncodedContact) {
+        const response = await this.#deps.findNode(receiver, query, {});
+        if (announced.length === 1) answers.handleSingle(response, receiver, firstContact);
+        else answers.handleBatch(response, receiver, announced);
         void this.#redelivery.flush();
-        return receiptOf(nodes) !== 'deferred';
+        return receiptOf(response) !== 'deferred';
       }
       // The receiver is a host whose contact ours supersedes. Ignore the `conflicts` in its response: they
       // include its own contact, which would make us queue yet another announce to it.
-      return await this.#deps.client.findNode(to, query, {}, (nodes, { peer }) => {
-        answers.handleExact(announced[0] as EncodedContact, nodes, peer as EncodedContact);
-        return receiptOf(nodes) !== 'deferred';
+      return await this.#deps.client.findNode(receiver, query, {}, (response, { peer }) => {
+        answers.recordReturnedContact(firstContact, response, peer as EncodedContact);
+        return receiptOf(response) !== 'deferred';
       });
     } catch (error) {
       // A retry is pointless if the node has refused the contact, has exited, or is one that we cannot dial.

@@ -14,24 +14,24 @@ import { framesOf } from '../../../base/wire/frames.js';
 import { hostKeyOf } from '../../contacts/copy.js';
 import { times } from '../../times.js';
 
+/** A holder's contact, or the addresses of another host. */
 export type Receiver = EncodedContact | readonly TransportInfo[];
 
 export interface RedeliveryDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Resolves to false if the announce should be retried. Never rejects. */
-  readonly send: (to: Receiver, announced: readonly EncodedContact[]) => Promise<boolean>;
-  readonly own: (id: ContactId) => EncodedContact | undefined;
+  readonly send: (receiver: Receiver, contacts: readonly EncodedContact[]) => Promise<boolean>;
+  readonly registrationOf: (id: ContactId) => EncodedContact | undefined;
 }
 
 interface Delivery {
-  readonly to: Receiver;
-  /** When the attempts end. */
-  until: number;
+  readonly receiver: Receiver;
+  giveUpAt: number;
   /** The ids still to be announced to the receiver. At most one entry per registration. */
   readonly ids: Set<ContactId>;
   /** The running attempt, or the timer of the next one. Absent until an attempt is started or scheduled. */
-  next?: Alarm | Promise<void>;
+  attempt?: Alarm | Promise<void>;
 }
 
 export class Redelivery {
@@ -50,7 +50,7 @@ export class Redelivery {
   /** Schedules a retry for a holder that missed our announce of the id. */
   toHolder(holder: EncodedContact, id: ContactId): void {
     const delivery = this.#add(holder.id, holder, id, times.awayMs);
-    if (delivery !== undefined) delivery.next ??= this.#retryLater(holder.id, delivery);
+    if (delivery !== undefined) delivery.attempt ??= this.#retryLater(holder.id, delivery);
   }
 
   /**
@@ -65,61 +65,66 @@ export class Redelivery {
   /** Makes the first attempt for each newly queued host. Does not wait for hosts that are already being retried. */
   flush(): Promise<unknown> {
     const attempts: Promise<void>[] = [];
-    for (const [key, delivery] of this.#deliveries) {
-      if (delivery.next !== undefined) continue;
-      delivery.next = this.#attempt(key, delivery);
-      attempts.push(delivery.next);
+    for (const [receiverKey, delivery] of this.#deliveries) {
+      if (delivery.attempt !== undefined) continue;
+      delivery.attempt = this.#deliver(receiverKey, delivery);
+      attempts.push(delivery.attempt);
     }
     return Promise.all(attempts);
   }
 
   close(): void {
-    for (const { next } of this.#deliveries.values()) if (!(next instanceof Promise)) next?.cancel();
+    for (const { attempt } of this.#deliveries.values()) if (!(attempt instanceof Promise)) attempt?.cancel();
     this.#deliveries.clear();
   }
 
-  /**
-   * Adds the id to the receiver's delivery, to be retried for `ms`. Returns `undefined` if there are too many
-   * receivers.
-   */
-  #add(key: string, to: Receiver, id: ContactId, ms: number): Delivery | undefined {
-    const delivery = this.#deliveries.get(key) ?? { to, until: 0, ids: new Set() };
-    if (delivery.ids.size === 0 && this.#deliveries.size >= limits.sweepHosts) return undefined;
-    delivery.until = this.#deps.now() + ms;
+  /** Adds the id to the receiver's delivery. Returns `undefined` if there are too many receivers. */
+  #add(receiverKey: string, receiver: Receiver, id: ContactId, retryForMs: number): Delivery | undefined {
+    if (!this.#hasRoomFor(receiverKey)) return undefined;
+    const giveUpAt = this.#deps.now() + retryForMs;
+    const delivery = this.#deliveries.get(receiverKey) ?? { receiver, giveUpAt, ids: new Set() };
+    delivery.giveUpAt = giveUpAt;
     delivery.ids.add(id);
-    this.#deliveries.set(key, delivery);
+    this.#deliveries.set(receiverKey, delivery);
     return delivery;
   }
 
-  #retryLater(key: string, delivery: Delivery): Alarm {
+  #hasRoomFor(receiverKey: string): boolean {
+    const pendingIdCount = this.#deliveries.get(receiverKey)?.ids.size ?? 0;
+    return pendingIdCount > 0 || this.#deliveries.size < limits.sweepHosts;
+  }
+
+  #retryLater(receiverKey: string, delivery: Delivery): Alarm {
     return this.#deps.alarms.after(times.redeliveryMs, () => {
-      delivery.next = this.#attempt(key, delivery);
+      delivery.attempt = this.#deliver(receiverKey, delivery);
     });
   }
 
   /**
    * Sends the delivery's contacts until a frame fails. Schedules a retry for the rest, if there is time left.
    */
-  async #attempt(key: string, delivery: Delivery): Promise<void> {
+  async #deliver(receiverKey: string, delivery: Delivery): Promise<void> {
     const { send, now } = this.#deps;
-    for (const announced of framesOf(this.#take(delivery.ids))) {
-      const hasArrived = await send(delivery.to, announced);
-      if (this.#deliveries.get(key) !== delivery) return;
+    for (const contacts of framesOf(this.#drainRegistrations(delivery.ids))) {
+      const hasArrived = await send(delivery.receiver, contacts);
+      const wasCancelled = this.#deliveries.get(receiverKey) !== delivery;
+      if (wasCancelled) return;
       if (hasArrived) continue;
-      for (const { id } of announced) delivery.ids.add(id);
+      for (const { id } of contacts) delivery.ids.add(id);
       break;
     }
-    // Yield, so that the caller stores this promise in `delivery.next` before the next line overwrites it.
+    // Yield, so that the caller stores this promise in `delivery.attempt` before the next line overwrites it.
     await undefined;
-    if (delivery.ids.size > 0 && now() < delivery.until) delivery.next = this.#retryLater(key, delivery);
-    else this.#deliveries.delete(key);
+    if (delivery.ids.size > 0 && now() < delivery.giveUpAt)
+      delivery.attempt = this.#retryLater(receiverKey, delivery);
+    else this.#deliveries.delete(receiverKey);
   }
 
   /** Yields our registrations of the ids. Each id leaves the set once the caller has asked for the next. */
-  *#take(ids: Set<ContactId>): Iterable<EncodedContact> {
+  *#drainRegistrations(ids: Set<ContactId>): Iterable<EncodedContact> {
     for (const id of ids) {
-      const own = this.#deps.own(id);
-      if (own !== undefined) yield own;
+      const registration = this.#deps.registrationOf(id);
+      if (registration !== undefined) yield registration;
       ids.delete(id);
     }
   }

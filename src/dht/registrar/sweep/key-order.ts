@@ -9,36 +9,45 @@ import { lowerBound } from './region.js';
 const MAX_ITEMS = 2 ** 20;
 /** One bucket for each value of a key's first byte. */
 const BUCKETS = 256;
-const BUCKET_SIZE = 2 ** 32 / BUCKETS;
+const PREFIXES_PER_BUCKET = 2 ** 32 / BUCKETS;
 
 export class KeyOrder {
   static readonly maxItems = MAX_ITEMS;
   // Prefix and index packed into one number, which sorts a dozen times as fast as objects.
-  readonly #order: Float64Array;
+  readonly #packedItems: Float64Array;
   /** The start position of each bucket, followed by the end of the last. */
-  readonly #starts = new Uint32Array(BUCKETS + 1);
-  readonly #isSorted = new Uint8Array(BUCKETS);
+  readonly #bucketStarts = new Uint32Array(BUCKETS + 1);
+  readonly #isBucketSorted = new Uint8Array(BUCKETS);
 
-  /**
-   * Distributes the items into their buckets with a counting sort. `prefixes`: the key prefix of each item.
-   */
+  /** Distributes the items, given as their key prefixes, into buckets with a counting sort. */
   constructor(prefixes: Uint32Array) {
     if (prefixes.length > MAX_ITEMS) throw new RangeError(`${prefixes.length} > ${MAX_ITEMS} items`);
-    this.#order = new Float64Array(prefixes.length);
-    const ends = this.#starts.subarray(1);
+    this.#packedItems = new Float64Array(prefixes.length);
+    this.#computeBucketStarts(prefixes);
+    this.#fillBuckets(prefixes);
+  }
+
+  #computeBucketStarts(prefixes: Uint32Array): void {
+    // Each bucket ends where the next one starts.
+    const ends = this.#bucketStarts.subarray(1);
+    // Count the items of each bucket, then turn the counts into running totals.
     for (const prefix of prefixes) (ends[bucketOf(prefix)] as number)++;
     for (let bucket = 1; bucket < BUCKETS; bucket++) (ends[bucket] as number) += ends[bucket - 1] as number;
-    const next = this.#starts.slice();
+  }
+
+  /** Packs each item's prefix and index into one number, and appends that to the item's bucket. */
+  #fillBuckets(prefixes: Uint32Array): void {
+    const freePositions = this.#bucketStarts.slice();
     for (let index = 0; index < prefixes.length; index++) {
       const prefix = prefixes[index] as number;
       const bucket = bucketOf(prefix);
-      this.#order[next[bucket] as number] = prefix * MAX_ITEMS + index;
-      (next[bucket] as number)++;
+      this.#packedItems[freePositions[bucket] as number] = prefix * MAX_ITEMS + index;
+      (freePositions[bucket] as number)++;
     }
   }
 
   get size(): number {
-    return this.#order.length;
+    return this.#packedItems.length;
   }
 
   /** The index of the item at a position of the sorted order. */
@@ -50,23 +59,29 @@ export class KeyOrder {
   positionOf(prefix: number): number {
     const bucket = bucketOf(prefix);
     if (bucket >= BUCKETS) return this.size;
-    this.#sort(bucket);
-    return lowerBound(this.#order, prefix * MAX_ITEMS, this.#starts[bucket], this.#starts[bucket + 1]);
+    this.#sortBucketOnce(bucket);
+    return lowerBound(
+      this.#packedItems,
+      prefix * MAX_ITEMS,
+      this.#bucketStarts[bucket],
+      this.#bucketStarts[bucket + 1],
+    );
   }
 
   #packedAt(position: number): number {
-    // An unsorted bucket already has the right items, so any of them identifies the bucket.
-    this.#sort(bucketOf((this.#order[position] as number) / MAX_ITEMS));
-    return this.#order[position] as number;
+    // Sorting moves items only within their bucket, so the item now at this position tells which bucket to sort.
+    const prefix = (this.#packedItems[position] as number) / MAX_ITEMS;
+    this.#sortBucketOnce(bucketOf(prefix));
+    return this.#packedItems[position] as number;
   }
 
-  #sort(bucket: number): void {
-    if (this.#isSorted[bucket]) return;
-    this.#isSorted[bucket] = 1;
-    this.#order.subarray(this.#starts[bucket], this.#starts[bucket + 1]).sort();
+  #sortBucketOnce(bucket: number): void {
+    if (this.#isBucketSorted[bucket]) return;
+    this.#isBucketSorted[bucket] = 1;
+    this.#packedItems.subarray(this.#bucketStarts[bucket], this.#bucketStarts[bucket + 1]).sort();
   }
 }
 
 function bucketOf(prefix: number): number {
-  return Math.floor(prefix / BUCKET_SIZE);
+  return Math.floor(prefix / PREFIXES_PER_BUCKET);
 }

@@ -13,9 +13,9 @@ import { positionsIn, type Region, regionAround, shareOf } from './region.js';
  * A region needs no lookup if this fraction of its estimated nodes is known, because their responses will
  * list the rest.
  */
-const ENOUGH = 0.6;
+const MIN_KNOWN_SHARE = 0.6;
 
-interface Sorted {
+interface SortedNodes {
   readonly nodes: readonly EncodedContact[];
   readonly prefixes: readonly number[];
 }
@@ -26,12 +26,12 @@ export class KnownNodes {
    */
   readonly #byId = new Map<ContactId, EncodedContact>();
   // The contact at which each node has failed. The node may still answer at another address.
-  readonly #failed = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
-  // Nodes that should be holders but are unavailable. They lower the ack level of their region.
-  readonly #missing = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
-  #sorted: Sorted | undefined;
+  readonly #failedContacts = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
+  // Nodes that should be holders but are unavailable. They count as holders that have not acknowledged.
+  readonly #unavailableNodes = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
+  #sortedCache: SortedNodes | undefined;
   // The nodes in the finished regions, and the share of the key space that those cover.
-  #sweptNodes = 0;
+  #sweptNodeCount = 0;
   #sweptShare = 0;
 
   get size(): number {
@@ -40,28 +40,27 @@ export class KnownNodes {
 
   add(contacts: Iterable<EncodedContact>): void {
     for (const contact of contacts) {
-      if (this.#byId.has(contact.id) || this.#failed.get(contact.id)?.equals(contact)) continue;
+      if (this.#byId.has(contact.id) || this.#failedContacts.get(contact.id)?.equals(contact)) continue;
       this.#byId.set(contact.id, contact);
-      this.#sorted = undefined;
+      this.#sortedCache = undefined;
     }
   }
 
-  /** Drops a node whose request has failed, and keeps `add` from accepting the same contact again. */
+  /** Drops a node whose request has failed. It can be added again only with a different contact. */
   dropFailed(contact: EncodedContact): void {
-    if (this.#byId.delete(contact.id)) this.#sorted = undefined;
-    this.#failed.set(contact.id, contact);
+    if (this.#byId.delete(contact.id)) this.#sortedCache = undefined;
+    this.#failedContacts.set(contact.id, contact);
     this.markUnavailable(contact);
   }
 
-  /** Counts the node as unavailable, for `unavailableIn`. */
   markUnavailable(contact: EncodedContact): void {
-    this.#missing.set(contact.id, contact);
+    this.#unavailableNodes.set(contact.id, contact);
   }
 
   /** The number of unavailable nodes in the region. */
   unavailableIn({ first, last }: Region): number {
     let count = 0;
-    for (const { id, key } of this.#missing.values()) {
+    for (const { id, key } of this.#unavailableNodes.values()) {
       const prefix = prefixOf(key);
       if (prefix >= first && prefix <= last && !this.#byId.has(id)) count++;
     }
@@ -70,40 +69,41 @@ export class KnownNodes {
 
   /** The smallest region around a prefix that has `count` known nodes. */
   regionAround(prefix: number, count: number): Region {
-    return regionAround(prefix, this.#inOrder().prefixes, count);
+    return regionAround(prefix, this.#sortedByKey().prefixes, count);
   }
 
-  in(region: Region): readonly EncodedContact[] {
-    const { nodes, prefixes } = this.#inOrder();
-    return nodes.slice(...positionsIn(region, prefixes));
+  inRegion(region: Region): readonly EncodedContact[] {
+    const { nodes, prefixes } = this.#sortedByKey();
+    const { start, end } = positionsIn(region, prefixes);
+    return nodes.slice(start, end);
   }
 
   /** Counts a finished region towards the estimate of the node density. */
   onSwept(region: Region): void {
-    this.#sweptNodes += this.in(region).length;
+    this.#sweptNodeCount += this.inRegion(region).length;
     this.#sweptShare += shareOf(region);
   }
 
   /** Whether enough of the region's nodes are known, judged by the node density of the finished regions. */
   covers(region: Region): boolean {
-    const nodes = this.in(region).length;
-    if (this.#sweptShare === 0 || nodes === 0) return false;
-    return nodes >= (ENOUGH * this.#sweptNodes * shareOf(region)) / this.#sweptShare;
+    const nodeCount = this.inRegion(region).length;
+    if (this.#sweptShare === 0 || nodeCount === 0) return false;
+    return nodeCount >= (MIN_KNOWN_SHARE * this.#sweptNodeCount * shareOf(region)) / this.#sweptShare;
   }
 
   /** Called when the sweep moves on to `key`. If too many nodes are known, drops those furthest from it. */
   trimAround(key: Key): void {
     if (this.#byId.size <= limits.sweepNodes) return;
-    const near = closestOf(key, this.#byId.values(), limits.sweepNodes);
+    const nearestNodes = closestOf(key, this.#byId.values(), limits.sweepNodes);
     this.#byId.clear();
-    this.#sorted = undefined;
-    this.add(near);
+    this.#sortedCache = undefined;
+    this.add(nearestNodes);
   }
 
-  #inOrder(): Sorted {
-    if (this.#sorted !== undefined) return this.#sorted;
+  #sortedByKey(): SortedNodes {
+    if (this.#sortedCache !== undefined) return this.#sortedCache;
     const nodes = [...this.#byId.values()].sort((a, b) => prefixOf(a.key) - prefixOf(b.key));
-    this.#sorted = { nodes, prefixes: nodes.map(({ key }) => prefixOf(key)) };
-    return this.#sorted;
+    this.#sortedCache = { nodes, prefixes: nodes.map(({ key }) => prefixOf(key)) };
+    return this.#sortedCache;
   }
 }

@@ -19,46 +19,56 @@ const IDS_PER_NODE = 64;
 export class LastSweep {
   readonly #deps: SweepDeps;
   // Whether each node has removed all our copies. Its size is bounded by the nodes that the sweep reaches.
-  readonly #withdrewAll = new LazyMap<ContactId, Promise<boolean>>();
-  // The distinct `withdrewAll` results so far. Contains false if any node does not support the request.
-  readonly #answers = new Set<boolean>();
+  readonly #dropAllResults = new LazyMap<ContactId, Promise<boolean>>();
+  #hasAnyNodeDroppedAll = false;
+  /** Set if a node does not support the request to drop all our replicas. */
+  #hasAnyNodeKeptReplicas = false;
 
   constructor(deps: SweepDeps) {
     this.#deps = deps;
   }
 
   /**
-   * Sweeps a sample of the ids, and then the rest unless the holders have dropped all our replicas. @throws
-   * the signal's reason.
+   * Withdraws a sample of the ids, and then the rest unless the holders have dropped all our replicas.
+   * @throws the signal's reason.
    */
   async run(task: SweepTask, networkSize: number, signal: Abortable): Promise<void> {
-    const findNode: SweepDeps['findNode'] = (...request) => this.#request(...request);
-    const sweep = (ids: readonly ContactId[]) =>
-      new Sweep({ ...task, ids }, { ...this.#deps, findNode }, signal).run();
     const sampleSize = IDS_PER_NODE * Math.ceil(networkSize);
-    const rest = task.ids.slice(sampleSize);
-    await sweep(task.ids.slice(0, sampleSize));
-    if (rest.length === 0) return;
-    const areWithdrawn = this.#answers.has(true) && !this.#answers.has(false);
-    await (areWithdrawn ? task.onSwept(rest, 'enough') : sweep(rest));
+    const remainingIds = task.ids.slice(sampleSize);
+    await this.#sweep({ ...task, ids: task.ids.slice(0, sampleSize) }, signal);
+    if (remainingIds.length === 0) return;
+    const areAllWithdrawn = this.#hasAnyNodeDroppedAll && !this.#hasAnyNodeKeptReplicas;
+    if (areAllWithdrawn) await task.onSwept(remainingIds, 'enough');
+    else await this.#sweep({ ...task, ids: remainingIds }, signal);
   }
 
-  /**
-   * Replaces the sweep's FIND-NODE. First asks the node, once, to drop all our replicas. If the node has done
-   * so, the query is sent without its withdrawals, and only serves to discover more nodes.
-   */
-  async #request(node: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes> {
+  #sweep(task: SweepTask, signal: Abortable): Promise<void> {
+    const findNode: SweepDeps['findNode'] = (...request) => this.#dropAllThenQuery(...request);
+    return new Sweep(task, { ...this.#deps, findNode }, signal).run();
+  }
+
+  /** Sends a query with withdrawals, after asking the node to drop all our replicas. */
+  async #dropAllThenQuery(node: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes> {
     const { findNode } = this.#deps;
-    const { target } = query;
-    const asked =
-      this.#withdrewAll.get(node.id) ??
-      findNode(node, { target, closing: { withdrawsAll: true } }, signal).then(
-        ({ withdrewAll = false }) => withdrewAll,
-      );
-    this.#withdrewAll.set(node.id, asked);
-    asked.catch(() => this.#withdrewAll.delete(node.id));
-    const withdrewAll = await asked;
-    this.#answers.add(withdrewAll);
-    return findNode(node, withdrewAll ? { target } : query, signal);
+    const hasDroppedAll = await this.#askOnceToDropAll(node, query.target, signal);
+    if (!hasDroppedAll) {
+      this.#hasAnyNodeKeptReplicas = true;
+      return findNode(node, query, signal);
+    }
+    this.#hasAnyNodeDroppedAll = true;
+    // The node needs no more withdrawals, so this query only serves to discover other nodes.
+    return findNode(node, { target: query.target }, signal);
+  }
+
+  /** Resolves to whether the node has dropped all our replicas. A node is asked again only after a failure. */
+  #askOnceToDropAll(node: EncodedContact, target: NodesQuery['target'], signal: Abortable): Promise<boolean> {
+    let result = this.#dropAllResults.get(node.id);
+    if (result === undefined) {
+      const query = { target, closing: { withdrawsAll: true } };
+      result = this.#deps.findNode(node, query, signal).then((response) => response.withdrewAll ?? false);
+      this.#dropAllResults.set(node.id, result);
+    }
+    result.catch(() => this.#dropAllResults.delete(node.id));
+    return result;
   }
 }

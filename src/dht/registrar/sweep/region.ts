@@ -18,12 +18,12 @@ export function regionOf(prefix: number, bits: number): Region {
   return { bits, first, last: first + size - 1 };
 }
 
-/** The smallest region around a prefix with `count` nodes, or the whole key space. `nodes` must be sorted. */
-export function regionAround(prefix: number, nodes: readonly number[], count: number): Region {
+/** The smallest region around a prefix with `count` nodes, or the whole key space. */
+export function regionAround(prefix: number, sortedNodePrefixes: readonly number[], count: number): Region {
   for (let bits = PREFIX_BITS; bits > 0; bits--) {
     const region = regionOf(prefix, bits);
-    const [from, to] = positionsIn(region, nodes);
-    if (to - from >= count) return region;
+    const { start, end } = positionsIn(region, sortedNodePrefixes);
+    if (end - start >= count) return region;
   }
   return regionOf(prefix, 0);
 }
@@ -37,8 +37,8 @@ export function shareOf({ bits }: Region): number {
 export function positionsIn(
   { first, last }: Region,
   prefixes: readonly number[],
-): [from: number, to: number] {
-  return [lowerBound(prefixes, first), lowerBound(prefixes, last + 1)];
+): { start: number; end: number } {
+  return { start: lowerBound(prefixes, first), end: lowerBound(prefixes, last + 1) };
 }
 
 /** Binary search for the first position in [low, high) whose value is at least `min`. */

@@ -9,7 +9,7 @@ import type { Runtime } from '../../../base/contracts/runtime.js';
 import { type DisgoverError, isContactRefused } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../../base/id/key.js';
-import { prefixOf } from '../../../base/id/prefix.js';
+import { PREFIX_BITS, prefixOf } from '../../../base/id/prefix.js';
 import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
@@ -22,11 +22,11 @@ import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import type { LookupRunner } from '../../lookup/lookup-runner.js';
 import { type AckLevel, ackLevelOf } from '../publish/acks.js';
-import { PATIENCE_MS, withdrawalFanout } from '../publish/announce.js';
+import { URGENT_LOOKUP_MS, withdrawalFanout } from '../publish/announce.js';
 import { KeyOrder } from './key-order.js';
 import { KnownNodes } from './known-nodes.js';
 import type { Region } from './region.js';
-import { RegionSweep } from './region-sweep.js';
+import { type Assignment, RegionSweep } from './region-sweep.js';
 
 export interface SweepDeps {
   readonly runtime: Runtime;
@@ -35,10 +35,11 @@ export interface SweepDeps {
   readonly contacts: { hostedContact(id: ContactId): EncodedContact | undefined };
   readonly findNode: (contact: EncodedContact, query: NodesQuery, signal: Abortable) => Promise<Nodes>;
   /** Counts a swept region or a lookup in the metrics. */
-  readonly count: (what: 'sweepRegion' | 'sweepLookup') => void;
+  readonly count: (metric: 'sweepRegion' | 'sweepLookup') => void;
 }
 
 export interface SweepTask {
+  /** The field of the FIND-NODE request that carries the contacts. */
   readonly how: 'announced' | 'withdrawn';
   /** Skips slow nodes instead of waiting. Set when this node is closing, or when the contacts expire soon. */
   readonly isUrgent?: boolean;
@@ -46,7 +47,11 @@ export interface SweepTask {
   readonly ids: readonly ContactId[];
   /** The contact to send for an id, or `undefined` if the id no longer has to be sent. */
   readonly contactOf: (id: ContactId) => EncodedContact | undefined;
-  readonly onAnswer?: (nodes: Nodes, from: EncodedContact, sent: readonly EncodedContact[]) => void;
+  readonly onAnswer?: (
+    response: Nodes,
+    holder: EncodedContact,
+    sentContacts: readonly EncodedContact[],
+  ) => void;
   /** A live node has refused the contact. */
   readonly onRefused?: (contact: EncodedContact) => void;
   /** Called when a node that may still be running did not receive these contacts. */
@@ -56,11 +61,11 @@ export interface SweepTask {
 }
 
 /**
- * A large sweep splits the key space into up to this many ranges, called arcs. They are swept in parallel, so
+ * A large sweep splits the key space into up to this many ranges. They are swept in parallel, so
  * that one slow node does not hold up the whole sweep.
  */
-const ARCS = 4;
-const MIN_IDS_PER_ARC = 256;
+const MAX_PARALLEL_RANGES = 4;
+const MIN_IDS_PER_RANGE = 256;
 
 /** Ids that are hashed in one turn of the event loop. */
 const HASHED_AT_ONCE = 4_096;
@@ -71,17 +76,27 @@ const HASHED_AT_ONCE = 4_096;
  */
 const MAX_ROUNDS = 8;
 
-/** The pause before a rate-limited request is sent again, and the number of attempts. */
-const RETRY_MS = 2_000;
-const ATTEMPTS = 4;
+const RATE_LIMIT_PAUSE_MS = 2_000;
+const MAX_RATE_LIMITED_ATTEMPTS = 4;
 
-/** After this many failed lookups in a row, the rest of the arc is given up. */
+/** After this many failed lookups in a row, the remaining ids of a key range are given up. */
 const MAX_FAILED_LOOKUPS = 3;
 
+/** The progress of sending the ids of one region. */
 interface RegionState {
-  readonly known: KnownNodes;
-  readonly acked: Set<ContactId>;
-  readonly refused: Set<ContactId>;
+  readonly knownNodes: KnownNodes;
+  /** The keys of the region's ids, in order. */
+  readonly keys: readonly Key[];
+  /** The key of the first id after this region, if there is one. */
+  readonly nextRegionKey: Key | undefined;
+  readonly ackedIds: Set<ContactId>;
+  readonly refusedIds: Set<ContactId>;
+}
+
+/** The positions from `start` up to, but excluding, `end` among the ids in key order. */
+interface KeyRange {
+  readonly start: number;
+  readonly end: number;
 }
 
 export class Sweep {
@@ -89,15 +104,15 @@ export class Sweep {
   readonly #deps: SweepDeps;
   readonly #signal: Abortable;
   readonly #holderCount: number;
-  readonly #semaphore = new Semaphore(limits.sweepFrames, limits.requestsInFlight, 'announces');
+  readonly #frameSlots = new Semaphore(limits.sweepFrames, limits.requestsInFlight, 'announces');
   /** Runs work in time slices. A thousand ids for each of k nodes would otherwise block the event loop. */
-  readonly #inSlice: InSlice;
+  readonly #inTimeSlice: InSlice;
 
   constructor(task: SweepTask, deps: SweepDeps, signal: Abortable) {
     this.#task = task;
     this.#deps = deps;
     this.#signal = signal;
-    this.#inSlice = awaitedSlices(deps.runtime);
+    this.#inTimeSlice = awaitedSlices(deps.runtime);
     const { replicas } = deps.lookupRunner;
     this.#holderCount = task.how === 'withdrawn' ? withdrawalFanout(replicas) : replicas;
   }
@@ -105,9 +120,7 @@ export class Sweep {
   /** Sends all ids. Those that it gives up are not reported to `onSwept`. @throws the signal's reason. */
   async run(): Promise<void> {
     const order = await this.#sortByKey();
-    const arcs = Math.max(1, Math.min(ARCS, Math.floor(order.size / MIN_IDS_PER_ARC)));
-    const bounds = Array.from({ length: arcs + 1 }, (_, arc) => order.positionOf((arc / arcs) * 2 ** 32));
-    await Promise.all(bounds.slice(1).map((end, arc) => this.#sweepArc(order, bounds[arc] as number, end)));
+    await Promise.all(splitIntoRanges(order).map((range) => this.#sweepRange(order, range)));
   }
 
   async #sortByKey(): Promise<KeyOrder> {
@@ -124,131 +137,167 @@ export class Sweep {
     return abortable(this.#deps.alarms.sleep(ms), this.#signal);
   }
 
-  /** Sends the ids from position `start` of the order up to `end`, one region at a time. */
-  async #sweepArc(order: KeyOrder, start: number, end: number): Promise<void> {
-    const { ids, onSwept } = this.#task;
-    const known = new KnownNodes();
-    const idAt = (position: number) => ids[order.indexAt(position)] as ContactId;
+  /** Sends the ids of a key range, one region of neighbouring nodes at a time. */
+  async #sweepRange(order: KeyOrder, { start, end }: KeyRange): Promise<void> {
+    const knownNodes = new KnownNodes();
     let failedLookups = 0;
-    for (let position = start; position < end; ) {
+    let position = start;
+    while (position < end) {
       this.#signal.throwIfAborted();
-      const key = keyOfId(idAt(position));
-      known.trimAround(key);
-      if (!(await this.#discover(key, known))) {
+      const firstId = this.#idAt(order, position);
+      const key = keyOfId(firstId);
+      knownNodes.trimAround(key);
+      const hasNodes = await this.#discoverNodesAround(key, knownNodes);
+      if (hasNodes) {
+        failedLookups = 0;
+        const region = knownNodes.regionAround(prefixOf(key), this.#holderCount);
+        const ids = this.#idsInRegion(order, region, { start: position, end });
+        position += ids.length;
+        const nextRegionKey = position < end ? keyOfId(this.#idAt(order, position)) : undefined;
+        await this.#sweepRegion(ids, region, knownNodes, nextRegionKey);
+        knownNodes.onSwept(region);
+      } else {
         if (++failedLookups === MAX_FAILED_LOOKUPS) return;
-        await onSwept([idAt(position++)], 'none');
-        continue;
+        position++;
+        await this.#task.onSwept([firstId], 'none');
       }
-      failedLookups = 0;
-      const region = known.regionAround(prefixOf(key), this.#holderCount);
-      const until = Math.min(end, order.positionOf(region.last + 1), position + limits.sweepRegionIds);
-      const inRegion = Array.from({ length: until - position }, (_, i) => idAt(position + i));
-      await this.#sweepRegion(inRegion, region, known, until < end ? keyOfId(idAt(until)) : undefined);
-      known.onSwept(region);
-      position = until;
     }
+  }
+
+  #idAt(order: KeyOrder, position: number): ContactId {
+    return this.#task.ids[order.indexAt(position)] as ContactId;
+  }
+
+  /** The ids at the start of the range whose keys lie in the region, up to the limit for one batch. */
+  #idsInRegion(order: KeyOrder, region: Region, { start, end }: KeyRange): ContactId[] {
+    const regionEnd = order.positionOf(region.last + 1);
+    const batchEnd = Math.min(end, regionEnd, start + limits.sweepRegionIds);
+    return Array.from({ length: batchEnd - start }, (_, offset) => this.#idAt(order, start + offset));
   }
 
   /** Runs a lookup if too few nodes around the key are known. Resolves to false if it finds no node. */
-  async #discover(key: Key, known: KnownNodes): Promise<boolean> {
+  async #discoverNodesAround(key: Key, knownNodes: KnownNodes): Promise<boolean> {
     const { lookupRunner, count } = this.#deps;
-    const region = known.regionAround(prefixOf(key), this.#holderCount);
-    if (known.covers(region)) return true;
+    const region = knownNodes.regionAround(prefixOf(key), this.#holderCount);
+    if (knownNodes.covers(region)) return true;
     count('sweepLookup');
-    const timeoutMs = this.#task.isUrgent ? PATIENCE_MS : limits.lookupMs;
-    // Only the closest few nodes have to answer (`alpha` is the option `concurrency`). The sweep's own requests
-    // reach the others.
-    const options = { signal: this.#signal, count: lookupRunner.alpha, timeoutMs };
     try {
-      await lookupRunner.run({ target: { key } }, options, (step) => {
-        if (step.type !== 'failed') this.#addNodes([step.peer.contact, ...step.nodes.contacts], known);
-        return false;
-      });
+      await this.#lookUpNodes(key, knownNodes);
     } catch (error) {
       this.#signal.throwIfAborted();
-      if (timeoutMs === limits.lookupMs || (error as DisgoverError).code !== 'ERR_LOOKUP_TIMEOUT')
-        return false;
+      const isUrgentTimeout = this.#task.isUrgent && (error as DisgoverError).code === 'ERR_LOOKUP_TIMEOUT';
+      if (!isUrgentTimeout) return false;
       // An urgent lookup has run out of time, so make do with the nodes that we already know.
-      this.#addNodes(lookupRunner.nearest(key, this.#holderCount).items, known);
+      this.#addNodes(lookupRunner.nearest(key, this.#holderCount).items, knownNodes);
     }
-    return known.size > 0;
+    return knownNodes.size > 0;
   }
 
-  /**
-   * Sends the ids of one region to their holders. `next` is the first key after the region. Half of the first
-   * round's requests target that key, to discover the nodes of the next region.
-   */
+  #lookUpNodes(key: Key, knownNodes: KnownNodes): Promise<unknown> {
+    const { lookupRunner } = this.#deps;
+    const timeoutMs = this.#task.isUrgent ? URGENT_LOOKUP_MS : limits.lookupMs;
+    // Only the closest few nodes have to answer. The requests that carry our contacts reach the others.
+    const answersNeeded = lookupRunner.alpha;
+    const options = { signal: this.#signal, count: answersNeeded, timeoutMs };
+    return lookupRunner.run({ target: { key } }, options, (step) => {
+      if (step.type !== 'failed') this.#addNodes([step.peer.contact, ...step.nodes.contacts], knownNodes);
+      return false; // true would end the lookup early
+    });
+  }
+
+  /** Sends the ids of one region to their holders, with another round whenever nodes fail or are discovered. */
   async #sweepRegion(
     ids: readonly ContactId[],
     region: Region,
-    known: KnownNodes,
-    next: Key | undefined,
+    knownNodes: KnownNodes,
+    nextRegionKey: Key | undefined,
   ): Promise<void> {
+    const { isUrgent, onSwept } = this.#task;
     this.#deps.count('sweepRegion');
-    const keys = await this.#inSlice(() => ids.map(keyOfId));
-    const sweep = new RegionSweep(keys, region, known, this.#holderCount);
-    const state: RegionState = { known, acked: new Set(), refused: new Set() };
+    const keys = await this.#inTimeSlice(() => ids.map(keyOfId));
+    const planner = new RegionSweep(keys, region, knownNodes, this.#holderCount);
+    const state: RegionState = {
+      knownNodes,
+      keys,
+      nextRegionKey,
+      ackedIds: new Set(),
+      refusedIds: new Set(),
+    };
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      const assignments = await this.#inSlice(() => sweep.next());
+      const assignments = await this.#inTimeSlice(() => planner.next());
       if (assignments.length === 0) break;
       const contacts = await this.#contactsOf(ids);
-      const unfinished = new Set(assignments.map(({ node }) => node));
-      const sends = assignments.map(async ({ node, due }, i) => {
-        const targetsNextRegion = next !== undefined && round === 0 && i % 2 === 1;
-        // Requests that stay in this region spread their targets evenly over its keys.
-        const keyInRegion = keys[Math.floor(((i + 0.5) / assignments.length) * keys.length)] as Key;
-        const toSend = due.map((index) => contacts[index]).filter((contact) => contact !== undefined);
-        await this.#sendAll(node, toSend, targetsNextRegion ? next : keyInRegion, state);
-        unfinished.delete(node);
-      });
-      await (this.#task.isUrgent ? this.#waitForMost(sends) : Promise.all(sends));
-      for (const node of unfinished) known.dropFailed(node);
+      const { sends, unfinishedNodes } = this.#startRound(round, assignments, contacts, state);
+      await (isUrgent ? this.#waitForMost(sends) : Promise.all(sends));
+      for (const node of unfinishedNodes) knownNodes.dropFailed(node);
     }
-    const { onSwept } = this.#task;
-    const nodes = known.in(region).length;
-    if (state.acked.size > 0)
-      await onSwept([...state.acked], ackLevelOf(nodes, nodes + known.unavailableIn(region)));
-    const unacked = ids.filter((id) => !state.acked.has(id));
-    if (unacked.length > 0) await onSwept(unacked, 'none');
+    if (state.ackedIds.size > 0) await onSwept([...state.ackedIds], ackLevelIn(region, knownNodes));
+    const unackedIds = ids.filter((id) => !state.ackedIds.has(id));
+    if (unackedIds.length > 0) await onSwept(unackedIds, 'none');
+  }
+
+  /** Starts to send each node its contacts. A node leaves `unfinishedNodes` when its send ends. */
+  #startRound(
+    round: number,
+    assignments: readonly Assignment[],
+    contacts: readonly (EncodedContact | undefined)[],
+    state: RegionState,
+  ) {
+    const unfinishedNodes = new Set(assignments.map(({ node }) => node));
+    const sends = assignments.map(async ({ node, keyIndexes }, nodeIndex) => {
+      const target = discoveryTarget(state, round, nodeIndex, assignments.length);
+      const contactsForNode = keyIndexes
+        .map((index) => contacts[index])
+        .filter((contact) => contact !== undefined);
+      await this.#sendToNode(node, contactsForNode, target, state);
+      unfinishedNodes.delete(node);
+    });
+    return { sends, unfinishedNodes };
   }
 
   /** Waits for all sends, but gives up on those that take much longer than the median. */
   async #waitForMost(sends: readonly Promise<void>[]): Promise<void> {
     const { runtime } = this.#deps;
     const startMs = runtime.now();
-    const half = withResolvers();
-    let left = Math.ceil(sends.length / 2);
-    const all = Promise.all(sends.map((send) => send.then(() => --left === 0 && half.resolve())));
-    const late = half.promise.then(() => {
+    const halfDone = withResolvers();
+    let doneCount = 0;
+    const countDone = () => {
+      doneCount++;
+      if (doneCount === Math.ceil(sends.length / 2)) halfDone.resolve();
+    };
+    const allDone = Promise.all(sends.map((send) => send.then(countDone)));
+    const deadline = halfDone.promise.then(() => {
       const medianMs = runtime.now() - startMs;
-      return this.#pause(PATIENCE_MS / 2 + 2 * medianMs);
+      return this.#pause(URGENT_LOOKUP_MS / 2 + 2 * medianMs);
     });
-    await Promise.race([all, late]);
+    await Promise.race([allDone, deadline]);
   }
 
-  /** Adds the nodes to `known`. Those that have failed recently get no request, but count as unavailable. */
-  #addNodes(nodes: readonly EncodedContact[], known: KnownNodes): void {
+  /** Adds the nodes to `knownNodes`. Those that have failed recently get no request, but count as unavailable. */
+  #addNodes(nodes: readonly EncodedContact[], knownNodes: KnownNodes): void {
     const { lookupRunner, contacts } = this.#deps;
-    known.add(nodes.filter((node) => lookupRunner.isEligible(node)));
+    knownNodes.add(nodes.filter((node) => lookupRunner.isEligible(node)));
     for (const node of nodes)
-      if (!lookupRunner.isEligible(node) && !contacts.hostedContact(node.id)) known.markUnavailable(node);
+      if (!lookupRunner.isEligible(node) && !contacts.hostedContact(node.id))
+        knownNodes.markUnavailable(node);
   }
 
   /** The contact to send for each id. Runs in time slices, since each withdrawal may have to be signed. */
   #contactsOf(ids: readonly ContactId[]): Promise<(EncodedContact | undefined)[]> {
-    return Promise.all(ids.map((id) => this.#inSlice(() => this.#task.contactOf(id))));
+    return Promise.all(ids.map((id) => this.#inTimeSlice(() => this.#task.contactOf(id))));
   }
 
   /** Sends the contacts to one node, frame by frame. Gives up on the node when a frame fails. */
-  async #sendAll(
+  async #sendToNode(
     node: EncodedContact,
     contacts: readonly EncodedContact[],
     target: Key,
     state: RegionState,
   ): Promise<void> {
     for (const frame of framesOf(contacts)) {
-      if (await this.#send(node, { key: target }, frame, state)) continue;
-      state.known.dropFailed(node);
+      const isAlive = await this.#sendFrame(node, { key: target }, frame, state);
+      if (isAlive) continue;
+      state.knownNodes.dropFailed(node);
       this.#task.onMissed?.(node, contacts);
       return;
     }
@@ -257,57 +306,108 @@ export class Sweep {
   async #retryIfRateLimited<Answer>(send: () => Answer | Promise<Answer>): Promise<Answer> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#inSlice(send);
+        return await this.#inTimeSlice(send);
       } catch (error) {
-        if (attempt === ATTEMPTS || (error as DisgoverError).code !== 'ERR_RATE_LIMITED') throw error;
+        if (attempt === MAX_RATE_LIMITED_ATTEMPTS || (error as DisgoverError).code !== 'ERR_RATE_LIMITED')
+          throw error;
       }
-      await this.#pause(RETRY_MS);
+      await this.#pause(RATE_LIMIT_PAUSE_MS);
     }
   }
 
-  /**
-   * Sends one frame, and resolves to whether the node is alive. A node stops at the first contact that it
-   * refuses, and does not say which. So a frame is sent again in halves if it is refused, or its reply is full.
-   */
-  async #send(
+  /** Sends one frame of contacts, and resolves to whether the node is alive. */
+  async #sendFrame(
     node: EncodedContact,
     target: { readonly key: Key },
     frame: readonly EncodedContact[],
     state: RegionState,
   ): Promise<boolean> {
-    const release = await this.#semaphore.acquire(this.#signal);
-    const { contactOf, how, onAnswer } = this.#task;
+    const release = await this.#frameSlots.acquire(this.#signal);
+    const queryField = this.#task.how;
     let contacts = frame;
     try {
-      const nodes = await this.#retryIfRateLimited(() => {
-        // Skips contacts that were replaced since the frame was built. A newer version might be out already.
-        contacts = contacts.filter((one) => !state.refused.has(one.id) && contactOf(one.id) === one);
+      const response = await this.#retryIfRateLimited(() => {
+        contacts = contacts.filter((contact) => this.#isStillToSend(contact, state));
         if (contacts.length === 0) return undefined;
-        return this.#deps.findNode(node, { target, [how]: contacts }, this.#signal);
+        return this.#deps.findNode(node, { target, [queryField]: contacts }, this.#signal);
       });
-      if (nodes === undefined) return true;
-      await this.#inSlice(() => {
-        this.#addNodes(nodes.contacts, state.known);
-        for (const { id } of contacts) state.acked.add(id);
-        onAnswer?.(nodes, node, contacts);
-      });
-      if (how === 'withdrawn' || contacts.length === 1 || !isFull(nodes)) return true;
+      if (response === undefined) return true;
+      await this.#inTimeSlice(() => this.#recordResponse(response, node, contacts, state));
+      const mayOmitConflicts = queryField === 'announced' && contacts.length > 1 && isFull(response);
+      if (!mayOmitConflicts) return true;
     } catch (error) {
       this.#signal.throwIfAborted();
       if (!isContactRefused(error)) return false;
     } finally {
       release();
     }
-    const [refused] = contacts as [EncodedContact];
     if (contacts.length === 1) {
-      state.refused.add(refused.id);
-      state.acked.add(refused.id);
-      this.#task.onRefused?.(refused);
+      this.#recordRefusal(contacts[0] as EncodedContact, state);
       return true;
     }
-    const half = Math.ceil(contacts.length / 2);
-    for (const part of [contacts.slice(0, half), contacts.slice(half)])
-      if (!(await this.#send(node, target, part, state))) return false;
+    // Either the response was full, or the node stopped at a contact that it refuses, without saying which.
+    // Smaller frames solve both problems.
+    for (const half of halvesOf(contacts))
+      if (!(await this.#sendFrame(node, target, half, state))) return false;
     return true;
   }
+
+  #isStillToSend(contact: EncodedContact, state: RegionState): boolean {
+    if (state.refusedIds.has(contact.id)) return false;
+    // Skip a contact that was replaced while it waited, because the newer version may have been sent already.
+    return this.#task.contactOf(contact.id) === contact;
+  }
+
+  #recordResponse(
+    response: Nodes,
+    node: EncodedContact,
+    sentContacts: readonly EncodedContact[],
+    state: RegionState,
+  ): void {
+    this.#addNodes(response.contacts, state.knownNodes);
+    for (const { id } of sentContacts) state.ackedIds.add(id);
+    this.#task.onAnswer?.(response, node, sentContacts);
+  }
+
+  #recordRefusal(contact: EncodedContact, state: RegionState): void {
+    state.refusedIds.add(contact.id);
+    // A node that refuses the contact has received it, so that counts as an ack.
+    state.ackedIds.add(contact.id);
+    this.#task.onRefused?.(contact);
+  }
+}
+
+/** Splits the key space into equal ranges, and returns where the ids of each range start and end. */
+function splitIntoRanges(order: KeyOrder): KeyRange[] {
+  const rangeCount = Math.max(1, Math.min(MAX_PARALLEL_RANGES, Math.floor(order.size / MIN_IDS_PER_RANGE)));
+  const startOf = (index: number) => order.positionOf((index / rangeCount) * 2 ** PREFIX_BITS);
+  return Array.from({ length: rangeCount }, (_, index) => ({
+    start: startOf(index),
+    end: startOf(index + 1),
+  }));
+}
+
+/** Picks the key that a request asks about. The response lists the nodes closest to that key. */
+function discoveryTarget(
+  { keys, nextRegionKey }: RegionState,
+  round: number,
+  nodeIndex: number,
+  nodeCount: number,
+): Key {
+  // In the first round, every second request discovers the nodes of the next region.
+  if (nextRegionKey !== undefined && round === 0 && nodeIndex % 2 === 1) return nextRegionKey;
+  // Spread the requests evenly over the keys of this region.
+  const fractionOfKeys = (nodeIndex + 0.5) / nodeCount;
+  return keys[Math.floor(fractionOfKeys * keys.length)] as Key;
+}
+
+/** Rates a finished region by the share of its nodes that were available. */
+function ackLevelIn(region: Region, knownNodes: KnownNodes): AckLevel {
+  const availableCount = knownNodes.inRegion(region).length;
+  return ackLevelOf(availableCount, availableCount + knownNodes.unavailableIn(region));
+}
+
+function halvesOf<Item>(items: readonly Item[]): Item[][] {
+  const middle = Math.ceil(items.length / 2);
+  return [items.slice(0, middle), items.slice(middle)];
 }

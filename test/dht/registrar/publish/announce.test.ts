@@ -112,7 +112,10 @@ describe('announce', () => {
     [away] = announced.network.all(1);
     expect(await announced.announce()).to.equal('few');
     const { contacts } = announced;
-    const deps = { ...announced.deps, contacts: Object.create(contacts, { hosted: { value: () => away } }) };
+    const deps = {
+      ...announced.deps,
+      contacts: Object.create(contacts, { hostedContact: { value: () => away } }),
+    };
     expect(await announced.runtime.run(announce(announced.own, deps))).to.equal('enough');
   });
 

@@ -34,7 +34,8 @@ function announced() {
   });
   const hear = (said: Partial<Nodes>, isOfTarget = false) => {
     const nodes = { type: 'nodes', requestId: 0, contacts: [], conflicts: [], ...said } as const;
-    answers.handle(nodes, encodedNodeOf('holder'), isOfTarget ? [a] : sent, isOfTarget);
+    if (isOfTarget) answers.handleSingle(nodes, encodedNodeOf('holder'), a);
+    else answers.handleBatch(nodes, encodedNodeOf('holder'), sent);
   };
   return { contacts, a, b, hear, toHosts, toHolders, notHeld, rejected };
 }

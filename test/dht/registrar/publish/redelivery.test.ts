@@ -20,7 +20,7 @@ class Host {
   readonly redelivery = new Redelivery({
     now: () => this.runtime.now(),
     alarms: new Alarms(this.runtime),
-    own: (id) => this.own.get(id),
+    registrationOf: (id) => this.own.get(id),
     send: async (_to, announced) => {
       this.attempts++;
       await this.runtime.sleep(100);

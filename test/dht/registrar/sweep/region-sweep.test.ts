@@ -21,8 +21,8 @@ function setUp(known: readonly (typeof nodes)[number][], k = 5) {
 /** The nodes that are told of each key, by the index of the key. */
 function toldOf(sweep: RegionSweep): Map<number, string[]> {
   const told = new Map<number, string[]>();
-  for (const { node, due } of sweep.next())
-    for (const index of due) told.set(index, [...(told.get(index) ?? []), node.id]);
+  for (const { node, keyIndexes } of sweep.next())
+    for (const index of keyIndexes) told.set(index, [...(told.get(index) ?? []), node.id]);
   return told;
 }
 
@@ -84,6 +84,6 @@ describe('KnownNodes', () => {
     known.trimAround(key);
     expect(known.size).to.equal(limits.sweepNodes);
     const near = known.regionAround(prefixOf(key), 20);
-    expect(known.in(near).length).to.be.at.least(20);
+    expect(known.inRegion(near).length).to.be.at.least(20);
   });
 });

@@ -13,11 +13,11 @@ describe('regionAround', () => {
     fc.assert(
       fc.property(prefix, prefixes, fc.integer({ min: 1, max: 20 }), (around, nodes, count) => {
         const region = regionAround(around, nodes, count);
-        const [from, to] = positionsIn(region, nodes);
+        const { start: from, end: to } = positionsIn(region, nodes);
         expect(around).to.be.within(region.first, region.last);
         if (region.bits > 0) expect(to - from).to.be.at.least(count);
         if (region.bits === 32) return;
-        const [halfFrom, halfTo] = positionsIn(regionOf(around, region.bits + 1), nodes);
+        const { start: halfFrom, end: halfTo } = positionsIn(regionOf(around, region.bits + 1), nodes);
         expect(halfTo - halfFrom).to.be.below(count);
       }),
     );
