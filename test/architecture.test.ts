@@ -202,7 +202,7 @@ describe('the import graph', () => {
 
 describe('the known contacts', () => {
   const write =
-    /(?<![#\w])(?:registrations|held|cache|tombstones|deadHosts)\.(?:add|clear|delete|drop|forget|missed|onAnnounced|restore|set)\w*\(/;
+    /(?<![#\w])(?:registrations|held|cache|tombstones|deadHosts)\.(?:add|clear|delete|drop|forget|onAnnounced|restore|set)\w*\(/;
 
   it('are changed only by `Contacts` and its parts', () => {
     const writers = sources

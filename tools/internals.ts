@@ -25,7 +25,7 @@ export { nextOrders } from '../src/control/orders/next-orders.js';
 export { defaultSizes } from '../src/control/orders/order-sizes.js';
 export { Arbitration } from '../src/dht/contacts/arbitrate.js';
 export { Contacts } from '../src/dht/contacts/contacts.js';
-export { converge } from '../src/dht/lookup/converge.js';
+export { sendToClosestNodes as converge } from '../src/dht/lookup/converge.js';
 export { Lookup } from '../src/dht/lookup/lookup.js';
 export { LookupRunner } from '../src/dht/lookup/lookup-runner.js';
 export { Sweep } from '../src/dht/registrar/sweep/sweep.js';

@@ -81,7 +81,7 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
   let heard = 0;
   const sweep = new Sweep(
     {
-      how: 'announced',
+      queryField: 'announced',
       ids: [...contacts.keys()],
       contactOf: (id) => contacts.get(id),
       onAnswer: () => {},

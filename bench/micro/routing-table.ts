@@ -41,10 +41,10 @@ function casesOf(nodes: number): MicroCase[] {
     {
       name: `routing-table / touch / ${size}`,
       prove: () => {
-        table.touch(known, 1);
+        table.recordResponse(known, 1);
         holds('fresh', table.get(known.id)?.verifiedAt === 1);
       },
-      run: () => table.touch(known, 2),
+      run: () => table.recordResponse(known, 2),
     },
   ];
 }

@@ -430,7 +430,7 @@ export function checkNotEmpty<Value>(code: FaultCode, name: string, value: Value
 const UNREACHABLE = /EHOSTUNREACH|ENETUNREACH|ENETDOWN|ETIMEDOUT|no link in/;
 
 /** Whether the error shows that the dialled process has ended: its port refuses, or another node has it. */
-export function isRefused(fault: unknown): boolean {
+export function isConnectionRefused(fault: unknown): boolean {
   if (!(fault instanceof DisgoverError)) return false;
   if (fault.code === 'ERR_ID_MISMATCH') return true;
   return fault.code === 'ERR_DIAL_FAILED' && !UNREACHABLE.test(fault.message);

@@ -26,7 +26,7 @@ export interface NodeDeps {
   readonly routing: Routing;
   readonly client: RpcClient;
   readonly lookupRunner: LookupRunner;
-  readonly finder: Pick<Finder, 'find' | 'valueOf'>;
+  readonly finder: Pick<Finder, 'find' | 'findCopy'>;
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
   /** Sends FIND-NODE to a node that another node has named. @throws if the request fails. */
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;

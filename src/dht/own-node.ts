@@ -36,7 +36,7 @@ export class OwnNode {
   }
 
   /** Records the addresses at which the node listens, and adds them to its contact. */
-  listensAt(addresses: readonly TransportInfo[]): void {
+  setAddresses(addresses: readonly TransportInfo[]): void {
     if (addresses.length > 0)
       this.#contact = this.#buildOwnContact(addresses.length === 1 ? addresses[0] : addresses);
     this.#addressKeys = new Set(addressesOf(this.#contact).map(addressKey));
@@ -68,7 +68,7 @@ export class OwnNode {
    * @param now The time to give the new version. Default: the current time.
    * @throws the errors of `arbiterDefaults`, and contact errors.
    */
-  fill(
+  completeContact(
     contact: Contact,
     defaultTransport: Contact['transport'],
     previousVersion: EncodedContact | undefined,

@@ -62,7 +62,7 @@ export class Reports {
     return this.#metrics.timing !== undefined;
   }
 
-  took(name: 'request' | 'find', ms: number): void {
+  recordTiming(name: 'request' | 'find', ms: number): void {
     this.#metrics.timing?.(name, ms);
   }
 
@@ -77,7 +77,7 @@ export class Reports {
   }
 
   /** Emits the event for a change of the routing table. */
-  table(name: 'nodeAdded' | 'nodeRemoved', { contact }: EncodedContact): void {
+  emitTableChange(name: 'nodeAdded' | 'nodeRemoved', { contact }: EncodedContact): void {
     this.events.emit(name, { contact });
   }
 

@@ -32,14 +32,14 @@ export const times = Object.freeze({
    * How long a holder remembers that a host is unresponsive, when a find asks for a fresh result. Must not exceed
    * the shortest time that a claim can wait for a host (the minimum of its option `deadAfterMs`).
    */
-  silentHostLeastMs: 1_000,
+  minSilentHostMs: 1_000,
   /** The grace period in which a restarted host can register its ids again. A claim's deadline allows for it. */
-  startingMs: 10_000,
+  restartGraceMs: 10_000,
   /**
    * How long a host and a holder keep trying to reach each other. They can stop then, because a node that was cut
    * off for longer notices that by itself, and republishes its registrations.
    */
-  awayMs: 180_000,
+  retryWindowMs: 180_000,
   /**
    * The pause before a host retries an announce that a holder missed. Several retries fit
    * into the 30 seconds by which a find may be out of date.

@@ -79,7 +79,7 @@ export class Extensions {
     return this.#ask('latest', id) ?? this.find(id);
   }
 
-  withheld(id: ContactId): EncodedContact | undefined {
+  reservedForAbsentHost(id: ContactId): EncodedContact | undefined {
     return this.#ask('withheld', id);
   }
 
@@ -88,7 +88,7 @@ export class Extensions {
     return this.#attached.every(({ find, vet }) => find === undefined || typeof vet === 'function');
   }
 
-  vet(copy: EncodedContact): Staleness | undefined {
+  stalenessOf(copy: EncodedContact): Staleness | undefined {
     for (const extension of this.#attached) {
       if (typeof extension.vet !== 'function' || copy.parse() instanceof Refusal) continue;
       const staleness = this.#guard(extension.tag, () => extension.vet?.(copy.contact));
@@ -97,7 +97,7 @@ export class Extensions {
     return undefined;
   }
 
-  covers(node: ContactId): boolean {
+  hasListOf(node: ContactId): boolean {
     return this.#attached.some((extension) => this.#guard(extension.tag, () => extension.covers?.(node)));
   }
 

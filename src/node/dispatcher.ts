@@ -16,7 +16,7 @@ import type { DialTarget } from '../net/session/dial-policy.js';
 import type { Session } from '../net/session/session.js';
 
 export interface DispatcherDeps {
-  readonly routing: { known(node: EncodedContact): EncodedContact | undefined };
+  readonly routing: { storedContactOf(node: EncodedContact): EncodedContact | undefined };
   readonly liveness: Liveness;
   readonly reports: Reports;
   readonly contacts: Contacts;
@@ -50,7 +50,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     const { reports, peers, liveness, routing } = this.#deps;
     reports.count('requestFailed', error.fault);
     if (target instanceof EncodedContact)
-      liveness.recordFailure(target, error, routing.known(target) !== undefined);
+      liveness.recordFailure(target, error, routing.storedContactOf(target) !== undefined);
     peers.onFailed(target, error, askedAt);
   }
 
@@ -65,15 +65,15 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
 
   onAdded(node: EncodedContact): void {
     const { reports, bootstrap, registrar, handoff } = this.#deps;
-    reports.table('nodeAdded', node);
-    bootstrap.onNode(node);
-    registrar.onNode(node);
+    reports.emitTableChange('nodeAdded', node);
+    bootstrap.onNodeAdded(node);
+    registrar.onNodeAdded(node);
     handoff.sender.onNodeJoined(node);
   }
 
   onRemoved(node: EncodedContact): void {
     const { reports, peers, contacts, registrar, handoff, bootstrap } = this.#deps;
-    reports.table('nodeRemoved', node);
+    reports.emitTableChange('nodeRemoved', node);
     peers.onRemoved(node);
     contacts.onHostLeft(node);
     registrar.triggers.onTableChanged('removed');

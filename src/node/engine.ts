@@ -22,7 +22,7 @@ import { Reservations } from '../dht/claim/reservations.js';
 import { Confirmer } from '../dht/confirm/confirmer.js';
 import { HostChecks } from '../dht/confirm/host-checks.js';
 import { Notices } from '../dht/confirm/notices.js';
-import { liftWithdrawals } from '../dht/confirm/released.js';
+import { reannouncePastTombstones } from '../dht/confirm/released.js';
 import { Admission } from '../dht/contacts/admission.js';
 import { Arbitration } from '../dht/contacts/arbitrate.js';
 import { Contacts } from '../dht/contacts/contacts.js';
@@ -99,7 +99,7 @@ export class Engine extends WithOptions {
   readonly rateLimiter: RateLimiter = new RateLimiter(this);
   /** The round-trip estimate over all peers. */
   readonly roundTrip = new RoundTrip(
-    this.reports.isTimed ? (ms) => this.reports.took('request', ms) : undefined,
+    this.reports.isTimed ? (ms) => this.reports.recordTiming('request', ms) : undefined,
   );
   readonly pool: SessionPool = new SessionPool(this.options.transports, sessionHostOf(this), this.dialPolicy);
   readonly client = new RpcClient(this.pool, this.dispatcher);
@@ -155,13 +155,13 @@ export class Engine extends WithOptions {
       if (info !== undefined) infos.push(info);
     }
     for (const info of infos) this.pool.rememberOwn(info);
-    this.self.listensAt(infos);
+    this.self.setAddresses(infos);
   }
 
   /** Whether this node hosts the contact: it has our addresses, or is our own relayed registration. */
   isHostOf(contact: EncodedContact): boolean {
     if (this.self.canDial(contact)) return this.self.isAt(addressesOf(contact));
-    const own = this.contacts.registrations.own(contact.id);
+    const own = this.contacts.registrations.get(contact.id);
     return own !== undefined && isRelayedOnly(contact) && haveSameAddresses(own, contact);
   }
 
@@ -187,7 +187,9 @@ export class Engine extends WithOptions {
         this.routing.addHints(nodes.contacts, contact);
         this.outOfReach.recordResponse(nodes, contact);
       }
-      return nodes.mark === undefined ? nodes : liftWithdrawals(contact, query, nodes, this, options);
+      return nodes.mark === undefined
+        ? nodes
+        : reannouncePastTombstones(contact, query, nodes, this, options);
     }) as Promise<Nodes>;
   }
 

@@ -94,7 +94,8 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     const { routing, contacts, liveness, quorum } = this.#engine;
     const node = EncodedContact.from(contact);
     const counts =
-      routing.known(node) !== undefined || liveness.recentlySilentNodes().some(({ id }) => id === node.id);
+      routing.storedContactOf(node) !== undefined ||
+      liveness.recentlySilentNodes().some(({ id }) => id === node.id);
     routing.onGoodbye(node);
     contacts.onHostDied(node, isSilent);
     // The member may have restarted as a plain node, which answers, but never tells the cluster that it lives.

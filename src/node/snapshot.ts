@@ -58,7 +58,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'cache', size: contacts.cache.size, cap: limits.cacheEntries },
       { name: 'misses', size: contacts.cache.misses, cap: limits.misses },
       { name: 'held', size: contacts.held.size, cap: contacts.held.maxSize },
-      { name: 'silentHosts', size: engine.hostChecks.silentHosts, cap: limits.silentHosts },
+      { name: 'silentHosts', size: engine.hostChecks.silentHostCount, cap: limits.silentHosts },
       { name: 'silentNodes', size: engine.liveness.size, cap: limits.silentHosts },
       { name: 'notices', size: engine.notices.size, cap: limits.noticesAtOnce },
       { name: 'redeliveries', size: redeliveries, cap: limits.sweepHosts },

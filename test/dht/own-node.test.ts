@@ -26,7 +26,7 @@ describe('OwnNode', () => {
     }, data);
     expect(node.contact.contact.data).to.deep.equal({ seen: 9 });
     expect(data).to.deep.equal({ seen: 0 });
-    node.fill(contactOf('thing'), undefined, known);
+    node.completeContact(contactOf('thing'), undefined, known);
     expect(known.contact.data).to.deep.equal({ seen: 1 });
   });
 

@@ -6,7 +6,11 @@ describe('the times on which nodes rely', () => {
   const relations: [fact: string, shorter: number, longer: number][] = [
     ['a holder forgets a silence before a claim takes it for death', times.silentHostMs, limits.claimDeadMs],
     ['a claim probes a host several times', 4 * times.probeMs, limits.claimDeadMs],
-    ['a claim outlasts the start of a new process', times.startingMs, limits.claimDeadMs + limits.lookupMs],
+    [
+      'a claim outlasts the start of a new process',
+      times.restartGraceMs,
+      limits.claimDeadMs + limits.lookupMs,
+    ],
     ['a take-over ends before a silent node stops counting', 2 * limits.claimDeadMs, times.silentNodeMs],
     ['a node republishes before others have written it off', times.outageMs, times.silentNodeMs],
     ['a host repeats an announce while its copy is young', 2 * times.redeliveryMs, limits.cacheMs],

@@ -214,7 +214,7 @@ describe('a node under attack', () => {
       const held = new HeldContacts(keyOfName('own'), () => 0);
       const contact = EncodedContact.ofBytes(contactWith(idOf('x'), Buffer.from('{"data":[[],[]]}')));
       const parsed = contact.parse();
-      held.set(contact.id, [{ contact, until: 1, status: 'confirmed' as const, seenAt: 0, stamp: 0 }]);
+      held.set(contact.id, [{ contact, expiresAt: 1, status: 'confirmed' as const, seenAt: 0, stamp: 0 }]);
       const again = held.copiesOf(contact.id)[0]?.contact.parse();
       expect(again).to.deep.equal(parsed);
       expect(again).not.to.equal(parsed);
@@ -229,7 +229,7 @@ describe('a node under attack', () => {
           id: idOf('x'),
           transport: { type: 'tcp', host: host.repeat(1_000) },
         });
-        return { contact, until: 1, status: 'confirmed' as const, seenAt: 0, stamp: 0 };
+        return { contact, expiresAt: 1, status: 'confirmed' as const, seenAt: 0, stamp: 0 };
       };
       held.set(idOf('x'), ['a', 'b', 'c', 'd'].map(copyAt));
       expect(held.bytes).to.be.above(4_000);

@@ -262,7 +262,7 @@ describe('a name that resolves differently a moment later', () => {
         runtime: new VirtualRuntime(),
       },
       self: { contact: EncodedContact.from({ id: x, transport: { type: 'tcp', host: PUBLIC, port: 1 } }) },
-      routing: { known: () => undefined },
+      routing: { storedContactOf: () => undefined },
       bootstrap: { isSeed: () => false },
     }).guard(EncodedContact.from({ id: x }), { type: 'tcp', host: 'rebinds.example', port: 1 });
 

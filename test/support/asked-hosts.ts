@@ -89,7 +89,7 @@ export class AskedHosts {
       alarms: this.alarms,
       contacts: this.contacts,
       reports: { fault: (error: unknown) => this.faults.push(error) },
-      registrar: { answerAbout: (id: ContactId) => answerAbout(this.contacts.registrations.own(id)) },
+      registrar: { answerAbout: (id: ContactId) => answerAbout(this.contacts.registrations.get(id)) },
       routing: { get: () => undefined, hasAnsweredAt: () => true },
       arbitration: this.arbitration,
       self: {
@@ -120,7 +120,7 @@ export class AskedHosts {
   /** A copy whose host spoke `ageMs` ago. */
   copy(contact: EncodedContact, ageMs = 60_000, fields: Partial<Copy> = {}): HostCopy {
     const seen = { status: 'confirmed', seenAt: this.now - ageMs };
-    return { contact, until: this.now + 600_000, ...seen, stamp: 0, ...fields } as HostCopy;
+    return { contact, expiresAt: this.now + 600_000, ...seen, stamp: 0, ...fields } as HostCopy;
   }
 
   async #ping(node: EncodedContact | readonly TransportInfo[], ping: Asked) {

@@ -50,7 +50,7 @@ export class Finding extends LookupNetwork {
         isAlone: options.expected === 1 && options.start.length === 0,
         reachesMajority: async () => false,
       },
-      handoff: { receiver: { unconfirmedCopiesOf: () => [] }, prepareAnswer: () => undefined },
+      handoff: { receiver: { unconfirmedCopiesOf: () => [] }, awaitPendingCopies: () => undefined },
       outOfReach: { isDivided: false, hasNodes: async () => false },
       roundTrip: { deadlineMs: 500 },
       notices: { notifyLoser: (loser) => this.told.push(loser) },

@@ -37,7 +37,7 @@ export function observe(
       return void (how.type === 'found' ? contacts.recordFound(copy) : contacts.replicas.storeFromHost(copy));
     }
     case 'pinged':
-      return contacts.rememberVersion(contact);
+      return contacts.admitAndRemember(contact);
     case 'reported':
       return contacts.recordConflict(unconfirmedCopy(contact, now + how.ttlMs), how.from);
     case 'buried':
@@ -52,5 +52,5 @@ export function observe(
 /** The value that the node gives to others, with its remaining lifetime. */
 export function served({ contacts, now }: Observer, id: ContactId) {
   const value: Copy | undefined = contacts.values.arbitrate(contacts.copiesOf(id));
-  return value && { contact: value.contact, ttlMs: value.until - now };
+  return value && { contact: value.contact, ttlMs: value.expiresAt - now };
 }

@@ -11,7 +11,7 @@ export type Answering = Partial<
     Deps['contacts']['held'] &
     Pick<Deps['registrar'], 'answerAbout'> & {
       readonly k: number;
-      readonly hosted: Deps['registrar']['winners']['current'];
+      readonly hosted: Deps['registrar']['winners']['contactForPing'];
       readonly passOn: Deps['relayService']['hosts']['ping'];
       readonly findFor: Deps['relayService']['finds']['run'];
       readonly turn: Deps['tickBudget']['next'];
@@ -57,18 +57,18 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
     contacts: { held: { isDeclined } },
-    registrar: { leaveRelay: () => undefined, winners: { current: hosted }, answerAbout },
+    registrar: { replaceClosingRelay: () => undefined, winners: { contactForPing: hosted }, answerAbout },
     relayService: { hosts: { ping: passOn }, finds: { run: findFor } },
     reservations: { vote: unexpected },
     watchers: { add: unexpected, poll: unexpected },
     handoff: {
       whyUnsure: undefined,
-      isAnnounced: no,
+      confirmsDigest: no,
       fetchAhead: unexpected,
-      prepareAnswer: nothing,
+      awaitPendingCopies: nothing,
       settledNodesNear: unexpected,
       sender: { onNodeJoined: unexpected },
-      shareSender: { onAsked: unexpected },
+      shareSender: { handleRequest: unexpected },
       receiver: { enqueue: unexpected },
     },
     rateLimiter: { throttle },

@@ -17,7 +17,7 @@ export function reachOf({ peer, linkType }: { peer: EncodedContact | undefined; 
 }
 
 /** Whether a node with the transports in `reach` can dial the contact. */
-export function isWithin(reach: Reach, contact: EncodedContact): boolean {
+export function isDialableWith(reach: Reach, contact: EncodedContact): boolean {
   for (const { type } of addressesOf(contact)) if (reach.has(type)) return true;
   return false;
 }

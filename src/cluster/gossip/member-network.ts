@@ -1,7 +1,7 @@
 // Connects the list of members to the network, through the extension of the node.
 
 import type { AskOptions, NodeExtensionHost } from '../../base/contracts/extension.js';
-import { DisgoverError, type ErrorCode, isRefused } from '../../base/errors.js';
+import { DisgoverError, type ErrorCode, isConnectionRefused } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -75,7 +75,7 @@ export class SessionNetwork implements MemberNetwork {
       // This node cannot dial the member. The member counts as alive while it keeps a session open.
       const isConnected = code === 'ERR_NO_TRANSPORT_FOR' && this.peers().includes(contact.id);
       if (isConnected) onEnd('answered');
-      else onEnd(isRefused(error) ? 'refused' : 'silent');
+      else onEnd(isConnectionRefused(error) ? 'refused' : 'silent');
     });
   }
 

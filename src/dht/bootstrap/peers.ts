@@ -66,8 +66,8 @@ export interface PeersDeps extends ConcurrentJoinsDeps {
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
   readonly handoff: {
-    readonly share: Pick<Share, 'onSeed' | 'begin' | 'finish'>;
-    readonly shareSender: { sendAgain(session: Session): void };
+    readonly share: Pick<Share, 'onSeed' | 'beginFetch' | 'finishFetch'>;
+    readonly shareSender: { resendReplicas(session: Session): void };
   };
   readonly selfLookup: { readonly listedBySeeds: readonly EncodedContact[] };
 }
@@ -165,7 +165,7 @@ export class Peers {
     const { routing, bridges } = this.#deps;
     const mayBeBridge = node.addresses.length > 1;
     if (!mayBeBridge) return;
-    const tableEntry = routing.known(node);
+    const tableEntry = routing.storedContactOf(node);
     if (tableEntry !== undefined) bridges.recordResponse(tableEntry);
   }
 
@@ -206,7 +206,8 @@ export class Peers {
     // Replicas are sent over open sessions only. If the successor has none, a ping opens one.
     if (successor !== undefined && this.#sessionsSharingKeyWith(exitedNode).length === 0)
       await this.pingAddress(successor).catch(() => {});
-    for (const session of this.#sessionsSharingKeyWith(exitedNode)) handoff.shareSender.sendAgain(session);
+    for (const session of this.#sessionsSharingKeyWith(exitedNode))
+      handoff.shareSender.resendReplicas(session);
   }
 
   /**
@@ -250,7 +251,7 @@ export class Peers {
     const { routing, dialPolicy, bridges } = this.#deps;
     // If the application gave us a contact of this peer, trust the peer's current contact too.
     if (dialPolicy.isGiven(peer)) dialPolicy.trust(peer);
-    routing.addAt(peer, session.reachedAt);
+    routing.addAtAddresses(peer, session.reachedAt);
     bridges.recordResponse(peer);
   }
 
@@ -271,8 +272,8 @@ export class Peers {
 
   #closestPerTransport(target: Key, count: number): readonly EncodedContact[] {
     const { options, routing } = this.#deps;
-    if (options.transports.length === 1) return routing.start(target, count);
-    return options.transports.flatMap(({ name }) => routing.start(target, count, new Set([name])));
+    if (options.transports.length === 1) return routing.startNodesFor(target, count);
+    return options.transports.flatMap(({ name }) => routing.startNodesFor(target, count, new Set([name])));
   }
 
   /** Checks that a node of the table is alive. Resolves to its own contact. @throws as `RpcClient.ping`. */
@@ -373,7 +374,7 @@ export class Peers {
   async lookUpSelf(listedNodes: readonly EncodedContact[], isJoining: boolean): Promise<number> {
     const { self, lookupRunner, handoff } = this.#deps;
     const start = this.#selfLookupStartNodes(listedNodes);
-    const replicaFetch = handoff.share.begin(isJoining);
+    const replicaFetch = handoff.share.beginFetch(isJoining);
     const firstContactById = new Map(start.map((node) => [node.id, node]));
     const progress: SelfLookupProgress = { isJoining, firstContactById };
     const onStep = (step: QueryStep) => {
@@ -382,13 +383,13 @@ export class Peers {
       return false; // Never end the lookup early.
     };
     try {
-      const query = { target: { key: self.contact.key }, isJoining, share: replicaFetch?.part };
+      const query = { target: { key: self.contact.key }, isJoining, share: replicaFetch?.shareRequest };
       // The lookup's sessions stay open until idle, so a node that closes soon can say goodbye over them.
       await lookupRunner.run(query, { start, burst: true }, onStep);
     } catch {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
-    if (replicaFetch !== undefined) void handoff.share.finish(replicaFetch);
+    if (replicaFetch !== undefined) void handoff.share.finishFetch(replicaFetch);
     if (self.isClientOnly || progress.nearest === undefined) return AT_ONCE;
     // Lookups of our id end at our nearest neighbour, so they find us as soon as that node knows us.
     return progress.nearest.knowsUsAt;
@@ -416,7 +417,7 @@ export class Peers {
   #verifySecondAddresses(nodes: readonly EncodedContact[], { firstContactById }: SelfLookupProgress): void {
     const { routing, lookupRunner } = this.#deps;
     for (const node of nodes) {
-      const firstContact = routing.known(node) ?? firstContactById.get(node.id);
+      const firstContact = routing.storedContactOf(node) ?? firstContactById.get(node.id);
       if (firstContact === undefined) firstContactById.set(node.id, node);
       else if (!haveSameAddresses(firstContact, node) && lookupRunner.isEligible(node)) routing.verify(node);
     }

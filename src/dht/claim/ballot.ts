@@ -12,11 +12,11 @@ import type { Alarm } from '../../base/runtime/alarms.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Reserve, Unsure } from '../../base/wire/messages.js';
-import { isYoungRelease } from '../confirm/released.js';
+import { isLegacyNewcomer } from '../confirm/released.js';
 import type { NodeDeps } from '../deps.js';
 import type { Liveness } from '../liveness/liveness.js';
 import type { Quorum } from '../liveness/quorum.js';
-import { approach } from '../lookup/converge.js';
+import { findClosestNodes } from '../lookup/converge.js';
 import { likelyHolders } from '../lookup/holders.js';
 import { countVotes, NO_STAMP, type Tally, type VoteKind } from './rounds.js';
 
@@ -117,7 +117,7 @@ export class Ballot {
   #lookUpCandidates(signal: Abortable): Promise<ClosestList<EncodedContact>> {
     this.#hasLookedUp = true;
     const candidateCount = this.#votesToCount + this.#votersToAsk;
-    return approach(this.#deps.lookupRunner, this.#target, candidateCount, {
+    return findClosestNodes(this.#deps.lookupRunner, this.#target, candidateCount, {
       signal,
       onNodesListed: (nodes) => this.#nodesFromLookups.push(...nodes),
     });
@@ -195,7 +195,7 @@ export class Ballot {
     const { lookupRunner } = this.#deps;
     if (this.#votersToAsk >= lookupRunner.k) return;
     const votes = this.#receivedVotes();
-    if (votes.filter(isYoungRelease).length <= votes.length / 2) return;
+    if (votes.filter(isLegacyNewcomer).length <= votes.length / 2) return;
     this.#votersToAsk = lookupRunner.k;
     this.#candidates = lookupRunner.nearest(this.#key, this.#votesToCount + this.#votersToAsk).items;
     this.#hasLookedUp = false;

@@ -100,7 +100,7 @@ export class FormerOwners {
   }
 
   /** Resumes notifying a host that has announced a taken-over registration again. */
-  onBack(takenOverCopy: HostCopy): void {
+  onFormerOwnerAnnounced(takenOverCopy: HostCopy): void {
     const owner = this.#ownersByKey.get(ownerKeyOf(takenOverCopy));
     if (owner !== undefined) this.#startNotifying(ownerKeyOf(takenOverCopy), owner);
   }
@@ -138,12 +138,12 @@ export class FormerOwners {
   }
 
   /**
-   * Pings the former owner until it has been told of every takeover, for up to times.awayMs. A host that is
+   * Pings the former owner until it has been told of every takeover, for up to times.retryWindowMs. A host that is
    * away for longer notices its own absence, and republishes its ids.
    */
   async #keepNotifying(key: string, owner: FormerOwner): Promise<void> {
     owner.isBeingNotified = true;
-    while (owner.noticeCounts.size > 0 && this.#now - owner.activeAt < times.awayMs) {
+    while (owner.noticeCounts.size > 0 && this.#now - owner.activeAt < times.retryWindowMs) {
       await this.#sendAllNotices(owner);
       if (owner.noticeCounts.size > 0) await this.#deps.alarms.sleep(NOTICE_PAUSE_MS);
     }

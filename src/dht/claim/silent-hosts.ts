@@ -36,7 +36,7 @@ import { times } from '../times.js';
 
 export type SilentHostsDeps = HostChecksDeps &
   Pick<NodeDeps, 'options' | 'routing'> & {
-    readonly quorum: Pick<Quorum, 'reachesMajority' | 'pingMs'>;
+    readonly quorum: Pick<Quorum, 'reachesMajority' | 'pingTimeoutMs'>;
     readonly roundTrip: { readonly pauseMs: number };
     readonly liveness: Pick<Liveness, 'recentlySilentNodes'>;
   };
@@ -142,7 +142,7 @@ export class SilentHosts {
   /** Whether a restarted host's grace period for registering its ids is over. A crash loop does not extend it. */
   isRestartGraceOver(copy: HostCopy): boolean {
     const restartedAt = this.#hosts.get(hostKeyOfCopy(copy))?.restartedAt;
-    return restartedAt !== undefined && this.#now >= restartedAt + times.startingMs;
+    return restartedAt !== undefined && this.#now >= restartedAt + times.restartGraceMs;
   }
 
   /** Waits for the host to respond, at most until about the given time. Resolves to whether it responded. */
@@ -196,7 +196,7 @@ export class SilentHosts {
     // Before a ballot ignores an unresponsive voter, it pings that voter once more. The host may be such a
     // voter, so send that PING now, and the ballots can reuse the result.
     void this.#reachesMajority(copy, hostAsVoter);
-    await Promise.race([this.#probe(host, copy, { overNewDial: true }), alarms.sleep(quorum.pingMs)]);
+    await Promise.race([this.#probe(host, copy, { overNewDial: true }), alarms.sleep(quorum.pingTimeoutMs)]);
     return this.#reachesMajority(copy);
   }
 
@@ -302,7 +302,8 @@ export class SilentHosts {
 
   /** An unresponsive host is also a holder of some of its own ids. Finds of those ids should not wait for it. */
   #keepOutOfLookups(copy: HostCopy): void {
-    if (copy.host !== undefined) this.#deps.routing.onProbed(copy.host, copy.contact, 2 * times.probeMs);
+    if (copy.host !== undefined)
+      this.#deps.routing.prolongQuarantine(copy.host, copy.contact, 2 * times.probeMs);
   }
 
   /** While this process was stalled it sent no probes, so that time does not count against the host. */

@@ -1,6 +1,6 @@
 // Asks voters to reserve ids. Concurrent claims share one FIND-NODE request to each voter.
 
-import { type DisgoverError, isRefused } from '../../base/errors.js';
+import { type DisgoverError, isConnectionRefused } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
@@ -77,7 +77,7 @@ export class VoteRequests {
       for (const [i, { onAnswer }] of batch.entries())
         onAnswer({ ...(votes?.[i] ?? NO_VOTE), ...(isNew && { isNew }), ...(unsure && { unsure }) });
     } catch (error) {
-      const isGone = isRefused(error) || (error as DisgoverError).code === 'ERR_ID_MISMATCH';
+      const isGone = isConnectionRefused(error) || (error as DisgoverError).code === 'ERR_ID_MISMATCH';
       for (const { onAnswer } of batch) onAnswer(isGone ? 'gone' : 'silent');
     }
   }

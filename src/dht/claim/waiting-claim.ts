@@ -78,7 +78,7 @@ async function waitUntilFree(deps: WaitingDeps, id: ContactId, signal: AbortSign
   let keepAlive: AbortScope | undefined;
   try {
     for await (const owner of deps.watches.watch(id, signal)) {
-      if (owner === undefined || deps.contacts.registrations.own(id)?.equals(owner)) break;
+      if (owner === undefined || deps.contacts.registrations.get(id)?.equals(owner)) break;
       keepAlive?.abort(undefined);
       keepAlive = new AbortScope();
       void keepSessionOpen(deps, owner, keepAlive);

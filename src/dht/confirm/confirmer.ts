@@ -25,7 +25,7 @@ export interface ConfirmerDeps {
 
 export interface ConfirmOptions extends Wanted {
   /** Whether to drop a copy if its host refuses the connection. By default, that host counts as unresponsive. */
-  readonly dropsRefused?: boolean;
+  readonly dropsIfConnectionRefused?: boolean;
 }
 
 /** A host can refer us to a better contact than its own. One call follows at most this many referrals. */
@@ -45,7 +45,10 @@ export class Confirmer {
    * The arbiter's result for the copies, after confirming stale ones with their hosts. Returns a promise only
    * if a host must be asked. Never rejects.
    */
-  valueOf(copies: readonly Copy[], options: ConfirmOptions): Copy | undefined | Promise<Copy | undefined> {
+  confirmedValueOf(
+    copies: readonly Copy[],
+    options: ConfirmOptions,
+  ): Copy | undefined | Promise<Copy | undefined> {
     const freshSince = this.#deps.options.runtime.now() - options.maxAgeMs;
     const value = this.#deps.contacts.values.arbitrate(copies);
     if (value === undefined) return undefined;
@@ -135,7 +138,7 @@ class ConfirmationRound {
     }
     // A refused connection shows that the host has exited only if the address is its own, and not a relay's.
     const hasHostExited = confirmation.isRefused && hasOwnAddress(copy.contact);
-    if (hasHostExited && this.#options.dropsRefused) return;
+    if (hasHostExited && this.#options.dropsIfConnectionRefused) return;
     this.#copiesOfSilentHosts.push(copy);
   }
 

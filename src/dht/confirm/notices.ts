@@ -17,7 +17,7 @@ export interface NoticesDeps {
 }
 
 const RETRY_PAUSE_MS = 15_000;
-const MAX_ATTEMPTS = times.awayMs / RETRY_PAUSE_MS;
+const MAX_ATTEMPTS = times.retryWindowMs / RETRY_PAUSE_MS;
 
 export class Notices {
   readonly #deps: NoticesDeps;

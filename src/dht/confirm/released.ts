@@ -17,7 +17,7 @@ type Arbiter = Pick<Arbitration, 'mayMerge' | 'isKnownToMerge' | 'prefersStored'
  * Whether the response comes from a newly started node that runs disgover 0.4.0. Such a node does not fetch
  * existing replicas when it joins, so it may lack a contact that the former holders still have.
  */
-export function isYoungRelease({ isNew, unsure }: Pick<Nodes, 'isNew' | 'unsure'>): boolean {
+export function isLegacyNewcomer({ isNew, unsure }: Pick<Nodes, 'isNew' | 'unsure'>): boolean {
   return isNew === true && unsure === undefined;
 }
 
@@ -33,7 +33,11 @@ export function assumedFacts(contact: EncodedContact, peer: EncodedContact, arbi
 }
 
 /** Chooses between the copy from a holder that runs an older version of disgover, and the host's own response. */
-export function orMerge(holderCopy: Copy, hostCopy: Copy | undefined, arbiter: Arbiter): Copy | undefined {
+export function chooseLegacyCopy(
+  holderCopy: Copy,
+  hostCopy: Copy | undefined,
+  arbiter: Arbiter,
+): Copy | undefined {
   if (!arbiter.mayMerge(holderCopy.contact.id)) return hostCopy;
   if (hostCopy !== undefined && !arbiter.prefersStored(holderCopy.contact, hostCopy.contact)) return hostCopy;
   // The holder has a better contact than the host. It is either stale or a merge of several hosts' contacts, and
@@ -58,7 +62,7 @@ export function interpretLegacyAnswer(
   const isFromSameHost =
     haveSameAddresses(returnedContact, ourCopy.contact) && !isRelayedOnly(returnedContact);
   if (isFromSameHost) return { type: 'confirmed', copy: { ...refreshedCopy, contact: returnedContact } };
-  const better = unconfirmedCopy(returnedContact, ourCopy.until);
+  const better = unconfirmedCopy(returnedContact, ourCopy.expiresAt);
   return wasConfirmedBefore ? { type: 'confirmed', copy: refreshedCopy, better } : { type: 'denied', better };
 }
 
@@ -73,7 +77,7 @@ export interface LiftWithdrawalsDeps {
  * older version of disgover do that. Resolves to the response that the holder would otherwise have given.
  * @throws if the request fails.
  */
-export async function liftWithdrawals(
+export async function reannouncePastTombstones(
   holder: EncodedContact,
   query: NodesQuery,
   firstResponse: Nodes,
@@ -123,5 +127,5 @@ function reconcileConflicts(
 }
 
 function isOwnRegistration(contact: EncodedContact, { contacts }: LiftWithdrawalsDeps): boolean {
-  return contacts.registrations.own(contact.id)?.equals(contact) === true;
+  return contacts.registrations.get(contact.id)?.equals(contact) === true;
 }

@@ -12,11 +12,11 @@ const SILENCE_ON_WIRE: Record<Silent, Silence> = { host: 'all', parts: 'some', w
 const UNCONFIRMED_TTL = 0;
 
 /** Converts a stored copy to its form in a FIND-NODE response, in which times are relative to `now`. */
-export function exactOf(copy: Copy, now: number): Exact {
-  const { contact, until, status, stamp, host, leaseMs, isMerge = false, silent } = copy;
+export function copyToWire(copy: Copy, now: number): Exact {
+  const { contact, expiresAt, status, stamp, host, leaseMs, isMerge = false, silent } = copy;
   const silence = silent === undefined ? 'none' : SILENCE_ON_WIRE[silent];
   const facts = { stamp, host, leaseMs, ageMs: ageToSend(copy, now), isMerge, silence };
-  const remainingMs = Math.min(Math.max(0, until - now), limits.registrationMs);
+  const remainingMs = Math.min(Math.max(0, expiresAt - now), limits.registrationMs);
   const needsConfirmation = status === 'unconfirmed' && !isMerge;
   return { contact, ttlMs: needsConfirmation ? UNCONFIRMED_TTL : remainingMs, facts };
 }
@@ -29,14 +29,14 @@ export function expiryOf(ttlSeconds: number, askedAt: number): number {
 }
 
 /** Converts a contact from a FIND-NODE response to a local copy. Its age and lifetime count from `askedAt`. */
-export function copyOfAnswer(
+export function copyFromWire(
   { contact, ttlSeconds }: { readonly contact: EncodedContact; readonly ttlSeconds: number },
   facts: CopyFacts,
   askedAt: number,
 ): Copy {
   const copy: Copy = {
     contact,
-    until: expiryOf(ttlSeconds, askedAt),
+    expiresAt: expiryOf(ttlSeconds, askedAt),
     status: 'confirmed',
     seenAt: askedAt - facts.ageMs,
     stamp: facts.stamp,

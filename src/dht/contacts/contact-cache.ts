@@ -35,7 +35,7 @@ export class ContactCache {
   set(copy: Copy, maxMs: number): void {
     const { id } = copy.contact;
     this.delete(id);
-    const ttl = Math.ceil(Math.min(copy.until - this.#clockOptions.perf.now(), maxMs));
+    const ttl = Math.ceil(Math.min(copy.expiresAt - this.#clockOptions.perf.now(), maxMs));
     if (ttl <= 0) return;
     // Limit the entries with `maxSize`, because the option `max` would allocate room for all of them at once.
     this.#found ??= new LRUCache({

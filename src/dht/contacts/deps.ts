@@ -27,9 +27,9 @@ export interface ContactsDeps {
     readonly isEmpty: boolean;
     find(id: ContactId): EncodedContact | undefined;
     latest(id: ContactId): EncodedContact | undefined;
-    vet(copy: EncodedContact): Staleness | undefined;
-    withheld(id: ContactId): EncodedContact | undefined;
-    covers(node: ContactId): boolean;
+    stalenessOf(copy: EncodedContact): Staleness | undefined;
+    reservedForAbsentHost(id: ContactId): EncodedContact | undefined;
+    hasListOf(node: ContactId): boolean;
   };
   readonly reports: {
     emitAndCount(name: 'conflict', conflict: Conflict): void;

@@ -14,7 +14,7 @@ import { Tombstones } from './tombstones.js';
 
 /** The compact form of a copy. An `EncodedContact` takes twice the memory, or twelve times once parsed. */
 interface PackedCopy extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
-  until: number;
+  expiresAt: number;
   seenAt: number | undefined;
   readonly bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
@@ -85,7 +85,7 @@ export class HeldContacts {
     const head = this.#listsById.get(id);
     const parseCache = head?.isMerge ? this.#parseCacheFor(id) : undefined;
     for (let entry = head; entry !== undefined; entry = entry.next) {
-      if (entry.until <= now) continue;
+      if (entry.expiresAt <= now) continue;
       const contact = parseCache?.get(entry.bytes) ?? EncodedContact.ofBytes(entry.bytes);
       parseCache?.set(entry.bytes, contact);
       copies.push(unpackCopy(entry, contact, now));
@@ -137,13 +137,13 @@ export class HeldContacts {
   renew(contact: EncodedContact, host: EncodedContact): boolean {
     const entry = this.#listsById.get(contact.id);
     const now = this.#now();
-    if (entry?.status !== 'confirmed' || entry.until <= now) return false;
+    if (entry?.status !== 'confirmed' || entry.expiresAt <= now) return false;
     const isOnlyCopy = entry.next === undefined;
     if (!isOnlyCopy || !isSameRegistration(entry, contact)) return false;
     const isFromItsHost = entry.host === host.id && isSurelyAt(contact, host);
     if (!isFromItsHost) return false;
     entry.seenAt = now;
-    entry.until = now + lifetimeMsOf(contact);
+    entry.expiresAt = now + lifetimeMsOf(contact);
     return true;
   }
 
@@ -154,7 +154,7 @@ export class HeldContacts {
 
   /** Removes and returns the copies that match `hasEnded`. `mayHaveEnded` is a cheap filter that runs first. */
   dropWhere(
-    mayHaveEnded: (copy: Pick<Copy, 'until' | 'host'>) => boolean,
+    mayHaveEnded: (copy: Pick<Copy, 'expiresAt' | 'host'>) => boolean,
     hasEnded: (copy: Copy) => boolean = mayHaveEnded,
   ): readonly Copy[] {
     const endedCopies: Copy[] = [];
@@ -173,7 +173,7 @@ export class HeldContacts {
 
   dropExpired(): void {
     const now = this.#now();
-    this.dropWhere(({ until }) => until <= now);
+    this.dropWhere(({ expiresAt }) => expiresAt <= now);
     this.tombstones.dropExpired();
   }
 
@@ -250,10 +250,22 @@ function toLinkedList(
   const storedBytes: Uint8Array[] = [];
   for (let entry = oldList; entry !== undefined; entry = entry.next) storedBytes.push(entry.bytes);
   let next: PackedCopy | undefined;
-  for (const { contact, until, status, seenAt, stamp, host, leaseMs, isMerge } of copies.toReversed()) {
+  for (const { contact, expiresAt, status, seenAt, stamp, host, leaseMs, isMerge } of copies.toReversed()) {
     const bytes = storedBytes.includes(contact.bytes) ? contact.bytes : keptCopyOf(contact.bytes);
     const { lifetimeSeconds } = contact;
-    next = { bytes, lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge, distance, next };
+    next = {
+      bytes,
+      lifetimeSeconds,
+      expiresAt,
+      status,
+      seenAt,
+      stamp,
+      host,
+      leaseMs,
+      isMerge,
+      distance,
+      next,
+    };
   }
   return next as PackedCopy;
 }
@@ -275,11 +287,11 @@ function isSameRegistration(entry: PackedCopy, contact: EncodedContact): boolean
 
 /** Expands a stored copy. A merge has no host that could confirm it, so it always counts as just confirmed. */
 function unpackCopy(
-  { lifetimeSeconds, until, status, seenAt, stamp, host, leaseMs, isMerge }: PackedCopy,
+  { lifetimeSeconds, expiresAt, status, seenAt, stamp, host, leaseMs, isMerge }: PackedCopy,
   contact: EncodedContact,
   now: number,
 ): Copy {
   contact.lifetimeSeconds = lifetimeSeconds;
-  if (isMerge) return { contact, until, status: 'confirmed', seenAt: now, stamp, isMerge };
-  return { contact, until, status, seenAt, stamp, host, leaseMs } as HostCopy;
+  if (isMerge) return { contact, expiresAt, status: 'confirmed', seenAt: now, stamp, isMerge };
+  return { contact, expiresAt, status, seenAt, stamp, host, leaseMs } as HostCopy;
 }

@@ -21,7 +21,7 @@ export interface Rivalry {
   /** The contact that the arbiter prefers to ours. Absent in the state `unrivalled`. */
   readonly rival?: Copy | undefined;
   /** The winning contact that the application was last told about. It stays while a newer winner is unconfirmed. */
-  readonly confirmed?: EncodedContact | undefined;
+  readonly confirmedRival?: EncodedContact | undefined;
   /**
    * True if this node's contact was winning until another host announced a better one. That shows that the other
    * host wrote last. It stays true after the other contact is gone.
@@ -50,7 +50,7 @@ export function transition(rivalry: Rivalry, event: RivalryEvent): Rivalry {
     case 'overtaken':
       return { ...rivalry, isOvertaken: true };
     case 'confirmed':
-      return withRival({ ...rivalry, confirmed: rivalry.rival?.contact }, rivalry.rival);
+      return withRival({ ...rivalry, confirmedRival: rivalry.rival?.contact }, rivalry.rival);
     case 'repeated':
       return withRival(UNRIVALLED, rivalry.rival);
   }
@@ -60,9 +60,9 @@ export function transition(rivalry: Rivalry, event: RivalryEvent): Rivalry {
  * The state of our registration after the arbiter has preferred `rival` to it, or has chosen ours if there is
  * no `rival`. Ours counts as displaced only once the other host has confirmed that very contact.
  */
-function withRival({ confirmed, isOvertaken }: Rivalry, rival: Copy | undefined): Rivalry {
+function withRival({ confirmedRival, isOvertaken }: Rivalry, rival: Copy | undefined): Rivalry {
   if (rival === undefined) return isOvertaken ? { state: 'unrivalled', isOvertaken } : UNRIVALLED;
   if (rival.isMerge) return { state: 'challenged', rival, isOvertaken };
-  const state = confirmed?.equals(rival.contact) ? 'displaced' : 'challenged';
-  return { state, rival, confirmed, isOvertaken };
+  const state = confirmedRival?.equals(rival.contact) ? 'displaced' : 'challenged';
+  return { state, rival, confirmedRival, isOvertaken };
 }

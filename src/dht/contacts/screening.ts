@@ -118,21 +118,21 @@ export class Screening {
   #stalenessFromExtensions(contact: EncodedContact): Staleness | undefined {
     const { extensions, arbitration, self } = this.#deps;
     if (extensions === undefined || extensions.isEmpty) return undefined;
-    const staleness = extensions.vet(contact);
+    const staleness = extensions.stalenessOf(contact);
     if (staleness === undefined || arbitration.isLeasedSet(contact)) return undefined;
     if (staleness === 'ended' || !haveSameAddresses(contact, self.contact)) return staleness;
     // The contact has this node's address, so our own registrations show whether it is current.
-    const isRegistered = this.#stores.registrations.own(contact.id)?.equals(contact);
+    const isRegistered = this.#stores.registrations.get(contact.id)?.equals(contact);
     return isRegistered ? undefined : 'ended';
   }
 
   /** Whether the copy is a cluster member's contribution to a set, which gossip has put in the cluster list by now. */
-  #isCoveredByClusterList({ contact, host, until }: Copy, now: number): boolean {
+  #isCoveredByClusterList({ contact, host, expiresAt }: Copy, now: number): boolean {
     const { extensions, arbitration } = this.#deps;
     if (!host) return false;
-    const announcedAt = until - lifetimeMsOf(contact);
+    const announcedAt = expiresAt - lifetimeMsOf(contact);
     if (now < announcedAt + GOSSIP_SPREAD_MS) return false;
-    const isHostInCluster = extensions?.covers(host) ?? false;
+    const isHostInCluster = extensions?.hasListOf(host) ?? false;
     return isHostInCluster && arbitration.isLeasedSet(contact);
   }
 
@@ -149,7 +149,7 @@ export class Screening {
   #versionShowingOwner(id: ContactId): EncodedContact | undefined {
     const { registrations, held, cache, values } = this.#stores;
     return (
-      registrations.current(id) ??
+      registrations.winningContact(id) ??
       values.arbitrate(held.copiesOf(id))?.contact ??
       cache.get(id)?.contact ??
       held.tombstones.get(id)

@@ -10,7 +10,9 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 export class Tombstones {
   readonly #now: () => number;
   // Keyed by id, or by id and sender. All tombstones live equally long, so the map is in order of expiry.
-  readonly #tombstones = new LatestMap<string, { contact: EncodedContact; until: number }>(limits.tombstones);
+  readonly #tombstones = new LatestMap<string, { contact: EncodedContact; expiresAt: number }>(
+    limits.tombstones,
+  );
 
   constructor(now: () => number) {
     this.#now = now;
@@ -26,14 +28,17 @@ export class Tombstones {
    */
   add(contact: EncodedContact, sender?: ContactId): void {
     contact.forgetParsed();
-    this.#tombstones.set(keyFor(contact.id, sender), { contact, until: this.#now() + limits.registrationMs });
+    this.#tombstones.set(keyFor(contact.id, sender), {
+      contact,
+      expiresAt: this.#now() + limits.registrationMs,
+    });
   }
 
   /** The withdrawn contact of the id. With `sender`, a tombstone that was added for that node takes precedence. */
   get(id: ContactId, sender?: ContactId): EncodedContact | undefined {
     if (this.size === 0) return undefined;
     const tombstone = this.#tombstones.get(keyFor(id, sender)) ?? this.#tombstones.get(id);
-    return tombstone !== undefined && tombstone.until > this.#now() ? tombstone.contact : undefined;
+    return tombstone !== undefined && tombstone.expiresAt > this.#now() ? tombstone.contact : undefined;
   }
 
   forget(id: ContactId, sender?: ContactId): void {
@@ -44,8 +49,8 @@ export class Tombstones {
 
   dropExpired(): void {
     const now = this.#now();
-    for (const [key, { until }] of this.#tombstones) {
-      if (until > now) break;
+    for (const [key, { expiresAt }] of this.#tombstones) {
+      if (expiresAt > now) break;
       this.#tombstones.delete(key);
     }
   }

@@ -37,11 +37,11 @@ export class Values {
     const isLeasedSet = this.#deps.arbitration.isLeasedSet(contact);
     const winner = sortedCopies.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
     if (winner !== undefined && !this.#isSetOfSeveralHosts(winner, copies)) return winner;
-    const expiries = copies.map(({ until }) => until);
+    const expiries = copies.map(({ expiresAt }) => expiresAt);
     return {
       contact,
       // A leased set loses members as soon as one copy expires. Other merges last as long as any copy does.
-      until: isLeasedSet ? Math.min(...expiries) : Math.max(...expiries),
+      expiresAt: isLeasedSet ? Math.min(...expiries) : Math.max(...expiries),
       ...weakestStatusOf(copies),
       stamp: NO_STAMP,
       isMerge: true,

@@ -188,7 +188,9 @@ export class HandoffReceiver {
   /** The unexpired replicas of the id that wait for these hosts. */
   #unexpiredCopiesOf(hosts: readonly Host[], id: ContactId): readonly HostCopy[] {
     const now = this.#deps.now();
-    return hosts.map((host) => host.unconfirmedCopies.get(id) as HostCopy).filter(({ until }) => until > now);
+    return hosts
+      .map((host) => host.unconfirmedCopies.get(id) as HostCopy)
+      .filter(({ expiresAt }) => expiresAt > now);
   }
 
   /** Whether the host has been unresponsive for so long that its waiting replicas are ignored. */

@@ -166,7 +166,7 @@ export class HandoffSender {
   }
 
   #isInRoutingTable(node: EncodedContact): boolean {
-    return this.#deps.routing.known(node) !== undefined;
+    return this.#deps.routing.storedContactOf(node) !== undefined;
   }
 
   #isCloseEnoughToServe(newcomer: EncodedContact): boolean {
@@ -200,7 +200,7 @@ export class HandoffSender {
     const senderCount = copies.length > 1 ? SENDERS_PER_SET : 1;
     for (const copy of copies) {
       const { contact } = copy;
-      const lifetimeLeftMs = copy.until - runtime.now();
+      const lifetimeLeftMs = copy.expiresAt - runtime.now();
       if (lifetimeLeftMs < MIN_LIFETIME_LEFT * lifetimeMsOf(contact)) continue;
       const copyToSend = handedOverOf(copy, runtime.now());
       const closestNodes = routing.closest(contact.key, replicas);

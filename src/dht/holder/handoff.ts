@@ -134,7 +134,7 @@ export class Handoff {
    * confirm them.
    * @returns why this node may still lack copies, or `undefined` if it has them all.
    */
-  prepareAnswer(id: ContactId, waitMs: number): WhyUnsure {
+  awaitPendingCopies(id: ContactId, waitMs: number): WhyUnsure {
     const fetchResult = this.#fetchUnlessAnnounceIsQueued(id, waitMs);
     const mustWait = fetchResult instanceof Promise || this.receiver.unconfirmedCopiesOf(id).length > 0;
     return mustWait ? this.#confirmAfterFetch(fetchResult, id, waitMs) : fetchResult;
@@ -220,9 +220,9 @@ export class Handoff {
   }
 
   /** Whether the digest (an id and a hash) matches a local registration that no other host's contact has beaten. */
-  isAnnounced(digest: Digest): boolean {
+  confirmsDigest(digest: Digest): boolean {
     const { registrations } = this.#deps.contacts;
-    const ownContact = registrations.own(contactIdOfBytes(digest.id));
+    const ownContact = registrations.get(contactIdOfBytes(digest.id));
     if (ownContact === undefined) return false;
     const winner = registrations.rival(ownContact.id);
     const hasLost = winner !== undefined && !winner.isMerge;
@@ -283,7 +283,7 @@ export class Handoff {
   /** Whether this node may be a holder of the contact, and lacks it. */
   #isWanted(contact: EncodedContact, isFromClosingNode: boolean): boolean {
     const { routing, contacts } = this.#deps;
-    if (contacts.held.has(contact) || contacts.registrations.own(contact.id)?.equals(contact)) return false;
+    if (contacts.held.has(contact) || contacts.registrations.get(contact.id)?.equals(contact)) return false;
     // Trust a closing sender's choice, because the closer nodes in our routing table may be closing too.
     if (!isFromClosingNode && routing.isTooFarToHold(contact.key, undefined, HOLDER_MARGIN)) return false;
     return !(contact.parse() instanceof Refusal);

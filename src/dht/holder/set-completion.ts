@@ -43,7 +43,7 @@ export class SetCompletion {
       if (state !== 'confirmed') continue;
       this.#setsToFetch.delete(id);
       // The find stores its result. If it fails, the set keeps only the members of live hosts.
-      await this.#deps.finder.valueOf(id, reads.wholeSet).catch(() => {});
+      await this.#deps.finder.findCopy(id, reads.wholeSet).catch(() => {});
     }
     this.#isFetching = false;
   }

@@ -9,7 +9,7 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { idsInPart } from '../../base/wire/frames.js';
+import { takeIdsThatFit } from '../../base/wire/frames.js';
 import { ANY_COPY, type Nodes, type Share } from '../../base/wire/messages.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { NodeDeps } from '../deps.js';
@@ -54,7 +54,7 @@ const hasAnswered = ({ state }: Source) => state === 'joining' || state === 'set
 
 export class ShareFetch {
   /** The FIND-NODE field that asks a neighbour for this node's replicas. It is sent when we look up our own id. */
-  readonly part: Share;
+  readonly shareRequest: Share;
   readonly #deps: ShareFetchDeps;
   // Holds at most MAX_SOURCES nodes, plus those that the responses in flight add.
   readonly #sources = new Map<ContactId, Source>();
@@ -72,7 +72,7 @@ export class ShareFetch {
   constructor(deps: ShareFetchDeps) {
     this.#deps = deps;
     this.#startedAt = deps.options.runtime.now();
-    this.part = {
+    this.shareRequest = {
       number: Math.floor(randomFraction(deps.options.runtime) * 2 ** 32),
       wantsSettled: false,
       ids: [],
@@ -204,8 +204,8 @@ export class ShareFetch {
   #requestUrgentIds(): readonly Promise<Nodes>[] {
     const requests: Promise<Nodes>[] = [];
     while (this.#urgentIds.size > 0) {
-      // `idsInPart` removes as many ids from the queue as fit into one request.
-      const share = { ...this.part, ids: idsInPart(this.#urgentIds) };
+      // `takeIdsThatFit` removes as many ids from the queue as fit into one request.
+      const share = { ...this.shareRequest, ids: takeIdsThatFit(this.#urgentIds) };
       for (const { node } of this.#activeSenders.keys()) requests.push(this.#request(node, share));
     }
     return requests;
@@ -246,7 +246,7 @@ export class ShareFetch {
     if (source.state === 'unasked') source.state = 'silent';
     try {
       const waitMs = 0;
-      const response = await this.#request(node, { ...this.part, wantsSettled: true }, waitMs);
+      const response = await this.#request(node, { ...this.shareRequest, wantsSettled: true }, waitMs);
       this.#recordResponse(node, response);
       return response.contacts;
     } catch (error) {
@@ -287,7 +287,7 @@ export class ShareFetch {
     let failures = 0;
     for (let polls = 0; polls < MAX_POLLS && hasAnswered(sender); polls++) {
       try {
-        const { hasMore } = await this.#request(sender.node, this.part);
+        const { hasMore } = await this.#request(sender.node, this.shareRequest);
         if (!hasMore) break;
         failures = 0;
       } catch (error) {

@@ -9,7 +9,7 @@ import { LatestMap } from '../../base/runtime/latest-map.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Share } from '../../base/wire/messages.js';
-import { isWithin, type Reach } from '../../base/wire/reach.js';
+import { isDialableWith, type Reach } from '../../base/wire/reach.js';
 import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
 import type { NodeDeps } from '../deps.js';
@@ -96,7 +96,7 @@ export class ShareSender {
    * @param waitMs How long the response may wait for the transfer to finish.
    * @returns whether some of the requested replicas have yet to arrive.
    */
-  onAsked(request: Share, session: Session, waitMs: number): boolean | Promise<boolean> {
+  handleRequest(request: Share, session: Session, waitMs: number): boolean | Promise<boolean> {
     const newcomer = this.#continueOrBeginTransfer(request.number, session);
     newcomer.activeAt = this.#now;
     if (request.ids.length > 0) {
@@ -129,7 +129,7 @@ export class ShareSender {
   }
 
   /** Sends the peer all replicas that it should hold, without being asked, because it may have missed announces. */
-  sendAgain(session: Session): void {
+  resendReplicas(session: Session): void {
     if ((session.peer as EncodedContact).addresses.length === 0) return;
     this.#beginTransfer(this.#newcomers.get(session)?.attemptNumber ?? 0, session);
   }
@@ -158,7 +158,7 @@ export class ShareSender {
   #isCertainlyStillHolder(id: ContactId, newcomers: readonly Newcomer[]): boolean {
     const { routing, options } = this.#deps;
     // Assume the worst: each newcomer that the routing table lacks is closer to the id than this node.
-    const unlistedNewcomers = newcomers.filter(({ node }) => routing.known(node) === undefined);
+    const unlistedNewcomers = newcomers.filter(({ node }) => routing.storedContactOf(node) === undefined);
     const placesLeft = options.replicas - unlistedNewcomers.length;
     return placesLeft > 0 && routing.isAmongClosest(keyOfId(id), placesLeft);
   }
@@ -286,7 +286,7 @@ export class ShareSender {
     const { routing, options } = this.#deps;
     const reach = new Set([transportName]);
     const nodes = [...candidates, ...routing.closest(key, options.replicas, reach)];
-    const reachableNodes = nodes.filter((node) => isWithin(reach, node));
+    const reachableNodes = nodes.filter((node) => isDialableWith(reach, node));
     return closestOf(key, reachableNodes, options.replicas);
   }
 

@@ -5,7 +5,7 @@
 // both kinds, so finds and claims need these records to tell a departed holder from an unreachable one.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { type DisgoverError, isRefused } from '../../base/errors.js';
+import { type DisgoverError, isConnectionRefused } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -58,7 +58,7 @@ const NO_RESPONSE_CODES: ReadonlySet<string> = new Set([
 
 /** Whether the node may still be running after this error: true for a timeout, false for a refused connection. */
 export function isSilence(error: DisgoverError): boolean {
-  return NO_RESPONSE_CODES.has(error.code) && !isRefused(error);
+  return NO_RESPONSE_CODES.has(error.code) && !isConnectionRefused(error);
 }
 
 function isSilent(state: NodeRecord['state'] | undefined): state is Silence {

@@ -78,7 +78,7 @@ export class Quorum {
   }
 
   /** The time after which a PING counts as unanswered. */
-  get pingMs(): number {
+  get pingTimeoutMs(): number {
     return TIMEOUTS_PER_PING * this.#deps.roundTrip.deadlineMs;
   }
 
@@ -137,7 +137,7 @@ export class Quorum {
   /** Does not reuse a connection attempt: one that began during a partition can fail after the partition heals. */
   async #pingOverNewConnection(node: EncodedContact): Promise<void> {
     const { client, alarms, liveness } = this.#deps;
-    const timeout = { timers: alarms, ms: this.pingMs, reason: () => 'late' };
+    const timeout = { timers: alarms, ms: this.pingTimeoutMs, reason: () => 'late' };
     liveness.track(node);
     const ping = withTimeout(timeout, (signal) => client.ping(node, node.idBytes, { signal, anew: true }));
     // A failure is expected. Callers learn from `liveness` whether the node has responded.
@@ -184,7 +184,7 @@ export class Quorum {
   ): Promise<boolean> {
     const { alarms, liveness } = this.#deps;
     return new Promise((resolve) => {
-      const timeout = alarms.after(this.pingMs, () => resolve(false));
+      const timeout = alarms.after(this.pingTimeoutMs, () => resolve(false));
       const onPingEnded = (node: EncodedContact) => {
         tally.pendingPings--;
         if (isReached(node)) tally.reached++;

@@ -34,7 +34,7 @@ export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | '
  * responses and failures to `visit`. `count` defaults to `replicas`.
  * @throws as `LookupRunner.run`.
  */
-export async function converge(
+export async function sendToClosestNodes(
   lookupRunner: LookupRunner,
   query: NodesQuery,
   options: ConvergeOptions,
@@ -46,7 +46,8 @@ export async function converge(
   const knownClosest = options.start ?? closestFromTable(lookupRunner, target, countWithSpares);
   const nodes =
     knownClosest ??
-    (await approach(lookupRunner, target, countWithSpares, { approachMs: timeoutMs, ...options })).items;
+    (await findClosestNodes(lookupRunner, target, countWithSpares, { approachMs: timeoutMs, ...options }))
+      .items;
   const eligible = nodes.length > count ? nodes.filter((node) => lookupRunner.isEligible(node)) : nodes;
   if (knownClosest !== undefined) onNodesListed?.(knownClosest.slice(0, count));
   const askAllAtOnce = {
@@ -77,9 +78,9 @@ function keyOfTarget(target: Target): Key {
 /**
  * Runs a lookup until the alpha closest nodes have responded. Returns the `count` closest nodes that it has
  * heard of, including those that have not responded. With `approachMs`, it returns the nodes found by then.
- * Without it, a timeout is an error. @throws as `converge`.
+ * Without it, a timeout is an error. @throws as `sendToClosestNodes`.
  */
-export async function approach(
+export async function findClosestNodes(
   lookupRunner: LookupRunner,
   target: Target,
   count: number,

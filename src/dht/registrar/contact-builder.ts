@@ -75,7 +75,7 @@ export class ContactBuilder {
     const { addresses } = this.#relays;
     const transport = self.contact.contact.transport ?? (addresses.length > 0 ? addresses : undefined);
     const signingTime = previousVersion === undefined ? undefined : this.#timeOfClaim(previousVersion);
-    return self.fill(input, transport, previousVersion, signingTime);
+    return self.completeContact(input, transport, previousVersion, signingTime);
   }
 
   /** Builds the version of the application's contact that follows `previousVersion`. */
@@ -129,7 +129,7 @@ export class ContactBuilder {
     const { admission, claims, contacts } = this.#deps;
     const { id } = previousVersion;
     if (!claims?.ownerships.isEstablished(id)) return undefined;
-    if (previousVersion !== contacts.registrations.own(id)) return undefined;
+    if (previousVersion !== contacts.registrations.get(id)) return undefined;
     // We may have lost the claim without knowing. An update signed with the current time would then be newer
     // than the next owner's contact, and nodes would refuse that contact.
     return admission?.appliesTo(id) ? previousVersion.stamp : undefined;

@@ -128,12 +128,12 @@ export class Registrar {
   }
 
   /** Replaces a relay that is about to close. */
-  leaveRelay(closingRelay: EncodedContact): Promise<unknown> | undefined {
+  replaceClosingRelay(closingRelay: EncodedContact): Promise<unknown> | undefined {
     return this.#deps.relays.replaceClosing(closingRelay);
   }
 
   /** A node has entered the routing table. */
-  onNode(contact: EncodedContact): void {
+  onNodeAdded(contact: EncodedContact): void {
     this.#deps.announcer.onNodeAdded();
     this.triggers.onTableChanged('added');
     this.#deps.relays.onNode(contact);
@@ -142,7 +142,7 @@ export class Registrar {
   /** Responds to a request to confirm our registration of the id. */
   answerAbout(id: ContactId, { isOutranked }: Question): HostAnswer {
     const { contacts, self, claims } = this.#node;
-    const contact = contacts.registrations.own(id);
+    const contact = contacts.registrations.get(id);
     const winner = this.winners.winnerOver(id);
     if (isOutranked) {
       // The asker knows a contact that beats ours. If we know of none, announce again, so that holders report it.
@@ -166,7 +166,7 @@ export class Registrar {
   /** A process that has just restarted may be about to register the id again, unless it has unregistered it. */
   #mayRegisterSoon(id: ContactId): boolean {
     const { contacts, options } = this.#node;
-    const hasJustStarted = options.runtime.now() - this.#startedAt < times.startingMs;
+    const hasJustStarted = options.runtime.now() - this.#startedAt < times.restartGraceMs;
     return hasJustStarted && !contacts.registrations.hasEnded(id);
   }
 

@@ -52,8 +52,8 @@ export class RelayedEntities {
   /** Whether our contact needs a new version before it is announced again. */
   isOutdated(id: ContactId): boolean {
     const { registrations } = this.#deps.contacts;
-    const ourContact = registrations.own(id);
-    const winningContact = registrations.current(id);
+    const ourContact = registrations.get(id);
+    const winningContact = registrations.winningContact(id);
     const relayAddresses = this.#relays.addresses;
     if (ourContact === undefined || winningContact === undefined || relayAddresses.length === 0) return false;
     const isOutdated =
@@ -78,8 +78,8 @@ export class RelayedEntities {
   renew(id: ContactId): void {
     const { contacts } = this.#deps;
     const input = this.#inputs.get(id);
-    const ourContact = contacts.registrations.own(id);
-    const winningContact = contacts.registrations.current(id);
+    const ourContact = contacts.registrations.get(id);
+    const winningContact = contacts.registrations.winningContact(id);
     if (input === undefined || ourContact === undefined || winningContact === undefined) return;
     // If another host has won, we build no newer version, because that would take the id back.
     const newerVersion =
@@ -122,7 +122,7 @@ export class RelayedEntities {
   *#contactsUpToRelayLimit(): Iterable<EncodedContact> {
     let count = 0;
     for (const id of this.#inputs.keys()) {
-      const ourContact = this.#deps.contacts.registrations.own(id);
+      const ourContact = this.#deps.contacts.registrations.get(id);
       if (ourContact === undefined) continue;
       if (++count > limits.relayedIdsPerSession) return;
       yield ourContact;

@@ -71,7 +71,7 @@ export class ExactVersions implements Versions, IdRules {
   }
 
   own(id: ContactId): EncodedContact | undefined {
-    return this.#deps.contacts.registrations.own(id);
+    return this.#deps.contacts.registrations.get(id);
   }
 
   /** The contact that supersedes our registration. With `withWithdrawals`, it may be a withdrawn contact. */

@@ -45,7 +45,7 @@ export class Winners {
    */
   checkDisplacement(id: ContactId, isConfirmed: boolean): void {
     const { contacts, onDisplaced, isRegistering } = this.#deps;
-    const ourContact = contacts.registrations.own(id);
+    const ourContact = contacts.registrations.get(id);
     const winner = this.winnerOver(id);
     if (ourContact === undefined || winner === undefined || isRegistering(id)) return;
     const isAlreadyReported = contacts.registrations.rivalry(id).state === 'displaced';
@@ -83,11 +83,11 @@ export class Winners {
   }
 
   /** The contact with which we answer a plain ping for the id. */
-  current(id: ContactId): EncodedContact | undefined {
+  contactForPing(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.#deps;
     if (this.winnerOver(id) === undefined) return contacts.hostedContact(id);
     // The contact that beat ours may have been withdrawn, so return it only after its host has confirmed it.
-    return contacts.registrations.rivalry(id).confirmed ?? contacts.registrations.own(id);
+    return contacts.registrations.rivalry(id).confirmedRival ?? contacts.registrations.get(id);
   }
 
   /**
@@ -131,7 +131,7 @@ export class Winners {
       // Elements that we have removed may come from a former holder, which no longer gets our announces.
       // A fresh find makes that node ask us for the current version.
       if (this.#cachedSetHasRemovedElements(replacedVersion))
-        await this.#deps.finder.valueOf(id, reads.current).catch(() => {});
+        await this.#deps.finder.findCopy(id, reads.current).catch(() => {});
       return isSuperseded;
     });
   }
@@ -142,7 +142,7 @@ export class Winners {
     if (oldVersion === undefined || !arbitration.isLeasedSet(oldVersion)) return false;
     const cachedSet = contacts.registeredValue(oldVersion.id);
     if (!this.#includesAll(cachedSet, oldVersion)) return false;
-    const currentVersion = contacts.registrations.own(oldVersion.id);
+    const currentVersion = contacts.registrations.get(oldVersion.id);
     return !this.#includesAll(currentVersion, oldVersion);
   }
 
@@ -154,7 +154,7 @@ export class Winners {
   /** Learns the holders' best contact for the id, without asking its host to confirm it. Never rejects. */
   async readFromHolders(id: ContactId): Promise<void> {
     const release = await this.#findSlots.acquire(new AbortScope());
-    await this.#deps.finder.valueOf(id, reads.held).catch(() => {});
+    await this.#deps.finder.findCopy(id, reads.held).catch(() => {});
     release();
   }
 
@@ -162,13 +162,13 @@ export class Winners {
   async #runConfirmation(id: ContactId): Promise<boolean> {
     const { registrations } = this.#deps.contacts;
     const release = await this.#findSlots.acquire(new AbortScope());
-    const ourContact = registrations.own(id);
+    const ourContact = registrations.get(id);
     const registeredAt = ourContact?.stamp;
     const previousWinner = this.winnerOver(id);
     const foundCopy = ourContact === undefined ? undefined : await this.#findBestCopy(ourContact);
     release();
     this.#runningConfirmations.delete(id);
-    if (registrations.own(id)?.stamp !== registeredAt) {
+    if (registrations.get(id)?.stamp !== registeredAt) {
       // Our registration has changed during the find, so the result confirms nothing.
       const isConfirmed = false;
       this.checkDisplacement(id, isConfirmed);
@@ -182,7 +182,7 @@ export class Winners {
   #findBestCopy(ourContact: EncodedContact): Promise<Copy | undefined> {
     const { arbitration, finder } = this.#deps;
     const readMode = arbitration.isLeasedSet(ourContact) ? reads.set : reads.living;
-    return finder.valueOf(ourContact.id, readMode).catch(() => undefined);
+    return finder.findCopy(ourContact.id, readMode).catch(() => undefined);
   }
 
   /** Reports a displacement, and returns true, if a find has returned the contact that supersedes ours. */

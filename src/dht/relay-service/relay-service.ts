@@ -10,7 +10,7 @@ import type { Exact, Wanted } from '../../base/wire/messages.js';
 import { reachOf } from '../../base/wire/reach.js';
 import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
-import { exactOf } from '../confirm/wire-copies.js';
+import { copyToWire } from '../confirm/wire-copies.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { NodeDeps } from '../deps.js';
 import { announceFor, withdraw } from '../registrar/publish/announce.js';
@@ -130,8 +130,8 @@ async function findForOtherNode(
   // A very high `maxAgeMs` would let the find return a cached contact of any age, so bypass the cache then.
   const fresh = maxAgeMs > limits.cacheMs;
   const findOptions = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
-  const value = await deps.finder.valueOf(id, findOptions);
-  return value === undefined ? undefined : exactOf(value, startedAt);
+  const value = await deps.finder.findCopy(id, findOptions);
+  return value === undefined ? undefined : copyToWire(value, startedAt);
 }
 
 /** Tells a host that this relay is closing, in a FIND-NODE request. Resolves when the host responds. */

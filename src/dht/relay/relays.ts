@@ -100,7 +100,7 @@ export class Relays {
   }
 
   /** Call before a registration. Resolves once relays are found or all candidates failed. Does not reject. */
-  async ready(): Promise<void> {
+  async ensureRelays(): Promise<void> {
     if (this.#isClosed || this.#addresses.length > 0) return;
     await this.#deps.meetNeighbours();
     await this.#checkNow();

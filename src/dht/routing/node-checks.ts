@@ -10,7 +10,7 @@ import { Verifier } from './verifier.js';
 
 /** The operations of `Routing` that the checks need. `Routing` documents them. */
 export interface CheckedTable {
-  known(contact: EncodedContact): EncodedContact | undefined;
+  storedContactOf(contact: EncodedContact): EncodedContact | undefined;
   isNeighbour(contact: EncodedContact): boolean;
   newNeighbours(listedNodes: readonly EncodedContact[]): readonly EncodedContact[];
   add(contact: EncodedContact): void;
@@ -124,7 +124,7 @@ export class NodeChecks {
 
   /** Checks that a node is alive. Unless the table has exactly this contact, its address is verified too. */
   async #checkLiveness(contact: EncodedContact): Promise<unknown> {
-    const isInTable = this.#table.known(contact)?.equals(contact);
+    const isInTable = this.#table.storedContactOf(contact)?.equals(contact);
     if (!isInTable) return this.#checkAddress(contact);
     // Check a neighbour with FIND-NODE instead of PING. The reply also reveals new nodes near us, which
     // spreads the work of looking up our own key over time.

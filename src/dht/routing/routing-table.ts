@@ -10,7 +10,7 @@ import { type Key, keyOfId } from '../../base/id/key.js';
 import { prefixOf } from '../../base/id/prefix.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isWithin, KindCounts, type Reach } from '../../base/wire/reach.js';
+import { isDialableWith, KindCounts, type Reach } from '../../base/wire/reach.js';
 
 export interface TableEntry {
   readonly key: Key;
@@ -106,7 +106,7 @@ export class RoutingTable {
     const { key } = contact;
     const bucket = bucketIndex(this.#options.own, key);
     if (bucket === undefined) return { type: 'own' };
-    const incumbent = this.at(key)?.contact;
+    const incumbent = this.getByKey(key)?.contact;
     const contactToStore = incumbent === undefined ? this.#arbitrateNewNode(contact) : contact;
     this.#lastAddOutcome = undefined;
     this.#buckets.add({
@@ -124,8 +124,8 @@ export class RoutingTable {
   }
 
   /** Records a response from the node, if the table has exactly this contact. */
-  touch(contact: EncodedContact, now: number): void {
-    const entry = this.at(contact.key);
+  recordResponse(contact: EncodedContact, now: number): void {
+    const entry = this.getByKey(contact.key);
     if (!entry?.contact.equals(contact)) return;
     const shouldMoveToEnd = now - entry.verifiedAt >= MIN_REORDER_INTERVAL_MS;
     entry.verifiedAt = now;
@@ -134,11 +134,11 @@ export class RoutingTable {
   }
 
   get(id: ContactId): TableEntry | undefined {
-    return this.at(keyOfId(id));
+    return this.getByKey(keyOfId(id));
   }
 
   /** The entry of the node with this key. */
-  at(key: Key): TableEntry | undefined {
+  getByKey(key: Key): TableEntry | undefined {
     return this.#buckets.get(key) ?? undefined;
   }
 
@@ -158,7 +158,7 @@ export class RoutingTable {
     const closest = new ClosestList<TableEntry>(target, count);
     for (const entry of this.#entries) {
       if (entry.failures > 0 && !includesFailing) continue;
-      if (filter === undefined || isWithin(filter, entry.contact)) closest.add(entry, entry.prefix);
+      if (filter === undefined || isDialableWith(filter, entry.contact)) closest.add(entry, entry.prefix);
     }
     return closest.items;
   }
@@ -176,7 +176,7 @@ export class RoutingTable {
       const entryDistance = (entry.prefix ^ targetPrefix) >>> 0;
       if (entryDistance > referenceDistance) continue;
       if (entryDistance === referenceDistance && compareDistance(target, entry.key, reference) >= 0) continue;
-      if (filter !== undefined && !isWithin(filter, entry.contact)) continue;
+      if (filter !== undefined && !isDialableWith(filter, entry.contact)) continue;
       closerCount++;
       if (closerCount === count) return true;
     }

@@ -13,7 +13,7 @@ import { LatestMap } from '../../base/runtime/latest-map.js';
 import { jittered } from '../../base/runtime/random.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isWithin, type Reach } from '../../base/wire/reach.js';
+import { isDialableWith, type Reach } from '../../base/wire/reach.js';
 import type { RoutingDeps } from './deps.js';
 import { Filler } from './filler.js';
 import { healthReport, type RoutingHealth } from './health-report.js';
@@ -113,7 +113,7 @@ export class Routing implements CheckedTable {
   }
 
   /** Adds a node that has answered at these addresses, and forgets other nodes that were known there. */
-  addAt(contact: EncodedContact, addresses: readonly TransportInfo[]): void {
+  addAtAddresses(contact: EncodedContact, addresses: readonly TransportInfo[]): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
     for (const address of addresses) this.#assignAddress(contact, address);
     this.add(contact);
@@ -152,7 +152,8 @@ export class Routing implements CheckedTable {
    */
   verify(contact: EncodedContact, isOnDiallersMachine = false): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
-    const wasJustVerified = this.known(contact)?.equals(contact) && this.#hasRespondedRecently(contact);
+    const wasJustVerified =
+      this.storedContactOf(contact)?.equals(contact) && this.#hasRespondedRecently(contact);
     const isWaitingForRoom = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
     // Our check dials the node, which then checks us in turn. Skipping repeated checks ends that cycle.
     if (wasJustVerified || isWaitingForRoom) return;
@@ -167,7 +168,7 @@ export class Routing implements CheckedTable {
   onDialledBy(contact: EncodedContact, isOnDiallersMachine: boolean, hasRequestInFlight = false): void {
     const bucket = bucketIndex(this.#deps.own, contact.key);
     if (this.#isClosed || bucket === undefined || !this.#deps.isDialable(contact)) return;
-    const entry = this.#table.at(contact.key);
+    const entry = this.#table.getByKey(contact.key);
     if (entry !== undefined) {
       const hasFailedOrChanged = entry.failures > 0 || !entry.contact.equals(contact);
       if (hasFailedOrChanged) this.verify(contact, isOnDiallersMachine);
@@ -207,18 +208,18 @@ export class Routing implements CheckedTable {
   }
 
   /** The contact that the table has for the same node. It may differ from the argument. */
-  known({ key }: EncodedContact): EncodedContact | undefined {
-    return this.#table.at(key)?.contact;
+  storedContactOf({ key }: EncodedContact): EncodedContact | undefined {
+    return this.#table.getByKey(key)?.contact;
   }
 
   /** Whether the table lacks the node, and has room for it. */
   couldAdd(contact: EncodedContact): boolean {
-    return this.known(contact) === undefined && this.#hasRoomFor(contact.key);
+    return this.storedContactOf(contact) === undefined && this.#hasRoomFor(contact.key);
   }
 
   /** Whether the table has the node under another address. */
   hasOtherAddress(contact: EncodedContact): boolean {
-    const storedContact = this.known(contact);
+    const storedContact = this.storedContactOf(contact);
     return storedContact !== undefined && !haveSameAddresses(storedContact, contact);
   }
 
@@ -234,10 +235,10 @@ export class Routing implements CheckedTable {
 
   /** Records a response, which resets the failure count of the node's table entry. */
   recordResponse(contact: EncodedContact): void {
-    const entry = this.#table.at(contact.key);
+    const entry = this.#table.getByKey(contact.key);
     const hasRecovered = entry !== undefined && entry.failures > 0;
     if (hasRecovered) this.#cachedNetworkSize = undefined;
-    if (!this.#isClosed) this.#table.touch(contact, this.#deps.runtime.now());
+    if (!this.#isClosed) this.#table.recordResponse(contact, this.#deps.runtime.now());
   }
 
   /** Records that a node did not respond at the contact's address to a request sent at `sentAt`. */
@@ -247,7 +248,7 @@ export class Routing implements CheckedTable {
     this.#lastFailureAt = now;
     this.#quarantine.recordFailure(contact.id, now, contact);
     this.#hints.forget(contact.key);
-    const entry = this.#table.at(contact.key);
+    const entry = this.#table.getByKey(contact.key);
     if (entry === undefined || this.hasOtherAddress(contact)) return;
     // Requests that were in flight together count as one failure.
     const isAlreadyCounted = entry.failures > 0 && sentAt < entry.failedAt;
@@ -278,7 +279,7 @@ export class Routing implements CheckedTable {
   /** Removes a contact that this node is forbidden or unable to dial. The other node is not quarantined. */
   removeUndiallable(contact: EncodedContact): void {
     this.#hints.forget(contact.key);
-    if (this.known(contact)?.equals(contact)) this.remove(contact.id);
+    if (this.storedContactOf(contact)?.equals(contact)) this.remove(contact.id);
   }
 
   /** Whether the node was the last to answer at the address, within the last hour. */
@@ -332,19 +333,19 @@ export class Routing implements CheckedTable {
 
   /** Queues a liveness check if the node is in the table. */
   checkLiveness(contact: EncodedContact): void {
-    const storedContact = this.known(contact);
+    const storedContact = this.storedContactOf(contact);
     if (!this.#isClosed && storedContact !== undefined) this.#checks.queueLivenessCheck(storedContact);
   }
 
   /** Removes and quarantines a node that the application has reported as unreachable. */
-  unreachable(id: ContactId): void {
+  markUnreachable(id: ContactId): void {
     this.#hints.forget(keyOfId(id));
     this.#quarantine.recordFailure(id, this.#deps.runtime.now(), this.get(id));
     this.remove(id);
   }
 
   /** Makes lookups skip a failed node for longer, because the caller is already pinging it to see if it returns. */
-  onProbed(id: ContactId, probedContact: EncodedContact, quarantineMs: number): void {
+  prolongQuarantine(id: ContactId, probedContact: EncodedContact, quarantineMs: number): void {
     const now = this.#deps.runtime.now();
     this.#quarantine.prolong(id, probedContact, now, now + quarantineMs);
   }
@@ -389,7 +390,7 @@ export class Routing implements CheckedTable {
   }
 
   /** The nodes that a lookup starts from: the closest in the table, plus a few cached nodes from outside it. */
-  start(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
+  startNodesFor(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
     const tableNodes = this.closest(target, count, reach);
     // As a last resort, start from nodes that failed their last request.
     if (tableNodes.length === 0)
@@ -408,7 +409,7 @@ export class Routing implements CheckedTable {
     return this.#hints
       .closest(target, limits.hintsAWalk, now, closerThan)
       .filter((contact) => !this.#quarantine.hasContact(contact, now))
-      .filter((contact) => reach === undefined || isWithin(reach, contact));
+      .filter((contact) => reach === undefined || isDialableWith(reach, contact));
   }
 
   /** Records a lookup of `target`, which postpones the next refresh of its bucket. */
@@ -448,7 +449,7 @@ export class Routing implements CheckedTable {
 
   #isNewAndAskable(contact: EncodedContact): boolean {
     return (
-      this.#table.at(contact.key) === undefined &&
+      this.#table.getByKey(contact.key) === undefined &&
       !this.isQuarantined(contact.id, contact) &&
       this.#deps.isDialable(contact)
     );
@@ -497,7 +498,7 @@ export class Routing implements CheckedTable {
     const previousNode = this.#lastNodeByAddress.get(key)?.contact;
     this.#lastNodeByAddress.set(key, { contact, answeredAt: this.#deps.runtime.now() });
     if (previousNode === undefined || previousNode.id === contact.id) return;
-    const latestContact = this.known(previousNode) ?? previousNode;
+    const latestContact = this.storedContactOf(previousNode) ?? previousNode;
     const stillListsAddress = addressesOf(latestContact).some((other) => addressKey(other) === key);
     // The previous node has moved to another address, so it may still be running.
     if (!stillListsAddress) return;
@@ -531,7 +532,7 @@ export class Routing implements CheckedTable {
   }
 
   #hasRespondedRecently({ key }: EncodedContact): boolean {
-    const entry = this.#table.at(key);
+    const entry = this.#table.getByKey(key);
     return entry !== undefined && entry.verifiedAt > this.#deps.runtime.now() - RECENT_RESPONSE_MS;
   }
 

@@ -5,7 +5,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { idsInPart } from '../../base/wire/frames.js';
+import { takeIdsThatFit } from '../../base/wire/frames.js';
 import type { RpcClient } from '../../net/rpc/client.js';
 import { times } from '../times.js';
 
@@ -72,7 +72,7 @@ export class Listener {
 
   /** Sends one long poll, with as many ids to unsubscribe from as fit. Resolves to `undefined` if it fails. */
   #sendPoll(pollNumber: number, { client, signal }: ListenerDeps) {
-    const poll = { lease: this.token, number: pollNumber, ended: idsInPart(this.#idsToUnsubscribe) };
+    const poll = { lease: this.token, number: pollNumber, ended: takeIdsThatFit(this.#idsToUnsubscribe) };
     return client.poll(this.holder, poll, times.pollMs, signal).catch(() => undefined);
   }
 }

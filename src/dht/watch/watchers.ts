@@ -9,7 +9,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { processOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { idsInPart } from '../../base/wire/frames.js';
+import { takeIdsThatFit } from '../../base/wire/frames.js';
 import type { Exact, News, Poll } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 import type { Confirmer } from '../confirm/confirmer.js';
@@ -20,7 +20,7 @@ import { times } from '../times.js';
 import { fingerprintOf, NO_CONTACT } from './fingerprint.js';
 
 export interface WatchersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'contacts' | 'routing'> {
-  readonly confirmer: Pick<Confirmer, 'valueOf'>;
+  readonly confirmer: Pick<Confirmer, 'confirmedValueOf'>;
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
 }
 
@@ -209,7 +209,7 @@ export class Watchers {
     // If a host has failed its check, demand a new confirmation of every copy.
     const maxAgeMs = haveAllHostsConfirmed ? limits.republishMs : 0;
     const confirmOptions = { maxAgeMs, waitMs: HOST_WAIT_MS, alive: true };
-    const confirmedValue = await confirmer.valueOf(contacts.copiesOf(id), confirmOptions);
+    const confirmedValue = await confirmer.confirmedValueOf(contacts.copiesOf(id), confirmOptions);
     const value = contacts.orListedDuringRestart(id, confirmedValue);
     if (watchedId.responseFingerprint === undefined) return;
     const isHostSilent = value?.silent === 'host';
@@ -277,7 +277,7 @@ export class Watchers {
   /** A string that changes whenever our own registration of the id, or the contact in a replica, changes. */
   #fingerprintOfCopies(id: ContactId): string {
     const { held, registrations } = this.#deps.contacts;
-    const contacts = [registrations.own(id), ...held.copiesOf(id).map(({ contact }) => contact)];
+    const contacts = [registrations.get(id), ...held.copiesOf(id).map(({ contact }) => contact)];
     return contacts.map(fingerprintOf).sort().join();
   }
 }
@@ -287,7 +287,7 @@ function takeChangedIds(watcher: Watcher, pollNumber: number): readonly ContactI
   if (watcher.lastResponse?.pollNumber !== pollNumber) {
     // Another poll may have been answered while this one waited, and that response may have been lost.
     requeueUnacknowledged(watcher, pollNumber);
-    watcher.lastResponse = { pollNumber, changedIds: idsInPart(watcher.changedIds) };
+    watcher.lastResponse = { pollNumber, changedIds: takeIdsThatFit(watcher.changedIds) };
   }
   return watcher.lastResponse.changedIds;
 }

@@ -249,7 +249,7 @@ export class Watches {
     watch.value = value;
     watch.isOwnRegistration =
       value.contact !== undefined &&
-      this.#deps.contacts.registrations.own(watch.id)?.equals(value.contact) === true;
+      this.#deps.contacts.registrations.get(watch.id)?.equals(value.contact) === true;
     for (const wake of watch.readers) wake();
   }
 

@@ -34,7 +34,7 @@ export interface DialPolicyDeps {
   };
   readonly self: { readonly contact: EncodedContact };
   /** `known` returns the routing table's entry for the contact's id. */
-  readonly routing: { known(contact: EncodedContact): EncodedContact | undefined };
+  readonly routing: { storedContactOf(contact: EncodedContact): EncodedContact | undefined };
   readonly bootstrap: { isSeed(addressKey: string): boolean };
 }
 
@@ -141,7 +141,7 @@ export class DialPolicy {
 
   /** The table entry with the contact's id, if it has the same addresses. */
   #known(contact: EncodedContact): EncodedContact | undefined {
-    const entry = this.#deps.routing.known(contact);
+    const entry = this.#deps.routing.storedContactOf(contact);
     return entry && haveSameAddresses(entry, contact) ? entry : undefined;
   }
 

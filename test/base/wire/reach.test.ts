@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isBridging, isWithin, KindCounts, reachOf } from '../../../src/base/wire/reach.js';
+import { isBridging, isDialableWith, KindCounts, reachOf } from '../../../src/base/wire/reach.js';
 import { encodedOf } from '../../support/contacts.js';
 
 /** A node with an address of each type. */
@@ -22,9 +22,9 @@ describe('reachOf', () => {
 
 describe('isWithin', () => {
   it('holds for a contact with one address of those types', () => {
-    expect(isWithin(new Set(['ws']), nodeOf('tcp', 'ws'))).to.equal(true);
-    expect(isWithin(new Set(['ws', 'quic']), nodeOf('tcp'))).to.equal(false);
-    expect(isWithin(new Set(['ws']), encodedOf('dial-only'))).to.equal(false);
+    expect(isDialableWith(new Set(['ws']), nodeOf('tcp', 'ws'))).to.equal(true);
+    expect(isDialableWith(new Set(['ws', 'quic']), nodeOf('tcp'))).to.equal(false);
+    expect(isDialableWith(new Set(['ws']), encodedOf('dial-only'))).to.equal(false);
   });
 });
 

@@ -45,7 +45,7 @@ class Voter extends AskedHosts {
     contacts: this.contacts,
     routing: { isAmongClosest: () => true, hasAnsweredAt: () => false, checkAddress() {} },
     claims: { isClaiming: () => this.isClaiming },
-    extensions: { withheld() {} },
+    extensions: { reservedForAbsentHost() {} },
     handoff: { receiver: { unconfirmedCopiesOf: () => this.handedOff } },
     formerOwners: { onTakeOver: (_id: unknown, _by: unknown, stamp: number) => this.takeovers.push(stamp) },
   } as never);

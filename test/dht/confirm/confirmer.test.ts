@@ -7,14 +7,14 @@ import { AskedHosts, answerAbout, hostedAt, isLeased, union } from '../../suppor
 const usual = { maxAgeMs: 30_000, waitMs: 500, alive: false };
 const [backup, primary] = [hostedAt('backup', { clock: 1 }), hostedAt('primary', { clock: 2 })];
 const confirm = (world: AskedHosts, copies: readonly Copy[], needs: Partial<ConfirmOptions> = {}) =>
-  world.runtime.run(Promise.resolve(world.confirmer.valueOf(copies, { ...usual, ...needs })));
+  world.runtime.run(Promise.resolve(world.confirmer.confirmedValueOf(copies, { ...usual, ...needs })));
 const both = (world: AskedHosts) => [world.copy(backup), world.copy(primary)];
 
 describe('Confirmer', () => {
   it('returns a young winner at once, however old the losers are', () => {
     const world = new AskedHosts();
     const young = world.copy(primary, 30_000);
-    expect(world.confirmer.valueOf([world.copy(backup), young], usual)).to.equal(young);
+    expect(world.confirmer.confirmedValueOf([world.copy(backup), young], usual)).to.equal(young);
   });
 
   it('does not wait for a loser once the winner is confirmed', async () => {
@@ -45,7 +45,9 @@ describe('Confirmer', () => {
     const world = new AskedHosts();
     world.answers.set('primary', new DisgoverError('DIAL_FAILED', 'refused'));
     expect((await confirm(world, [world.copy(primary)]))?.silent).to.equal('host');
-    expect(await confirm(world, [world.copy(primary)], { dropsRefused: true })).to.equal(undefined);
+    expect(await confirm(world, [world.copy(primary)], { dropsIfConnectionRefused: true })).to.equal(
+      undefined,
+    );
   });
 
   it('never returns a contact that only a third node has named', async () => {

@@ -58,7 +58,10 @@ describe('HostChecks', () => {
       expect(await askWithin(world, hostedAt('host', {}, 'other'))).to.deep.equal(SILENT);
       expect(world.pings).to.have.length(1);
       await world.runtime.advance(100);
-      expect([(await askWithin(world)).type, world.hostChecks.silentHosts]).to.deep.equal(['confirmed', 0]);
+      expect([(await askWithin(world)).type, world.hostChecks.silentHostCount]).to.deep.equal([
+        'confirmed',
+        0,
+      ]);
     });
 
     it('asks again after a second for a fresh find', async () => {
@@ -118,7 +121,7 @@ describe('HostChecks', () => {
     it(`takes ${code} as ${confirmation.type}, and ${remembered ? 'remembers' : 'forgets'} it`, async () => {
       const world = new AskedHosts();
       world.answers.set('host', new DisgoverError(code, 'x'));
-      expect([await askWithin(world), world.hostChecks.silentHosts]).to.deep.equal([
+      expect([await askWithin(world), world.hostChecks.silentHostCount]).to.deep.equal([
         confirmation,
         remembered,
       ]);

@@ -10,7 +10,7 @@ function setUp() {
   const cache = new ContactCache(() => clock.now);
   const set = (contact: EncodedContact, ttlMs: number) =>
     cache.set(
-      { contact, until: clock.now + ttlMs, status: 'confirmed' as const, seenAt: clock.now, stamp: 0 },
+      { contact, expiresAt: clock.now + ttlMs, status: 'confirmed' as const, seenAt: clock.now, stamp: 0 },
       limits.cacheMs,
     );
   return { clock, cache, set };

@@ -445,7 +445,7 @@ describe('Contacts', () => {
     it('answers with the union, and announces its own part', () => {
       const node = setUp();
       expect(node.workers).to.deep.equal(['a', 'b', 'mine']);
-      expect(node.contacts.registrations.own(id)?.equals(part(own, 'mine'))).to.equal(true);
+      expect(node.contacts.registrations.get(id)?.equals(part(own, 'mine'))).to.equal(true);
     });
 
     it('keeps the union as long as one of the others announces its part', () => {

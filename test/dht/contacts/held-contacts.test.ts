@@ -15,7 +15,7 @@ class Holder {
   readonly held = new HeldContacts(own, () => this.now);
 
   copy(contact: EncodedContact, ttlMs: number = HOUR): HostCopy {
-    return { contact, until: this.now + ttlMs, status: 'confirmed' as const, seenAt: this.now, stamp: 0 };
+    return { contact, expiresAt: this.now + ttlMs, status: 'confirmed' as const, seenAt: this.now, stamp: 0 };
   }
 
   announce(contact: EncodedContact): void {
@@ -24,7 +24,7 @@ class Holder {
 
   get(id: ContactId) {
     const [copy] = this.held.copiesOf(id);
-    return copy && { contact: copy.contact, ttlMs: copy.until - this.now };
+    return copy && { contact: copy.contact, ttlMs: copy.expiresAt - this.now };
   }
 }
 

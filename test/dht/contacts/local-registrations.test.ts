@@ -17,8 +17,8 @@ describe('LocalRegistrations', () => {
   it('returns the registered contact', () => {
     const { registrations } = setUp();
     registrations.set(own);
-    expect(registrations.current(own.id)).to.equal(own);
-    expect(registrations.own(own.id)).to.equal(own);
+    expect(registrations.winningContact(own.id)).to.equal(own);
+    expect(registrations.get(own.id)).to.equal(own);
     expect([registrations.has(own.id), registrations.size]).to.deep.equal([true, 1]);
   });
 
@@ -26,25 +26,25 @@ describe('LocalRegistrations', () => {
     const { registrations, clock } = setUp();
     registrations.set(own);
     registrations.apply(own.id, { type: 'ranked', rival: unconfirmedCopy(theirs, 5_000) });
-    expect(registrations.current(own.id)).to.equal(theirs);
-    expect(registrations.own(own.id)).to.equal(own);
+    expect(registrations.winningContact(own.id)).to.equal(theirs);
+    expect(registrations.get(own.id)).to.equal(own);
     clock.now = 4_999;
-    expect(registrations.current(own.id)).to.equal(theirs);
+    expect(registrations.winningContact(own.id)).to.equal(theirs);
     clock.now = 5_000;
-    expect(registrations.current(own.id)).to.equal(own);
+    expect(registrations.winningContact(own.id)).to.equal(own);
   });
 
   it('never expires a registration', () => {
     const { registrations, clock } = setUp();
     registrations.set(own);
     clock.now = 100 * limits.registrationMs;
-    expect(registrations.current(own.id)).to.equal(own);
+    expect(registrations.winningContact(own.id)).to.equal(own);
   });
 
   it('ignores contacts of ids that are not registered', () => {
     const { registrations } = setUp();
     registrations.apply(own.id, { type: 'ranked', rival: unconfirmedCopy(theirs, 5_000) });
-    expect([registrations.size, registrations.current(own.id)]).to.deep.equal([0, undefined]);
+    expect([registrations.size, registrations.winningContact(own.id)]).to.deep.equal([0, undefined]);
   });
 
   it('forgets a deleted registration', () => {

@@ -10,7 +10,7 @@ const relay = encodedNodeOf('relay');
 const successor = encodedOf('successor', { transport: host.contact.transport });
 const direct: Copy = {
   contact: hostedAt('host'),
-  until: 1,
+  expiresAt: 1,
   status: 'confirmed' as const,
   seenAt: 0,
   stamp: 0,
@@ -23,7 +23,7 @@ describe('mayReplace', () => {
   const cases: readonly (readonly [string, boolean, Copy, Sender])[] = [
     ['its host, also from a new address', true, direct, { from: encodedOf('host') }],
     ['a node that has answered at its address', true, direct, { from: successor, isAddressProved: true }],
-    ['a node that only claims its address', false, direct, { from: successor, isAddressTaken: true }],
+    ['a node that only claims its address', false, direct, { from: successor, isAddressTrusted: true }],
     ['a node at another address', false, direct, { from: relay, isAddressProved: true }],
     ['a node that says it relays for a host with an address', false, direct, { from: relay, host: host.id }],
     ['its relay, for its host', true, relayed, { from: relay, host: host.id }],

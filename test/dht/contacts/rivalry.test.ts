@@ -32,7 +32,7 @@ describe('a contested registration', () => {
   ])
     it(`is ${state} after: ${story}`, () => {
       const rivalry = after(story);
-      expect([rivalry.state, rivalry.confirmed?.contact.data]).to.deep.equal([state, confirmed]);
+      expect([rivalry.state, rivalry.confirmedRival?.contact.data]).to.deep.equal([state, confirmed]);
     });
 
   it('stays overtaken until it is registered again', () => {

@@ -143,7 +143,7 @@ describe('Contacts, with a set that has leases', () => {
       const node = new Node();
       node.observe(part(own, 'o'), { type: 'registered' });
       node.observe(part(ada, 'a', 'o'), { type: 'reported', ttlMs: HOUR, from: grace });
-      expect(workersIn(node.contacts.registrations.own(id))).to.equal('o');
+      expect(workersIn(node.contacts.registrations.get(id))).to.equal('o');
       expect([workersIn(node.contacts.registeredValue(id)), node.answer]).to.deep.equal(['a,o', 'o']);
       node.now += limits.cacheMs + 1;
       expect(workersIn(node.contacts.registeredValue(id))).to.equal('o');

@@ -10,7 +10,7 @@ const valuesBy = (arbiter?: ArbiterFunction, isPart?: typeof isLeased) =>
 const copyAt = (host: string, fields: Record<string, unknown>, facts: Partial<Copy> = {}): Copy =>
   ({
     contact: hostedAt(host, fields),
-    until: 1_000,
+    expiresAt: 1_000,
     status: 'confirmed' as const,
     seenAt: 0,
     stamp: 0,
@@ -21,8 +21,8 @@ const [low, middle, high] = [1, 2, 3].map((clock) => copyAt(`host-${clock}`, { c
   Copy,
   Copy,
 ];
-const a = copyAt('a', { data: ['a'] }, { until: 100, seenAt: 20 });
-const b = copyAt('b', { data: ['b'] }, { until: 200, seenAt: 10 });
+const a = copyAt('a', { data: ['a'] }, { expiresAt: 100, seenAt: 20 });
+const b = copyAt('b', { data: ['b'] }, { expiresAt: 200, seenAt: 10 });
 
 describe('Values', () => {
   it('returns the winning copy itself', () => {
@@ -50,12 +50,12 @@ describe('Values', () => {
 
   it('calls a result that equals no copy a merge, as old as its oldest copy', () => {
     const merge = valuesBy(union).arbitrate([a, b]);
-    expect(merge).to.include({ isMerge: true, seenAt: 10, until: 200 });
+    expect(merge).to.include({ isMerge: true, seenAt: 10, expiresAt: 200 });
     expect(merge?.contact.contact.data).to.deep.equal(['a', 'b']);
   });
 
   it('ends a set with leases with its first part', () => {
-    expect(valuesBy(union, isLeased).arbitrate([a, b])?.until).to.equal(100);
+    expect(valuesBy(union, isLeased).arbitrate([a, b])?.expiresAt).to.equal(100);
   });
 
   it('asks the arbiter once for the same copies, and again when one has changed', () => {

@@ -32,7 +32,7 @@ describe('HandoffReceiver', () => {
       isWanted: () => true,
       askHost: async (copy) => answer(asked.push({ at: runtime.now() }), copy),
       askHostWithin: async () => SILENT,
-      store: ({ contact, until }) => held.push({ contact, ttlMs: until - runtime.now() }),
+      store: ({ contact, expiresAt }) => held.push({ contact, ttlMs: expiresAt - runtime.now() }),
     });
     return { runtime, asked, held, receiver };
   };

@@ -36,14 +36,14 @@ function newcomerBeside(...behaviours: Behaviour[]) {
     findNode,
   } as never);
   const lookUp = () => {
-    const fetch = share.begin(true) as ShareFetch;
+    const fetch = share.beginFetch(true) as ShareFetch;
     for (const [i, contact] of neighbours.entries()) {
       const nodes = { contacts: [], hasMore: behaviours[i] === 'has more' };
       const type = behaviours[i] === 'is silent' ? 'failed' : 'answered';
       fetch.onStep({ type, peer: { contact }, nodes, error: timeout } as never);
     }
-    void share.finish(fetch);
-    return fetch.part.number;
+    void share.finishFetch(fetch);
+    return fetch.shareRequest.number;
   };
   lookUp();
   return { runtime, share, behaviours, requests, lookUp };

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { addressesOf } from '../../../src/base/wire/addresses.js';
-import { converge } from '../../../src/dht/lookup/converge.js';
+import { sendToClosestNodes } from '../../../src/dht/lookup/converge.js';
 import { contactAtDistance, encodedOf } from '../../support/contacts.js';
 import { keyOfName } from '../../support/ids.js';
 import { LookupNetwork } from '../../support/lookup-network.js';
 import { nodesReply } from '../../support/sessions.js';
 
-describe('converge', () => {
+describe('sendToClosestNodes', () => {
   it('announces to the address at which a node has answered, although its former address was listed first', async () => {
     const target = keyOfName('thing');
     const moved = contactAtDistance(target, 1, { transport: { type: 'memory', host: 'former', port: 1 } });
@@ -24,7 +24,7 @@ describe('converge', () => {
     });
     await world.runtime.run(async () => {
       const query = { target: { key: target }, announced: [encodedOf('thing')] };
-      await converge(world.lookupRunner, query, {}, ({ type }) => {
+      await sendToClosestNodes(world.lookupRunner, query, {}, ({ type }) => {
         expect(type).to.equal('answered');
         return false;
       });
@@ -39,7 +39,7 @@ describe('converge', () => {
       await world.runtime.run(async () => {
         world.alarms.after(2_000, () => world.silent.clear());
         const query = { target: { key: world.target }, announced: [encodedOf('thing')] };
-        await converge(world.lookupRunner, query, options, () => false);
+        await sendToClosestNodes(world.lookupRunner, query, options, () => false);
       });
       const told = world.asked.filter((_, i) => world.queries[i]?.announced !== undefined);
       expect(told).to.have.members([8, 9]);

@@ -46,7 +46,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       finding.findsFor.set(1, finding.thing());
       finding.ttlSeconds = 20;
       await finding.find();
-      expect(Number(finding.contacts.cache.get(finding.id)?.until) - finding.runtime.now()).to.be.within(
+      expect(Number(finding.contacts.cache.get(finding.id)?.expiresAt) - finding.runtime.now()).to.be.within(
         19_000,
         20_000,
       );
@@ -124,7 +124,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
 
   context('when it runs on behalf of another node', () => {
     const findFor = ({ finder, id }: Finding) =>
-      finder.valueOf(id, { onBehalf: false, timeoutMs: limits.onBehalfMs });
+      finder.findCopy(id, { onBehalf: false, timeoutMs: limits.onBehalfMs });
     const finding = () => {
       const world = new Finding({ start: [1] });
       world.beyond.add(1);
@@ -156,7 +156,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       world.ttlSeconds = 20;
       const found = await world.runtime.run(findFor(world));
       expect(found?.contact.contact).to.deep.equal(world.thing());
-      expect(Number(found?.until) - world.runtime.now()).to.be.within(19_000, 20_000);
+      expect(Number(found?.expiresAt) - world.runtime.now()).to.be.within(19_000, 20_000);
     });
   });
 

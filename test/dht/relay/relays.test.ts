@@ -73,7 +73,7 @@ const refused = new DisgoverError('DIAL_FAILED', 'nobody there');
 /** Has its relays, and something registered that says so. */
 async function ready(world = new World()): Promise<World> {
   world.isNeeded = false;
-  await world.relays.ready();
+  await world.relays.ensureRelays();
   world.isNeeded = true;
   return world;
 }
@@ -111,11 +111,11 @@ describe('Relays', () => {
   it('leave no timer when the node closes, even during a search for relays', async () => {
     const world = await ready();
     await world.runtime.advance(PERIOD - 1);
-    const looking = world.relays.ready();
+    const looking = world.relays.ensureRelays();
     world.relays.close();
     await looking;
     const other = new World();
-    const first = other.relays.ready();
+    const first = other.relays.ensureRelays();
     other.relays.close();
     await first;
     expect([world.runtime.pendingTimers, other.runtime.pendingTimers, other.names]).to.deep.equal([0, 0, []]);

@@ -235,7 +235,7 @@ describe('Routing', () => {
       const a = encodedNodeOf('a');
       table.add(a);
       table.routing.recordFailure(a);
-      expect(table.routing.start(a.key, 3)).to.deep.equal([a]);
+      expect(table.routing.startNodesFor(a.key, 3)).to.deep.equal([a]);
       expect(table.routing.closest(a.key, 3)).to.deep.equal([]);
     });
 
@@ -367,7 +367,7 @@ describe('Routing', () => {
       expect(table.addressPings.pinged).to.deep.equal([]);
       // So many are to be checked that the next is not asked for the place.
       for (const node of near) table.routing.recordFailure(node);
-      table.routing.unreachable(first.id);
+      table.routing.markUnreachable(first.id);
       table.routing.verify(waiting);
       await table.settle();
       expect(table.addressPings.pinged).to.deep.equal([waiting]);
@@ -378,7 +378,7 @@ describe('Routing', () => {
       table.add(d, e);
       await table.settle();
       table.addressPings.dead.add(e.id);
-      table.routing.unreachable(a.id);
+      table.routing.markUnreachable(a.id);
       await table.settle();
       expect(table.addressPings.pinged).to.deep.equal([e, d]);
       expect(table.routing.get(d.id)).to.equal(d);
@@ -442,7 +442,7 @@ describe('Routing', () => {
 
     it('takes the place of the former one', () => {
       const table = new Table();
-      for (const name of ['a', 'b', 'c']) table.routing.addAt(at(name), [address]);
+      for (const name of ['a', 'b', 'c']) table.routing.addAtAddresses(at(name), [address]);
       expect([...table.routing.contacts()]).to.deep.equal([at('c')]);
       expect(table.removed).to.deep.equal([at('a').id, at('b').id]);
       expect(table.replaced).to.deep.equal(table.removed);
@@ -451,24 +451,24 @@ describe('Routing', () => {
     it('keeps the former node if it has since answered at another address', () => {
       const table = new Table();
       const moved = { ...address, port: 2 };
-      table.routing.addAt(at('a'), [address]);
-      table.routing.addAt(at('a', moved), [moved]);
-      table.routing.addAt(at('b'), [address]);
+      table.routing.addAtAddresses(at('a'), [address]);
+      table.routing.addAtAddresses(at('a', moved), [moved]);
+      table.routing.addAtAddresses(at('b'), [address]);
       expect([...table.routing.contacts()]).to.have.deep.members([at('a', moved), at('b')]);
     });
 
     it('leaves those at other paths of the same port', () => {
       const table = new Table();
       const ws = ['/a', '/b'].map((path) => ({ type: 'ws', host: 'shared', port: 1, path }));
-      for (const [i, info] of ws.entries()) table.routing.addAt(at(`${i}`, info), [info]);
+      for (const [i, info] of ws.entries()) table.routing.addAtAddresses(at(`${i}`, info), [info]);
       expect(table.routing.size).to.equal(2);
     });
 
     it('leaves those whose contact merely names the address', () => {
       const table = new Table();
       const [own, claimed] = [{ ...address, port: 2 }, address];
-      table.routing.addAt(at('a'), [address]);
-      table.routing.addAt(at('liar', [own, claimed]), [own]);
+      table.routing.addAtAddresses(at('a'), [address]);
+      table.routing.addAtAddresses(at('liar', [own, claimed]), [own]);
       expect(table.routing.size).to.equal(2);
     });
 
@@ -482,10 +482,10 @@ describe('Routing', () => {
       ];
       table.add(a, b, c);
       const addresses = addressesOf(waiting);
-      table.routing.addAt(waiting, addresses);
+      table.routing.addAtAddresses(waiting, addresses);
       expect(table.routing.sizes()).to.deep.include({ replacements: 1, hints: 1 });
       const [{ id }] = nodesInBucket(own, 254, 1) as [EncodedContact];
-      table.routing.addAt(EncodedContact.from({ id, transport: addresses[0] }), addresses);
+      table.routing.addAtAddresses(EncodedContact.from({ id, transport: addresses[0] }), addresses);
       expect(table.routing.sizes()).to.deep.include({ replacements: 0, hints: 0 });
     });
   });
@@ -507,7 +507,7 @@ describe('Routing', () => {
       const table = new Table();
       const a = encodedNodeOf('a');
       table.add(a);
-      table.routing.unreachable(a.id);
+      table.routing.markUnreachable(a.id);
       expect(table.removed).to.deep.equal([a.id]);
       expect(table.routing.isQuarantined(a.id)).to.equal(true);
     });
@@ -606,7 +606,7 @@ describe('Routing', () => {
       table.routing.refresh();
       await table.settle(MINUTE);
       const [gone] = table.routing.contacts();
-      table.routing.unreachable(gone?.id as EncodedContact['id']);
+      table.routing.markUnreachable(gone?.id as EncodedContact['id']);
       await table.settle(5 * MINUTE);
       expect(table.routing.size).to.equal(3);
     });
@@ -648,7 +648,7 @@ describe('Routing', () => {
 
     it('also starts from six hints, closest first', () => {
       const { routing } = setUp();
-      const start = routing.start(target, 3);
+      const start = routing.startNodesFor(target, 3);
       expect(start).to.have.members([referrer, ...start.filter(({ id }) => id !== referrer.id)]);
       expect(start.filter(({ id }) => id !== referrer.id).map(({ id }) => id)).to.deep.equal(
         closestNamed.slice(0, 6).map(({ id }) => id),
@@ -663,23 +663,23 @@ describe('Routing', () => {
     it('leaves out nodes no closer than those that it asks first anyway', () => {
       const table = setUp();
       table.add(...closestNamed.slice(0, 3));
-      expect(table.routing.start(target, 20)).to.deep.equal(table.routing.closest(target, 20));
+      expect(table.routing.startNodesFor(target, 20)).to.deep.equal(table.routing.closest(target, 20));
     });
 
     it('leaves out a node that did not answer, though others name it again', () => {
       const { routing } = setUp();
       const [first] = closestNamed as [EncodedContact];
       routing.recordFailure(first);
-      expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
+      expect(routing.startNodesFor(target, 3).map(({ id }) => id)).not.to.include(first.id);
       routing.addHints([first], referrer);
-      expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
+      expect(routing.startNodesFor(target, 3).map(({ id }) => id)).not.to.include(first.id);
     });
 
     it('leaves out nodes that may not be dialled, and those that the application calls unreachable', () => {
       const { routing } = setUp();
       const [a, b] = closestNamed as [EncodedContact, EncodedContact];
       routing.removeUndiallable(a);
-      routing.unreachable(b.id);
+      routing.markUnreachable(b.id);
       expect(routing.sizes().hints).to.equal(9);
     });
 
@@ -693,20 +693,20 @@ describe('Routing', () => {
         await table.settle(limits.goodbyeMs - 1);
         routing.addHints([gone], referrer);
         await table.settle(1);
-        expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(gone.id);
+        expect(routing.startNodesFor(target, 3).map(({ id }) => id)).not.to.include(gone.id);
       });
 
     it('starts with a node that has answered, and had no place in its bucket', () => {
       const table = new Table();
       table.add(...nodesInBucket(own, 255, 3), ...nodesInBucket(own, 255, 4).slice(3));
       const waiting = nodesInBucket(own, 255, 4)[3] as EncodedContact;
-      expect(table.routing.start(waiting.key, 3)[0]?.id).to.equal(waiting.id);
+      expect(table.routing.startNodesFor(waiting.key, 3)[0]?.id).to.equal(waiting.id);
     });
 
     it('does not start from hints alone when the table is empty', () => {
       const table = new Table();
       table.routing.addHints(named, referrer);
-      expect(table.routing.start(target, 3)).to.deep.equal([]);
+      expect(table.routing.startNodesFor(target, 3)).to.deep.equal([]);
     });
 
     it('keeps no hint of itself, and none without a budget', () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Poll } from '../../../src/base/wire/messages.js';
-import { exactOf } from '../../../src/dht/confirm/wire-copies.js';
+import { copyToWire } from '../../../src/dht/confirm/wire-copies.js';
 import { times } from '../../../src/dht/times.js';
 import { Watchers } from '../../../src/dht/watch/watchers.js';
 import { AskedHosts, answerAbout, hostedAt } from '../../support/asked-hosts.js';
@@ -28,7 +28,7 @@ class Holder extends AskedHosts {
   constructor() {
     super();
     this.store(contact);
-    this.lease = this.watchers.add(id, watcher, exactOf(this.copy(contact, 0), this.now));
+    this.lease = this.watchers.add(id, watcher, copyToWire(this.copy(contact, 0), this.now));
   }
 
   store(version: EncodedContact): void {

@@ -35,7 +35,7 @@ class Node {
         runtime: this.runtime,
       },
       self: { contact: encodedOf('self', { transport: own.map((host) => at(host)) }) },
-      routing: { known: (contact) => (contact === known ? contact : undefined) },
+      routing: { storedContactOf: (contact) => (contact === known ? contact : undefined) },
       bootstrap: { isSeed: (key) => seeds.some((seed) => addressesOf(seed).map(addressKey).includes(key)) },
     });
     for (const seed of seeds) this.policy.trust(seed);

@@ -26,10 +26,10 @@ export interface RegisterRequest extends Caller {
  */
 export interface ClaimSettings extends StampOptions {
   /** An ended version, such as a dead owner's contact. The new version must still supersede it. */
-  readonly follows?: EncodedContact | undefined;
+  readonly endedPredecessor?: EncodedContact | undefined;
   readonly leaseMs?: number | undefined;
   /** Runs just before the registration changes. It throws to prevent the change. */
-  readonly check?: () => unknown;
+  readonly assertMayChange?: () => unknown;
 }
 
 /** Stores and announces the contact, then calls `call.onDone`. */
@@ -94,7 +94,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     this.#sequenceNumber = this.#overlap.lastCallBegun;
     if (!this.deps.self.isClientOnly) return this.#announceFirstVersion();
     // A client-only node needs relays first, because the contact contains their addresses.
-    this.deps.relays.ready().then(
+    this.deps.relays.ensureRelays().then(
       () => this.onDone(),
       (error) => this.onAbort(error),
     );
@@ -107,7 +107,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     if (announcedVersion === undefined) return this.#announceFirstVersion();
     const newerVersion = this.#mayRetry() ? this.#buildRetryVersion(announcedVersion) : undefined;
     if (newerVersion !== undefined) {
-      this.claimSettings?.check?.();
+      this.claimSettings?.assertMayChange?.();
       return this.#announce(newerVersion);
     }
     const mustWait = this.#startWinnerCheck(announcedVersion.id);
@@ -181,11 +181,11 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     const { contacts, builder } = this.deps;
     const overlap = this.#overlap as Overlap;
     const { id } = overlap;
-    this.claimSettings?.check?.();
+    this.claimSettings?.assertMayChange?.();
     const firstVersion = builder.nextOf(this.#predecessor(id), this.input);
     const isOverruledByLaterCall = overlap.lastCallApplied > this.#sequenceNumber;
     if (isOverruledByLaterCall) return this.#currentContact(firstVersion);
-    this.#replacedVersion = contacts.registrations.own(id);
+    this.#replacedVersion = contacts.registrations.get(id);
     if (this.#replacedVersion === undefined) overlap.isTentative = true;
     overlap.lastCallApplied = this.#sequenceNumber;
     return this.#announce(firstVersion);
@@ -195,8 +195,8 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   #predecessor(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.deps;
     // An update of a claim builds on our own version, so that it does not take the id back from a new owner.
-    if (this.claimSettings?.keepsStamp) return contacts.registrations.own(id);
-    return contacts.latestVersion(id, this.claimSettings?.follows);
+    if (this.claimSettings?.keepsStamp) return contacts.registrations.get(id);
+    return contacts.latestVersion(id, this.claimSettings?.endedPredecessor);
   }
 
   /** Stores and announces the version, or fails the call if the node has closed. */

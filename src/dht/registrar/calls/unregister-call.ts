@@ -24,7 +24,7 @@ export function endRegistration(
 ): boolean {
   const { contacts, self, relayed, announcer } = deps;
   const { id } = contact;
-  const ourContact = contacts.registrations.own(id);
+  const ourContact = contacts.registrations.get(id);
   const withdrawal = ourContact === undefined ? undefined : self.withdrawalOf(ourContact);
   if (id === self.contact.id) return false;
   if (condition === 'unlessOutdated' && contacts.hasNewerVersion(contact)) return false;
@@ -57,7 +57,7 @@ export class UnregisterCall extends Call<boolean> {
     if (idOrContact instanceof EncodedContact) return this.#withdraw(idOrContact, 'unlessOutdated');
     if (!isIdAlone(idOrContact)) return this.#withdraw(builder.readWithdrawal(idOrContact), 'unlessOutdated');
     const id = contactIdOf(idOrContact);
-    const ourContact = contacts.registrations.own(id);
+    const ourContact = contacts.registrations.get(id);
     if (ourContact !== undefined) return this.#withdraw(ourContact, 'always');
     // Nothing is registered yet, but an earlier call may be about to register the id.
     overlaps.overrule(id);

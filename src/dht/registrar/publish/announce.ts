@@ -3,8 +3,8 @@
 import {
   type DisgoverError,
   type FaultCode,
+  isConnectionRefused,
   isContactRefused,
-  isRefused,
   RequestRefused,
 } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -15,7 +15,7 @@ import { ANY_COPY, type Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import { lifetimeMsOf } from '../../contacts/copy.js';
-import { type ConvergeOptions, converge } from '../../lookup/converge.js';
+import { type ConvergeOptions, sendToClosestNodes } from '../../lookup/converge.js';
 import { INCOMPLETE_LOOKUP, type LookupRunner } from '../../lookup/lookup-runner.js';
 import type { QueryStep } from '../../lookup/run-lookup.js';
 import { AckCounter, type AckLevel } from './acks.js';
@@ -86,7 +86,7 @@ export async function announce(
 function winnerToForward(id: ContactId, deps: AnnounceDeps): NodesQuery['handedOver'] {
   const winner = deps.contacts.livingRival(id);
   if (winner === undefined) return undefined;
-  const ttlMs = Math.min(winner.until - deps.now(), limits.registrationMs);
+  const ttlMs = Math.min(winner.expiresAt - deps.now(), limits.registrationMs);
   return [{ contact: winner.contact, ttlSeconds: Math.floor(ttlMs / 1_000), origin: winner }];
 }
 
@@ -162,7 +162,7 @@ async function sendToHolders(
     return false; // true would end the lookup early
   };
   try {
-    await converge(lookupRunner, query, { ...options, onNodesListed }, visit);
+    await sendToClosestNodes(lookupRunner, query, { ...options, onNodesListed }, visit);
   } catch (error) {
     // The lookup throws if some nodes are late, or if all refuse the contact. But one ack is enough for the send
     // to succeed.
@@ -188,7 +188,7 @@ function countFailure(
 ): void {
   if (error instanceof RequestRefused) listeners.onRefused?.(holder, error);
   else if (wasNotDialled(error)) acks.exclude(holder);
-  else if (isRefused(error)) acks.markExited(holder);
+  else if (isConnectionRefused(error)) acks.markExited(holder);
   // A holder that refuses the contact has received it, so that counts as an ack.
   if (isContactRefused(error)) acks.ack(holder);
 }

@@ -1,7 +1,12 @@
 // Sends announces and withdrawals: one id by a lookup, many ids by a sweep. They go to the holders, to the
 // relays of a client-only node, and to the hosts of contacts that ours supersede.
 
-import { type DisgoverError, type FaultCode, isContactRefused, isRefused } from '../../../base/errors.js';
+import {
+  type DisgoverError,
+  type FaultCode,
+  isConnectionRefused,
+  isContactRefused,
+} from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
@@ -59,7 +64,7 @@ export class Publisher {
       now,
       alarms,
       send: (receiver, announced) => this.#redeliver(receiver, announced),
-      registrationOf: (id) => contacts.registrations.own(id),
+      registrationOf: (id) => contacts.registrations.get(id),
     });
     this.#sendDeps = this.#createSendDeps(now);
     this.#lastSweep = new LastSweep(this.#sendDeps);
@@ -116,7 +121,7 @@ export class Publisher {
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
     const { contacts, self, options } = this.#deps;
     if (self.isClientOnly) await this.#renewRelayed(id, signal);
-    const ourContact = contacts.registrations.own(id);
+    const ourContact = contacts.registrations.get(id);
     if (ourContact === undefined || signal.aborted) return 'none';
     const sentAt = options.runtime.now();
     const relaySends = this.#sendToRelays(announceQuery([ourContact]), signal);
@@ -145,7 +150,7 @@ export class Publisher {
   #isOnlyKnownContact(ourContact: EncodedContact): boolean {
     const { contacts, arbitration } = this.#deps;
     if (this.#winners.needsConfirmation(ourContact.id)) return false;
-    if (contacts.registrations.own(ourContact.id) !== ourContact) return false;
+    if (contacts.registrations.get(ourContact.id) !== ourContact) return false;
     // Other hosts may have added elements to a set.
     return !arbitration.isLeasedSet(ourContact);
   }
@@ -165,10 +170,10 @@ export class Publisher {
     // its own, which looks up the conflict. At most one entry per id of a region.
     const refusedContacts: EncodedContact[] = [];
     const task: SweepTask = {
-      how: 'announced',
+      queryField: 'announced',
       isUrgent: ids.some((id) => contacts.registrations.lifetimeMs(id) <= SHORT_LIFETIME_MS),
       ids,
-      contactOf: (id) => contacts.registrations.own(id),
+      contactOf: (id) => contacts.registrations.get(id),
       onAnswer: (response, holder, sentContacts) => answers.handleBatch(response, holder, sentContacts),
       onRefused: (ourContact) => refusedContacts.push(ourContact),
       onMissed: (holder, missedContacts) => {
@@ -191,7 +196,7 @@ export class Publisher {
     signal: Abortable,
   ): Promise<void> {
     const task: SweepTask = {
-      how: 'withdrawn',
+      queryField: 'withdrawn',
       isUrgent: true,
       ids,
       contactOf,
@@ -262,7 +267,7 @@ export class Publisher {
   /** Runs a find for other hosts' contacts of an id that we have registered. */
   #findConflict(id: ContactId): Promise<unknown> | undefined {
     const { contacts, arbitration } = this.#deps;
-    const ourContact = contacts.registrations.own(id);
+    const ourContact = contacts.registrations.get(id);
     if (ourContact === undefined) return undefined;
     // If we already know a contact that beats ours, we need it to build a higher version. A find would make us
     // forget that contact if it was withdrawn.
@@ -275,7 +280,7 @@ export class Publisher {
   /** Passes the holders' rejection on to our claim of the id, unless the id was registered again meanwhile. */
   #onRejected(rejectedVersion: EncodedContact, code: FaultCode): void {
     const { contacts, claims } = this.#deps;
-    const currentVersion = contacts.registrations.own(rejectedVersion.id);
+    const currentVersion = contacts.registrations.get(rejectedVersion.id);
     const isSameVersion = currentVersion === rejectedVersion;
     const isSameClaim = currentVersion?.stamp === rejectedVersion.stamp;
     // `STALE_SEQ` rejects one version. Other codes, such as that of a takeover, also reject later updates.
@@ -298,15 +303,15 @@ export class Publisher {
   #isRefusalRelevant(ourContact: EncodedContact, code: FaultCode): boolean {
     const isTemporary = code === 'RATE_LIMITED';
     if (isTemporary) return false;
-    const isStillRegistered = this.#deps.contacts.registrations.own(ourContact.id) === ourContact;
+    const isStillRegistered = this.#deps.contacts.registrations.get(ourContact.id) === ourContact;
     return isStillRegistered && this.#winners.winnerOver(ourContact.id) === undefined;
   }
 
   /** Builds a new version of a client-only node's contact if needed, for example after its relays have changed. */
   async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
     const { contacts, reports, alarms } = this.#deps;
-    await this.#relays.ready();
-    const ourContact = contacts.registrations.own(id);
+    await this.#relays.ensureRelays();
+    const ourContact = contacts.registrations.get(id);
     if (ourContact === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
     // Announce the old version first, so that the responses reveal whether another host has taken the id.
     const ackLevel = await announce(ourContact, this.#sendDeps, { signal, isResend: true });
@@ -376,7 +381,7 @@ export class Publisher {
       });
     } catch (error) {
       // A retry is pointless if the node has refused the contact, has exited, or is one that we cannot dial.
-      return isContactRefused(error) || isRefused(error) || wasNotDialled(error as DisgoverError);
+      return isContactRefused(error) || isConnectionRefused(error) || wasNotDialled(error as DisgoverError);
     }
   }
 }

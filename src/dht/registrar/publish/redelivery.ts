@@ -49,7 +49,7 @@ export class Redelivery {
 
   /** Schedules a retry for a holder that missed our announce of the id. */
   toHolder(holder: EncodedContact, id: ContactId): void {
-    const delivery = this.#add(holder.id, holder, id, times.awayMs);
+    const delivery = this.#add(holder.id, holder, id, times.retryWindowMs);
     if (delivery !== undefined) delivery.attempt ??= this.#retryLater(holder.id, delivery);
   }
 

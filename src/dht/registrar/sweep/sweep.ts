@@ -40,7 +40,7 @@ export interface SweepDeps {
 
 export interface SweepTask {
   /** The field of the FIND-NODE request that carries the contacts. */
-  readonly how: 'announced' | 'withdrawn';
+  readonly queryField: 'announced' | 'withdrawn';
   /** Skips slow nodes instead of waiting. Set when this node is closing, or when the contacts expire soon. */
   readonly isUrgent?: boolean;
   /** At most `KeyOrder.maxItems`. */
@@ -114,7 +114,7 @@ export class Sweep {
     this.#signal = signal;
     this.#inTimeSlice = awaitedSlices(deps.runtime);
     const { replicas } = deps.lookupRunner;
-    this.#holderCount = task.how === 'withdrawn' ? withdrawalFanout(replicas) : replicas;
+    this.#holderCount = task.queryField === 'withdrawn' ? withdrawalFanout(replicas) : replicas;
   }
 
   /** Sends all ids. Those that it gives up are not reported to `onSwept`. @throws the signal's reason. */
@@ -323,7 +323,7 @@ export class Sweep {
     state: RegionState,
   ): Promise<boolean> {
     const release = await this.#frameSlots.acquire(this.#signal);
-    const queryField = this.#task.how;
+    const queryField = this.#task.queryField;
     let contacts = frame;
     try {
       const response = await this.#retryIfRateLimited(() => {

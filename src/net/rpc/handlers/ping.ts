@@ -13,7 +13,7 @@ export interface PingDeps {
   readonly self: { readonly contact: EncodedContact };
   readonly registrar: {
     /** The current contact of a local registration. */
-    readonly winners: { current(id: ContactId): EncodedContact | undefined };
+    readonly winners: { contactForPing(id: ContactId): EncodedContact | undefined };
     /** This node's own registration of the id, and what it knows of others. */
     answerAbout(id: ContactId, question: Question): HostAnswer;
   };
@@ -24,7 +24,7 @@ export interface PingDeps {
     };
   };
   readonly pool: { msSinceFrameOf(node: EncodedContact): number | undefined };
-  readonly handoff: { isAnnounced(digest: Digest): boolean };
+  readonly handoff: { confirmsDigest(digest: Digest): boolean };
   readonly watchers: { poll(poll: Poll, watcher: Session): Promise<News> };
 }
 
@@ -34,7 +34,7 @@ export function answerPing(
   { self, registrar, relayService, handoff, watchers, pool }: PingDeps,
 ): Pong | Refusal | Promise<Pong> {
   if (digests !== undefined)
-    return { type: 'pong', requestId, confirmed: digests.map((digest) => handoff.isAnnounced(digest)) };
+    return { type: 'pong', requestId, confirmed: digests.map((digest) => handoff.confirmsDigest(digest)) };
   if (poll !== undefined)
     return watchers.poll(poll, asker).then((news) => ({ type: 'pong', requestId, news }));
   if (suspect !== undefined) return { type: 'pong', requestId, heardMs: pool.msSinceFrameOf(suspect) };
@@ -42,7 +42,7 @@ export function answerPing(
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
   const pong = (answer?: HostAnswer): Pong => ({ type: 'pong', requestId, ...answer });
   const asked = contactIdOfBytes(id);
-  const contact = question === undefined ? registrar.winners.current(asked) : undefined;
+  const contact = question === undefined ? registrar.winners.contactForPing(asked) : undefined;
   if (contact !== undefined) return { type: 'pong', requestId, contact };
   // A question that names another host is for a relay, even if the relay has registered the id, too.
   const isForUs = question !== undefined && (question.host === undefined || question.host === node.id);

@@ -31,7 +31,7 @@ class Sweeping {
   sweep(ids: readonly ContactId[] = [...this.contacts.keys()]): Promise<void> {
     const sweep = new Sweep(
       {
-        how: 'announced',
+        queryField: 'announced',
         ids,
         contactOf: (id) => this.contacts.get(id),
         onAnswer: () => {},
