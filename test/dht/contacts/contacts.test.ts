@@ -623,7 +623,7 @@ describe('Contacts', () => {
   it('refuses an announce at an address where the sender has not answered', () => {
     const node = new Node();
     expectRefusal(observe(node, version(1), { type: 'announced', from: host }), 'DIAL_FAILED');
-    const isTaken = { type: 'announced', from: host, isAddressTaken: true } as const;
+    const isTaken = { type: 'announced', from: host, isAddressTrusted: true } as const;
     expect(observe(node, version(1), isTaken)).to.deep.equal([]);
   });
 
