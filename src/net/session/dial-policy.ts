@@ -33,7 +33,7 @@ export interface DialPolicyDeps {
     readonly runtime: Runtime;
   };
   readonly self: { readonly contact: EncodedContact };
-  /** `known` returns the routing table's entry for the contact's id. */
+  /** `storedContactOf` returns the routing table's entry for the contact's id. */
   readonly routing: { storedContactOf(contact: EncodedContact): EncodedContact | undefined };
   readonly bootstrap: { isSeed(addressKey: string): boolean };
 }
