@@ -36,17 +36,17 @@ export interface Win {
   voteAgain(): Promise<boolean>;
 }
 
-/** The wait after each retry of the announce, while most holders are still verifying this node's address. */
+/** While most holders are still verifying our address, we resend the contact, with these pauses in between. */
 const RETRY_PAUSES_MS = [250, 250, 500, 1_000, 2_000];
 
 export class Acquisition {
-  /** The ballot that was won. `undefined` if the node claims its own registration, which needs no ballot. */
+  /** `undefined` if this node had already registered the id, and so could claim it without a ballot. */
   readonly win: Win | undefined;
   /** Another running host's contact, if it beat ours during the announce. The claim then loses. */
   supersededBy: Contact | undefined;
   /**
-   * Why the contact was refused, if it was. `CLAIM_LOST` means a takeover or an expired lease, and causes a
-   * retry. Any other code fails the claim.
+   * Why our contact was refused, if it was. The claim retries after `CLAIM_LOST` (another node took the id, or
+   * our lease expired), and fails after any other code.
    */
   refusal: FaultCode | undefined;
   readonly #deps: AcquisitionDeps;
@@ -89,8 +89,9 @@ export class Acquisition {
     }
     if (this.#receipts.size === 0 || this.#areMostHoldersVerifyingUs) return false;
     if (this.win !== undefined && this.mayHaveLostReservations) return this.win.voteAgain();
-    // If other nodes have just voted and the announce was quick, this node cannot be cut off from the group.
-    if (finishedInTime && this.win?.holders !== undefined) return true;
+    // Recent votes prove that we are not cut off from the group. Without them, ping for a majority.
+    const haveOthersJustVoted = finishedInTime && this.win?.holders !== undefined;
+    if (haveOthersJustVoted) return true;
     return quorum.reachesMajority(key, [], []);
   }
 
@@ -99,10 +100,12 @@ export class Acquisition {
     return !hasClaimFailed && this.#areMostHoldersVerifyingUs;
   }
 
-  /** How long to wait for all holders. It is shorter after a takeover, because the dead owner is often a holder. */
+  /** How long to wait for every holder to store the contact, before settling for half of them. */
   get #waitForAllHoldersMs(): number {
     const replacesDeadOwner = this.win?.dead.owner !== undefined;
-    return this.#deps.roundTrip.deadlineMs * (replacesDeadOwner ? 0.25 : 2);
+    const requestTimeoutMs = this.#deps.roundTrip.deadlineMs;
+    // The dead owner is often a holder itself, and would make us wait in vain.
+    return replacesDeadOwner ? requestTimeoutMs / 4 : 2 * requestTimeoutMs;
   }
 
   /**

@@ -33,7 +33,7 @@ export interface BallotDeps
 export type BallotOutcome =
   /** The id is reserved for us. `holders` lists the other nodes near the id, closest first. */
   | { readonly type: 'granted'; readonly holders?: readonly EncodedContact[] }
-  /** The id already has a host. `stamp` is the time of the newest registration that the voters know of. */
+  /** The id already has a host. `stamp` is that of the newest registration that the voters know of. */
   | { readonly type: 'taken'; readonly stamp: number }
   /** Another claimant has reserved the id. We `yield` if it has priority over us, and `retry` otherwise. */
   | { readonly type: 'yield' | 'retry' }
@@ -56,7 +56,10 @@ export class Ballot {
   readonly #answers = new Map<ContactId, Answer>();
   /** Every node that a lookup has heard of, whether or not it responded. */
   readonly #nodesFromLookups: EncodedContact[] = [];
-  /** Lookups skip these nodes even if they recover meanwhile, but the ballot must still count them as voters. */
+  /**
+   * The nodes that were unresponsive when the ballot began. They still count as voters, although our lookups
+   * skip them even if they recover.
+   */
   readonly #nodesSilentAtStart: readonly EncodedContact[];
   readonly #isNearId: (node: EncodedContact) => boolean;
   readonly #votesToCount: number;
@@ -74,8 +77,9 @@ export class Ballot {
     this.#key = keyOf(this.#target.id);
     this.#votesToCount = Math.max(options.replicas, MIN_VOTERS);
     this.#votersToAsk = this.#votesToCount;
+    // Keep a spare candidate for each voter, in case voters have left.
     const candidateCount = 2 * this.#votesToCount;
-    // The count is doubled because `likelyHolders` accepts only about the closer half of that many nodes.
+    // `likelyHolders(key, n)` accepts roughly the n / 2 closest nodes, hence the factor of 2.
     this.#isNearId = likelyHolders(this.#key, 2 * candidateCount, routing.networkSize);
     this.#candidates = lookupRunner.nearest(this.#key, candidateCount).items;
     this.#nodesSilentAtStart = liveness.recentlySilentNodes();
@@ -128,13 +132,13 @@ export class Ballot {
   }
 
   /**
-   * Leaves out the furthest node if this node takes its place among the id's holders. A node that is not a
-   * holder may have an outdated copy.
+   * The other nodes to ask for a vote. If we are a holder ourselves, the last of `closestNodes` is not a holder.
+   * It is left out, because its copy may be outdated.
    */
   #votersAmong(closestNodes: readonly EncodedContact[]): readonly EncodedContact[] {
     const furthestNode = closestNodes[this.#votersToAsk - 1];
-    const isSelfVoter = furthestNode !== undefined && this.#isSelfCloserThan(furthestNode);
-    return isSelfVoter ? closestNodes.slice(0, -1) : closestNodes;
+    const isSelfHolder = furthestNode !== undefined && this.#isSelfCloserThan(furthestNode);
+    return isSelfHolder ? closestNodes.slice(0, -1) : closestNodes;
   }
 
   #isSelfCloserThan(node: EncodedContact): boolean {
@@ -146,7 +150,10 @@ export class Ballot {
     return voters.every(({ id }) => this.#answers.has(id));
   }
 
-  /** Asks the voters that were not asked yet. Once half have responded, the rest get one request timeout. */
+  /**
+   * Asks the voters that were not asked yet, and waits for their answers. Once half have answered, waits at most
+   * one more request timeout, or not at all if a voter has refused.
+   */
   #askNewVoters(voters: readonly EncodedContact[]): Promise<void> {
     const { alarms, roundTrip } = this.#deps;
     const { promise, resolve } = withResolvers<void>();
@@ -159,7 +166,8 @@ export class Ballot {
       if (verdict === 'retry' || verdict === 'taken') isClaimRefused = true;
       const haveHalfResponded = pendingCount <= voters.length / 2;
       const hasEnoughAnswers = pendingCount === 0 || (haveHalfResponded && isClaimRefused);
-      // Stop at the first `yield`: while we wait, our reservations block the claimant that has priority.
+      // `yield` means that a rival claimant has priority. Stop at once, because our reservations block the
+      // rival.
       if (hasEnoughAnswers || verdict === 'yield') {
         deadline?.cancel();
         resolve();
@@ -176,7 +184,8 @@ export class Ballot {
   #requestVote(voter: EncodedContact, rankByDistance: number, onAnswer: (answer: Answer) => void): void {
     const { id, deadStamp } = this.#claim;
     this.#answers.set(voter.id, 'silent');
-    // Tell the voter how many nodes we know that are closer to the id than it is. It reports if it knows more.
+    // How many nodes we know that are closer to the id than the voter. The voter tells us if we have missed
+    // some.
     const closer = this.#isSelfCloserThan(voter) ? rankByDistance + 1 : rankByDistance;
     this.#voteRequests.enqueue(voter, {
       reserve: { id, deadStamp, closer },
@@ -188,8 +197,8 @@ export class Ballot {
   }
 
   /**
-   * Nodes of release 0.4.0 do not fetch existing copies when they join. If most voters are such newcomers,
-   * this widens the ballot to the k closest nodes, which include the former holders.
+   * Asks more nodes if most voters have just joined and run disgover 0.4.0. That version does not fetch existing
+   * copies, so only the former holders, further from the id, may know the owner.
    */
   #widenIfVotersLackCopies(): void {
     const { lookupRunner } = this.#deps;
@@ -244,8 +253,8 @@ export class Ballot {
   }
 
   /**
-   * Whether a majority of the id's closest nodes responds while these voters still do not. They are pinged
-   * again because one of them may be the only node that knows of an earlier owner.
+   * Whether most of the id's closest nodes respond, while `silentVoters` ignore one more PING. A silent voter
+   * gets this second chance because it may be the only node that knows of an earlier owner.
    */
   #reachesMajorityWithout(silentVoters: readonly EncodedContact[], signal: Abortable): Promise<boolean> {
     const { quorum } = this.#deps;

@@ -6,9 +6,9 @@
 // host. When a PING gets through, the host announces the id again, and the response to that announce ends its
 // claim. This detour ensures that a claim can be ended only by nodes that the owner itself chose as holders.
 //
-// A host keeps its registration if it used `register` instead of `claim`, or runs release 0.4.0. Its copy
-// then counts again, and the arbiter decides. The successor keeps the same record as a holder, so it cannot
-// lose to the former owner until that host has been told.
+// A host that used `register` instead of `claim`, or runs disgover 0.4.0, keeps its registration when it is
+// told. The arbiter then chooses between its contact and the successor's. Until then the successor cannot lose
+// to that host, because the successor records the takeover too.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -35,7 +35,7 @@ export interface FormerOwnersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 
 }
 
 interface FormerOwner {
-  /** How often the host was told about each copy that it has lost. Has at most limits.takenOver entries. */
+  /** How many times the host was told of each lost copy. Has at most limits.takenOver entries. */
   readonly noticeCounts: Map<HostCopy, number>;
   /** When one of these registrations was last taken over, or announced again by the host. */
   activeAt: number;
@@ -45,8 +45,8 @@ interface FormerOwner {
 /** The pause between two rounds of PINGs to a former owner. */
 const NOTICE_PAUSE_MS = 4_000;
 /**
- * How often a former owner is told of a takeover. If it still keeps its claim, it evidently reaches no holder
- * that knows of the takeover, and this node gives up.
+ * How many times we tell a former owner of a takeover before we give up. An owner that still keeps its claim
+ * evidently cannot reach any holder that would confirm the takeover.
  */
 const MAX_NOTICES = 5;
 /** The most ids to ask a host about at once. Confirmations for finds queue behind them. */
@@ -62,9 +62,10 @@ export class FormerOwners {
   }
 
   /**
-   * Called when a claim has taken the id over. Drops the copies of former owners that do not respond.
-   * @param deadStamp The successor counts the hosts that registered up to this time as dead.
-   * @param heldCopies The copies that this node had before the successor's announce.
+   * Called when `successor` has taken the id over. Pings the former owners, and drops the copies of those that
+   * do not respond.
+   * @param deadStamp The successor considers a host dead if its copy's `stamp` is at most this.
+   * @param heldCopies The copies that this node had before the successor's contact arrived.
    */
   onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, heldCopies: readonly Copy[]): void {
     const { contacts, handoff } = this.#deps;
@@ -120,8 +121,8 @@ export class FormerOwners {
   }
 
   /**
-   * Retires the copy if its host does not respond to this node either. That usually needs no request: the
-   * successor's last find has just made us ask the host, and the failure is cached.
+   * Checks for ourselves that the copy's host is unresponsive, and if so drops the copy. The result is usually
+   * cached, because we have just pinged that host to answer the successor's find.
    */
   async #retireIfSilent(copy: HostCopy): Promise<void> {
     const confirmation = await this.#deps.hostChecks.askWithin(
@@ -138,8 +139,8 @@ export class FormerOwners {
   }
 
   /**
-   * Pings the former owner until it has been told of every takeover, for up to times.retryWindowMs. A host that is
-   * away for longer notices its own absence, and republishes its ids.
+   * Keeps notifying the former owner until it knows of every takeover. Gives up after times.retryWindowMs: an
+   * owner that was cut off for that long republishes its ids by itself, and finds out then.
    */
   async #keepNotifying(key: string, owner: FormerOwner): Promise<void> {
     owner.isBeingNotified = true;

@@ -1,6 +1,6 @@
 // Makes an owner give up its claims when it is cut off from the group.
 //
-// The owner regularly pings its k closest nodes, called witnesses. One round of responses renews all its
+// The owner regularly pings its k (by default 20) closest nodes, called witnesses. One round renews all its
 // claims, and responses to other requests count too. A claim ends when the owner has not reached half of the
 // witnesses for the claim's `leaseMs`, or for its `ttlMs` if it has no lease.
 //
@@ -8,10 +8,10 @@
 // measures the lease from when it *sent* the last successful round, and gives up slightly early. A claimant
 // measures from its first unanswered probe, which is later, and needs more than half of the k closest nodes.
 //
-// An unresponsive witness stays in the total after the routing table drops it. Otherwise an owner that is cut
-// off would soon renew with just the few nodes on its side. A witness that refuses connections stays in the
-// total until some other node responds, because a firewall may be refusing all our connections. With `expect:
-// 1`, such a witness is dropped at once.
+// An unresponsive node remains a witness after the routing table drops it. Otherwise an owner that is cut off
+// would soon renew with just the few nodes on its side. A node that refuses connections remains a witness until
+// some other node responds, because a firewall may be refusing all our connections. Only an owner that may run
+// alone (`expect: 1`) drops such a node at once.
 //
 // A client-only owner must also reach one of its relays, because claimants can probe it only through them.
 
@@ -29,8 +29,11 @@ export interface LeasesDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'self'
   readonly registrar: { readonly relays: readonly EncodedContact[] };
 }
 
-/** Ends the claims with this `leaseMs` that were won by `wonUntil`. Returns the earliest remaining `wonAt`. */
-export type EndClaims = (leaseMs: number, wonUntil: number) => number;
+/**
+ * Ends the claims with this `leaseMs` that were won at or before `cutoff`. Returns when the oldest remaining one
+ * was won.
+ */
+export type EndClaims = (leaseMs: number, cutoff: number) => number;
 
 /** All claims with the same `leaseMs`. */
 interface LeaseGroup {
@@ -47,7 +50,7 @@ const RENEW_FRACTION = 0.25;
 const RETRY_FRACTION = 0.125;
 /** The longest pause before a failed renewal is retried. */
 const MAX_RETRY_PAUSE_MS = 30_000;
-/** A lower bound on k. With fewer nodes, the owner alone would be half of them, and could always renew. */
+/** A renewal needs half of the closest nodes. With fewer than three, the owner alone would be enough. */
 const MIN_NODES = 3;
 const NEVER = Number.NEGATIVE_INFINITY;
 
@@ -77,8 +80,8 @@ export class Leases {
       group.earliestWonAt = Math.min(group.earliestWonAt, wonAt);
       return;
     }
-    // A renewal needs half of our closest nodes. Count the unresponsive ones from the first claim on, even if
-    // the routing table has already dropped them.
+    // `#witnesses`, the nodes that renew our leases, is not kept up to date while we have no claims. Start it
+    // with the unresponsive nodes: they count towards the total, but the routing table may have dropped them.
     if (this.#groupsByLeaseMs.size === 0) this.#witnesses = this.#deps.liveness.recentlySilentNodes();
     this.#groupsByLeaseMs.set(leaseMs, { count: 1, earliestWonAt: wonAt });
     this.renewOrExpire();
@@ -125,14 +128,14 @@ export class Leases {
 
   #endExpiredClaims(group: LeaseGroup, leaseMs: number, now: number): void {
     const cutoff = now - GIVE_UP_FRACTION * leaseMs;
-    // Claims that were won after the cutoff survive, even if they were never renewed.
+    // A claim that was won after the cutoff is still within its first lease, so `#endClaims` keeps it.
     if (this.#leaseStartOf(group) <= cutoff) group.earliestWonAt = this.#endClaims(leaseMs, cutoff);
   }
 
   /** Pings the closest nodes if it is time to renew these leases. Returns when the next PINGs are due. */
   #pingIfDue(group: LeaseGroup, leaseMs: number, now: number): number {
     const leaseStart = this.#leaseStartOf(group);
-    // If the last PINGs had succeeded, they would have restarted the lease.
+    // Successful PINGs move `leaseStart` up to when they were sent. So any later PINGs have not succeeded yet.
     const isRetry = this.#lastPingedAt > leaseStart;
     const retryMs = Math.min(RETRY_FRACTION * leaseMs, MAX_RETRY_PAUSE_MS);
     const dueAt = isRetry ? this.#lastPingedAt + retryMs : leaseStart + RENEW_FRACTION * leaseMs;
@@ -141,7 +144,10 @@ export class Leases {
     return now + retryMs;
   }
 
-  /** Enough nodes to renew a lease, plus a spare. The first ones responded last, so their sessions are open. */
+  /**
+   * Just enough nodes to renew a lease, plus a spare. Prefers the most recently reached: their sessions are
+   * open.
+   */
   #witnessesForFirstTry(): readonly EncodedContact[] {
     return this.#witnesses.slice(0, this.#witnessesNeeded + 1);
   }
@@ -179,7 +185,8 @@ export class Leases {
   #hasLeftGroup(node: EncodedContact): boolean {
     const { liveness, options } = this.#deps;
     const mayRunAlone = options.expected === 1;
-    // A refused connection can mean an exit or a firewall. Only a node that may run alone assumes an exit.
+    // A refused connection can mean an exit or a firewall. `isGone` assumes an exit at once, and `isSurelyGone`
+    // only after some other node has responded.
     const hasExited = mayRunAlone ? liveness.isGone(node) : liveness.isSurelyGone(node);
     return hasExited || liveness.isSilentTooLong(node, this.#renewedAt);
   }
@@ -195,9 +202,10 @@ export class Leases {
     this.#renewedAt = Math.max(this.#renewedAt, reachedAt);
   }
 
+  /** When we last reached enough nodes to renew a lease. */
   #enoughWitnessesReachedAt(): number {
-    // An owner that needs no response renews just by trying. So its lease still expires if its process is
-    // paused, during which new nodes may have joined and taken over.
+    // If no response is needed, each attempt counts as a renewal. Returning the current time would be wrong: a
+    // paused process must lose its lease, because new nodes may have joined and taken over meanwhile.
     if (this.#witnessesNeeded === 0) return this.#lastPingedAt;
     const lastNeededWitness = this.#witnesses[this.#witnessesNeeded - 1];
     return lastNeededWitness === undefined ? NEVER : this.#deps.liveness.reachedAt(lastNeededWitness);

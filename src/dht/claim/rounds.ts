@@ -4,9 +4,9 @@ import { DisgoverError } from '../../base/errors.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HostCopy } from '../contacts/copy.js';
 
-/** In ballots and votes, this timestamp means "no registration". */
+/** A stamp orders the registrations of an id: newer ones have higher stamps. This one means "no registration". */
 export const NO_STAMP = 0;
-/** Stands in for a missing timestamp: hosts that run an older version of disgover send none. */
+/** Ranks a registration as the oldest if it has no `stamp`. Older versions of disgover send none. */
 export const OLDEST_STAMP = 1;
 
 /** What a find has shown about the present owner. */
@@ -22,7 +22,7 @@ export type OwnerStatus =
 
 /** The newest registration of an id that a claim has heard of, from a voter or from a find. */
 export interface NewestRegistration {
-  /** The registration's timestamp, or NO_STAMP if the claim has heard of none. */
+  /** Higher for newer registrations. NO_STAMP if the claim has heard of none. */
   readonly stamp: number;
   readonly firstSeenAt: number;
 }
@@ -35,7 +35,7 @@ export interface Timing {
 
 /** The registrations that a claim wants to replace, because their hosts count as dead. */
 export interface DeadOwner {
-  /** Voters ignore the registrations up to this timestamp. NO_STAMP if the claim replaces none. */
+  /** Voters ignore the registrations whose `stamp` is at most this. NO_STAMP if the claim replaces none. */
   readonly stamp: number;
   /** The dead owner's copy, if this node has probed that host. */
   readonly owner?: HostCopy | undefined;
@@ -55,6 +55,7 @@ export function afterFind(status: OwnerStatus, timing: Timing): AfterFind {
     case 'listed':
       return hasSearchedLongEnough(timing) ? { type: 'lose', owner: status.contact } : { type: 'findAgain' };
     case 'none': {
+      // If voters have reported a registration that we still cannot find, tell them to ignore it.
       const stamp = hasSearchedLongEnough(timing) ? timing.newestRegistration.stamp : NO_STAMP;
       return { type: 'ballot', dead: { stamp } };
     }
@@ -68,21 +69,21 @@ function afterFindingSilentOwner(copy: HostCopy, silentSince: number, timing: Ti
   const waitEndsAt = silentSince + takeoverWaitMsOf(copy, deadAfterMs);
   // Only a find that *started* after the wait shows that the owner was unresponsive for all of it.
   if (findStartedAt < waitEndsAt) return { type: 'awaitHost', copy, until: waitEndsAt };
-  const registeredAt = ballotStampOf(copy);
-  const hasMissedNewerOwner = newestRegistration.stamp > registeredAt;
+  const ownerStamp = ballotStampOf(copy);
+  const hasMissedNewerOwner = newestRegistration.stamp > ownerStamp;
   if (hasMissedNewerOwner && !hasSearchedLongEnough(timing)) return { type: 'findAgain' };
-  return { type: 'ballot', dead: { stamp: Math.max(registeredAt, newestRegistration.stamp), owner: copy } };
+  return { type: 'ballot', dead: { stamp: Math.max(ownerStamp, newestRegistration.stamp), owner: copy } };
 }
 
 /**
- * Voters can report a registration that no find returns, so there is no host to probe. The claim searches for
- * it for `deadAfterMs`, and then counts its host as dead.
+ * Whether `deadAfterMs` has passed since the claim heard of the newest registration. If no find has returned
+ * that registration by then, its host counts as dead: we have no address at which to probe it.
  */
 function hasSearchedLongEnough({ findStartedAt, deadAfterMs, newestRegistration }: Timing): boolean {
   return findStartedAt >= newestRegistration.firstSeenAt + deadAfterMs;
 }
 
-/** The copy's timestamp for use in a ballot. It is never 0, which would mean "no registration" there. */
+/** The copy's `stamp`, but never 0, which voters would read as "no registration". */
 export function ballotStampOf(copy: Pick<HostCopy, 'stamp'>): number {
   return Math.max(copy.stamp, OLDEST_STAMP);
 }
@@ -97,14 +98,14 @@ export function takeoverWaitMsOf({ leaseMs = 0 }: HostCopy, deadAfterMs: number)
 
 /**
  * One voter's response in a ballot that nobody refused.
- * - `unsure`: the voter grants the id, but may lack its copy because it is joining or closing.
- * - `abstains`: the voter is full, or its release does not support claims.
+ * - `unsure`: the voter grants the id, but is joining or closing, and so may not know of an existing owner.
+ * - `abstains`: the voter is out of space, or runs a version of disgover without claims.
  */
 export type VoteKind = 'grants' | 'unsure' | 'abstains' | 'silent';
 
 /**
  * The result of counting the votes on a claim.
- * - `needsQuorum`: granted if most of the k closest nodes answer.
+ * - `needsQuorum`: granted only if most of the id's closest nodes also respond to a PING.
  * - `changing`: most grants come from joining or closing voters, so the claim should retry soon.
  */
 export type Tally = 'granted' | 'needsQuorum' | 'changing' | 'undecided';
@@ -112,7 +113,7 @@ export type Tally = 'granted' | 'needsQuorum' | 'changing' | 'undecided';
 interface CountOptions {
   /** Whether the claim replaces an unresponsive owner. */
   readonly isTakeOver: boolean;
-  /** Whether all k closest nodes vote. Their votes then show whether this node reaches a majority. */
+  /** Whether the voters include every node that a majority check would ping. If so, that check is not needed. */
   readonly allClosestNodesVote: boolean;
 }
 

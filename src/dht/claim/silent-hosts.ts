@@ -6,13 +6,14 @@
 // only while the host is being probed, and any response deletes it, however late. So a host whose event loop
 // keeps blocking, but that responds in between, keeps its ids.
 //
-// The silence restarts from zero in three cases:
+// The silence restarts from zero in four cases:
 // - This node cannot reach a majority. It may be on the smaller side of a partition, while the host renews
 //   its leases on the other side.
-// - One of the host's witnesses (`leases.ts`) has heard from the host. If only some links are broken, both
-//   the host and this node reach a majority, so we ask the witnesses for as long as a lease may be running.
+// - A witness, one of the nodes that renew the host's leases, has heard from the host. If only some links are
+//   broken, both the host and this node reach a majority, so we ask the witnesses while a lease may be running.
 // - A holder has received a new registration from the host. A host can come back and win a name while all our
 //   probes are still dialling.
+// - A new process at the host's address reports that it is starting, and so may still register the ids.
 //
 // A dial that starts during a partition can fail after the partition heals. So before the first takeover, one
 // more probe must fail on a new dial.
@@ -43,21 +44,21 @@ export type SilentHostsDeps = HostChecksDeps &
 
 interface SilentHost {
   readonly key: string;
-  /** When the host's silence began, or was last restarted. */
+  /** When the wait for this host began. It is reset whenever the host may still be running. */
   silentSince: number;
   /** The longest lease among the host's copies that claims have seen. */
   longestLeaseMs: number;
-  /** The timestamp of the host's newest registration that claims have seen. */
-  lastRegisteredAt: number;
+  /** The `stamp` of the host's newest registration that claims have seen. */
+  newestStamp: number;
   /** When a new process at the host's address first reported that it is starting. */
   restartedAt?: number;
   /** Another node that has just reported hearing from the host. */
   heardBy?: EncodedContact | undefined;
   /** When a claim last needed the record. */
   lastNeededAt: number;
-  /** False if this node is forbidden or unable to dial the host. Claims then probe it through their finds. */
+  /** False if we cannot or may not dial the host. Claims then run finds, which make the holders ping it. */
   canProbe: boolean;
-  /** The final check that the host is unresponsive while a majority responds. Cleared if the check fails. */
+  /** The result of `#runFinalCheck`, shared by all claims. A false result is cleared, so that it is run again. */
   finalCheck?: Promise<boolean> | undefined;
   /** One wake-up callback for each claim that is waiting for this host. */
   readonly waitingClaims: Set<() => void>;
@@ -68,17 +69,18 @@ interface SilentHost {
  * later claims should not have to wait again.
  */
 const LINGER_MS = 30_000;
-/** The last check that a host is dead starts this early, so that it adds nothing to the wait of the claims. */
+/** The final check that a host is dead starts halfway through a claim's default wait, so as not to prolong it. */
 const FINAL_CHECK_AFTER_MS = limits.claimDeadMs / 2;
 /** The usual pause between two checks that this node reaches most nodes. */
 const MAJORITY_CHECK_PAUSE_MS = 3 * times.probeMs;
-/** An unused record expires sooner if we cannot ping the host: without finds, we would miss its return. */
+/**
+ * Replaces LINGER_MS for a host that we cannot ping. It is short, because we would not notice the host's return.
+ */
 const UNPROBED_LINGER_MS = 6 * times.probeMs;
 
 /**
- * Waiting claims resume in random order within this time, so that their first finds are spread over all
- * holders. Each holder needs a second to detect that the host is unresponsive, and this way they do so in
- * parallel.
+ * The longest random delay before a waiting claim resumes. Shuffling the claims spreads their first finds over
+ * all holders. Each holder takes a second to detect the dead host, and those seconds then overlap.
  */
 const WAKE_JITTER_MS = 200;
 
@@ -113,7 +115,7 @@ export class SilentHosts {
       key,
       silentSince: this.#now,
       longestLeaseMs: 0,
-      lastRegisteredAt: 0,
+      newestStamp: 0,
       lastNeededAt: 0,
       canProbe: true,
       waitingClaims: new Set(),
@@ -126,7 +128,7 @@ export class SilentHosts {
     host.lastNeededAt = this.#now;
     host.longestLeaseMs = Math.max(host.longestLeaseMs, copy.leaseMs ?? 0);
     if (wasRegisteredDuringSilence(copy, host)) this.#restartSilence(host);
-    host.lastRegisteredAt = Math.max(host.lastRegisteredAt, copy.stamp);
+    host.newestStamp = Math.max(host.newestStamp, copy.stamp);
   }
 
   /** Stops probing the copy's host, because it has responded to a holder. */
@@ -171,7 +173,7 @@ export class SilentHosts {
   }
 
   /**
-   * Whether the copy's host has been unresponsive for `minSilenceMs` while most of the id's closest nodes answered.
+   * Whether the host has been unresponsive for `minSilenceMs` while most of the id's closest nodes answered.
    * Never rejects.
    */
   async isDead(copy: HostCopy, minSilenceMs: number): Promise<boolean> {
@@ -180,27 +182,29 @@ export class SilentHosts {
     host.finalCheck ??= this.#runFinalCheck(host, copy);
     const hasPassed = await host.finalCheck;
     if (!hasPassed) host.finalCheck = undefined;
-    // The check has failed, or was discarded because the host's silence restarted while it ran.
+    // `#restartSilence` may also have cleared the check while we were waiting for it.
     if (host.finalCheck === undefined) return false;
     return this.#isStillProbing(host) && this.#now >= host.silentSince + minSilenceMs;
   }
 
   /**
-   * Probes the host over a new dial. Resolves to whether a majority responded both before and after the probe.
-   * If the host itself responds, the probe deletes its record.
+   * Probes the host one last time, over a new connection. Resolves to whether we reached a majority both before
+   * and after. The host's own response is not part of the result: it makes `#isStillProbing` false.
    */
   async #runFinalCheck(host: SilentHost, copy: HostCopy): Promise<boolean> {
     const { quorum, alarms, liveness } = this.#deps;
     if (!(await this.#reachesMajority(copy))) return false;
     const hostAsVoter = liveness.recentlySilentNodes().filter(({ id }) => id === copy.host);
-    // Before a ballot ignores an unresponsive voter, it pings that voter once more. The host may be such a
-    // voter, so send that PING now, and the ballots can reuse the result.
+    // Only saves time: if the host is also a voter, the coming ballot needs this check, and reuses its result.
     void this.#reachesMajority(copy, hostAsVoter);
     await Promise.race([this.#probe(host, copy, { overNewDial: true }), alarms.sleep(quorum.pingTimeoutMs)]);
     return this.#reachesMajority(copy);
   }
 
-  /** Keeps restarting the host's silence for as long as a network partition could be the cause of it. */
+  /**
+   * Keeps resetting `host.silentSince` while the host may only be cut off from us: that is, while we reach no
+   * majority, or another node still hears from the host.
+   */
   async #watchForPartition(host: SilentHost, copy: HostCopy): Promise<void> {
     let hadMajority = true;
     while (this.#isStillProbing(host)) {
@@ -209,9 +213,9 @@ export class SilentHosts {
       const isHeardByOthers = heardBy !== undefined;
       const canReachOthers = hadMajority || isHeardByOthers;
       if (canReachOthers && this.#mayStillHaveLease(host)) this.#askWitnesses(host, copy, heardBy);
-      // While another node hears from the host, the silence restarts anyway, so skip the majority check.
+      // If another node hears from the host, `silentSince` is reset anyway, so skip the majority check.
       const hasMajority = !isHeardByOthers && (await this.#reachesMajority(copy));
-      // The time between two checks counts as silence only if both of them reached a majority.
+      // Unless both this check and the previous one reached a majority, we may have been cut off in between.
       if (!hasMajority || !hadMajority) this.#restartSilence(host);
       hadMajority = hasMajority;
       const isCutOff = !hasMajority && !isHeardByOthers;
@@ -226,8 +230,8 @@ export class SilentHosts {
   }
 
   /**
-   * The pause before the next majority check. A check pings k nodes, so the pause grows when the group is
-   * slow, up to a quarter of the lease.
+   * The pause before we check again that we reach a majority. Each check pings many nodes, so the pause grows
+   * when responses are slow, up to a quarter of the host's lease.
    */
   #pauseBeforeCheck(usualMs: number, host: SilentHost): number {
     const slowness = this.#deps.roundTrip.pauseMs / limits.requestFloorMs;
@@ -240,12 +244,13 @@ export class SilentHosts {
   }
 
   /**
-   * Asks the host's closest nodes when they last heard from it, and restarts its silence if one of them has.
-   * @param soleWitness The node that heard from the host last time, if any. Only that node is asked.
+   * Asks the host's closest nodes (its witnesses) when they last heard from it. Resets `host.silentSince` if one
+   * of them has heard from it since then.
+   * @param soleWitness If given, only this node is asked.
    */
   #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy, soleWitness?: EncodedContact): void {
     const { routing, options, client } = this.#deps;
-    // A client-only host cannot renew its lease without a relay, and the probes already ask its relays.
+    // Skip a host without an address of its own. Its lease depends on its relays, which our probes already ask.
     if (id === undefined || !hasOwnAddress(contact)) return;
     const hostContact = EncodedContact.from({ id, transport: addressesOf(contact) });
     const askedAt = this.#now;
@@ -261,7 +266,7 @@ export class SilentHosts {
     for (const witness of witnesses) if (witness.id !== id) void ask(witness);
   }
 
-  /** Whether most of the id's k closest nodes respond, while the nodes in `silentNodes` still do not. */
+  /** Whether most of the nodes closest to the copy's id respond to a PING, and none of `silentNodes` does. */
   #reachesMajority(copy: HostCopy, silentNodes: readonly EncodedContact[] = []): Promise<boolean> {
     return this.#deps.quorum.reachesMajority(copy.contact.key, [], silentNodes);
   }
@@ -294,13 +299,13 @@ export class SilentHosts {
     }
   }
 
-  /** Starts the last check that the host is dead while claims are still waiting. They reuse its result. */
+  /** Calls `isDead` ahead of time, so that its final check is already cached when the waiting claims need it. */
   #startFinalCheckIfDue(host: SilentHost, copy: HostCopy): void {
     if (host.waitingClaims.size === 0) return;
     if (this.#now - host.silentSince >= FINAL_CHECK_AFTER_MS) void this.isDead(copy, 0);
   }
 
-  /** An unresponsive host is also a holder of some of its own ids. Finds of those ids should not wait for it. */
+  /** Makes lookups skip the host until after the next probe. It may be a holder too, and would delay our finds. */
   #keepOutOfLookups(copy: HostCopy): void {
     if (copy.host !== undefined)
       this.#deps.routing.prolongQuarantine(copy.host, copy.contact, 2 * times.probeMs);
@@ -330,7 +335,10 @@ export class SilentHosts {
     }
   }
 
-  /** A response ends the probing, unless the host is still starting, which only restarts its silence. */
+  /**
+   * Stops probing a host that has responded. A host that is still starting counts as `silent`, but gets more
+   * time.
+   */
   #onProbeResult(host: SilentHost, confirmation: Confirmation): void {
     if (confirmation.type !== 'silent') this.#forgetHostAndWakeClaims(host.key);
     else if (confirmation.isStarting) {
@@ -350,8 +358,10 @@ export class SilentHosts {
 /** Whether the copy shows that its host was running while it did not respond to us. */
 function wasRegisteredDuringSilence(copy: HostCopy, host: SilentHost): boolean {
   const wasConfirmedDuringSilence = (copy.seenAt ?? host.silentSince) > host.silentSince;
-  // A node that links two transports reports every copy as just confirmed, so the registration must be new too.
-  return wasConfirmedDuringSilence && copy.stamp > host.lastRegisteredAt;
+  // `seenAt` alone is no proof: a node that forwards between two transports reports every copy as just
+  // confirmed.
+  const isNewRegistration = copy.stamp > host.newestStamp;
+  return wasConfirmedDuringSilence && isNewRegistration;
 }
 
 function hostKeyOfCopy({ contact, host }: HostCopy): string {

@@ -14,7 +14,7 @@ export interface VoteRequestsDeps extends Pick<NodeDeps, 'options' | 'findNode'>
   readonly claims: { readonly size: number };
 }
 
-/** A node's vote, or why there is none. It is `gone` if it refuses connections, or another node has its address. */
+/** A node's vote, or why there is none. `gone`: the node refuses connections, or another node has its address. */
 export type Answer = (Vote & Pick<Nodes, 'isNew' | 'unsure'>) | 'gone' | 'silent';
 
 interface VoteRequest {

@@ -24,7 +24,10 @@ export type WaitingDeps = AskingDeps &
     readonly watches: Pick<Watches, 'watch'>;
   };
 
-/** The backoff after losing to an owner that watches do not show, such as an agent's entry in maintenance mode. */
+/**
+ * A claim retries with a backoff if it has no owner to watch. For example, an agent's registration in
+ * maintenance mode blocks the claim, but is hidden from watches.
+ */
 const MIN_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 2_000;
 /**
@@ -90,7 +93,10 @@ async function waitUntilFree(deps: WaitingDeps, id: ContactId, signal: AbortSign
   }
 }
 
-/** Keeps a session with the owner open. If its process is killed, the broken link tells the watch at once. */
+/**
+ * Pings the owner so that our session never idles out. If the owner is killed, the session breaks, and our watch
+ * notices at once.
+ */
 async function keepSessionOpen(deps: WaitingDeps, owner: EncodedContact, stop: Abortable): Promise<void> {
   while (!stop.aborted) {
     await askHost(owner, deps, undefined, () => {}).catch(() => {});

@@ -109,7 +109,8 @@ class ConfirmationRound {
   }
 
   #askHost(copy: HostCopy): void {
-    // A watcher is notified when a host responds again, so it can accept any cached failure of that host.
+    // For a watched id, even an old record that the host is down will do: the watcher is told if the host
+    // returns.
     const maxFailureAgeMs = this.#options.isWatched ? Infinity : this.#options.maxAgeMs;
     const check = this.#deps.hostChecks
       .askWithin(copy, this.#deadline - this.#now, maxFailureAgeMs)
@@ -162,13 +163,16 @@ class ConfirmationRound {
       // Tell the caller if we could not reach the host of a better contact. Other nodes may be able to.
       return this.#losesToUnansweredCopy(value) ? { ...value, silent: 'winner' } : value;
     }
-    // A stored merge has no host to confirm it. It counts only while some host's copy remains, even if that
-    // host is unresponsive.
+    // Any usable copies are merged contacts, which have no host of their own. They are valid only together with
+    // some host's copy, and only unresponsive hosts are left to provide one.
     if (this.#copiesOfSilentHosts.length === 0) return undefined;
     return values.arbitrateWithSilent([], [...usableCopies, ...this.#copiesOfSilentHosts], alive);
   }
 
-  /** Whether another copy would have won instead of `value`, if its host had confirmed it. */
+  /**
+   * Whether the arbiter prefers one of `#unansweredCopies` to `value`. Always false for a set, which has no
+   * single winner, and if the host of `value` did not respond either.
+   */
   #losesToUnansweredCopy(value: Copy): boolean {
     const { values } = this.#deps.contacts;
     if (values.isSet(value) || value.silent === 'host') return false;

@@ -1,6 +1,6 @@
-// Tells a host that another contact has superseded its own, in case the winner's host cannot tell it. The
-// losing host then announces again, and learns the winner from the holders. So a false notice costs only one
-// announce.
+// Tells a host that its contact has lost to another one, in case the winning host cannot reach it. The losing
+// host does not take our word: it sends its contact to the holders again, and learns the winner from them. So a
+// false notice costs only those requests.
 
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';

@@ -40,8 +40,8 @@ export function chooseLegacyCopy(
 ): Copy | undefined {
   if (!arbiter.mayMerge(holderCopy.contact.id)) return hostCopy;
   if (hostCopy !== undefined && !arbiter.prefersStored(holderCopy.contact, hostCopy.contact)) return hostCopy;
-  // The holder has a better contact than the host. It is either stale or a merge of several hosts' contacts, and
-  // the holder does not say which. Keep it as a merge whose host is unresponsive.
+  // The host has a worse contact than the holder, or none. The holder's copy may be stale, or may be merged from
+  // several hosts. We cannot tell, so keep it as merged, and mark that no host has confirmed it.
   return { ...asMerge(holderCopy), silent: 'host' };
 }
 
@@ -73,8 +73,8 @@ export interface LiftWithdrawalsDeps {
 }
 
 /**
- * Repeats an announce that a holder has ignored because the contact was withdrawn earlier. Only holders with an
- * older version of disgover do that. Resolves to the response that the holder would otherwise have given.
+ * Sends contacts to a holder a second time. A holder with an older version of disgover ignores the first attempt
+ * if it has a tombstone, a record that the contact was unregistered. Resolves to the combined response.
  * @throws if the request fails.
  */
 export async function reannouncePastTombstones(
@@ -88,8 +88,8 @@ export async function reannouncePastTombstones(
     isOwnRegistration(contact, deps) || deps.relayService.isRelayed(contact);
   const announced = query.announced?.filter(isStillRegistered) ?? [];
   if (announced.length === 0) return firstResponse;
-  // The holder numbers the withdrawals, and `mark` is its latest number. Sending that number back proves that
-  // this announce is newer than the withdrawal.
+  // `mark` is the holder's counter of unregistered contacts. Echoing it proves that this request was sent after
+  // ours were unregistered.
   const secondQuery = { ...query, announced, afterMark: firstResponse.mark };
   const secondResponse = await deps.client.findNode(holder, secondQuery, options);
   const conflicts = reconcileConflicts(announced, firstResponse, secondResponse, holder, deps);
@@ -97,8 +97,8 @@ export async function reannouncePastTombstones(
 }
 
 /**
- * Combines the conflicts that a holder has reported for two announces of the same contacts. Leaves out the
- * withdrawn contacts (tombstones) that blocked only the first announce.
+ * Combines the conflicts from a holder's two responses about the same contacts. A tombstone (an unregistered
+ * version) that blocked only the first attempt is left out, and is recorded if the id is ours.
  */
 function reconcileConflicts(
   announcedContacts: readonly EncodedContact[],
@@ -116,10 +116,10 @@ function reconcileConflicts(
     const isParsable = !(conflict.parse() instanceof Refusal);
     const isTombstone = isParsable && deps.contacts.isBlockedByTombstone(conflict, contact);
     if (!isTombstone) {
-      // Our first announce replaced this contact at the holder, so the second response no longer reports it.
+      // A real conflict. The second response lacks it only because our first request overwrote it.
       conflicts.push(conflict);
     } else if (isOwnRegistration(contact, deps)) {
-      // Caches may still have the withdrawn version. Record its tombstone, so that we register a newer version.
+      // Caches may still have the unregistered version. Record it, so that we register a newer one.
       deps.contacts.recordTombstone(conflict, holder);
     }
   }

@@ -1,6 +1,7 @@
-// Converts copies to and from their form in a response. The wire format has no field that says "confirm this
-// with the host". So a copy that may be superseded is sent with a very high age, and an unconfirmed copy with a
-// lifetime of 0. Either makes nodes of every release ask the host.
+// Converts copies to and from their form in a response. The wire format has no field for "confirm this with the
+// host", so we use two signals that every version of disgover acts on:
+// - a very high age, for a copy that may be superseded;
+// - a lifetime of 0, for a copy that its host has not confirmed.
 
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -48,8 +49,10 @@ export function copyFromWire(
 }
 
 /**
- * Decodes which host did not respond: the contact's own `host`, the hosts of some `parts` of a merge, or the
- * host of a better contact that would be the `winner`.
+ * Decodes which host did not respond to the holder:
+ * - `host`: the contact's own host.
+ * - `parts`: some of the hosts whose contacts were merged into this one.
+ * - `winner`: the host of another contact, which the arbiter would have preferred.
  */
 function whichHostWasSilent({ silence, isMerge }: CopyFacts): Silent | undefined {
   if (silence === 'all') return 'host';
