@@ -51,8 +51,8 @@ export function withId(contact: unknown): unknown {
 }
 
 /**
- * Copies plain data, because the application may change its object once the call returns. A copy is far
- * cheaper than encoding (bench: `memory --loop`). Returns `undefined` for other values; encode those at once.
+ * Copies plain data, because the application may change its object later. Returns `undefined` for any other value.
+ * The caller must then encode the value at once, which costs far more (bench: `memory --loop`).
  */
 export function copyOfPlain(value: unknown): object | undefined {
   if (typeof value !== 'object' || value === null) return undefined;

@@ -1,4 +1,4 @@
-// The events of a node, and their emitter. The engine never waits for a listener.
+// The events of a node, and their emitter. The node never waits for a listener.
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { FaultCode } from '../base/errors.js';

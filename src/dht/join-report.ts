@@ -32,7 +32,7 @@ export interface SourceReport {
   /** Why the source has failed, and when it is retried. Its last list of seeds stays in use. */
   readonly fault?: BootstrapFault;
   readonly nextTryAt?: number;
-  /** The unusable parts of the last update. */
+  /** Why entries in the source's last list of seeds could not be used. */
   readonly faults?: readonly BootstrapFault[];
 }
 

@@ -33,7 +33,7 @@ import { resolveSeed } from './seed.js';
 
 /** Address blocks are written as `10.1.0.0/16`, `2001:db8::/32`, or a single address. */
 export interface DialOption {
-  /** Blocks that may be dialled in any address range and without a rate limit. Default: none. */
+  /** Blocks that may be dialled without a rate limit, even if they are private or link-local. Default: none. */
   readonly allow?: readonly string[];
   /** Blocks that are never dialled, not even for seeds. Overrides all other rules. Default: none. */
   readonly deny?: readonly string[];
@@ -146,13 +146,13 @@ export interface DisgoverOptions {
   readonly k?: number;
 
   /**
-   * How many nodes hold each entity, from 1 to k. A lower value makes many entities cheap, but one is missed
-   * for a while if all its holders fail at once. Use one value in the whole group. Default: k.
+   * How many nodes hold each contact, from 1 to `k`. A lower value makes registrations cheaper, but a contact
+   * cannot be found for a while if all its holders fail at once. Use one value in the whole group. Default: `k`.
    */
   readonly replicas?: number;
 
   /**
-   * Bytes of memory for the replicas of other nodes' entities, from 64 KiB to 4 GiB. Each replica takes the size
+   * Bytes of memory for the replicas of other nodes' contacts, from 64 KiB to 4 GiB. Each replica takes the size
    * of its contact plus 200 bytes, with a minimum of 336. Default: 16 MiB, which is room for 50,000.
    */
   readonly heldBytes?: number;

@@ -81,8 +81,8 @@ export class OwnNode {
   }
 
   /**
-   * The contact to send to holders when a registration ends. It is marked as a withdrawal if the arbiter screens
-   * arriving contacts, for example by their signatures.
+   * The contact to send to holders when a registration ends. If holders check contacts (`arbiterAdmission`), for
+   * example by their signatures, the arbiter marks it as a withdrawal. Otherwise it is the registered contact.
    * @throws the errors of `arbiterDefaults`, and contact errors.
    */
   withdrawalOf(registration: EncodedContact): EncodedContact {
@@ -92,8 +92,8 @@ export class OwnNode {
   }
 
   /**
-   * Builds a proof that this node makes a statement about the id `about`. The proof is a contact, so that the
-   * arbiter can sign it. Its `id` field carries the statement.
+   * Has the arbiter sign a statement about the id `about`, such as its deletion. Arbiters sign only contacts, so
+   * the result is a contact with the statement in its `id` field.
    * @throws the errors of `arbiterDefaults`, and contact errors.
    */
   proofOf(statement: Contact['id'], about: string): EncodedContact {

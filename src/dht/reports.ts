@@ -1,4 +1,4 @@
-// Reports what happens in a node through events, metrics, the log and warnings. It never blocks the engine.
+// Reports what happens in a node through events, metrics, the log and warnings. Reporting never blocks the node.
 
 import { warn } from '#platform';
 import type { Logger } from '../base/contracts/logger.js';
@@ -92,7 +92,7 @@ export class Reports {
     this.#logger[level]({ seed: addressesOf(seed), code, detail: message }, 'seed failed');
   }
 
-  /** Reports that we refused a peer. `remote` is its address or its id. */
+  /** Reports that we refused a peer, or a contact or response from it. `remote` is the peer's address or id. */
   refused(remote: string, { code, detail }: Refusal): void {
     this.count('refused', code);
     this.#logger.debug({ remote, code, detail }, 'refused');

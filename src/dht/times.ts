@@ -3,14 +3,14 @@
 
 import { limits } from '../base/limits.js';
 
-/** The longest time that a holder keeps a watcher's poll open, and how often it pings the hosts of watched ids. */
+/** How long a holder may keep a watcher's request (a long poll) open. Also how often it pings watched hosts. */
 const pollMs = 3_000;
 
 export const times = Object.freeze({
   // Nodes
   /**
-   * How long a node counts as a holder or a voter after it has stopped answering. The smaller side of a partition
-   * decides nothing for this long, and then continues as a separate group.
+   * How long an unresponsive node still counts towards the majorities that finds and claims need. So the smaller
+   * side of a partition decides nothing for this long, and then continues as a separate group.
    */
   silentNodeMs: 30_000,
   /**
@@ -26,34 +26,39 @@ export const times = Object.freeze({
   closeSilenceMs: 1_500,
 
   // Hosts
-  /** How long a holder remembers that a host is unresponsive. Must not exceed a claim's wait for that host. */
+  /**
+   * How long a holder remembers that a host is unresponsive. Must not exceed the time that a claim waits before it
+   * treats the host as dead.
+   */
   silentHostMs: limits.claimDeadMs,
   /**
-   * How long a holder remembers that a host is unresponsive, when a find asks for a fresh result. Must not exceed
-   * the shortest time that a claim can wait for a host (the minimum of its option `deadAfterMs`).
+   * Replaces `silentHostMs` for a find that wants a fresh result. Must not exceed the lowest `deadAfterMs` that a
+   * claim accepts.
    */
   minSilentHostMs: 1_000,
-  /** The grace period in which a restarted host can register its ids again. A claim's deadline allows for it. */
+  /**
+   * How long a restarted host has to register its ids again. A claim for one of them extends its deadline by this.
+   */
   restartGraceMs: 10_000,
   /**
-   * How long a host and a holder keep trying to reach each other. They can stop then, because a node that was cut
-   * off for longer notices that by itself, and republishes its registrations.
+   * How long a host and a holder keep trying to reach each other. Longer retries are not needed: a node notices
+   * such a long outage by itself, and republishes its registrations.
    */
   retryWindowMs: 180_000,
   /**
-   * The pause before a host retries an announce that a holder missed. Several retries fit
-   * into the 30 seconds by which a find may be out of date.
+   * The pause before a host resends a contact that a holder missed. Several retries fit into a find's default
+   * `maxAgeMs` of 30 seconds.
    */
   redeliveryMs: 5_000,
 
   /**
-   * The interval between probes of an unresponsive host. It equals the shortest request timeout, so each probe
-   * is still in flight when the next one starts.
+   * The interval between PINGs to an unresponsive host. No request times out sooner, so one PING is always in
+   * flight.
    */
   probeMs: limits.requestFloorMs,
   /**
-   * A holder votes for a claim by reserving the id. If the claimant is unresponsive for this long, another
-   * claimant can get the reservation. So a claim cannot win with votes that took longer than this to collect.
+   * How long a holder keeps an id reserved for a claimant that is unresponsive. A reservation is the holder's vote
+   * for the claim, so a claim must collect its votes within this time.
    */
   reservedMs: 5_000,
 

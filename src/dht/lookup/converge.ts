@@ -1,12 +1,12 @@
-// Reaches the k closest nodes in two steps. The approach is a normal lookup that ends when the alpha closest
-// have responded. The burst then asks all k at once. That takes 1 round trip, instead of 9 to 10 when asking 3
-// nodes at a time.
+// Sends a query to the nodes closest to a key, in two steps:
+// 1. A normal lookup learns who they are. It ends when the closest few (3 by default) have responded.
+// 2. The query goes to all of them at once. That takes 1 round trip, instead of 9 to 10 with 3 nodes at a time.
 //
-// Only the burst carries announces and withdrawals. Otherwise nodes along the way would store replicas that
-// the next announce does not update.
+// Only step 2 carries a contact to store or withdraw. Otherwise nodes along the way would store replicas that the
+// host never updates.
 //
-// A node that knows nearly its whole group skips the approach. Its burst lists the nodes that it believes are
-// closest, and the responses add any that it has missed.
+// A node that knows nearly its whole group skips step 1. Its query lists the nodes that it believes are closest,
+// and the responses add any that it has missed.
 
 import type { ClosestList } from '../../base/id/closest-list.js';
 import { type Key, keyOf } from '../../base/id/key.js';
@@ -76,9 +76,9 @@ function keyOfTarget(target: Target): Key {
 }
 
 /**
- * Runs a lookup until the alpha closest nodes have responded. Returns the `count` closest nodes that it has
- * heard of, including those that have not responded. With `approachMs`, it returns the nodes found by then.
- * Without it, a timeout is an error. @throws as `sendToClosestNodes`.
+ * Returns the `count` closest nodes that a short lookup hears of. Only the closest few (3 by default) have to
+ * respond. If `approachMs` is given and runs out, returns the nodes found so far.
+ * @throws as `sendToClosestNodes`. A timeout throws only without `approachMs`.
  */
 export async function findClosestNodes(
   lookupRunner: LookupRunner,

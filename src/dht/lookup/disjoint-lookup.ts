@@ -1,8 +1,8 @@
-// A lookup over disjoint paths (S/Kademlia: Baumgart, Mies 2007, §4.4). A lying node can spoil only one path.
+// Runs several lookups, called paths, that never ask the same node. So a lying node can mislead only one path
+// (S/Kademlia: Baumgart, Mies 2007, §4.4).
 //
-// When a path comes to a node that another path has asked, it treats that node as having replied with no
-// contacts. So each path needs fewer than k real replies. This finds the target as often as requiring k real
-// replies on each path, with a third to a half of the requests.
+// When a path comes to a node that another path has asked, it records an empty reply instead of asking a further
+// node. This finds the target just as often, with a third to a half of the requests.
 
 import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -21,8 +21,8 @@ export class DisjointLookup implements LookupMachine {
   readonly #requestsByNode = new Map<ContactId, LookupPeer[]>();
   // The path that sent each request in flight. At most one entry per request.
   readonly #pathByPendingRequest = new Map<LookupPeer, Lookup>();
-  // How often a path skipped a node that another path had asked. Paths count each skip as an answered request,
-  // so the totals subtract this number.
+  // How often a path recorded an empty reply for a node that another path had asked. No request was sent, so
+  // `requests` and `answers` subtract this number.
   #skipCount = 0;
   #turn = 0;
 
@@ -115,7 +115,7 @@ export class DisjointLookup implements LookupMachine {
     }
   }
 
-  /** Moves a path past a node that another path has asked, by recording a request that is never sent. */
+  /** Makes `path` skip a node that another path has asked, by recording a made-up failure or empty reply. */
   #skipPeer(path: Lookup, peer: LookupPeer, earlierRequest: LookupPeer, now: number): void {
     path.recordRequest(peer, now);
     if (earlierRequest.state === 'failed') {
@@ -127,7 +127,7 @@ export class DisjointLookup implements LookupMachine {
     }
   }
 
-  /** Any path's earlier request to the node, if it was answered or went to the address in `contact`. */
+  /** A request of any path that makes asking `contact` redundant: it was answered, or went to the same address. */
   #earlierRequestTo(contact: EncodedContact): LookupPeer | undefined {
     return this.#requestsByNode
       .get(contact.id)

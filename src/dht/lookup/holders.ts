@@ -7,19 +7,21 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 export interface LikelyHolders {
   /** Whether the node probably holds the target. If true for a node, also true for every closer node. */
   readonly isLikely: (contact: EncodedContact) => boolean;
-  /** Whether the node has an open session. Connected likely holders are asked first. */
+  /** Whether we have an open session with the node. Among the likely holders, such nodes are asked first. */
   readonly isConnected: (contact: EncodedContact) => boolean;
   /**
-   * The lookup ends once this many of the k closest nodes, including the alpha closest, have responded
-   * without the target. Default k.
+   * How many "not found" responses from holders end the lookup. The closest few holders (`concurrency`, 3 by
+   * default) must be among them. Default: all holders.
    */
   readonly denials?: number | undefined;
 }
 
 /**
- * Returns a test for likely holders. The k holders are expected within a certain distance of the target, and a
- * node passes if it is within half of that distance. With k = 20, 1 in 300 nodes that barely pass is not a
- * holder. That rises to 1 in 8 if the network is 50 % larger than estimated.
+ * Returns a test for whether a node is probably one of the target's `k` holders. The holders cover about `k /
+ * networkSize` of the key space, and a node passes if it is in the closer half of that range.
+ *
+ * With 20 holders, the test is wrong for 1 in 300 nodes at the edge of that half, or for 1 in 8 if the network is
+ * 50 % larger than `networkSize`.
  */
 export function likelyHolders(target: Key, k: number, networkSize: number): LikelyHolders['isLikely'] {
   const maxShareOfKeySpace = k / 2 / networkSize;

@@ -58,9 +58,8 @@ export class LookupPeer {
   }
 
   /**
-   * Whether the peer may respond with just the target's contact, and omit its neighbours. Only a start node that
-   * is asked alone may do so. If we learned of the peer from a response, our routing table has too few nodes near
-   * the target, and needs those neighbours.
+   * Whether the peer may return just the target's contact, without listing the nodes near the target. We do need
+   * that list if another node had to tell us of this peer (`toldBy`): our routing table then has too few of them.
    */
   get exactWillDo(): boolean {
     return this.isAskedAlone && this.toldBy === undefined;

@@ -37,26 +37,29 @@ export interface RunOptions {
   readonly paths?: number;
   /** How many of the closest nodes must answer. Default k. */
   readonly count?: number;
-  /** The maximum number of requests in flight. Default alpha. */
+  /** The maximum number of requests in flight. Default: the node's `concurrency` option. */
   readonly concurrency?: number;
-  /** Once the alpha closest have answered, asks all of the k closest at once. Default `isOneHolderEnough`. */
+  /**
+   * Whether to ask all remaining `count` nodes at once, as soon as the closest few (`concurrency`) have answered.
+   * Default `isOneHolderEnough`.
+   */
   readonly burst?: boolean;
   /** Ends once `count` nodes have answered, even if closer ones are late. Default false. */
   readonly skipsLate?: boolean;
   /** How long to wait for a late node once half of the closest have responded. Ignored with several paths. */
   readonly patienceMs?: number;
-  /** Set if one holder is enough. A likely holder is then asked alone first. Default false. */
+  /** If true, the lookup first asks one node that is probably a holder, and waits for it. Default false. */
   readonly isOneHolderEnough?: boolean;
   /**
-   * Ends after this many holders respond "not found". Requires `isOneHolderEnough`, and is
-   * ignored if a node has failed recently.
+   * Ends after this many holders respond "not found". The closest few (`concurrency`) must be among them. Requires
+   * `isOneHolderEnough`, and is ignored if a node has failed recently.
    */
   readonly denials?: number | undefined;
   /** The nodes to ask first. Default: the closest nodes in the routing table. */
   readonly start?: readonly EncodedContact[];
   /**
-   * Nodes that can replace failed `start` nodes. Pass this if `start` should already be the closest nodes. Peers
-   * are then asked to omit the `start` nodes from their responses, until a node has to be replaced.
+   * Nodes that can replace failed `start` nodes. Pass this only if you expect `start` to be the closest nodes.
+   * Until one is replaced, the requests also tell peers to leave the `start` nodes out of their responses.
    */
   readonly spare?: readonly EncodedContact[];
   /** If set, the search continues on the transports that this node lacks, if any; see `on-behalf.ts`. */
@@ -108,7 +111,7 @@ export interface LookupRunnerDeps extends OnBehalfDeps {
   ): Promise<Nodes>;
 }
 
-/** A new session needs one round trip to connect, and one more if the handshake must end first. */
+/** The round trips allowed for opening a session: one to connect, and one for the handshake. */
 const DIAL_ROUND_TRIPS = 2;
 /** To confirm a copy, a holder dials the host and sends one PING. */
 const CONFIRM_ROUND_TRIPS = DIAL_ROUND_TRIPS + 1;
@@ -159,15 +162,16 @@ export class LookupRunner {
   }
 
   /**
-   * Whether the routing table has nearly all nodes of the group, and therefore the closest nodes of any key. A
-   * wrong `true` would leave copies on nodes that are not holders, where withdrawals never reach them.
+   * Whether the routing table has nearly all nodes of the group, so that no lookup is needed to find holders. In
+   * doubt it is false: a contact sent to the wrong nodes would stay there after it is unregistered.
    */
   get knowsGroup(): boolean {
     const { routing, self, handoff } = this.#deps;
     const hasJoinedAsHolder = self.contact.addresses.length > 0 && handoff?.share.isSettled === true;
     if (!hasJoinedAsHolder || !this.#transports.isSingle) return false;
     const knowsMostNodes = routing.networkSize > 0 && routing.size >= KNOWN_FRACTION * routing.networkSize;
-    // The estimate of the group's size can be far too low, and a full bucket may have turned nodes away.
+    // `networkSize` is an estimate, and can be far too low. So also require that the table had room for every
+    // node.
     return knowsMostNodes && !routing.hasFullBucket;
   }
 
@@ -180,7 +184,7 @@ export class LookupRunner {
     return nearest;
   }
 
-  /** Whether a lookup may ask the contact. False for our own node and for quarantined contacts. */
+  /** Whether a lookup may ask the node. False for our own node, and for one that has recently failed or closed. */
   isEligible(contact: EncodedContact): boolean {
     const { self, routing } = this.#deps;
     return contact.id !== self.contact.id && !routing.isQuarantined(contact.id, contact);
@@ -242,7 +246,9 @@ export class LookupRunner {
     for (const stop of this.#activeLookups) stop.abort(reason);
   }
 
-  /** Runs a lookup that already has its start nodes. If needed, then has other nodes search their transports. */
+  /**
+   * Runs a lookup that has its start nodes. Then, if needed, asks other nodes to search the transports we lack.
+   */
   async #runAttempt(
     lookup: Lookup | DisjointLookup,
     query: NodesQuery,
@@ -286,7 +292,7 @@ export class LookupRunner {
       : query;
     const deps = this.#driverDeps(() => currentQuery, checkResponse);
     return runLookup(lookup, deps, stop, (step) => {
-      // A holder that refused our contact is not replaced, or the spare could store it and bypass the refusal.
+      // Replace a failed holder, unless it refused our contact: storing that elsewhere would bypass the refusal.
       if (step.type === 'failed' && !isContactRefused(step.error)) {
         currentQuery = query;
         lookup.addCandidates([...spare, ...this.#deps.peers.startNodes(target, this.k)]);
@@ -339,7 +345,9 @@ export class LookupRunner {
     return paths === 1 ? new Lookup(target, options) : new DisjointLookup(target, paths, options);
   }
 
-  /** Tells a lookup which nodes probably hold the target, and when it can stop early. */
+  /**
+   * Tells a lookup which nodes probably hold the target, and how many "not found" responses (`denials`) end it.
+   */
   #likelyHolders(target: Key, denials: number | undefined): LikelyHolders {
     const { pool, routing } = this.#deps;
     return {
@@ -349,7 +357,10 @@ export class LookupRunner {
     };
   }
 
-  /** The time after which a request counts as late. It allows the peer `confirmTrips` to ask a host. */
+  /**
+   * How long the peer may take before it counts as late. `confirmTrips` is the number of extra round trips that
+   * the peer may need to confirm its copy with the host.
+   */
   #lateMs({ contact, isAskedAlone }: LookupPeer, confirmTrips: number): number {
     const { pool, roundTrip } = this.#deps;
     const { lateMs, ms: roundTripMs = 0 } = pool.roundTripOf(contact.id);
@@ -357,8 +368,8 @@ export class LookupRunner {
     const extraTrips = dialTrips + confirmTrips;
     const usualLimitMs = lateMs + extraTrips * roundTripMs;
     if (!isAskedAlone) return usualLimitMs;
-    // The lookup asks no other node while it waits for this peer, just to save requests. So the time limit is
-    // based on the fastest recent round trip to any peer, even if this peer is known to be slower.
+    // The whole lookup is waiting for this one peer, only to save requests. Keep that wait short: `fewMs` uses the
+    // fastest recent round trip to any peer.
     return Math.min(usualLimitMs, roundTrip.fewMs(ALONE_ROUND_TRIPS + extraTrips));
   }
 

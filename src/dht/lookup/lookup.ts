@@ -24,8 +24,8 @@ export interface LookupOptions {
   /** The maximum number of requests in flight. */
   readonly alpha: number;
   /**
-   * Once the alpha closest have answered, asks the rest of the k closest at once. That takes 1 round trip
-   * instead of 6 or 7.
+   * Whether to raise the limit on requests in flight from `alpha` (3 by default) to `k` (20) once the `alpha`
+   * closest nodes have answered. Asking the rest then takes 1 round trip instead of 6 or 7.
    */
   readonly burst?: boolean | undefined;
   /** Whether the lookup may end while late nodes have not answered. */
@@ -67,15 +67,18 @@ export class Lookup {
   requests = 0;
   answers = 0;
   readonly #options: LookupOptions;
-  // The candidates and the nodes that have answered, closest first. At most maxCandidates.
+  // The closest nodes that have not failed, asked or not, closest first. At most maxCandidates.
   readonly #peers: ClosestList<LookupPeer>;
-  // The candidates and all nodes that were asked. At most maxCandidates plus maxRequests.
+  // The nodes in `#peers`, plus those evicted from it after being asked. At most maxCandidates plus maxRequests.
   readonly #peerById = new Map<ContactId, LookupPeer>();
-  // Failed addresses by node. A node that has moved may still answer elsewhere. At most 2 × maxRequests.
+  // The addresses at which each node has failed. A node that has moved may still answer at another one. At most
+  // maxRequests for sent requests, and as many again for requests that were never dialled.
   readonly #failedAddresses = new Map<ContactId, EncodedContact[]>();
-  // The peers whose responses are pending. At most alpha (k in the final phase), plus the late ones.
+  // The peers whose responses are pending. At most `options.alpha` (`options.k` with `burst`), plus the late ones.
   readonly #inFlight = new Set<LookupPeer>();
-  /** How many requests were refunded to the budget because their node was never dialled. At most maxRequests. */
+  /**
+   * The requests that were subtracted from `requests` because their node was never dialled. At most maxRequests.
+   */
   #refundedRequests = 0;
   /** While true, a request to a likely holder blocks further requests. False once one answers or is late. */
   #asksOneHolderFirst: boolean;
@@ -204,14 +207,19 @@ export class Lookup {
     return true;
   }
 
-  /** Takes an unsent request off the count. Refunds are limited too, so that every lookup ends. */
+  /**
+   * Stops counting a request that was never sent. Does so at most `maxRequests` times, so that every lookup ends.
+   */
   #refundRequest(): void {
     if (this.#refundedRequests >= this.#options.maxRequests) return;
     this.#refundedRequests++;
     this.requests--;
   }
 
-  /** Drops a failed node, unless it has an untried address or may still answer a request to an earlier one. */
+  /**
+   * After a failure, switches to another address of the node: an untried one, or else one whose response is still
+   * pending. Drops the node if there is neither.
+   */
   #switchAddressOrDrop(peer: LookupPeer): void {
     const replacement = peer.atNextAddress() ?? peer.earlierLateEntry;
     if (replacement !== undefined) {
@@ -234,14 +242,14 @@ export class Lookup {
     if (next !== undefined) this.#setCurrentEntry(next);
   }
 
-  /** A node has one entry for each address that is tried. This makes `peer` the one that the lookup uses. */
+  /** Switches a node to the address in `peer`. Each address that is tried has its own `LookupPeer`. */
   #setCurrentEntry(peer: LookupPeer): void {
     this.#peerById.set(peer.contact.id, peer);
     // Replace the node's entry only if it has one. Closer nodes may have evicted it from the list.
     if (this.#peers.remove(peer.key)) this.#peers.add(peer);
   }
 
-  /** The closest unasked node among the k closest. */
+  /** The next node to ask: one of the `k` closest that has not been asked, normally the closest of them. */
   #nextCandidate(): LookupPeer | undefined {
     const isFinalPhase = this.#isFinalPhase();
     const notFoundsNeeded = this.#notFoundsNeeded;
@@ -249,7 +257,7 @@ export class Lookup {
       return this.#candidateToConfirmAbsence(notFoundsNeeded);
     const quota = this.#newQuota();
     for (const peer of this.#peers.items) {
-      // Until the final phase, a late node leaves its place among the k closest to the next node.
+      // Skip a slow node, so that the next closest is asked instead. The final phase waits for slow nodes.
       if (peer.state === 'late' && !isFinalPhase) continue;
       if (quota.isFull) break;
       if (quota.takePlace(peer) && peer.state === 'unasked') return this.#preferConnected(peer);
@@ -262,7 +270,10 @@ export class Lookup {
     return this.#hasSeenTarget ? undefined : this.#options.holders?.denials;
   }
 
-  /** Picks the next node for a lookup that ends after a number of "not found" responses, until enough are asked. */
+  /**
+   * The next node to ask in order to collect `notFoundsNeeded` "not found" responses, preferably a connected one.
+   * `undefined` once enough nodes have been asked.
+   */
   #candidateToConfirmAbsence(notFoundsNeeded: number): LookupPeer | undefined {
     const closest = this.#peers.items.slice(0, this.#options.k);
     const askedPeers = closest.filter(({ state }) => state === 'answered' || state === 'asked');
@@ -275,7 +286,7 @@ export class Lookup {
     return unaskedPeers.find(({ toldBy }) => !referrers.has(toldBy)) ?? unaskedPeers[0];
   }
 
-  /** Whether enough nodes have answered without the target. */
+  /** Whether enough nodes have answered "not found" to end early. The few closest (`alpha`) must be among them. */
   #isAbsenceConfirmed(): boolean {
     const { k, alpha } = this.#options;
     const notFoundsNeeded = this.#notFoundsNeeded;
@@ -313,7 +324,7 @@ export class Lookup {
     const quota = this.#newQuota(count);
     for (const peer of this.#peers.items) {
       if (quota.isFull) break;
-      // With `skipsLate`, a late peer gives up its place to the next closest once `count` nodes have answered.
+      // With `skipsLate`, ignore late peers once `count` other nodes have answered.
       if (peer.state === 'late' && this.#options.skipsLate && this.answers >= count) continue;
       if (quota.takePlace(peer) && peer.state !== 'answered') return false;
     }
@@ -328,7 +339,7 @@ export class Lookup {
     const places = ownKey !== undefined && isCloser(ownKey) ? k - 1 : k;
     // With several transports, closer nodes in the reply prove nothing: they may be another transport's holders.
     if (transportsOf === undefined) {
-      // Every closer node in the reply counts, even one that has since left.
+      // Use the reply's full list, including the nodes that we know have left.
       const closerNodes = listedNodes.filter(({ key }) => isCloser(key));
       if (closerNodes.length >= places) return false;
     }
@@ -345,7 +356,7 @@ export class Lookup {
     return false;
   }
 
-  /** A counter that admits the first `count` peers that it is offered. */
+  /** A counter for selecting the `count` closest peers, or that many per transport if we have several. */
   #newQuota(count = this.#options.k): ClosestQuota {
     return new ClosestQuota(count, this.#options.transportsOf);
   }

@@ -28,8 +28,8 @@ export interface OnBehalfDeps {
 
 export interface BridgeNeed {
   /**
-   * Read after the lookup. If true, bridges are asked even if the lookup has found enough, and even if none of
-   * its responses reported nodes that we cannot dial.
+   * If true when the lookup ends, bridges are asked to search the transports that we lack. This applies even if
+   * the lookup has found enough, or has seen no sign of nodes on those transports.
    */
   readonly needsBridge: boolean;
 }
@@ -80,14 +80,15 @@ export class OnBehalf {
     if (!this.#hasReachedBridge) this.#hasReachedBridge = this.#isBridge(step.peer.contact);
   }
 
-  /** Whether to continue the search on other transports after the lookup has ended. */
+  /** Whether to search other transports after the lookup. `end` is `undefined` if the lookup found enough. */
   isNeededAfter(end: LookupEnd | undefined): boolean {
     const hasFoundEnough = end === undefined;
     return hasFoundEnough ? this.#find.need.needsBridge : end !== 'no-nodes';
   }
 
   /**
-   * Asks the bridges one at a time, and resolves to true once `visit` returns true.
+   * Asks the bridges, one at a time, to search the transports that we lack. Retries after a pause if they are
+   * busy. Resolves to true as soon as `visit` returns true.
    * @throws the signal's reason.
    */
   async search(signal: Abortable, visit: Visit): Promise<boolean> {
@@ -106,7 +107,10 @@ export class OnBehalf {
     return false;
   }
 
-  /** Whether nodes with other transports have responded, and none of them knows a node that we cannot dial. */
+  /**
+   * Whether the transports that we lack seem to have no further nodes: a node that uses one has responded, and no
+   * response has reported a node that we cannot dial.
+   */
   #areOtherTransportsEmpty(): boolean {
     return this.#hasReachedBridge && this.#reportingBridges.items.length === 0;
   }
@@ -116,7 +120,7 @@ export class OnBehalf {
     return isBridging(this.#deps.self.transportNames, node);
   }
 
-  /** Prefers the bridges that have reported nodes that we cannot dial. */
+  /** The nodes to ask to search for us: those that reported nodes that we cannot dial, or else other bridges. */
   #bridgesToAsk(): readonly LookupPeer[] {
     if (this.#reportingBridges.items.length > 0) return this.#reportingBridges.items;
     const bridgesById = new Map(this.#fallbackBridges().map((contact) => [contact.id, contact]));

@@ -1,4 +1,4 @@
-// Presets of `find` options for the engine's own reads.
+// A read is the set of options for one find. This file has their defaults, and presets for the node's own finds.
 
 import type { FindOptions } from '../../base/call-options.js';
 import { limits } from '../../base/limits.js';
@@ -25,15 +25,17 @@ export interface ReadOptions extends Omit<FindOptions, 'signal'> {
 export const reads = {
   /** The value, freshly confirmed by its hosts. */
   current: { fresh: true },
-  /** A freshly confirmed value, without unresponsive hosts. Only a running host can displace a registration. */
+  /** Like `current`, but ignores unresponsive hosts, whose contacts must not displace a registration. */
   living: { fresh: true, alive: true },
-  /** Reads a set from its holders, and accepts recent confirmations. New ones would cost a PING per host. */
+  /** For a set with many hosts: asks the holders, but accepts recent confirmations, to save a PING per host. */
   set: { fresh: true, maxAgeMs: limits.cacheMs },
   /** The best contact that holders have. No host is asked. */
   held: { fresh: true, maxAgeMs: Number.POSITIVE_INFINITY },
-  /** Merges a set from this node and three other holders, because a new holder may lack some members. */
+  /**
+   * For a new holder, which may lack some elements of a set: merges its copy with those of three other holders.
+   */
   wholeSet: { agree: 4 },
-  /** Finds an id's owner for a claim. Asks two holders, so their waits for an unresponsive host overlap. */
+  /** Finds an id's owner for a claim. Asks two holders at once, so they wait for a silent host in parallel. */
   owner: { fresh: true, agree: 2, includesAllSilent: true },
 } as const satisfies Record<string, ReadOptions>;
 

@@ -27,11 +27,11 @@ export interface DriverDeps {
   readonly alarms: Alarms;
   /** Sends the request. Rejects when the peer does not answer. */
   readonly findNode: (peer: LookupPeer, signal: Abortable) => Promise<Nodes>;
-  /** The time after which a request to the peer counts as late. */
+  /** How long the peer may take to respond before it counts as late, and the lookup asks another node. */
   readonly lateMs: (peer: LookupPeer) => number;
   /** Called when the lookup stops waiting for the peer. */
   readonly onGivenUp?: (peer: LookupPeer, error: DisgoverError, askedAt: number) => void;
-  /** Whether a lookup may ask the contact. False for our own node and for quarantined contacts. */
+  /** Whether a lookup may ask the node. False for our own node, and for one that has recently failed or closed. */
   readonly isEligible: (contact: EncodedContact) => boolean;
 }
 
@@ -83,7 +83,7 @@ class Driver implements Waiter {
   // When each pending request was sent. This map and the queue below have at most one entry per request.
   readonly #sentAtByPeer = new Map<LookupPeer, number>();
   readonly #queuedSteps: QueryStep[] = [];
-  // Rings when the first request in flight becomes late. It is only ever moved to an earlier time.
+  // Calls `run` when the next request becomes late. A pending alarm is only replaced by an earlier one.
   #alarm: Alarm | undefined;
   #alarmAt = NEVER;
   #isRunning = false;
@@ -216,7 +216,10 @@ class Driver implements Waiter {
   }
 }
 
-/** Whether the peer returned only the target's contact, as we allowed. To continue, a lookup needs its neighbours. */
+/**
+ * Whether the peer returned the target's contact without a list of nodes, as `exactWillDo` allows. A lookup that
+ * continues needs that list.
+ */
 function hasOmittedNeighbours(step: QueryStep): boolean {
   if (step.type !== 'answered' || !step.peer.exactWillDo) return false;
   return step.nodes.exact !== undefined && step.nodes.contacts.length === 0;

@@ -17,7 +17,7 @@ import type { BridgeNeed } from './on-behalf.js';
 import type { QueryStep } from './run-lookup.js';
 
 export class Sides implements BridgeNeed {
-  /** False if this node needs several transports to reach all nodes. It must then ask the holders on each. */
+  /** False if no single transport of ours reaches all nodes. The lookup must then ask the holders on each one. */
   readonly mayEndLookupEarly: boolean;
   readonly #mayAskBridges: boolean;
   readonly #tally: Pick<FindTally, 'isOutranked'>;
@@ -39,23 +39,20 @@ export class Sides implements BridgeNeed {
     return this.#hasUnsearchedNodes;
   }
 
-  /**
-   * Whether a "not found" can be cached. False if a bridge failed, or was needed but the read forbade asking
-   * it.
-   */
+  /** Whether a "not found" can be cached. False if a search of another transport failed, or was not allowed. */
   get mayCacheMiss(): boolean {
     return this.#mayCacheMiss;
   }
 
   /**
-   * Whether to ask a bridge even if a contact was found. That includes the case in which the holders know of a
-   * better contact, but cannot reach its host: the host may use another transport.
+   * Whether to have other transports searched even if a contact was found. True if they have unsearched nodes, or
+   * if the holders cannot reach the host of a better contact, which may use another transport.
    */
   get needsBridge(): boolean {
     return this.#hasUnsearchedNodes || this.#tally.isOutranked;
   }
 
-  /** Whether this node's own replicas can settle the search, because nothing points to a better copy elsewhere. */
+  /** Whether this node's own copies can be the result, because no other transport needs to be searched. */
   get maySkipLookup(): boolean {
     return this.mayEndLookupEarly && !this.needsBridge;
   }

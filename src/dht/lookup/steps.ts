@@ -10,8 +10,8 @@ type Outcome = { readonly reason: LookupEnd | undefined } | { readonly error: un
 const LOOP_LEFT = new Error('the loop was left');
 
 /**
- * Starts `run`, yields its steps and returns its result. Leaving the loop aborts `run`. The lookup does not
- * wait for the consumer, so `isEnough` sees each step synchronously and can end it in time.
+ * Starts `run`, yields its steps and returns its result. If the caller stops iterating, `run` is aborted. The
+ * lookup can run ahead of the caller, so use `isEnough` to end it at an exact step.
  * @throws the error of `run`; the signal's reason.
  */
 export async function* stepsOf(

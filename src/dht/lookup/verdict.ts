@@ -63,7 +63,7 @@ export interface Findings {
    * have a valid one from another host.
    */
   readonly hasSeenEndedCopy: boolean;
-  /** A holder received a copy by handoff, and cannot confirm it because the host is unresponsive. */
+  /** A holder got a copy from another holder, and cannot confirm it because the host is unresponsive. */
   readonly hasUnconfirmedHandoff: boolean;
   /** A copy from an unresponsive host was seen, but ignored because fewer than half of the holders have it. */
   readonly hasSilentCopy: boolean;
@@ -83,7 +83,10 @@ export interface SearchContext {
   readonly asksBeyondHolders: boolean;
   /** Whether the search has already been retried because holders have left. */
   readonly hasRetriedForLostHolders: boolean;
-  /** Whether `replicas` is less than k. Only then can a quorum check reach nodes other than the holders. */
+  /**
+   * Whether we may test our own connectivity by pinging the `k` nodes closest to the id. This needs `replicas` to
+   * be less than `k`. Otherwise those nodes are just the holders again.
+   */
   readonly mayAskQuorum: boolean;
   /** Whether there is enough time for another search. */
   readonly hasTimeToRetry: boolean;
@@ -132,7 +135,7 @@ function retryOrReject(retryKind: RetryKind, why: string, { hasTimeToRetry }: Se
   return hasTimeToRetry ? { type: 'again', retryKind } : { type: 'unknown', why };
 }
 
-/** Handles the minor doubts about a "not found". Each is worth one retry, but none makes the find reject. */
+/** Reports "not found", unless there is time for a retry that could reveal a copy. Each kind runs only once. */
 function retryOrReportAbsent(findings: Findings, context: SearchContext): Verdict {
   if (!context.hasTimeToRetry) return { type: 'absent' };
   if (findings.hasSeenEndedCopy && !context.confirmsEveryCopy)
@@ -153,12 +156,12 @@ function areHoldersJoiningOrClosing(findings: Findings, { alive }: SearchContext
 }
 
 /**
- * When a holder leaves during the search, its replacement may respond before it has received the copy. Returns
- * whether that could have changed the result.
+ * Whether "not found" may be wrong because holders left during the search. The nodes that replaced them may have
+ * responded before they received the copy.
  */
 function mayReplacementsLackCopy(holders: HolderCounts): boolean {
   if (holders.replaced === 0) return false;
-  // An unresponsive host's copy counts only if half of the holders have it, so every holder matters.
+  // A find returns an unresponsive host's copy if half of the holders have it, so one holder can tip the balance.
   if (holders.withSilentCopy > 0) return true;
   return holders.replaced + holders.joiningOrClosing > halfOfResponses(holders);
 }
@@ -187,8 +190,8 @@ function verdictIfIncomplete(findings: Findings, context: SearchContext): Verdic
 /** Whether the lookup failed before it had heard from the nodes that can respond. */
 function hasStoppedTooEarly({ ending, isAlone, hasSeenEndedCopy }: Findings): boolean {
   if (isAlone) return false;
-  // A stalled lookup was only waiting for unresponsive nodes, so its result normally counts. But a holder that
-  // returned an ended registration may still have a valid one from another host.
+  // `stalled` means that all responsive nodes have answered. That is enough, unless a holder returned an ended
+  // registration, which can hide another host's valid one.
   if (ending === 'stalled') return hasSeenEndedCopy;
   return isCutShort(ending);
 }
@@ -199,7 +202,7 @@ function mayValueBeElsewhere({ value, ending }: Findings, { alive }: SearchConte
   return value === undefined || isExcludedByAlive || ending === 'timedOut';
 }
 
-/** Anything less than a complete value that its host has confirmed needs responses from enough holders. */
+/** Whether the result is valid only if enough holders have responded. False for a complete, confirmed value. */
 function dependsOnHolders(findings: Findings, context: SearchContext): boolean {
   const { value, ending, isSet } = findings;
   if (mayValueBeElsewhere(findings, context)) return true;
@@ -222,15 +225,15 @@ function verdictIfHoldersMissing(findings: Findings, context: SearchContext): Ve
   return { type: 'unknown', why: 'most of the closest nodes do not answer' };
 }
 
-/** Whether the holders that did not respond could form a majority against the search's result. */
+/** Whether most holders either did not respond or contradict a "not found". False if all have responded. */
 function hasTooFewResponses(holders: HolderCounts, findings: Findings, context: SearchContext): boolean {
   if (holders.unanswered === 0) return false;
   return holders.unanswered + countContradictingHolders(holders, findings, context) > holders.count / 2;
 }
 
 /**
- * If most of the k closest nodes respond (a quorum), then the missing holders are cut off, and we are not. One
- * responding holder is then enough, unless a holder has a copy that contradicts "not found".
+ * Whether one holder's response would be enough, given a quorum: responses from most of the `k` nodes closest to
+ * the id. A quorum shows that the missing holders are cut off, and that this node is not.
  */
 function wouldQuorumSuffice(holders: HolderCounts, findings: Findings, context: SearchContext): boolean {
   if (!context.mayAskQuorum || isCutShort(findings.ending)) return false;
@@ -239,8 +242,8 @@ function wouldQuorumSuffice(holders: HolderCounts, findings: Findings, context: 
 }
 
 /**
- * How many holders contradict a "not found" by having an unresponsive host's copy. A find without `alive` would
- * return that copy if half of the holders had it.
+ * How many holders have a copy from an unresponsive host, although the search has no value. 0 with `alive`, which
+ * ignores such copies.
  */
 function countContradictingHolders(
   holders: HolderCounts,

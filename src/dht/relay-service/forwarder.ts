@@ -1,4 +1,5 @@
-// Runs on a relay. Forwards the announces and withdrawals of its hosts to holders that the hosts cannot dial.
+// Runs on a relay: a node that serves hosts that have no address of their own. When such a host announces
+// (publishes) or withdraws a contact, the relay forwards the update to the holders that the host cannot dial.
 // When a host disconnects, nothing is withdrawn: other relays may still reach it, and its contacts expire.
 
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -41,8 +42,8 @@ interface HostQueue {
 
 export class Forwarder {
   readonly #deps: ForwarderDeps;
-  // One queue for each host with waiting updates, in round-robin order. A queue can outlast its session. There
-  // are at most limits.onwardWaiting.
+  // One queue for each host with waiting updates, in round-robin order. At most limits.onwardWaiting queues. A
+  // queue can outlast its session, because withdrawals are still forwarded.
   readonly #queues = new LazyMap<Session, HostQueue>();
   readonly #buckets: TokenBuckets;
   // The latest update of each id that is being sent. At most limits.onwardAtOnce.
@@ -85,7 +86,7 @@ export class Forwarder {
     this.#sendWaiting();
   }
 
-  /** Drops the announces of a session that has ended. Its withdrawals are still forwarded. */
+  /** Drops the queued `announced` updates of a session that has ended. Its withdrawals are still forwarded. */
   forget(session: Session): void {
     for (const [id, { type }] of this.#queues.get(session)?.waiting ?? [])
       if (type === 'announced') this.#dequeue(session, id);

@@ -1,4 +1,4 @@
-// The services of a relay: it passes PINGs on to hosts that cannot be dialled, forwards their announces, and
+// The services of a relay: it passes PINGs on to hosts that cannot be dialled, forwards their contacts, and
 // runs finds for nodes that have fewer transports.
 
 import { Refusal } from '../../base/errors.js';
@@ -54,8 +54,9 @@ export class RelayService {
   }
 
   /**
-   * Handles an accepted announce. If the contact names this relay, the announce is forwarded, and PINGs for the
-   * id are routed to the session. But another host with a better contact keeps the route if it still responds.
+   * Handles a contact that a host has published. If we are that host's relay, forwards the contact to its holders,
+   * and passes future PINGs for the id to the host. If another host has a better contact and still responds, the
+   * PINGs keep going there.
    */
   handleAnnounce(contact: EncodedContact, session: Session): void {
     if (this.hosts.acceptHost(contact, session)) this.#forwarder.add('announced', contact, session);
@@ -64,7 +65,7 @@ export class RelayService {
     else this.hosts.add(contact, session);
   }
 
-  /** Removes the id's route to the session, and forwards the withdrawal if this node is a relay for the contact. */
+  /** Stops passing PINGs for the id to this host. If we are its relay, forwards the withdrawal to the holders. */
   handleWithdrawal(contact: EncodedContact, session: Session): void {
     const wasRouted = this.hosts.remove(contact.id, session);
     if (wasRouted || this.hosts.acceptHost(contact, session))
@@ -109,8 +110,8 @@ export class RelayService {
   }
 
   /**
-   * Called when a second host announces a relayed id, and the arbiter prefers the first host's contact. Routes
-   * the id to the second host only if the first no longer answers a ping with its contact.
+   * Pings the host to which the id is routed now. If that host no longer returns a contact, routes the id to
+   * `session` instead. A `Refusal` proves nothing about the host, so the route then stays.
    */
   async #rerouteIfHostIsSilent(contact: EncodedContact, session: Session): Promise<void> {
     const answer = await this.hosts.ping(contact.id);
@@ -127,7 +128,7 @@ async function findForOtherNode(
   deps: RelayServiceDeps,
 ): Promise<Exact | undefined> {
   const startedAt = deps.options.runtime.now();
-  // A very high `maxAgeMs` would let the find return a cached contact of any age, so bypass the cache then.
+  // Bypass our cache if the requester's `maxAgeMs` would accept older entries than a default find does.
   const fresh = maxAgeMs > limits.cacheMs;
   const findOptions = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
   const value = await deps.finder.findCopy(id, findOptions);
