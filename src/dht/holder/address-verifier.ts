@@ -1,5 +1,5 @@
-// Verifies that an announcing peer is reachable at the addresses in its HELLO, by connecting to them (a
-// dial-back). A peer that this node has already dialled there needs no dial-back. A proof lasts one hour.
+// Verifies the addresses that a peer stated in its handshake, by connecting to them (a dial-back). An address at
+// which the peer has answered within the last hour needs no dial-back.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
@@ -57,7 +57,7 @@ export class AddressVerifier {
     return this.#statusWithoutDialling(session.peer as EncodedContact) ?? this.#cachedStatusOf(session);
   }
 
-  /** Returns `undefined` if the peer has yet to answer at some address for which this node has a transport. */
+  /** The status that follows from the peer's earlier answers, or `undefined` if an address must be dialled. */
   #statusWithoutDialling(peer: EncodedContact): 'proved' | 'undiallable' | undefined {
     const { routing, self } = this.#deps;
     let hasDiallableAddress = false;
@@ -76,12 +76,12 @@ export class AddressVerifier {
     return this.#deps.options.runtime.now() < result.expiresAt ? result.status : undefined;
   }
 
-  /** Whether the peer failed the last check of its addresses, and has not answered at all of them since. */
+  /** Whether the last check of the peer's addresses ended as `silent`, and they are still unproved. */
   isSilent(session: Session): boolean {
     return this.#cachedStatuses.get(session)?.status === 'silent' && this.statusOf(session) !== 'proved';
   }
 
-  /** Dials the peer back, with retries while its session lasts. Never rejects. */
+  /** Connects to the peer's addresses and caches their status. Retries while the session lasts. Never rejects. */
   async verify(session: Session): Promise<void> {
     let status = await this.#dialBack(session);
     for (let attempts = 1; attempts < MAX_ATTEMPTS; attempts++) {
@@ -100,7 +100,7 @@ export class AddressVerifier {
     if (firstCheck === undefined) return 'busy';
     const outcome = await firstCheck;
     if (outcome instanceof DisgoverError) return statusAfterFailure(outcome);
-    // The peer has answered at one address. It must answer at each of the others too, if this node may dial it.
+    // `checkAddress` has proved one address. Ping the remaining ones.
     const pings = this.#unprovedAddressesOf(contact).map((address) =>
       peers.pingAt(address, contact).catch((error) => error),
     );

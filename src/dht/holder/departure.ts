@@ -5,7 +5,7 @@
 //
 // Steps: the node first notifies its neighbours, to learn which of them are also closing. It then works in
 // passes. Each pass sends every copy to the nodes that are about to become its holders. If a receiver turns
-// out to be closing, gone or late, the next pass uses the next closest node. That pass also includes newly
+// out to be closing, gone or slow, the next pass uses the next closest node. That pass also includes newly
 // arrived copies. Throughout, this node marks its responses as `closing`, so that finds and claims do not
 // rely on them.
 //
@@ -34,12 +34,12 @@ export type DepartureDeps = Pick<
 interface Neighbour {
   readonly node: EncodedContact;
   readonly key: Key;
-  /** Whether the neighbour had finished joining when we began to close, and so has the copies that it should hold. */
+  /** Whether the neighbour had finished joining when we began to close, and so has its copies. */
   wasFullyJoined: boolean;
   state:
     | 'staying'
     // The neighbour is slow to respond. It still gets copies, but another node gets them too.
-    | 'late'
+    | 'slow'
     // The neighbour is closing, or has failed.
     | 'leaving';
   /** The ids already sent to the neighbour: at most all ids that this node has. */
@@ -53,31 +53,32 @@ interface Exchange {
 }
 
 /**
- * How many neighbours a closing node notifies. A small k does not lower this: a neighbour that is not told keeps
- * a dead entry in its routing table, and such entries can cut joining nodes off from the group.
+ * How many neighbours a closing node notifies, however small `options.k` is. Other nodes keep a dead entry in
+ * their routing tables, and such entries can cut joining nodes off from the group.
  */
 export const NEIGHBOURS_TO_NOTIFY = 20;
-/** How many table entries are considered as receivers. It is generous, since most of the closest may be closing. */
+/** How many nodes of the routing table may receive copies. Generous, since the closest may be closing too. */
 const MAX_CANDIDATES = 4 * NEIGHBOURS_TO_NOTIFY;
 const MAX_PASSES = 12;
 /** While the rest of the shutdown is running, the handoff checks this often for new copies to send. */
 const IDLE_PAUSE_MS = 50;
-/** After this long without any response, a closing node tries other receivers. It has time for three such waits. */
-const LATE_AFTER_MS = times.closeSilenceMs / 3;
+/**
+ * After this long without a response, a closing node tries other receivers. The divisor lets it wait three times
+ * before it gives up.
+ */
+const SLOW_AFTER_MS = times.closeSilenceMs / 3;
 
 export class Departure {
   readonly #deps: DepartureDeps;
   readonly #holdings: Holdings;
   readonly #newcomers: () => readonly EncodedContact[];
   readonly #patience: Patience;
-  // Holds at most MAX_CANDIDATES table entries, plus joining nodes and the nodes that neighbours list.
+  // The possible receivers: up to MAX_CANDIDATES nodes from the routing table, plus joining nodes and the nodes
+  // that responses list.
   readonly #neighbours = new Map<ContactId, Neighbour>();
-  /** This node and its closest table entries, as of the start of `close`. */
+  /** This node and its closest neighbours, as of the start of `close`. */
   readonly #nodesBeforeClose: readonly EncodedContact[];
-  /**
-   * The ids that the next pass must send: those that arrived since the last pass, or `all` if the neighbours
-   * changed.
-   */
+  /** The ids to send next: those with newly arrived copies, or `all` if the neighbours have changed. */
   #idsToSend: Set<ContactId> | 'all' = 'all';
 
   constructor(
@@ -96,23 +97,26 @@ export class Departure {
     for (const node of closestNodes) this.#addNeighbour(node, { wasFullyJoined: true });
   }
 
-  /** Hands off all copies, including those that arrive until `restOfClose` resolves. Never rejects. */
-  async run(restOfClose: Promise<unknown>): Promise<void> {
-    if (this.#holdings.size > 0) await this.#awaitOrMarkLate(this.#notifyClosestNeighbours());
-    let isRestDone = false;
-    const restDone = restOfClose.then(() => {
-      isRestDone = true;
+  /**
+   * Tells the neighbours that this node is closing, and sends them its copies. Keeps sending newly arrived copies
+   * until `otherShutdownWork` resolves. Never rejects.
+   */
+  async run(otherShutdownWork: Promise<unknown>): Promise<void> {
+    if (this.#holdings.size > 0) await this.#awaitOrMarkSlow(this.#notifyClosestNeighbours());
+    let isOtherWorkDone = false;
+    const otherWorkDone = otherShutdownWork.then(() => {
+      isOtherWorkDone = true;
     });
     let passes = 0;
     while (passes < MAX_PASSES) {
       await this.#sendPendingIds();
-      if (!isRestDone && !this.#hasIdsToSend)
-        await Promise.race([restDone, this.#deps.alarms.sleep(IDLE_PAUSE_MS)]);
+      if (!isOtherWorkDone && !this.#hasIdsToSend)
+        await Promise.race([otherWorkDone, this.#deps.alarms.sleep(IDLE_PAUSE_MS)]);
       this.#addNewcomers();
-      const isFinished = isRestDone && !this.#hasIdsToSend;
+      const isFinished = isOtherWorkDone && !this.#hasIdsToSend;
       if (this.#patience.isSpent || isFinished) return;
-      // The rest of the shutdown has its own time limit, so passes count only after it has ended.
-      if (isRestDone) passes++;
+      // Until the other shutdown work is done, its timeout bounds this loop. After that, MAX_PASSES does.
+      if (isOtherWorkDone) passes++;
     }
   }
 
@@ -173,7 +177,7 @@ export class Departure {
     if (pendingIds === 'all') await this.#holdings.scan(assignToReceivers);
     else for (const id of pendingIds) assignToReceivers(id);
     const exchanges = Array.from(idsByReceiver, ([receiver, ids]) => this.#startSending(receiver, ids));
-    await this.#awaitOrMarkLate(exchanges);
+    await this.#awaitOrMarkSlow(exchanges);
   }
 
   #startSending(neighbour: Neighbour, ids: readonly ContactId[]): Exchange {
@@ -199,21 +203,24 @@ export class Departure {
     return closestOf(key, nodes, this.#deps.options.replicas);
   }
 
-  /** The closest neighbours that are staying, plus the slow ones that would be holders if they stayed too. */
+  /** The `replicas` staying neighbours closest to the key, plus each slow one that is close enough to hold it. */
   #futureHolders(key: Key, neighbours: readonly Neighbour[]): readonly Neighbour[] {
     const { replicas } = this.#deps.options;
     const stayingNeighbours = neighbours.filter(({ state }) => state === 'staying');
     const holders = closestOf(key, stayingNeighbours, replicas);
     const furthestHolder = holders[replicas - 1];
-    const lateHolders = neighbours.filter((neighbour) => {
-      if (neighbour.state !== 'late') return false;
+    const slowHolders = neighbours.filter((neighbour) => {
+      if (neighbour.state !== 'slow') return false;
       return furthestHolder === undefined || compareDistance(key, neighbour.key, furthestHolder.key) < 0;
     });
-    return [...holders, ...lateHolders];
+    return [...holders, ...slowHolders];
   }
 
-  /** Waits as long as any neighbour makes progress, then marks the unfinished neighbours as late. */
-  async #awaitOrMarkLate(exchanges: readonly Exchange[]): Promise<void> {
+  /**
+   * Waits until the exchanges end or stall. Marks each neighbour as `staying` on success, `leaving` on failure,
+   * or `slow` if it has not finished. Does not wait for neighbours that were already slow.
+   */
+  async #awaitOrMarkSlow(exchanges: readonly Exchange[]): Promise<void> {
     const unfinishedNeighbours = new Set<Neighbour>();
     const completions: Promise<unknown>[] = [];
     for (const { neighbour, done } of exchanges) {
@@ -221,12 +228,12 @@ export class Departure {
         () => this.#setState(neighbour, 'staying'),
         () => this.#setState(neighbour, 'leaving'),
       );
-      if (neighbour.state === 'late') continue;
+      if (neighbour.state === 'slow') continue;
       unfinishedNeighbours.add(neighbour);
       completions.push(stateUpdated.then(() => unfinishedNeighbours.delete(neighbour)));
     }
-    if (completions.length > 0) await this.#patience.waitFor(Promise.all(completions), LATE_AFTER_MS);
-    for (const neighbour of unfinishedNeighbours) this.#setState(neighbour, 'late');
+    if (completions.length > 0) await this.#patience.waitFor(Promise.all(completions), SLOW_AFTER_MS);
+    for (const neighbour of unfinishedNeighbours) this.#setState(neighbour, 'slow');
   }
 
   /**
@@ -244,6 +251,7 @@ export class Departure {
   }
 
   #recordResponse(neighbour: Neighbour, { deferred: isReceiverFull, unsure }: Nodes): void {
+    // `#patience` ends the handoff if it stalls for too long. A batch that was turned away is not progress.
     if (!isReceiverFull) this.#patience.onProgress();
     if (unsure === 'closing') this.#setState(neighbour, 'leaving');
     else if (unsure === 'joining' && neighbour.wasFullyJoined) {
@@ -253,10 +261,7 @@ export class Departure {
     }
   }
 
-  /**
-   * Sets the neighbour's state, unless it is already leaving. When a neighbour leaves or is late, the next pass
-   * chooses the receivers of all ids again.
-   */
+  /** `leaving` is final. A leaving or slow neighbour needs a substitute, so all ids are queued again. */
   #setState(neighbour: Neighbour, state: Neighbour['state']): void {
     if (neighbour.state === 'leaving') return;
     neighbour.state = state;

@@ -19,8 +19,8 @@ export interface FellowHoldersDeps
 const FEW_REPLICAS = 5;
 const ROUND_MS = 20_000;
 /**
- * A holder is pinged only after this long without a frame from it, so a PING in one direction saves the PING in
- * the other. The pings also keep the session open.
+ * A holder is pinged only after this long without a message from it. Its own PINGs count as messages, so two
+ * holders need not both ping. The pings also keep their connection open.
  */
 const QUIET_MS = 30_000;
 /**
@@ -38,10 +38,11 @@ export class FellowHolders {
     this.#deps = deps;
   }
 
-  /** Schedules a round of pings to other holders. The rounds repeat for as long as this node holds a copy. */
+  /** If ids have few replicas, pings the other holders periodically for as long as this node holds any. */
   schedulePings(): void {
     const { alarms, options } = this.#deps;
-    if (options.replicas > FEW_REPLICAS || options.replicas >= options.k) return;
+    const hasManyReplicas = options.replicas > FEW_REPLICAS || options.replicas >= options.k;
+    if (hasManyReplicas) return;
     this.#alarm ??= alarms.after(ROUND_MS, () => this.#runRound());
   }
 
@@ -65,12 +66,13 @@ export class FellowHolders {
     const { contacts, routing, options } = this.#deps;
     const holders = new Set<EncodedContact>();
     const stride = Math.ceil(contacts.held.size / SAMPLED_IDS);
-    // Each round starts counting one higher, and so samples different ids.
+    // Take one id in every `stride`. The offset changes with each round, so that the sample changes too.
     let index = this.#rounds++;
     for (const id of contacts.held.ids()) {
       const isSampled = index % stride === 0;
       index++;
       if (!isSampled) continue;
+      // Minus one, because this node is a holder itself.
       for (const node of routing.closest(keyOfId(id), options.replicas - 1)) holders.add(node);
     }
     return holders;

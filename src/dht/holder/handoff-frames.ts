@@ -14,7 +14,7 @@ export interface Route {
   readonly request: (query: NodesQuery) => Promise<Nodes>;
 }
 
-/** The overhead per copy, apart from the contact and its host's id: lifetime, length, stamp and lease. */
+/** The bytes for the numbers that are sent with each copy: length, lifetime, registration time and `leaseMs`. */
 const COPY_OVERHEAD_BYTES = 15;
 /** The most bytes of copies in one request. It leaves room for the request's other fields. */
 const BATCH_BYTES = limits.partsBytes - limits.envelopeBytes;
@@ -37,7 +37,7 @@ export function handedOverOf({ contact, expiresAt, stamp, host, leaseMs }: Copy,
  * @throws the errors of a request; `ERR_BUSY` if the receiver's queue stays full.
  */
 export async function sendCopies(copies: Iterable<HandedOver>, route: Route, alarms: Alarms): Promise<void> {
-  // The workers share one generator. A failure closes it, which stops the others.
+  // The workers share one generator. If a worker throws, its `for...of` closes the generator for all of them.
   const batches = batchesOf(BATCH_BYTES, copies, bytesOf);
   const runWorker = async () => {
     for (const batch of batches) await sendBatch(batch, route, alarms);

@@ -1,4 +1,4 @@
-// Receives replicas from other holders, and stores each one only after its host has confirmed it. A replica
+// Receives copies from other holders, and stores each one only after its host has confirmed it. A copy
 // that is still waiting is not served, but it keeps this node from saying "not found" or granting a claim.
 
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -25,9 +25,9 @@ export interface HandoffReceiverDeps {
   /** Whether this node should hold the contact but does not yet. */
   readonly isWanted: (contact: EncodedContact, isFromClosingNode: boolean) => boolean;
   readonly isJoining?: () => boolean;
-  /** Called for each wanted contact that may be a merge: one that the arbiter made from several contacts. */
+  /** Called for each wanted contact that the arbiter may have merged from several hosts' contacts. */
   readonly onPossibleMerge?: (contact: EncodedContact) => void;
-  /** Called for each replica that is queued for confirmation. */
+  /** Called for each copy that is queued for confirmation. */
   readonly onQueued?: (id: ContactId, isFromClosingNode: boolean) => void;
   readonly askHost: (copy: HostCopy) => Promise<Confirmation>;
   /** Asks the host to confirm the copy, but stops waiting after `waitMs`. */
@@ -35,48 +35,53 @@ export interface HandoffReceiverDeps {
   readonly store: (copy: HostCopy) => void;
 }
 
-/** A host, and the replicas that it has yet to confirm. */
+/** A host, and the copies that it has yet to confirm. */
 interface Host {
   readonly key: string;
   readonly unconfirmedCopies: Map<ContactId, HostCopy>;
   failedAttempts: number;
-  /** How long the host may be unresponsive before its replicas are ignored: at least their longest lease. */
+  /**
+   * How long the host may be silent before its copies are ignored. At least the `leaseMs` of each copy, because a
+   * host that is cut off keeps its claim for that long.
+   */
   maxSilenceMs: number;
   /** When the first unanswered request to the host was sent. */
   silentSince?: number | undefined;
-  /** Whether a find has let this host skip the queue. */
+  /** Whether this host may be asked out of turn, because a find has needed one of its copies. */
   maySkipQueue?: boolean;
 }
 
-/** A busy or unreachable host is retried with exponential backoff, for two and a half minutes in all. */
-const ATTEMPTS = 6;
+/** A silent host is asked at least this many times. The pauses double, and add up to 155 seconds. */
+const MIN_ATTEMPTS = 6;
 const FIRST_BACKOFF_MS = 5_000;
+const MAX_HOSTS_AT_ONCE = limits.claimsAtOnce;
 /**
- * Asking a host occupies one of the concurrency slots for at least this long. That limits how many dials per
- * second a peer can cause by handing off replicas.
+ * Asking a host is made to last at least this long. That limits how many connections per second a peer can make
+ * this node open by sending it copies.
  */
-const MIN_SLOT_MS = (1_000 * limits.claimsAtOnce) / limits.verificationsPerSecond;
+const MIN_MS_PER_HOST = (1_000 * MAX_HOSTS_AT_ONCE) / limits.verificationsPerSecond;
 
 /** The most copies to ask one host about at once. A larger batch would delay finds that need the same host. */
 const COPIES_PER_BATCH = 96;
 /**
- * A joining node that has few replicas queued waits this long before it asks their hosts, so that one PING can
- * confirm replicas from several senders. A replica that a find needs is confirmed at once.
+ * A joining node collects copies for this long before it asks their hosts, so that one PING confirms many. A copy
+ * that a find needs is confirmed at once.
  */
 const GATHER_MS = 2_000;
+/** Once this many bytes are queued, a joining node asks the hosts without waiting for more copies. */
 const GATHER_BELOW_BYTES = limits.handedBytes / 8;
-/** A find can have a host asked ahead of the queue. That is rate-limited, with bursts of this many hosts. */
+/** Hosts whose copies a find needs skip the queue. This is the burst size of the rate limit for that. */
 const QUEUE_SKIP_BURST = 100;
 
 export class HandoffReceiver {
-  /** The capacity for unconfirmed replicas. It scales with the option `heldBytes`. */
+  /** The capacity for unconfirmed copies. It scales with the option `heldBytes`. */
   readonly maxBytes: number;
   readonly #deps: HandoffReceiverDeps;
-  // The hosts that have replicas to confirm. Those replicas take at most `maxBytes` in all.
+  // The hosts that have copies to confirm. Those copies take at most `maxBytes` in all.
   readonly #hosts = new LazyMap<string, Host>();
   // Those of the hosts that are waiting for their turn to be asked.
   readonly #hostsToAsk = new Set<Host>();
-  // For each id, the hosts that have yet to confirm a replica of it: one entry per unconfirmed replica.
+  // For each id, the hosts that have yet to confirm a copy of it: one entry per unconfirmed copy.
   readonly #hostsByContactId = new LazyMap<ContactId, readonly Host[]>();
   readonly #queueSkipLimit = new RateLimit(QUEUE_SKIP_BURST, limits.verificationsPerSecond);
   #queuedBytes = 0;
@@ -89,7 +94,7 @@ export class HandoffReceiver {
     this.maxBytes = limits.handedBytes * Math.max(1, (deps.heldBytes ?? 0) / limits.heldBytes);
   }
 
-  /** The number of ids with unconfirmed replicas. */
+  /** The number of ids with unconfirmed copies. */
   get size(): number {
     return this.#hostsByContactId.size;
   }
@@ -98,14 +103,14 @@ export class HandoffReceiver {
     return this.#hostsByContactId.keys();
   }
 
-  /** The unconfirmed replicas of the id. */
+  /** The unconfirmed copies of the id. */
   unconfirmedCopiesOf(id: ContactId): readonly HostCopy[] {
     return this.#unexpiredCopiesOf(this.#hostsByContactId.get(id) ?? [], id);
   }
 
   /**
-   * The id's replicas that their hosts can still be expected to confirm. While there are any, this node must not
-   * answer "not found".
+   * The id's unconfirmed copies, except those whose hosts have been silent too long. While there are any, this
+   * node must not answer "not found".
    */
   copiesStillAwaited(id: ContactId): readonly HostCopy[] {
     const hosts = this.#hostsByContactId.get(id)?.filter((host) => !this.#isSilentTooLong(host)) ?? [];
@@ -113,49 +118,51 @@ export class HandoffReceiver {
   }
 
   /**
-   * Has the id's waiting replicas confirmed ahead of the queue, within a rate limit. Resolves when their hosts
-   * have responded, or after `waitMs`.
+   * Asks the hosts to confirm the id's copies now, as far as the rate limit allows. Resolves when they have
+   * responded, or after `waitMs`.
    */
   confirmNow(id: ContactId, waitMs: number): Promise<unknown> {
     const hosts = this.#hostsByContactId.get(id) ?? [];
     return Promise.all(hosts.map((host) => this.#askAheadOfQueue(host, id, waitMs)));
   }
 
-  /** Asks the host to confirm its replica of the id. Returns `undefined` if there is nothing to wait for. */
+  /** Asks the host to confirm its copy of the id. Returns `undefined` if there is nothing to wait for. */
   #askAheadOfQueue(host: Host, id: ContactId, waitMs: number): Promise<unknown> | undefined {
     if (!this.#tryToSkipQueue(host)) return undefined;
     const copy = host.unconfirmedCopies.get(id) as HostCopy;
     const storedOrDropped = this.#confirmCopy(host, copy);
-    // Do not wait for a host that has long been unresponsive. If it is back, the next find sees the result.
+    // Do not wait for a host that has long been silent. If it does confirm, the copy is stored for the next find.
     if (this.#isSilentTooLong(host)) return undefined;
+    // `storedOrDropped` has no time limit, so wait for it only if the host answers within `waitMs`.
     return this.#deps.askHostWithin(copy, waitMs).then(({ type }) => {
-      const hasAnsweredInTime = type !== 'silent' && type !== 'trusted';
+      const wasAsked = type !== 'trusted';
+      const hasAnsweredInTime = wasAsked && type !== 'silent';
       return hasAnsweredInTime ? storedOrDropped : undefined;
     });
   }
 
-  /** A host counts against the rate limit only the first time that it skips the queue. */
+  /** Returns whether the host may be asked out of turn. Each host is charged to the rate limit only once. */
   #tryToSkipQueue(host: Host): boolean {
     if (!host.maySkipQueue) host.maySkipQueue = this.#queueSkipLimit.take(this.#deps.now());
     return host.maySkipQueue;
   }
 
-  /** Forgets the replicas of the id that have ended. */
+  /** Forgets the id's unconfirmed copies for which `hasEnded` returns true. */
   drop(id: ContactId, hasEnded: (copy: HostCopy) => boolean): void {
     for (const host of this.#hostsByContactId.get(id) ?? [])
-      if (hasEnded(host.unconfirmedCopies.get(id) as HostCopy)) this.#forgetReplica(host, id);
+      if (hasEnded(host.unconfirmedCopies.get(id) as HostCopy)) this.#forgetCopy(host, id);
   }
 
   /**
-   * Queues replicas for confirmation, except those without an address. Returns false, and takes none, if there is no
-   * room for them all.
+   * Queues the copies that this node wants, and has their hosts confirm them. Skips copies without an address.
+   * Returns false, and queues nothing, if the whole batch does not fit.
    */
   enqueue(handedOver: readonly HandedOver[], isFromClosingNode = false): boolean {
     const bytes = handedOver.reduce((sum, { contact }) => sum + memoryBytesOf(contact), 0);
     if (!this.#makeRoom(bytes)) return false;
-    for (const [i, replica] of handedOver.entries()) {
-      this.#enqueueIfWanted(replica, handedOver[i + 1], isFromClosingNode);
-      replica.contact.forgetParsed();
+    for (const [i, copy] of handedOver.entries()) {
+      this.#enqueueIfWanted(copy, handedOver[i + 1], isFromClosingNode);
+      copy.contact.forgetParsed();
     }
     const shouldWaitForMore = this.#deps.isJoining?.() && this.#queuedBytes < GATHER_BELOW_BYTES;
     if (shouldWaitForMore) this.#askQueuedHostsLater();
@@ -163,18 +170,16 @@ export class HandoffReceiver {
     return true;
   }
 
-  #enqueueIfWanted(
-    replica: HandedOver,
-    nextReplica: HandedOver | undefined,
-    isFromClosingNode: boolean,
-  ): void {
-    const { contact, ttlSeconds, origin } = replica;
+  #enqueueIfWanted(copy: HandedOver, nextCopy: HandedOver | undefined, isFromClosingNode: boolean): void {
+    const { contact, ttlSeconds, origin } = copy;
     const expiresAt = this.#deps.now() + Math.min(1_000 * ttlSeconds, limits.registrationMs);
-    const isAlreadyQueued = this.unconfirmedCopiesOf(contact.id).some((copy) => copy.contact.equals(contact));
+    const isAlreadyQueued = this.unconfirmedCopiesOf(contact.id).some((queued) =>
+      queued.contact.equals(contact),
+    );
     if (isAlreadyQueued || !this.#deps.isWanted(contact, isFromClosingNode)) return;
-    if (mayBeMerge(replica, nextReplica)) this.#deps.onPossibleMerge?.(contact);
+    if (mayBeMerge(copy, nextCopy)) this.#deps.onPossibleMerge?.(contact);
     if (contact.addresses.length === 0) return;
-    this.#addReplica(unconfirmedCopy(contact, expiresAt, origin));
+    this.#addCopy(unconfirmedCopy(contact, expiresAt, origin));
     this.#deps.onQueued?.(contact.id, isFromClosingNode);
   }
 
@@ -185,7 +190,7 @@ export class HandoffReceiver {
     this.#hostsToAsk.clear();
   }
 
-  /** The unexpired replicas of the id that wait for these hosts. */
+  /** The id's unexpired copies that these hosts have yet to confirm. */
   #unexpiredCopiesOf(hosts: readonly Host[], id: ContactId): readonly HostCopy[] {
     const now = this.#deps.now();
     return hosts
@@ -193,7 +198,7 @@ export class HandoffReceiver {
       .filter(({ expiresAt }) => expiresAt > now);
   }
 
-  /** Whether the host has been unresponsive for so long that its waiting replicas are ignored. */
+  /** Whether the host has been unresponsive for so long that its waiting copies are ignored. */
   #isSilentTooLong(host: Host): boolean {
     return this.#hasBeenSilentFor(host, host.maxSilenceMs);
   }
@@ -202,25 +207,26 @@ export class HandoffReceiver {
     return silentSince !== undefined && this.#deps.now() - silentSince >= ms;
   }
 
-  /** Returns whether `bytes` more fit, if necessary after evicting the replicas of unresponsive hosts. */
+  /** Returns whether `bytes` more fit, if necessary after evicting the copies of unresponsive hosts. */
   #makeRoom(bytes: number): boolean {
     const hasRoom = () => this.#queuedBytes + bytes <= this.maxBytes;
     if (hasRoom()) return true;
     for (const host of this.#hosts.values()) {
-      // A long lease does not delay the eviction, because the replica's sender could have made the lease up.
+      // Not `host.maxSilenceMs`: a malicious sender could inflate that to keep its copies from being evicted.
       if (!this.#hasBeenSilentFor(host, times.silentNodeMs)) continue;
-      for (const id of host.unconfirmedCopies.keys()) this.#forgetReplica(host, id);
+      for (const id of host.unconfirmedCopies.keys()) this.#forgetCopy(host, id);
     }
     return hasRoom();
   }
 
-  /** Queues a replica for confirmation by its host, in place of any earlier one with the same id and host. */
-  #addReplica(copy: HostCopy): void {
+  /** Queues a copy for confirmation by its host, in place of any earlier one with the same id and host. */
+  #addCopy(copy: HostCopy): void {
     const { contact } = copy;
     const hostKey = hostKeyOf(contact, copy.host);
     const host = this.#hosts.get(hostKey) ?? this.#addHost(hostKey);
+    // A host that is cut off keeps its claim for `leaseMs`, so wait for it at least that long.
     host.maxSilenceMs = Math.max(host.maxSilenceMs, copy.leaseMs ?? 0);
-    this.#forgetReplica(host, contact.id);
+    this.#forgetCopy(host, contact.id);
     host.unconfirmedCopies.set(contact.id, copy);
     const otherHosts = this.#hostsByContactId.get(contact.id) ?? [];
     this.#hostsByContactId.set(contact.id, [...otherHosts, host]);
@@ -249,42 +255,43 @@ export class HandoffReceiver {
   /** Starts asking as many queued hosts as the concurrency limit allows. */
   #askQueuedHosts(): void {
     for (const host of this.#hostsToAsk) {
-      if (this.#isClosed || this.#hostsBeingAsked >= limits.claimsAtOnce) return;
+      if (this.#isClosed || this.#hostsBeingAsked >= MAX_HOSTS_AT_ONCE) return;
       this.#hostsToAsk.delete(host);
       void this.#askHost(host);
     }
   }
 
-  /** Asks a host about its waiting replicas. Then forgets the host, or queues it again if replicas remain. */
+  /** Asks a host about its waiting copies. Then forgets the host, or queues it again if copies remain. */
   async #askHost(host: Host): Promise<void> {
     this.#hostsBeingAsked++;
     const [hasAnsweredAll] = await Promise.all([
       this.#confirmAllOf(host),
-      this.#deps.alarms.sleep(MIN_SLOT_MS),
+      this.#deps.alarms.sleep(MIN_MS_PER_HOST),
     ]);
     this.#hostsBeingAsked--;
     if (this.#isClosed) return;
     if (!hasAnsweredAll) this.#retryLaterOrGiveUp(host);
-    // The host has answered everything, but more of its replicas may have arrived during the wait.
+    // The host has answered everything, but more of its copies may have arrived during the wait.
     else if (host.unconfirmedCopies.size > 0) this.#hostsToAsk.add(host);
     else this.#forgetHost(host);
     this.#askQueuedHosts();
   }
 
+  /** Queues a silent host again after a growing pause, or drops its copies once attempts and time are used up. */
   #retryLaterOrGiveUp(host: Host): void {
     host.failedAttempts++;
-    if (host.failedAttempts >= ATTEMPTS && this.#isSilentTooLong(host)) {
+    if (host.failedAttempts >= MIN_ATTEMPTS && this.#isSilentTooLong(host)) {
       this.#forgetHost(host);
       return;
     }
-    const backoffMs = FIRST_BACKOFF_MS * 2 ** (Math.min(host.failedAttempts, ATTEMPTS) - 1);
+    const backoffMs = FIRST_BACKOFF_MS * 2 ** (Math.min(host.failedAttempts, MIN_ATTEMPTS) - 1);
     this.#deps.alarms.after(backoffMs, () => {
       this.#hostsToAsk.add(host);
       this.#askQueuedHosts();
     });
   }
 
-  /** Stores the replicas that the host confirms. Resolves to false if the host must be asked again later. */
+  /** Stores the copies that the host confirms. Resolves to false if the host must be asked again later. */
   async #confirmAllOf(host: Host): Promise<boolean> {
     while (host.unconfirmedCopies.size > 0 && !this.#isClosed) {
       const batch: Promise<boolean>[] = [];
@@ -298,7 +305,7 @@ export class HandoffReceiver {
     return true;
   }
 
-  /** Asks the host about one copy, then stores or drops the copy. Resolves to false if the host is unresponsive. */
+  /** Asks the host about one copy, then stores or drops the copy. Resolves to false if the host is silent. */
   async #confirmCopy(host: Host, copy: HostCopy): Promise<boolean> {
     const { id } = copy.contact;
     const askedAt = this.#deps.now();
@@ -309,11 +316,11 @@ export class HandoffReceiver {
     }
     host.silentSince = undefined;
     if (confirmation.type === 'confirmed' && !this.#isClosed) this.#deps.store(copyToStore(confirmation));
-    if (host.unconfirmedCopies.get(id) === copy) this.#forgetReplica(host, id);
+    if (host.unconfirmedCopies.get(id) === copy) this.#forgetCopy(host, id);
     return true;
   }
 
-  #forgetReplica(host: Host, id: ContactId): void {
+  #forgetCopy(host: Host, id: ContactId): void {
     const copy = host.unconfirmedCopies.get(id);
     if (copy === undefined) return;
     host.unconfirmedCopies.delete(id);
@@ -324,7 +331,7 @@ export class HandoffReceiver {
   }
 
   #forgetHost(host: Host): void {
-    for (const id of host.unconfirmedCopies.keys()) this.#forgetReplica(host, id);
+    for (const id of host.unconfirmedCopies.keys()) this.#forgetCopy(host, id);
     this.#hosts.delete(host.key);
   }
 }
@@ -332,17 +339,17 @@ export class HandoffReceiver {
 /** Whether the copy's host has not responded, but could still be running. */
 function mayAnswerLater(confirmation: Confirmation, copy: HostCopy): boolean {
   if (confirmation.type !== 'silent') return false;
-  // If the host's own address refuses the connection, the host has exited.
+  // A refused connection shows that the host has exited, unless it is reached only through another node.
   const hasExited = confirmation.isRefused && hasOwnAddress(copy.contact);
   return !hasExited;
 }
 
-/** Whether the arbiter may have made this replica by merging the contacts of several hosts. */
-function mayBeMerge({ contact, origin }: HandedOver, nextReplica: HandedOver | undefined): boolean {
-  // No host has registered a merged contact, so its time of registration is 0.
+/** Whether the arbiter may have made this copy by merging the contacts of several hosts. */
+function mayBeMerge({ contact, origin }: HandedOver, nextCopy: HandedOver | undefined): boolean {
+  // `stamp` is the time of registration. It is 0 for a merged contact, which no host has registered.
   if (origin !== undefined) return origin.stamp === 0;
   // Older disgover versions send no origin. They list a merged contact ahead of the id's other contacts.
-  return nextReplica?.contact.id === contact.id;
+  return nextCopy?.contact.id === contact.id;
 }
 
 function memoryBytesOf({ bytes }: EncodedContact): number {

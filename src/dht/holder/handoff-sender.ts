@@ -34,9 +34,8 @@ const MIN_RESEND_INTERVAL_MS = 30_000;
  */
 const SENDERS_PER_NEWCOMER = 3;
 /**
- * How many holders send an id that has several copies, such as a set. A single sender could be dead or lack some
- * copies, and leave the new holder with part of the set. That is worse than nothing: a lookup skips a holder
- * without copies, but accepts an incomplete set.
+ * How many holders send an id that has several copies, such as a grow-only set with one copy per host. A single
+ * sender could be dead or lack some copies, and lookups would take the new holder's partial set for the whole.
  */
 const SENDERS_PER_SET = 3;
 /**
@@ -52,7 +51,7 @@ const MIN_LIFETIME_LEFT = 0.5;
 /** A scan sends what it has collected, and yields to the event loop, after this many ids. */
 const IDS_PER_SLICE = 256;
 
-/** The copies to send, by receiver: at most k nodes, with the copies of IDS_PER_SLICE ids for each. */
+/** The copies to send, by receiver. Bounded by `options.k` receivers and IDS_PER_SLICE ids. */
 type Outbox = Map<EncodedContact, HandedOver[]>;
 
 export class HandoffSender {
@@ -70,7 +69,7 @@ export class HandoffSender {
   #isRunning = false;
   #isClosed = false;
 
-  /** @param hasRequestedReplicas Whether a joining node fetches its replicas itself, and so needs none from here. */
+  /** @param hasRequestedReplicas Whether a joining node fetches its replicas itself, and so needs none sent. */
   constructor(
     deps: HandoffSenderDeps,
     receiver: HandoffReceiver,
@@ -81,10 +80,9 @@ export class HandoffSender {
     this.#hasRequestedReplicas = hasRequestedReplicas;
   }
 
-  /** Called when the node says that it is joining, or enters the routing table. */
+  /** Schedules a handoff to a node that says that it is joining, or has entered the routing table. */
   onNodeJoined(node: EncodedContact): void {
-    // Do not record a join while there is nothing to send, as at startup. If the node soon rejoined, it would
-    // count as already served, and get nothing.
+    // With nothing to send, do not record the join: the record would block a handoff if the node soon rejoined.
     if (this.#deps.contacts.held.size + this.#receiver.size === 0) return;
     const now = this.#deps.options.runtime.now();
     this.#forgetOldJoins(now);
@@ -98,7 +96,9 @@ export class HandoffSender {
   onNodeLeft(node: EncodedContact): void {
     const { self, options, routing } = this.#deps;
     if (this.#departedNodes.size >= limits.changesRemembered) return;
-    if (!routing.isAmongClosest(self.contact.key, NEIGHBOURHOOD_FACTOR * options.replicas, node.key)) return;
+    const neighbourCount = NEIGHBOURHOOD_FACTOR * options.replicas;
+    const wasNeighbour = routing.isAmongClosest(self.contact.key, neighbourCount, node.key);
+    if (!wasNeighbour) return;
     this.#departedNodes.set(node.id, node);
     this.#handleChangesSoon();
   }
@@ -128,10 +128,7 @@ export class HandoffSender {
     if (this.#newcomersToServe.size + this.#departedNodes.size > 0) this.#handleChangesSoon();
   }
 
-  /**
-   * Collects the joins and departures that are due for a handoff. Returns `undefined` if no node has left and this
-   * node is too far from the newcomers to serve them.
-   */
+  /** Dequeues the recent joins and departures. Returns `undefined` if none needs a handoff from this node. */
   #takeChanges(): Changes | undefined {
     const settlingIds = this.#recentlyJoinedIds();
     const newcomers = this.#takeNewcomersToServe(settlingIds);
@@ -169,9 +166,10 @@ export class HandoffSender {
     return this.#deps.routing.storedContactOf(node) !== undefined;
   }
 
+  /** Whether this node is one of the newcomer's closest neighbours, which must send it replicas. */
   #isCloseEnoughToServe(newcomer: EncodedContact): boolean {
     const { options, routing } = this.#deps;
-    // With fewer than k replicas, neighbours have fewer ids in common, so more of them must send.
+    // `replicas` defaults to `k`. If it is lower, neighbours have fewer ids in common, so more of them must send.
     const senderCount = options.replicas < options.k ? options.k : SENDERS_PER_NEWCOMER;
     // The routing table includes the newcomer itself, hence + 1.
     return routing.isAmongClosest(newcomer.key, senderCount + 1);
@@ -193,6 +191,7 @@ export class HandoffSender {
     await this.#flush(outbox);
   }
 
+  /** Adds the id's copies to the outbox for each new holder that this node must serve. Skips ageing copies. */
   #queueForNewHolders(id: ContactId, changes: Changes, outbox: Outbox): void {
     const { self, routing, contacts } = this.#deps;
     const { replicas, runtime } = this.#deps.options;

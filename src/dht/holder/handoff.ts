@@ -5,7 +5,7 @@
 // scheduled republish can be 20 minutes away.
 //
 // Steps:
-// - A joining node fetches its share, the copies that it should now hold, from its neighbours (`share.ts`).
+// - A joining node fetches the copies that it should now hold from its neighbours (`share.ts`).
 // - A closing node sends its copies to the closest remaining nodes before it stops (`departure.ts`).
 // - After a crash, the surviving holders send their copies to the next closest node (`fellow-holders.ts`,
 //   `handoff-sender.ts`).
@@ -17,14 +17,14 @@
 //
 // Why it holds: a joining node is unsure until it has fetched its share, or at least the requested id. A
 // closing node is unsure from the start of its handoff. A received copy counts even before it is confirmed:
-// the receiver votes `taken`, and tells finds that it has an unconfirmed copy.
+// the receiver tells claims that the id is taken, and tells finds that it has an unconfirmed copy.
 //
 // When it does not hold:
 // - The node that replaces a crashed holder does not know that it lacks copies. Until they arrive, finds and
 //   claims depend on the surviving holders. If none survives, only a republish restores the copies.
 // - A closing node runs out of time before it has sent everything.
 // - The former holders do not respond to a joining node for times.silentNodeMs.
-// - A full store has evicted the copy. That node abstains from ballots, but can still say "not found".
+// - A full store has evicted the copy. That node does not vote on claims, but can still say "not found".
 
 import { Refusal } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
@@ -51,7 +51,7 @@ import { Share, type ShareDeps } from './share.js';
 import { ShareSender } from './share-sender.js';
 import { StandIn } from './stand-in.js';
 
-/** `Engine` creates some of these parts after `Handoff`, so the constructor must not rely on all of them. */
+/** Some of these are still undefined while `Handoff` is constructed, because `Engine` creates them later. */
 export interface HandoffDeps extends HandoffSenderDeps, SetCompletionDeps, ShareDeps, DepartureDeps {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
   readonly pool: Pick<SessionPool, 'get' | 'msSinceFrameOf'>;
@@ -94,7 +94,8 @@ export class Handoff {
 
   #createReceiver(): HandoffReceiver {
     const { alarms, options } = this.#deps;
-    const maxAgeMs = 0;
+    // Rely on a host's cached failure as briefly as `hostChecks` allows.
+    const maxFailureAgeMs = 0;
     return new HandoffReceiver({
       now: () => options.runtime.now(),
       alarms,
@@ -104,7 +105,7 @@ export class Handoff {
       onQueued: (id, isFromClosingNode) => this.#forwardUnconfirmed(id, isFromClosingNode),
       onPossibleMerge: (contact) => this.#setCompletion.onPossibleMerge(contact),
       askHost: (copy) => this.#deps.hostChecks.ask(copy),
-      askHostWithin: (copy, waitMs) => this.#deps.hostChecks.askWithin(copy, waitMs, maxAgeMs),
+      askHostWithin: (copy, waitMs) => this.#deps.hostChecks.askWithin(copy, waitMs, maxFailureAgeMs),
       store: (copy) => this.#storeConfirmed(copy),
     });
   }
@@ -116,7 +117,8 @@ export class Handoff {
   }
 
   /**
-   * If this node is still fetching its replicas after a join, fetches these ids first, for up to `waitMs`.
+   * Must be called before responding about these ids. If this node is still joining, fetches their copies ahead
+   * of the others, for up to `waitMs`.
    * @returns why this node may still lack their copies, or `undefined` if it has them all.
    */
   fetchAhead(ids: readonly ContactId[], waitMs: number): WhyUnsure {
@@ -141,8 +143,8 @@ export class Handoff {
   }
 
   #fetchUnlessAnnounceIsQueued(id: ContactId, waitMs: number): WhyUnsure {
-    // A queued announce is not stored yet, so the requester must not rely on our "not found". Saying `joining`
-    // tells it so, even if this node joined long ago.
+    // A contact for the id has arrived but is not stored yet, so "not found" could be wrong. Report `joining`,
+    // even if this node joined long ago, because requesters do not rely on a joining node.
     if (this.#deps.holder.hasQueuedAnnounce(id)) return this.whyUnsure ?? 'joining';
     return this.fetchAhead([id], waitMs);
   }
@@ -163,20 +165,23 @@ export class Handoff {
     return this.receiver.copiesStillAwaited(id).length > 0 ? 'unconfirmed' : unsure;
   }
 
-  /** The nodes from which a newcomer can get its replicas: nearby ones that have finished joining. */
+  /**
+   * The nodes that a newcomer should ask for replicas: nearby ones that are not known to be joining. While this
+   * node is joining too, it chooses among its seeds and the fully joined nodes that have answered it.
+   */
   settledNodesNear(newcomer: EncodedContact, reach: Reach): readonly EncodedContact[] {
     if (this.share.isSettled) return this.shareSender.settledNodesNear(newcomer, reach);
     return closestOf(newcomer.key, this.share.nodesToRecommend, this.#deps.options.k);
   }
 
-  /** Called when a copy arrives by announce or handoff. Forwards it if the id's holders are changing. */
+  /** Starts monitoring the other holders, and forwards the new copy if the id's holders are changing. */
   onCopyArrived(id: ContactId): void {
     this.#fellowHolders.schedulePings();
     this.shareSender.forwardToNewcomers(id);
     this.#departure?.onCopyArrived(id);
   }
 
-  /** Called when another holder has handed off a copy. Forwards it if needed, without waiting for its host. */
+  /** Passes on a copy from another holder if the id's holders are changing, even before its host confirms it. */
   #forwardUnconfirmed(id: ContactId, isFromClosingNode: boolean): void {
     if (isFromClosingNode) {
       this.onCopyArrived(id);
@@ -194,8 +199,8 @@ export class Handoff {
   }
 
   /**
-   * Called when the id's current holders report that they do not have it. If this node is no longer a holder, it
-   * drops its copies as stale, because withdrawals and takeovers do not reach former holders.
+   * Called when the id's current holders do not have it. Drops our copies if we are no longer a holder, because
+   * nobody tells a former holder when a registration ends or a claim replaces it.
    */
   dropIfFormerHolder(id: ContactId): void {
     const { routing, contacts } = this.#deps;
@@ -219,26 +224,29 @@ export class Handoff {
     return this.#departure.run(restOfClose ?? Promise.resolve());
   }
 
-  /** Whether the digest (an id and a hash) matches a local registration that no other host's contact has beaten. */
+  /**
+   * Whether this node hosts the contact with the digest's id and hash, and the contact has not lost a conflict.
+   */
   confirmsDigest(digest: Digest): boolean {
     const { registrations } = this.#deps.contacts;
     const ownContact = registrations.get(contactIdOfBytes(digest.id));
     if (ownContact === undefined) return false;
     const winner = registrations.rival(ownContact.id);
+    // If the arbiter merged our contact with others, ours is still valid.
     const hasLost = winner !== undefined && !winner.isMerge;
     return !hasLost && isDigestOf(digest, ownContact);
   }
 
   /**
-   * Connects to the neighbours before this node closes, so that they get its goodbye and stop counting it as a
-   * holder. Never rejects.
+   * Connects to the neighbours before this node closes. Only connected nodes are told of the close, and so stop
+   * counting this node as a holder. Never rejects.
    * @param hasHosted Whether this node has had registrations. If so, they are all withdrawn too.
    * @returns `undefined` if there is nothing to send.
    */
   greetNeighbours(hasHosted: boolean): Promise<unknown> | undefined {
     const { alarms, self, routing, client } = this.#deps;
     if (this.#isShortLivedClient() && !hasHosted) return undefined;
-    // A client-only node is in nobody's routing table, so it needs no goodbye.
+    // A client-only node is in nobody's routing table, so nobody needs to know that it closes.
     if (self.isClientOnly || routing.size === 0) return undefined;
     const nodes = this.#nodesToContactBeforeClose(hasHosted);
     if (nodes.length === 0) return undefined;
@@ -256,15 +264,15 @@ export class Handoff {
   #nodesToContactBeforeClose(mustWithdraw: boolean): readonly EncodedContact[] {
     const { routing, self, pool } = this.#deps;
     return routing.closest(self.contact.key, routing.size).filter((node, rank) => {
-      // The goodbye goes out over open sessions, so a connected node needs a request only for withdrawals.
+      // A connected node learns of the close anyway. It needs a request only to drop our registrations.
       const isConnected = pool.get(node) !== undefined;
       return isConnected ? mustWithdraw : rank < NEIGHBOURS_TO_NOTIFY;
     });
   }
 
   /**
-   * Asks the node to drop all our registrations. Withdrawals of single ids miss former holders. If one of those
-   * became a holder again, its stale copies would make claims wait as if we had crashed.
+   * Asks the node to drop all our registrations, even those for which it is no longer a holder. If it became a
+   * holder again, a leftover copy would make claims wait as if we had crashed.
    */
   #withdrawAllFrom(node: EncodedContact): Promise<unknown> {
     return this.#deps.client.findNode(node, {
@@ -280,7 +288,7 @@ export class Handoff {
     this.#holdings.close();
   }
 
-  /** Whether this node may be a holder of the contact, and lacks it. */
+  /** Whether the contact is valid, this node lacks it, and this node may be one of its holders. */
   #isWanted(contact: EncodedContact, isFromClosingNode: boolean): boolean {
     const { routing, contacts } = this.#deps;
     if (contacts.held.has(contact) || contacts.registrations.get(contact.id)?.equals(contact)) return false;

@@ -47,7 +47,7 @@ export class Holdings {
       for (const copy of this.copiesOf(id)) yield handedOverOf(copy, this.#deps.options.runtime.now());
   }
 
-  /** Visits each id, and yields to the event loop now and then. Returns `undefined` if it has finished at once. */
+  /** Visits each id. Returns a promise only if there are so many that the scan must yield to the event loop. */
   scan(visit: (id: ContactId) => void, ids = this.#snapshotOfIds()): Promise<void> | undefined {
     if (ids.length > IDS_PER_SLICE) return this.#scanInSlices(ids, visit);
     for (const id of ids) visit(id);
@@ -72,7 +72,7 @@ export class Holdings {
   }
 }
 
-/** A host is not a holder of its own contact. It can be a holder only if the id has other copies too. */
+/** The host to skip when choosing an id's holders. A host is skipped only if the id's sole copy is its own. */
 export function hostExcludedFromHolding(copies: readonly Copy[]): ContactId | undefined {
   return copies.length === 1 ? copies[0]?.host : undefined;
 }

@@ -19,7 +19,7 @@ export interface Changes {
 /**
  * The new holders to which this node must send the contact.
  * @param otherNodes Up to `replicas` nodes other than this one, closest to the contact first.
- * @param senderCount How many earlier holders send to each new holder. Those closest to it do.
+ * @param senderCount Each new holder gets the contact from this many earlier holders: the ones closest to it.
  */
 export function newHoldersOf(
   contact: EncodedContact,
@@ -37,8 +37,8 @@ export function newHoldersOf(
   if (newHolders.length === 0) return [];
   const displacedNode = closestNodes[replicas];
   const possibleSenders = earlierHolders.filter((node) => {
-    // Do not rely on another node that is no longer a holder. This node still sends in that position, since it may
-    // be the only one near the newcomer that has the copy.
+    // The displaced node is no longer a holder, so do not count on it to send. If we are the displaced node, we
+    // still send, because we may be the only one near the new holder that has the copy.
     if (node === displacedNode && node !== self) return false;
     return canSend(node, contact, changes);
   });
@@ -81,7 +81,7 @@ function holdersBeforeChanges(
 function canSend(holder: EncodedContact, contact: EncodedContact, { settlingIds }: Changes): boolean {
   const mayStillLackCopy = settlingIds.has(holder.id);
   if (mayStillLackCopy) return false;
-  // The contact's host never sends, since it does not scan its registrations when holders change.
+  // The contact's host will not send it, because a change of holders makes nodes send only their replicas.
   const isHost = haveSameAddresses(holder, contact);
   return !isHost;
 }

@@ -1,6 +1,8 @@
-// Completes a set after a handoff. A new holder stores only what hosts confirm, so it misses the members that dead
-// hosts added. Unless the set uses leases, those members still belong to it. So once any host has confirmed its
-// contact, the new holder fetches the whole set from other holders and merges it.
+// Completes a grow-only set that another holder has handed off.
+//
+// A new holder stores only what hosts confirm, so it misses the members that dead hosts added. Those still belong
+// to the set, unless its members expire with their hosts. So once any host has confirmed its contact, the new
+// holder fetches the whole set from the other holders.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -13,7 +15,7 @@ export type SetCompletionDeps = Pick<NodeDeps, 'arbitration' | 'contacts' | 'fin
 
 export class SetCompletion {
   readonly #deps: SetCompletionDeps;
-  // The sets that other holders have handed off. A set is fetched only after one of its hosts confirms its contact.
+  // The sets that other holders have handed off. A set is fetched only after a host confirms its contact.
   readonly #setsToFetch = new LatestMap<ContactId, 'unconfirmed' | 'confirmed'>(limits.setsToComplete);
   #isFetching = false;
 
@@ -21,12 +23,16 @@ export class SetCompletion {
     this.#deps = deps;
   }
 
-  /** Called when another holder hands off a contact that may be a set, merged from several hosts' contacts. */
+  /**
+   * Notes that a handed-off contact may be a set. The whole set is fetched once a host has confirmed a part of
+   * it.
+   */
   onPossibleMerge(contact: EncodedContact): void {
     const { arbitration, contacts } = this.#deps;
     if (!arbitration.mayMerge(contact.id)) return;
     this.#setsToFetch.set(contact.id, 'unconfirmed');
-    if (contacts.held.copiesOf(contact.id).length > 0) this.onConfirmed(contact.id);
+    const hasConfirmedPart = contacts.held.copiesOf(contact.id).length > 0;
+    if (hasConfirmedPart) this.onConfirmed(contact.id);
   }
 
   /** Called when a host has confirmed a contact. If its id is that of a handed-off set, fetches the whole set. */

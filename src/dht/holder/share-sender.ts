@@ -1,4 +1,4 @@
-// Sends a joining neighbour its share: the replicas that it should now hold. `share.ts` has the design.
+// Sends a joining neighbour the replicas that it should now hold. `share.ts` has the design.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -29,7 +29,7 @@ interface Newcomer {
   readonly attemptNumber: number;
   /** The progress of the scan that selects the ids that this newcomer should hold. */
   scanState: 'waiting' | 'running' | 'done';
-  /** At most all ids that this node has. */
+  /** The ids that are queued for the newcomer. Bounded by the number of ids that this node has. */
   readonly idsToSend: Set<ContactId>;
   isSending: boolean;
   /** When the newcomer last sent a request or received a copy. */
@@ -44,16 +44,17 @@ interface Newcomer {
  */
 const SENDERS_PER_COPY = 2;
 /**
- * A node with more ids than this waits GATHER_MS before it scans them for a joining node. One scan then serves
- * all nodes that join together, and none of them is sent copies that belong on another.
+ * With more ids than this, a node waits GATHER_MS for further newcomers before it scans its ids. One scan then
+ * serves them all, and takes all of them into account when it chooses each id's holders.
  */
 const GATHER_ABOVE_IDS = 256;
 const GATHER_MS = 250;
+/** The pause after a scan is this many times as long as the scan. */
 const SCAN_PAUSE_FACTOR = 3;
 const MAX_SCAN_MS_PER_ID = 0.05;
 /**
- * How long this node remembers that a joining node has asked for its replicas. The joining node enters the
- * routing table within about a minute, which must not trigger a second transfer.
+ * How long to remember that a newcomer has asked for its replicas. It can take about a minute to enter the
+ * routing table, and would then be sent them again if its request had been forgotten.
  */
 const REMEMBER_REQUEST_MS = 90_000;
 /**
@@ -100,8 +101,9 @@ export class ShareSender {
     const newcomer = this.#continueOrBeginTransfer(request.number, session);
     newcomer.activeAt = this.#now;
     if (request.ids.length > 0) {
-      // The newcomer needs these ids at once, but they can be sent only after the handshake.
+      // The newcomer needs these ids urgently. Send them now if the handshake has finished.
       if (session.isProved) return this.#send(newcomer, request.ids).then((hasArrived) => !hasArrived);
+      // The ids cannot be sent yet, so report them as outstanding even if the transfer has ended.
       if (!isTransferPending(newcomer)) return true;
     }
     if (!isTransferPending(newcomer)) return false;
@@ -128,7 +130,7 @@ export class ShareSender {
     });
   }
 
-  /** Sends the peer all replicas that it should hold, without being asked, because it may have missed announces. */
+  /** Sends the peer all replicas that it should hold, unasked, because hosts may have failed to reach it. */
   resendReplicas(session: Session): void {
     if ((session.peer as EncodedContact).addresses.length === 0) return;
     this.#beginTransfer(this.#newcomers.get(session)?.attemptNumber ?? 0, session);
@@ -142,13 +144,12 @@ export class ShareSender {
   }
 
   /**
-   * Forwards a newly arrived copy if newcomers have replaced this node as a holder. The host or closing node
-   * that sent the copy did not know of them yet.
+   * Forwards a newly arrived copy if newcomers have replaced this node as a holder, unknown to the copy's sender.
    */
   forwardToNewcomers(id: ContactId): void {
     if (this.#newcomers.size === 0) return;
     const newcomers = this.#pruneAndListNewcomers();
-    // This cheap check comes first, because every announce gets here while a group is starting.
+    // A shortcut past the costly `#holdersOf`. While a group is starting, this runs for every arriving contact.
     if (this.#isCertainlyStillHolder(id, newcomers)) return;
     const holders = this.#holdersOf(id, newcomers);
     if (holders.includes(this.#deps.self.contact)) return;
@@ -219,16 +220,18 @@ export class ShareSender {
     this.#isScanning = true;
     for (;;) {
       if (this.#holdings.size > GATHER_ABOVE_IDS) await this.#deps.alarms.sleep(GATHER_MS);
-      const newcomers = this.#pruneAndListNewcomers();
-      const receivers = newcomers.filter(({ scanState }) => scanState === 'waiting');
-      if (receivers.length === 0) break;
+      const allNewcomers = this.#pruneAndListNewcomers();
+      const waitingNewcomers = allNewcomers.filter(({ scanState }) => scanState === 'waiting');
+      if (waitingNewcomers.length === 0) break;
       const startedAt = this.#now;
-      for (const receiver of receivers) receiver.scanState = 'running';
-      const scanning = this.#holdings.scan((id) => this.#queueForNewHolders(id, receivers, newcomers));
+      for (const newcomer of waitingNewcomers) newcomer.scanState = 'running';
+      const scanning = this.#holdings.scan((id) =>
+        this.#queueForNewHolders(id, waitingNewcomers, allNewcomers),
+      );
       if (scanning !== undefined) await scanning;
-      for (const receiver of receivers) {
-        receiver.scanState = 'done';
-        answerPollIfFinished(receiver);
+      for (const newcomer of waitingNewcomers) {
+        newcomer.scanState = 'done';
+        answerPollIfFinished(newcomer);
       }
       const pauseMs = this.#pauseMsAfterScan(this.#now - startedAt);
       if (pauseMs > 0) await this.#deps.alarms.sleep(pauseMs);
@@ -238,26 +241,26 @@ export class ShareSender {
 
   /** The pause grows with the scan's duration, so that peers cannot keep this node busy with scans. */
   #pauseMsAfterScan(elapsedMs: number): number {
-    // A busy node also does other work during a scan, and that work must not lengthen the pause.
+    // `elapsedMs` includes unrelated work that ran during the scan, so cap it at what the scan alone could take.
     const scanMs = Math.min(elapsedMs, MAX_SCAN_MS_PER_ID * this.#holdings.size);
     return SCAN_PAUSE_FACTOR * scanMs;
   }
 
-  /** Queues the id for each receiver that should hold it, unless enough holders closer to the receiver will send it. */
+  /** Queues the id for each waiting newcomer that should hold it, unless enough closer holders will send it. */
   #queueForNewHolders(
     id: ContactId,
-    receivers: readonly Newcomer[],
+    waitingNewcomers: readonly Newcomer[],
     allNewcomers: readonly Newcomer[],
   ): void {
     const ownKey = this.#deps.self.contact.key;
     const holders = this.#holdersOf(id, allNewcomers);
     const isFullyJoined = (holder: EncodedContact) => allNewcomers.every(({ node }) => node.id !== holder.id);
-    for (const receiver of receivers) {
-      if (!isAmong(holders, receiver)) continue;
+    for (const newcomer of waitingNewcomers) {
+      if (!isAmong(holders, newcomer)) continue;
       const closerSenders = holders
-        .filter((holder) => compareDistance(receiver.node.key, holder.key, ownKey) < 0)
+        .filter((holder) => compareDistance(newcomer.node.key, holder.key, ownKey) < 0)
         .filter(isFullyJoined);
-      if (closerSenders.length < SENDERS_PER_COPY) this.#queue(receiver, id);
+      if (closerSenders.length < SENDERS_PER_COPY) this.#queue(newcomer, id);
     }
   }
 
@@ -270,6 +273,7 @@ export class ShareSender {
     const excludedHost = hostExcludedFromHolding(copies);
     const candidates = [
       self.contact,
+      // One extra, in case the excluded host is among them.
       ...routing.closest(key, options.replicas + 1),
       ...newcomers.map(({ node }) => node),
     ].filter((node) => node.id !== excludedHost);

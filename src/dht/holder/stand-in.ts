@@ -1,9 +1,8 @@
-// Forwards copies that a closing node left here because their proper holders were unresponsive. This
-// technique is known as hinted handoff.
+// Forwards copies that a closing node left here because their proper holders were unresponsive.
 //
-// Those holders may be back soon, without knowing about the copies. So we retry each holder until it accepts
-// them or is gone. A holder that stays unresponsive leaves the routing table, and gets its copies from
-// `handoff-sender.ts` when it returns.
+// Those holders may be back soon, and would lack the copies. So we retry each holder until it accepts them or is
+// gone. A holder that stays unresponsive leaves the routing table, and gets its copies from `handoff-sender.ts`
+// when it returns.
 
 import type { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -37,8 +36,8 @@ export class StandIn {
   }
 
   /**
-   * Queues an id that a closing node has handed off. Forwarding waits until that node has exited, because only then
-   * does the routing table show the id's proper holders.
+   * Queues an id that a closing node has handed off. Forwarding is delayed by SENDER_EXIT_MS, because the routing
+   * table shows the id's proper holders only after that node has exited.
    */
   forwardLater(id: ContactId): void {
     if (this.#queuedIds.length >= limits.heldEntries) return;
@@ -63,7 +62,7 @@ export class StandIn {
     const key = keyOfId(id);
     const host = this.#holdings.copiesOf(id)[0]?.host;
     const closestNodes = routing.closest(key, options.replicas);
-    // A host is not a holder of its own contact, so the next closest node takes its place.
+    // A host is not a holder of its own contact. If it is among the closest nodes, one more node is a holder.
     const includesHost = closestNodes.some((node) => node.id === host);
     const isSelfHolder = routing.isAmongClosest(key, includesHost ? options.replicas + 1 : options.replicas);
     return isSelfHolder ? [] : closestNodes;

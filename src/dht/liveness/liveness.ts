@@ -17,7 +17,7 @@ import { times } from '../times.js';
 interface Silence {
   readonly since: number;
   readonly lastFailureAt: number;
-  /** Whether the node was in the routing table. Any other node could be a malicious peer's invention. */
+  /** Whether the node was in the routing table. If not, it may not exist: a malicious peer can list fake nodes. */
   readonly wasInRoutingTable: boolean;
 }
 
@@ -26,7 +26,7 @@ interface NodeRecord {
   /** When we sent the latest request that the node responded to. */
   reachedAt: number;
   state: 'responsive' | 'gone' | Silence;
-  /** When a request first failed, if the node left without a goodbye. */
+  /** When a request first failed, if that failure is the only evidence that the node is gone. */
   refusedAt?: number | undefined;
 }
 
@@ -89,7 +89,7 @@ export class Liveness {
 
   /**
    * Records a response to a request that was sent at `sentAt`.
-   * @param node Absent if the request went to a bare address.
+   * @param node Absent if the request went to an address whose node is unknown.
    * @returns The outage that this response ends, if requests have failed since any node last responded.
    */
   recordResponse(node: EncodedContact | undefined, sentAt: number): Outage | undefined {
@@ -142,7 +142,8 @@ export class Liveness {
 
   /**
    * Records that a tracked node's process has left.
-   * @param refusedAt When a request to the node failed. Absent if the node told us that it is closing.
+   * @param refusedAt When a request to the node failed. Omit it if there is better evidence: the node said that
+   *   it is closing, another node has taken its address, or the cluster has also declared it dead.
    */
   markGone({ id }: EncodedContact, refusedAt?: number): void {
     const record = this.#records.get(id);
@@ -159,9 +160,10 @@ export class Liveness {
   isSurelyGone(node: EncodedContact): boolean {
     if (!this.isGone(node)) return false;
     const refusedAt = this.#records.get(node.id)?.refusedAt;
-    const hasSaidGoodbye = refusedAt === undefined;
-    // A firewall may be refusing all our connections, so a refusal counts only if another node has responded since.
-    return hasSaidGoodbye || refusedAt < this.#lastResponseAt;
+    const hasOtherEvidence = refusedAt === undefined;
+    // A refused connection could be a firewall blocking everything. A later response from any node rules that
+    // out.
+    return hasOtherEvidence || refusedAt < this.#lastResponseAt;
   }
 
   /**
@@ -188,7 +190,7 @@ export class Liveness {
     for (const { node, state } of this.#records.values()) {
       if (!isSilent(state) || this.isSilentTooLong(node)) continue;
       lookupIds ??= new Set(lookupNodes.map(({ id }) => id));
-      // A peer may have invented a node that was not in our table. It counts only for a lookup that came across it.
+      // A node from outside the routing table may be fake, so it affects only the lookups that were told of it.
       if (state.wasInRoutingTable || lookupIds.has(node.id)) silentNodes.push(node);
     }
     return silentNodes;

@@ -2,7 +2,7 @@
 //
 // The holders alone are too few to tell. With three replicas, two unresponsive holders could mean one broken
 // rack, or that we are cut off from everyone else. So before a find or claim ignores unresponsive holders, it
-// pings the id's k closest nodes and requires a majority. Unresponsive nodes count towards the total, or each
+// pings the `options.k` closest nodes and requires a majority. Unresponsive nodes count towards the total, or each
 // side of a partition would see itself as the whole group.
 //
 // A node that refuses the connection is assumed to have exited, and is left out of the total. That lets the
@@ -82,7 +82,7 @@ export class Quorum {
     return TIMEOUTS_PER_PING * this.#deps.roundTrip.deadlineMs;
   }
 
-  /** Whether the application allows a group of one, and this node is the first to start or the last one left. */
+  /** Whether this node is the whole group: `options.expected` allows that, and no other node is known. */
   get isAlone(): boolean {
     const { options, bootstrap, routing, liveness } = this.#deps;
     if (options.expected !== 1 || !routing.knowsNobody) return false;
@@ -92,7 +92,7 @@ export class Quorum {
   }
 
   /**
-   * Resolves to true if most of the k nodes closest to the key respond, while the silent holders still do not.
+   * Resolves to true if most of the nodes closest to the key respond, while the silent holders still do not.
    * Never rejects.
    * @param lookupNodes The nodes that the caller's lookup learned of.
    * @param silentHolders The holders that did not answer the caller.
@@ -114,11 +114,12 @@ export class Quorum {
   async #confirmSilence(holder: EncodedContact, checkMajority: () => Promise<boolean>): Promise<boolean> {
     const check = this.#reuseOrStartSilenceCheck(holder, checkMajority);
     if (await check.hadMajority) return !this.#hasRespondedSince(holder, check.startedAt);
+    // Without a majority, this node may be the one that is cut off, so the check must not be reused.
     this.#silenceChecks.delete(holder.id);
     return false;
   }
 
-  /** Pings the holder and then checks for a majority, unless a recent check of that holder is still valid. */
+  /** Pings the holder, then checks for a majority. Reuses a recent check if the holder has not responded since. */
   #reuseOrStartSilenceCheck(holder: EncodedContact, checkMajority: () => Promise<boolean>): SilenceCheck {
     const now = this.#deps.options.runtime.now();
     const lastCheck = this.#silenceChecks.get(holder.id);
@@ -144,7 +145,7 @@ export class Quorum {
     await ping.catch(() => {});
   }
 
-  /** Resolves to whether more than half of the k nodes closest to the key respond, or have just responded. */
+  /** Resolves to whether more than half of the nodes closest to the key respond, or have just responded. */
   #pingForMajority(
     key: Key,
     lookupNodes: readonly EncodedContact[],
@@ -167,7 +168,9 @@ export class Quorum {
     return this.#pingUntilDecided(nodesToPing, tally, isReached);
   }
 
-  /** The k nodes closest to the key. They can include this node, and nodes that have recently stopped responding. */
+  /**
+   * The nodes among which a majority must respond: those closest to the key, even if they recently fell silent.
+   */
   #votersFor(key: Key, lookupNodes: readonly EncodedContact[]): readonly EncodedContact[] {
     const { options, self, routing, liveness } = this.#deps;
     const ownContacts = self.isClientOnly ? [] : [self.contact];
