@@ -31,8 +31,8 @@ export class Admission {
   }
 
   /**
-   * Whether the id's contacts are signed by an owner. We assume so once the id's admission function has
-   * verified a signature on any contact.
+   * Whether the id's contacts carry an owner's signature. The user does not declare this. We infer it once the
+   * `arbiterAdmission` function that covers the id has verified a signature, for this id or another.
    */
   isSigned(id: string): boolean {
     return this.#signatureCheckers.has(admissionFor(this.#admit, id));

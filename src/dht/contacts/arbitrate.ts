@@ -80,7 +80,7 @@ export class Arbitration {
   }
 
   /**
-   * Whether the contact's arbiter is known to merge: it declares the contact a set, or has returned a merge before.
+   * Whether the contact's arbiter is known to merge: it declares the contact a set, or has merged before.
    * The contact must parse.
    */
   isKnownToMerge(contact: EncodedContact): boolean {
@@ -134,7 +134,7 @@ export class Arbitration {
     return this.#matchByContent(state, result, incumbent, candidate);
   }
 
-  /** Returns the incumbent or the candidate if the arbiter's result equals it. Any other valid result is a merge. */
+  /** Returns the incumbent or the candidate if the arbiter's result equals it. Other valid results are merges. */
   #matchByContent(
     state: ArbiterState,
     result: unknown,

@@ -17,7 +17,7 @@ export interface Equivocation {
   readonly candidate: Contact;
 }
 
-/** A registration of this node lost to another node's contact: the entity has moved, or is registered twice. */
+/** A registration of this node lost to another node's contact: the id has moved, or is registered twice. */
 export interface Displacement {
   readonly own: Contact;
   readonly standing: Contact;

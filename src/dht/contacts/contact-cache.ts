@@ -51,7 +51,7 @@ export class ContactCache {
     this.#notFound?.delete(id);
   }
 
-  /** Drops the contacts of a host that is gone. Its entities may have moved. */
+  /** Drops the contacts of a host that is gone, because other hosts may have registered its ids since. */
   forgetHost(host: EncodedContact): void {
     for (const [id, { contact }] of [...(this.#found?.entries() ?? [])])
       if (haveSameAddresses(contact, host)) this.#found?.delete(id);

@@ -39,7 +39,7 @@ export interface ContactsDeps {
     readonly triggers: { onChallenged(id: ContactId): void };
     readonly winners: { checkDisplacement(id: ContactId, isConfirmed: boolean): void };
   };
-  /** Contacts the hosts whose registrations have been superseded. */
+  /** Pings other hosts: to tell one that its contact has lost, or to check whether an old process still runs. */
   readonly notices: {
     notifyLoser(loser: HostCopy, afterMs?: number): void;
     checkEarlierProcess(earlier: HostCopy): void;
@@ -58,7 +58,7 @@ export interface ContactStores {
 }
 
 export interface RecomputeOptions {
-  /** Whether the contact that has beaten ours so far competes again. Default false. */
+  /** Whether the arbiter also considers the contact that last beat our registration. Default false. */
   readonly includesPreviousWinner?: boolean;
   /** Whether the newly arrived contact has just been announced or confirmed by its host. Default false. */
   readonly isConfirmed?: boolean;

@@ -1,5 +1,5 @@
-// The replica store: for each id, one copy for each host, until it expires. A set without leases also has its
-// merge, which keeps the members of hosts that have gone.
+// The replica store. For each id, it keeps one copy per host, until that copy expires. For a set without leases,
+// it also keeps the merged set, which preserves the members that were added by hosts that have since left.
 
 import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -30,9 +30,10 @@ interface PackedCopy extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'>
 /** A full store evicts this fraction at once, furthest keys first, because each eviction scans all entries. */
 const EVICTED_FRACTION = 0.05;
 
-/** The time within which a host republishes an evicted copy: one interval, plus a 10% margin. */
+/** An evicted copy is back within this time, because its host sends it every `republishMs`. 10% is a margin. */
 const REPUBLISHED_WITHIN_MS = 1.1 * limits.republishMs;
 const FULL = 1;
+/** Low enough that a store still counts as almost full just after an eviction. */
 const ALMOST_FULL = FULL - 2 * EVICTED_FRACTION;
 
 const ignore = () => {};
@@ -54,7 +55,7 @@ export class HeldContacts {
   #bytes = 0;
   /** The distance of the nearest key that the last eviction dropped. */
   #lastEvictionCutoff = Number.POSITIVE_INFINITY;
-  /** Copies at `minDistance` or further may have been evicted. Their hosts will have republished them by `until`. */
+  /** Copies at `minDistance` or further may have been evicted. Their hosts will send them again by `until`. */
   #recentEvictions = { minDistance: Number.POSITIVE_INFINITY, until: 0 };
 
   constructor(ownKey: Key, now: () => number, maxBytes: number = limits.heldBytes) {
@@ -97,11 +98,12 @@ export class HeldContacts {
     return this.copiesOf(contact.id).some((copy) => equalBytes(copy.contact.bytes, contact.bytes));
   }
 
-  /** Whether the contact was turned away because the store is full, or because its id has too many hosts. */
+  /** Whether there is no room for the contact, because the store is full or its id has too many hosts. */
   isDeclined(contact: EncodedContact): boolean {
     const hasSeveralCopies = this.#listsById.get(contact.id)?.next !== undefined;
     if (!hasSeveralCopies) return this.#wouldBeEvicted(contact);
-    return this.copiesOf(contact.id).length >= limits.partsOfContact && !this.has(contact);
+    const hasMaxHosts = this.copiesOf(contact.id).length >= limits.partsOfContact;
+    return hasMaxHosts && !this.has(contact);
   }
 
   /** Whether a copy with this key may have been evicted, without its host knowing. */
@@ -112,7 +114,10 @@ export class HeldContacts {
     );
   }
 
-  /** Replaces the copies of the id. A merge is dropped when no host's copy remains. */
+  /**
+   * Replaces the id's copies, and evicts ids if the store overflows. Deletes the id if no copy comes from a host.
+   * Ignores a new id that would soon be evicted.
+   */
   set(id: ContactId, copies: readonly Copy[]): void {
     const hostCopy = copies.find(isHostCopy);
     if (hostCopy === undefined) {
@@ -131,8 +136,8 @@ export class HeldContacts {
   }
 
   /**
-   * Handles a republish by extending the stored copy's lifetime. Returns false, and changes nothing, unless the
-   * id has exactly one copy, which is confirmed and identical to what `host` has announced.
+   * Extends the lifetime of a contact that `host` has sent again unchanged. Works only if the id has a single,
+   * confirmed copy. Otherwise returns false and changes nothing.
    */
   renew(contact: EncodedContact, host: EncodedContact): boolean {
     const entry = this.#listsById.get(contact.id);
@@ -186,7 +191,7 @@ export class HeldContacts {
   /** Updates the store's size and byte count for one id's list of copies. */
   #updateTotals(head: PackedCopy | undefined, operation: 'add' | 'subtract'): void {
     const sign = operation === 'add' ? 1 : -1;
-    // If an id has several copies, their merge may be cached too. Count their bytes twice to allow for that.
+    // `Values` may cache a merged contact that is as large as all the id's copies together, so count them twice.
     const byteFactor = head?.next === undefined ? 1 : 2;
     for (let entry = head; entry !== undefined; entry = entry.next) {
       if (!entry.isMerge) this.#size += sign;
@@ -206,15 +211,18 @@ export class HeldContacts {
   }
 
   /**
-   * Whether to skip a new id because it would soon be evicted. An almost full store accepts a new id only if its
-   * key is closer to ours than all the keys that the last eviction dropped.
+   * Whether the contact's id is new and would soon be evicted: the store is almost full, and the id is at least as
+   * far from this node as an id that the last eviction dropped.
    */
   #wouldBeEvicted(contact: EncodedContact): boolean {
     if (!this.#isFullerThan(ALMOST_FULL) || this.#listsById.has(contact.id)) return false;
     return this.#distanceOf(contact) >= this.#lastEvictionCutoff;
   }
 
-  /** Evicts the keys furthest from ours, so that a flood of random keys cannot push out the nearest. */
+  /**
+   * Evicts the ids at the greatest XOR distance from this node. A flood of random ids thus cannot push out the
+   * nearest ids, which finds expect this node to hold.
+   */
   #evictFurthest(): void {
     const distances = Int32Array.from(this.#listsById.values(), ({ distance }) => distance);
     const cutoff = distances.sort()[Math.floor(distances.length * (1 - EVICTED_FRACTION))] as number;
@@ -285,7 +293,7 @@ function isSameRegistration(entry: PackedCopy, contact: EncodedContact): boolean
   );
 }
 
-/** Expands a stored copy. A merge has no host that could confirm it, so it always counts as just confirmed. */
+/** Turns a `PackedCopy` into a `Copy`. A merged contact has no host to ask, so it counts as confirmed `now`. */
 function unpackCopy(
   { lifetimeSeconds, expiresAt, status, seenAt, stamp, host, leaseMs, isMerge }: PackedCopy,
   contact: EncodedContact,

@@ -20,11 +20,11 @@ export interface Rivalry {
   readonly state: 'unrivalled' | 'challenged' | 'displaced';
   /** The contact that the arbiter prefers to ours. Absent in the state `unrivalled`. */
   readonly rival?: Copy | undefined;
-  /** The winning contact that the application was last told about. It stays while a newer winner is unconfirmed. */
+  /** The contact that the last `displaced` event named as the winner. `rival` may be newer, but unconfirmed. */
   readonly confirmedRival?: EncodedContact | undefined;
   /**
-   * True if this node's contact was winning until another host announced a better one. That shows that the other
-   * host wrote last. It stays true after the other contact is gone.
+   * Whether another host announced a better contact while ours was winning, and so registered after us. Stays true
+   * after the better contact is gone.
    */
   readonly isOvertaken: boolean;
 }
@@ -57,11 +57,12 @@ export function transition(rivalry: Rivalry, event: RivalryEvent): Rivalry {
 }
 
 /**
- * The state of our registration after the arbiter has preferred `rival` to it, or has chosen ours if there is
- * no `rival`. Ours counts as displaced only once the other host has confirmed that very contact.
+ * The next state of our registration, given the contact that now beats it (`rival`), if any. The state is
+ * `challenged` until the rival's host has confirmed the rival, and then `displaced`.
  */
 function withRival({ confirmedRival, isOvertaken }: Rivalry, rival: Copy | undefined): Rivalry {
   if (rival === undefined) return isOvertaken ? { state: 'unrivalled', isOvertaken } : UNRIVALLED;
+  // A merged contact includes ours, so it never displaces ours.
   if (rival.isMerge) return { state: 'challenged', rival, isOvertaken };
   const state = confirmedRival?.equals(rival.contact) ? 'displaced' : 'challenged';
   return { state, rival, confirmedRival, isOvertaken };

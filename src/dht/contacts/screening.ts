@@ -36,8 +36,8 @@ export class Screening {
   }
 
   /**
-   * Asks the arbiter's admission function about the contact, and reports conflicting signatures. Returns a Refusal
-   * if the contact does not parse or is not admitted.
+   * Asks the user's `arbiterAdmission` function whether to accept the contact. Returns a Refusal if not, or if the
+   * contact does not parse. Emits an event if the contact's signature conflicts with a version that we know.
    */
   verdictOn(contact: EncodedContact, arrival: Arrival): Verdict | Refusal {
     const parsed = contact.parse();
@@ -67,8 +67,8 @@ export class Screening {
   }
 
   /**
-   * Whether a takeover, a dead host or an extension shows that the copy has ended or is doubtful. `undefined` if
-   * nothing suggests that it is out of date.
+   * Returns `ended` if the copy's host is dead or has lost the id to a claim. Otherwise the cluster, or another
+   * plugin, may report the copy as `ended` or `doubtful`. `undefined` means that the copy seems current.
    */
   staleness(copy: Copy): Staleness | undefined {
     const { deadHosts, takenOver } = this.#stores;
@@ -78,8 +78,8 @@ export class Screening {
   }
 
   /**
-   * Drops the copies whose registrations have ended, and marks doubtful ones as unconfirmed. If any are dropped,
-   * adds the contact that an extension, such as the cluster list, has for the id.
+   * Drops the copies that have ended or that the cluster's list makes redundant, and adds the listed contact in
+   * their place. Marks the copies that may have ended as unconfirmed.
    */
   withoutEnded(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
     const { extensions, options } = this.#deps;
@@ -114,7 +114,7 @@ export class Screening {
     }
   }
 
-  /** Asks the extensions, such as the cluster list, whether the contact is out of date. */
+  /** Asks the node's plugins (`extensions`), such as the cluster, whether the contact is out of date. */
   #stalenessFromExtensions(contact: EncodedContact): Staleness | undefined {
     const { extensions, arbitration, self } = this.#deps;
     if (extensions === undefined || extensions.isEmpty) return undefined;
@@ -126,7 +126,10 @@ export class Screening {
     return isRegistered ? undefined : 'ended';
   }
 
-  /** Whether the copy is a cluster member's contribution to a set, which gossip has put in the cluster list by now. */
+  /**
+   * Whether the cluster's list makes this copy of a set with leases redundant. It does if the copy's host is in
+   * the cluster, and gossip has had time to spread what the host added.
+   */
   #isCoveredByClusterList({ contact, host, expiresAt }: Copy, now: number): boolean {
     const { extensions, arbitration } = this.#deps;
     if (!host) return false;

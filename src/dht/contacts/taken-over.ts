@@ -1,5 +1,5 @@
-// The registrations that claims have taken over from unresponsive hosts. They are ignored, whatever the
-// arbiter prefers, until `claim/former-owners.ts` has told their hosts about the takeover.
+// When a claim takes an id from an unresponsive host, that host's old registration is listed here. A listed
+// registration is ignored even if the arbiter prefers it, until `claim/former-owners.ts` has told the old host.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -12,7 +12,7 @@ export class TakenOver {
   // Holds at most limits.takenOver copies in all.
   readonly #copies = new LazyMap<ContactId, readonly HostCopy[]>();
 
-  /** Records that a claim has taken over the registration. Returns false if it is a duplicate or there is no room. */
+  /** Records that a claim has taken over the registration. Returns false if already listed, or out of room. */
   add(copy: HostCopy): boolean {
     if (this.size >= limits.takenOver || this.find(copy) !== undefined) return false;
     const { id } = copy.contact;
@@ -40,6 +40,6 @@ export class TakenOver {
 
 function isVersionOf(copy: HostCopy, registration: HostCopy): boolean {
   if (copy.stamp === NO_STAMP) return copy.contact.equals(registration.contact);
-  // Updating a claimed contact keeps its timestamp, so a later timestamp means a new registration.
+  // Updating a claimed contact keeps its `stamp`, so a higher `stamp` means a new registration.
   return copy.stamp <= registration.stamp && isSameHost(copy, registration);
 }

@@ -34,7 +34,7 @@ export class Tombstones {
     });
   }
 
-  /** The withdrawn contact of the id. With `sender`, a tombstone that was added for that node takes precedence. */
+  /** The id's withdrawn contact. Looks for a tombstone that applies only to `sender`, then for a general one. */
   get(id: ContactId, sender?: ContactId): EncodedContact | undefined {
     if (this.size === 0) return undefined;
     const tombstone = this.#tombstones.get(keyFor(id, sender)) ?? this.#tombstones.get(id);

@@ -18,21 +18,21 @@ interface Memo {
 
 export class Values {
   readonly #deps: ValuesDeps;
-  // The arbiter's results, cached because a large set takes milliseconds to merge. Keyed by the first input's
-  // bytes, and collected with them.
+  // Caches the arbiter's results, because a large set takes milliseconds to merge. The key is the first input's
+  // byte array, so an entry is garbage-collected with that input.
   readonly #memos = new WeakMap<Uint8Array, Memo>();
-  // Maps the bytes of each stored merge to the bytes of the copies that are already merged into it. An entry is
-  // collected with the merge.
+  // For each stored merged contact, the contacts that it already includes. All are identified by their byte
+  // arrays, so an entry is garbage-collected with the merged contact.
   readonly #inputsOfMerge = new WeakMap<Uint8Array, readonly Uint8Array[]>();
 
   constructor(deps: ValuesDeps) {
     this.#deps = deps;
   }
 
-  /** Applies the arbiter to the copies of one id. Returns the winning copy itself, or a merge. */
+  /** Applies the arbiter to the copies of one id. Returns the winner, or a new copy that merges them. */
   arbitrate(copies: readonly Copy[]): Copy | undefined {
     if (copies.length <= 1) return copies[0];
-    const sortedCopies = copies.toSorted(byRegistrationTime);
+    const sortedCopies = copies.toSorted(byRegistrationOrder);
     const contact = this.#decideMemoized(sortedCopies.map((copy) => copy.contact));
     const isLeasedSet = this.#deps.arbitration.isLeasedSet(contact);
     const winner = sortedCopies.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
@@ -40,7 +40,7 @@ export class Values {
     const expiries = copies.map(({ expiresAt }) => expiresAt);
     return {
       contact,
-      // A leased set loses members as soon as one copy expires. Other merges last as long as any copy does.
+      // In a set with leases, members expire with their host's copy, so the first expiry outdates the result.
       expiresAt: isLeasedSet ? Math.min(...expiries) : Math.max(...expiries),
       ...weakestStatusOf(copies),
       stamp: NO_STAMP,
@@ -54,7 +54,7 @@ export class Values {
    *
    * @param responsiveCopies The copies whose hosts respond.
    * @param silentCopies The copies whose hosts do not.
-   * @param aliveOnly Whether to leave the members of unresponsive hosts out of a set.
+   * @param aliveOnly Whether to leave the members of unresponsive hosts out of a set with leases.
    */
   arbitrateWithSilent(
     responsiveCopies: readonly Copy[],
@@ -65,10 +65,10 @@ export class Values {
     if (bestOfAll === undefined || silentCopies.length === 0) return bestOfAll;
     if (this.#winsDespiteSilentHost(bestOfAll, responsiveCopies, silentCopies))
       return { ...bestOfAll, silent: 'host' };
-    // In a leased set, an unresponsive host's members stay until its registration expires.
+    // In a set with leases, the members that an unresponsive host added stay until its registration expires.
     const keepsSilentMembers = !aliveOnly && this.#deps.arbitration.isLeasedSet(bestOfAll.contact);
     if (!keepsSilentMembers) return this.arbitrate(responsiveCopies);
-    // Take the status from the responsive hosts alone, so that the whole set does not look stale.
+    // The unresponsive hosts' old confirmations would make the whole set look stale, so leave them out.
     return { ...bestOfAll, ...weakestStatusOf(responsiveCopies), silent: 'parts' };
   }
 
@@ -115,7 +115,7 @@ export class Values {
     const isSigned = this.#deps.admission?.isSigned(bestCopy.contact.id) === true;
     if (responsiveCopies.length === 0) return true;
     if (!isSigned) return false;
-    // A signed id never falls back from its owner's latest version to an earlier one.
+    // The owner's latest signed version wins even if only unresponsive hosts have it.
     const hasResponsiveHost = responsiveCopies.some(({ contact }) => contact.equals(bestCopy.contact));
     return !hasResponsiveHost && silentCopies.includes(bestCopy);
   }
@@ -132,8 +132,8 @@ export class Values {
   }
 
   /**
-   * A shortcut for when one of the contacts is a stored merge: merges in only the contacts that it lacks.
-   * Otherwise each write would cost one merge per host. Returns `undefined` if the shortcut does not apply.
+   * If one of the contacts is the stored result of an earlier merge, merges only the new contacts into it. That
+   * saves one arbiter call per host on each write. Returns `undefined` if the caller must merge them all.
    */
   #extendStoredMerge(contacts: readonly EncodedContact[]): EncodedContact | undefined {
     const { arbitration } = this.#deps;
@@ -144,12 +144,14 @@ export class Values {
     if (newContacts.length === 0) return merge;
     const mergeOfNew = this.#mergeInHalves(newContacts);
     const result = arbitration.decide(merge, mergeOfNew);
-    // Reusing the stored merge reorders the arbiter's inputs, which is safe only if their order does not matter.
+    // This shortcut changes the order of the arbiter's inputs, so use it only if both orders give one result.
     const isCommutative = result.equals(arbitration.decide(mergeOfNew, merge));
     return isCommutative ? result : undefined;
   }
 
-  /** Merges by halves, so that most merges are of small sets. */
+  /**
+   * Applies the arbiter to each half, then to the two results. Most calls thus get small sets, which is faster.
+   */
   #mergeInHalves(contacts: readonly EncodedContact[]): EncodedContact {
     if (contacts.length === 1) return contacts[0] as EncodedContact;
     const half = Math.ceil(contacts.length / 2);
@@ -163,7 +165,7 @@ function hasSameInputs(memo: Memo, inputs: readonly Uint8Array[]): boolean {
 }
 
 /** Sorts the earliest registration first, and breaks ties by the contacts' bytes. */
-function byRegistrationTime(a: Copy, b: Copy): number {
+function byRegistrationOrder(a: Copy, b: Copy): number {
   return a.stamp - b.stamp || compareBytes(a.contact.bytes, b.contact.bytes);
 }
 

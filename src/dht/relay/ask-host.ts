@@ -27,9 +27,9 @@ const RELAY_LATE_MS = 250;
 
 /**
  * Pings the host of a contact, directly if possible and otherwise through its relays.
- * @param mapResult Gets the host's current contact, or `undefined` if the host, or every relay that answers, does
- * not have the id.
- * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`, the errors of a ping; the signal's reason.
+ * @param mapResult Turns the host's current contact into the result. It gets `undefined` if the host does not have
+ *   the id, or if relays respond but none reaches the host.
+ * @throws `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`, any error of a ping, or the signal's reason.
  */
 export function askHost<Result>(
   target: EncodedContact,
@@ -41,8 +41,8 @@ export function askHost<Result>(
   for (const { type } of addresses) {
     if (!deps.self.hasTransport(type)) continue;
     return deps.client.ping(addresses, target.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
-      // A one-off connection (a visit) does not add its peer to the routing table. But if the caller was looking
-      // for this very node, offer it to the table.
+      // A one-off connection (`isVisit`) normally leaves the routing table alone. If the peer is itself the
+      // target, have the table verify and add it.
       if (isVisit && peer?.id === target.id) deps.routing.verify(peer);
       return mapResult(checkedContactIn(pong, target), peer);
     });
@@ -53,7 +53,7 @@ export function askHost<Result>(
 /**
  * Pings a host through its relays, and resolves to the host's first response. The result is empty if relays
  * respond but none gets an answer from the host.
- * @throws the last error if no relay responds, or the signal's reason.
+ * @throws the same errors as `askHost`. If all relays fail, the last failure is thrown.
  */
 export async function askRelays(
   target: EncodedContact,

@@ -27,7 +27,7 @@ export class Bridges {
   }
 
   /**
-   * Orders the candidates for this node's relays: the bridges, closest to `key` first, and then `otherNodes`. Bridges
+   * Orders the candidates for our relays: the bridges, closest to `key` first, and then `otherNodes`. Bridges
    * make better relays, because more nodes can dial them.
    */
   bridgesFirst(otherNodes: readonly EncodedContact[], key: Key): readonly EncodedContact[] {

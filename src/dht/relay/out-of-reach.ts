@@ -65,8 +65,8 @@ export class OutOfReach {
   }
 
   /**
-   * Whether to assume that some nodes cannot be dialled, when no bridge responds. The cached report that expires
-   * last decides. Without any report the answer is true, so that a find goes on to ask other bridges.
+   * Our guess at whether there are nodes that we cannot dial, for when nobody tells us. It follows the cached
+   * answer that expires last. If nothing was ever cached it is true, so that a find keeps searching.
    */
   get #presumesSomeUnreachable(): boolean {
     return this.#someUnreachableUntil >= this.#allReachableUntil;
@@ -82,19 +82,21 @@ export class OutOfReach {
     return isBridging(self.transportNames, responder);
   }
 
-  /** Asks whether the bridge knows nodes that this node cannot dial. Resolves to `undefined` if the request fails. */
+  /**
+   * Asks a bridge (a node with a transport that we lack) whether it knows nodes that we cannot dial, and caches
+   * the answer. Resolves to `undefined` if the request fails.
+   */
   async #askBridge(bridge: EncodedContact): Promise<boolean | undefined> {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
     const response = await this.#deps.findNode(bridge, query, {}).catch((error) => {
-      // We will soon forget an unresponsive bridge. Remember that there may be nodes behind it, or a find would
-      // wrongly treat "not found" as certain.
+      // An unresponsive bridge is soon forgotten, but the nodes that only it could reach may still exist. Remember
+      // them, or a find would treat "not found" as certain.
       if (isSilence(error) && this.#presumesSomeUnreachable) this.#cacheSomeUnreachable();
       return undefined;
     });
     this.#pendingReport = undefined;
     if (response === undefined) return undefined;
-    // This is safe even if the bridge has reported unreachable nodes. That report was cached when the response
-    // arrived, and takes precedence.
+    // If the bridge did report unreachable nodes, `recordResponse` has cached that, which overrides this entry.
     this.#cacheAllReachable();
     return response.beyond === true;
   }

@@ -54,7 +54,10 @@ export class RelayedHosts {
     return true;
   }
 
-  /** Routes the id to the session if this relay serves the contact. The latest host of an id wins. */
+  /**
+   * Routes PINGs for the contact's id to `session`, in place of any earlier route. If this node is not a relay for
+   * the contact, removes the session's route for the id instead.
+   */
   add(contact: EncodedContact, session: Session): void {
     const { id } = contact;
     if (!this.acceptHost(contact, session)) {
@@ -95,7 +98,8 @@ export class RelayedHosts {
    * Passes a PING on to a host. Resolves to its response, which is empty if the host is unresponsive.
    * @param requester The session on which the PING arrived. Absent if this node itself asks.
    * @param question May name the host to ask. By default, the PING goes to the current host of the id.
-   * @returns `undefined` if the host is not connected, or is the requester itself.
+   * @returns `undefined` if the host is not connected, or is the requester itself. A Refusal if too many PINGs
+   *   are in flight.
    */
   ping(id: ContactId, requester?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {
     const host =

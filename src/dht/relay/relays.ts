@@ -27,7 +27,7 @@ export interface RelaysDeps {
   readonly ping: (relay: EncodedContact) => Promise<Session>;
   /** Announces all registrations to one relay. Does not reject. */
   readonly announceAll: (relay: EncodedContact) => Promise<unknown>;
-  /** Updates the registered contacts after the relay addresses have changed. May return a promise of their announce. */
+  /** Puts new relay addresses into our registrations. May return a promise that waits for the holders. */
   readonly onChanged: () => unknown;
 }
 
@@ -117,8 +117,8 @@ export class Relays {
   }
 
   /**
-   * Replaces a relay that is closing. Resolves when the holders have our new relay addresses. Returns `undefined`
-   * if the node is neither a current relay nor a failed one. Does not reject.
+   * Replaces a relay that is closing, and resolves when the holders have our new addresses. Does not reject.
+   * Returns `undefined` if the closing node is not one of our current or recently failed relays.
    */
   replaceClosing({ id }: EncodedContact): Promise<unknown> | undefined {
     const relay = this.#relays.get(id);
@@ -166,7 +166,7 @@ export class Relays {
     for (const { session } of this.#relays.values()) if (session.endedBy !== undefined) this.#checkSoon();
   }
 
-  /** Replaces relays that no longer answer. */
+  /** Drops the relays that no longer answer, fills the free slots with nearby nodes, and publishes any change. */
   async #checkAll(): Promise<void> {
     this.#checkedAt = this.#deps.now();
     await Promise.all(Array.from(this.#relays.values(), (relay) => this.#checkRelay(relay)));
@@ -180,8 +180,8 @@ export class Relays {
   }
 
   /**
-   * Drops one relay if that lets this node get its first bridge, a relay with a transport that this node lacks.
-   * Only a bridge can forward our announces and withdrawals to other transports.
+   * Frees a relay slot if all are taken, none by a bridge, and a bridge is available. A bridge is a node with a
+   * transport that we lack. We need one to register and unregister at the holders on that transport.
    */
   #makeRoomForBridge(): void {
     const { isBridge } = this.#deps;
@@ -228,7 +228,7 @@ export class Relays {
     }
     if (this.#isClosed) return;
     this.#relays.set(contact.id, { contact, session, reconnectedAt: Number.NEGATIVE_INFINITY });
-    // A relay that we dropped earlier needs our announces again, so that it can route PINGs to this node.
+    // If our addresses still name this relay, send it our registrations again, so that it routes their PINGs here.
     const isReturningRelay = this.#addresses.some(({ via }) => via === contact.id);
     if (isReturningRelay) await this.#deps.announceAll(contact);
   }
@@ -251,8 +251,8 @@ export class Relays {
   }
 
   /**
-   * Pings former relays while we have too few. A restarted relay cannot dial us, and lookups avoid it for a
-   * while, so it takes this ping to put it back into the routing table. Does not reject.
+   * While we have too few relays, pings the former ones, which puts any that have restarted back into the routing
+   * table. Nothing else would soon: they cannot dial us, and our lookups avoid them for a while. Does not reject.
    */
   #pingFormerRelays(): Promise<unknown> {
     this.#pruneFormerRelays();
@@ -293,9 +293,10 @@ export class Relays {
     this.#publishAddresses();
   }
 
-  /** Puts changed relay addresses into this node's registrations, or schedules a check that will. */
+  /** Puts changed relay addresses into our registrations. Postpones that if we did so recently, unless urgent. */
   #publishAddresses(): void {
     const hasRegistrations = this.#deps.isNeeded();
+    // Without registrations there is nothing to update, so the addresses count as published.
     if (!hasRegistrations) this.#publishedAddresses = this.#addresses;
     if (this.#publishedAddresses === this.#addresses) return;
     const now = this.#deps.now();
@@ -310,8 +311,8 @@ export class Relays {
   }
 
   /**
-   * Whether this node's registrations have lost relays, and name at most one that still works. A deploy may close
-   * that relay next, and this node would then look dead.
+   * Whether failures have left at most one working relay among our published addresses. If that one closed too, as
+   * in a rolling deploy, this node would look dead.
    */
   #isPublishingUrgent(): boolean {
     const workingAddresses = this.#publishedAddresses.filter(({ via }) => this.#relays.has(via as ContactId));

@@ -3,7 +3,7 @@
 import { binaryText } from '../../base/id/bytes.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-/** The fingerprint of an id that has no contact, or whose host is unresponsive. A watch yields `undefined` for both. */
+/** The fingerprint of an id with no contact or an unresponsive host. A watch yields `undefined` for both. */
 export const NO_CONTACT = '';
 
 /** The contact's bytes as a string, which can be compared to detect a change. */

@@ -21,7 +21,7 @@ export interface ListenerDeps {
   readonly onEnd: (listener: Listener) => void;
 }
 
-/** The minimum time between two polls. Notices from that time are batched into one frame. */
+/** The minimum time between two polls, so that the holder reports a burst of changes in one response. */
 const MIN_POLL_GAP_MS = 20;
 
 export class Listener {
@@ -51,7 +51,10 @@ export class Listener {
     this.#idsToUnsubscribe.add(id);
   }
 
-  /** Polls until no ids are left, a poll fails, or the notices can no longer be relied on. Then calls `onEnd`. */
+  /**
+   * Polls the holder, and calls `onNotice` for each changed id. Stops and calls `onEnd` when no ids are left, a
+   * poll fails, the holder has lost our subscriptions, or holders may miss changes.
+   */
   async #pollUntilEnded(deps: ListenerDeps): Promise<void> {
     const { now, alarms, doHoldersSeeAllChanges, onNotice, onEnd } = deps;
     // Take the first poll number from the clock. If we reused a number from an earlier listener, the holder

@@ -25,7 +25,7 @@ export interface WatchersDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'con
 }
 
 interface Watcher {
-  /** A random number that the watcher presents in each poll. A mismatch shows that we have lost its subscriptions. */
+  /** A random number that the watcher presents in each poll. A mismatch means that we lost its subscriptions. */
   readonly token: number;
   readonly subscribedIds: Set<ContactId>;
   /** The ids to report in the response to the next poll. */
@@ -45,8 +45,8 @@ interface WatchedId {
   responseFingerprint?: string;
 }
 
-/** For each host that has been pinged in one round of checks, whether it still has its registration. */
-type HostProbes = Map<string, Promise<boolean>>;
+/** The pings of one round of checks, by host. False means no answer, or that the registration has ended. */
+type HostPings = Map<string, Promise<boolean>>;
 
 /** How long to wait for a host to confirm a copy. */
 const HOST_WAIT_MS = 2_000;
@@ -74,8 +74,10 @@ export class Watchers {
   }
 
   /**
-   * Subscribes the node to one notice, sent when `answer` becomes outdated. Returns the token that the node must
-   * present in its polls, or SUBSCRIPTION_DECLINED if we have too many subscriptions.
+   * Subscribes `node` to the next change of the id.
+   *
+   * @param answer Our response to the node's find. The node is notified once, when that response is outdated.
+   * @returns The token for the node's polls, or SUBSCRIPTION_DECLINED if we have too many subscriptions.
    */
   add(id: ContactId, node: EncodedContact, answer: Exact | undefined | Promise<Exact | undefined>): number {
     if (!this.#hasRoomFor(node)) return SUBSCRIPTION_DECLINED;
@@ -97,6 +99,7 @@ export class Watchers {
     this.#cancelSubscriptions(watcher, endedIds);
     const isRetry = watcher.lastResponse?.pollNumber === pollNumber;
     if (!isRetry) {
+      // A watcher has one open poll at a time, so end its previous one.
       watcher.answerOpenPoll?.();
       requeueUnacknowledged(watcher, pollNumber);
       if (watcher.changedIds.size === 0) await this.#waitForChangeOrTimeout(watcher);
@@ -164,7 +167,7 @@ export class Watchers {
     });
   }
 
-  /** While there are watchers, looks for changes to their ids, and drops those that have stopped polling. */
+  /** Runs while there are watchers. Notifies them of changes, and drops the watchers that have stopped polling. */
   async #monitorWhileWatched(): Promise<void> {
     if (this.#isMonitoring) return;
     this.#isMonitoring = true;
@@ -191,22 +194,23 @@ export class Watchers {
 
   /** Detects changes that nobody announces, such as a crashed host. */
   async #checkAllIds(): Promise<void> {
-    const probes: HostProbes = new Map();
-    await Promise.all([...this.#watchedIds].map(([id, watchedId]) => this.#checkId(id, watchedId, probes)));
+    const pings: HostPings = new Map();
+    await Promise.all([...this.#watchedIds].map(([id, watchedId]) => this.#checkId(id, watchedId, pings)));
   }
 
   /** Pings the id's hosts, recomputes its value, and notifies its watchers if that value has changed. */
-  async #checkId(id: ContactId, watchedId: WatchedId, probes: HostProbes): Promise<void> {
+  async #checkId(id: ContactId, watchedId: WatchedId, pings: HostPings): Promise<void> {
     const { contacts, confirmer, routing } = this.#deps;
+    // In these cases our replicas cannot show the id's value, so make the watchers run a new find.
     if (this.#hasAppearedAsNode(id, watchedId) || routing.isTooFarToHold(watchedId.key)) {
       this.#notifyAll(id, watchedId);
       return;
     }
     const replicas = contacts.held.copiesOf(id).filter(isHostCopy);
-    const probeResults = await Promise.all(replicas.map((copy) => this.#probeHostOnce(copy, probes)));
-    const haveAllHostsConfirmed = probeResults.every(Boolean);
+    const pingResults = await Promise.all(replicas.map((copy) => this.#pingHostOnce(copy, pings)));
+    const haveAllHostsConfirmed = pingResults.every(Boolean);
     if (haveAllHostsConfirmed) this.#refreshStaleReplicas(replicas);
-    // If a host has failed its check, demand a new confirmation of every copy.
+    // Each host was pinged about one copy only. If any ping failed, ask about every copy of this id.
     const maxAgeMs = haveAllHostsConfirmed ? limits.republishMs : 0;
     const confirmOptions = { maxAgeMs, waitMs: HOST_WAIT_MS, alive: true };
     const confirmedValue = await confirmer.confirmedValueOf(contacts.copiesOf(id), confirmOptions);
@@ -225,19 +229,20 @@ export class Watchers {
   }
 
   /**
-   * Resolves to false if the copy's host is unresponsive, or has ended the registration. To save requests, each
-   * host is asked about only one copy, and its other copies share that result.
+   * Pings the copy's host. Resolves to false if the host does not answer, or no longer has the registration. To
+   * save requests, a host that is already in `pings` is not pinged again, even about a different id.
    */
-  #probeHostOnce(copy: HostCopy, probes: HostProbes): Promise<boolean> {
+  #pingHostOnce(copy: HostCopy, pings: HostPings): Promise<boolean> {
     const hostKey = hostKeyOf(copy.contact, copy.host);
-    const earlierProbe = probes.get(hostKey);
-    if (earlierProbe !== undefined) return earlierProbe;
+    const earlierPing = pings.get(hostKey);
+    if (earlierPing !== undefined) return earlierPing;
+    // Rely on a cached failure of this host as briefly as `askWithin` allows.
     const maxFailureAgeMs = 0;
-    const probe = this.#deps.hostChecks
+    const ping = this.#deps.hostChecks
       .askWithin(copy, HOST_WAIT_MS, maxFailureAgeMs)
       .then(({ type }) => type === 'confirmed' || type === 'trusted');
-    probes.set(hostKey, probe);
-    return probe;
+    pings.set(hostKey, ping);
+    return ping;
   }
 
   /** Asks the hosts about replicas that they have not confirmed recently, in case we have missed a withdrawal. */
@@ -292,7 +297,7 @@ function takeChangedIds(watcher: Watcher, pollNumber: number): readonly ContactI
   return watcher.lastResponse.changedIds;
 }
 
-/** Queues the changed ids of our last response again, unless the new poll proves that the watcher received them. */
+/** Queues the changed ids of our last response again, unless the new poll proves that the watcher got them. */
 function requeueUnacknowledged({ lastResponse, changedIds }: Watcher, pollNumber: number): void {
   if (lastResponse === undefined) return;
   // A watcher adds 1 to its poll number after each response. After a failed poll, it picks an unrelated number.

@@ -178,7 +178,8 @@ export class Watches {
         failureCount = 0;
       } catch (error) {
         this.#onFindFailed(watch, error);
-        await alarms.sleep(Math.min(MIN_FIND_GAP_MS * 4 ** failureCount, FALLBACK_GAP_MS));
+        const backoffMs = Math.min(MIN_FIND_GAP_MS * 4 ** failureCount, FALLBACK_GAP_MS);
+        await alarms.sleep(backoffMs);
         failureCount++;
       }
       await alarms.sleep(MIN_FIND_GAP_MS);
@@ -190,7 +191,7 @@ export class Watches {
     const { reports, contacts } = this.#deps;
     if (!(error instanceof DisgoverError)) reports.fault(error);
     watch.state = 'due';
-    // If the last value was our own registration and that has ended, we can tell the readers without a find.
+    // If the last value was our own registration and we have unregistered, we know without a find that it is gone.
     if (watch.isOwnRegistration && !contacts.registrations.has(watch.id))
       this.#publishToReaders(watch, { contact: undefined, isAbsent: false });
   }
@@ -207,7 +208,7 @@ export class Watches {
     });
   }
 
-  /** Finds the current value, passes it to the readers, and subscribes to its next change. */
+  /** Finds the id's current value, passes it to the application's iterators, and subscribes to its next change. */
   async #findAndSubscribe(watch: Watch): Promise<void> {
     const signal = watch.abortScope;
     const releaseSlot = await this.#findSlots.acquire(signal);
@@ -253,11 +254,11 @@ export class Watches {
     for (const wake of watch.readers) wake();
   }
 
-  /** After a find, moves the watch to the holders that should notify it of the next change. */
+  /** After a find, chooses anew which holders to poll for the id's next change. Each listener polls one holder. */
   #replaceListeners(watch: Watch, answers: readonly AnsweredStep[]): void {
     const chosenAnswers = this.#chooseHolders(watch, answers);
     for (const listener of watch.listeners) listener.remove(watch.id);
-    // The find may have subscribed at every node that responded, but only the chosen ones should keep the id.
+    // The find may have subscribed at every node that answered. Unsubscribe everywhere, then add the chosen ones.
     for (const answer of answers) this.#existingListenerFor(answer)?.remove(watch.id);
     watch.listeners = chosenAnswers.map(
       (answer) => this.#existingListenerFor(answer) ?? this.#startListener(answer),
@@ -299,7 +300,7 @@ export class Watches {
   }
 
   #onChangeNotice(id: ContactId, listener: Listener): void {
-    // A find subscribes at once, but adds the id to the listener only when it ends. A notice can arrive in between.
+    // A holder can report a change while our find is still running, before the id is added to `listener.ids`.
     const isFindRunning = this.#watches.get(id)?.state === 'finding';
     if (listener.ids.has(id) || isFindRunning) this.#requestFind(id);
   }
@@ -311,10 +312,14 @@ export class Watches {
     for (const id of listener.ids) this.#requestFind(id);
   }
 
-  /** Whether our holders see every change. They do not if some hosts use a different transport. */
+  /**
+   * Whether the holders that we poll see every change. They may not if some nodes share no transport, because a
+   * host registers only at holders that it can dial.
+   */
   async #doHoldersSeeAllChanges(): Promise<boolean> {
     const { outOfReach } = this.#deps;
-    return !outOfReach.isDivided && !(await outOfReach.hasNodes());
+    const isSplitByTransport = outOfReach.isDivided || (await outOfReach.hasNodes());
+    return !isSplitByTransport;
   }
 }
 
