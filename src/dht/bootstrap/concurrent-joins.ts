@@ -1,6 +1,6 @@
-// Lets nodes that join through us at the same time learn of each other. Our replies list only nodes with a
-// verified address, so we delay the reply to a self-lookup until the earlier joiners are verified. As a seed,
-// we also delay it until we have joined ourselves.
+// Lets nodes that join through us at the same time learn of each other. A reply can list only verified nodes, so
+// our reply to a joining node waits until we have verified those that came before it. If we are its seed, the
+// reply also waits for our own join.
 
 import { equalBytes } from '../../base/id/bytes.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
@@ -21,13 +21,13 @@ export interface ConcurrentJoinsDeps {
 }
 
 /**
- * How long a reply to a joining node waits for earlier joiners. It is short, so that an earlier joiner's dead
- * address neither stalls the join nor makes the joining node try its next seed.
+ * How long our reply to a joining node waits while we verify the nodes that came before it. One of those may be
+ * dead, so the wait is short: otherwise the joining node would stall, or turn to its next seed.
  */
 const WAIT_MS = 200;
 /**
- * While this node is waiting for its own seed, it delays a reply by up to this many times WAIT_MS. The
- * total is well within the asker's timeout, limits.requestFirstMs.
+ * How many times a reply may wait for WAIT_MS while our own seed has not answered. The total of 1.2 s is well
+ * within the asker's timeout of 2 s (limits.requestFirstMs).
  */
 const MAX_WAITS = 6;
 
@@ -47,8 +47,8 @@ export class ConcurrentJoins {
   }
 
   /**
-   * Delays the reply to a peer that looks up its own key. Resolves when the peers that began to join before
-   * it are verified, or when the wait times out. Returns `undefined` for any other request.
+   * If the peer is looking up its own key, returns a promise that resolves when we may reply: once the peers that
+   * began to join earlier are verified, or after a timeout.
    */
   awaitEarlierJoiners({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
     const asker = session.peer as EncodedContact;
@@ -57,8 +57,8 @@ export class ConcurrentJoins {
     const { routing, bootstrap } = this.#deps;
     const earlierHandshakes = Array.from(this.#runningHandshakes.values(), ({ promise }) => promise);
     this.#trackHandshake(session);
-    // A peer sets `isJoining` only after its first request to a seed. Only that first request also waits for
-    // our own join. If the later ones did, two joining nodes would wait for each other.
+    // A request without `isJoining`, such as a peer's first request to its seed, also waits for our own join. One
+    // with `isJoining` must not, or two joining nodes would wait for each other.
     const waitsForOwnJoin = !isJoining;
     const delay = withResolvers<void>();
     const cancelTimeout = this.#startTimeout({

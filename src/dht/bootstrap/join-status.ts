@@ -34,10 +34,10 @@ export interface JoinStatus {
 const UNDECIDED: JoinStatus = Object.freeze({});
 
 /**
- * A node reports `joined` at once if others can find it within this time. Alarms are too coarse for such a
- * short wait, and another node's lookup takes that long anyway.
+ * A wait this short before reporting `joined` is skipped. Our timers are too coarse for it, and another node's
+ * lookup of us takes that long anyway.
  */
-const MIN_WAIT_MS = 16;
+const NEGLIGIBLE_WAIT_MS = 16;
 
 /** Decides the join state. Returns no `state` while the outcome of the current attempt is still open. */
 export function joinStatus(facts: JoinFacts): JoinStatus {
@@ -51,8 +51,8 @@ export function joinStatus(facts: JoinFacts): JoinStatus {
 }
 
 /**
- * Whether some seed's first attempt in this round is running or due. Retries do not count: those of
- * unresponsive seeds overlap, and would keep the round open for ever.
+ * Whether a seed that is due has yet to answer or fail in this round. Each seed counts only once, or overlapping
+ * retries of dead seeds would keep the round open for ever.
  */
 function isRoundAskingSeeds({ now, seeds, round }: JoinFacts): boolean {
   if (round === undefined) return false;
@@ -62,32 +62,32 @@ function isRoundAskingSeeds({ now, seeds, round }: JoinFacts): boolean {
 }
 
 /**
- * The status when the routing table has nodes. That alone does not mean `joined`: a seed enters the table as
- * soon as it responds, but the first join lasts until other nodes can find us.
+ * The status when the routing table has nodes. The first join is complete only when other nodes can find us too.
  */
 function statusWithPeers(facts: JoinFacts): JoinStatus {
   if (awaitsFirstSeedReply(facts)) return UNDECIDED;
   if (facts.wasJoined) return { state: 'joined' };
   let joinedAt = facts.selfLookup.findableAt;
   if (shouldAwaitOtherSeeds(facts)) joinedAt = Math.max(joinedAt, earliestRequestTimeoutAt(facts));
-  return joinedAt <= facts.now + MIN_WAIT_MS ? { state: 'joined' } : { wakeAt: joinedAt };
+  return joinedAt <= facts.now + NEGLIGIBLE_WAIT_MS ? { state: 'joined' } : { wakeAt: joinedAt };
 }
 
-/** Whether we still expect the seed's reply that starts the lookup of our own key. */
+/** Whether the lookup of our own key is still waiting for a seed to reply. */
 function awaitsFirstSeedReply({ seeds, round, selfLookup }: JoinFacts): boolean {
   if (selfLookup.isRequested) return false;
   return round !== undefined || seeds.askable.some(({ isBeingAsked }) => isBeingAsked);
 }
 
 /**
- * Seeds that respond without listing any node may have just restarted. A seed that has not responded yet may
- * know the rest of the network, so it is worth waiting for.
+ * Whether to wait for the remaining seeds because none has listed a node yet. Those that answered may have just
+ * restarted, while a slower seed may know the rest of the network.
  */
 function shouldAwaitOtherSeeds(facts: JoinFacts): boolean {
   if (facts.seeds.askable.some(({ hasListedNodes }) => hasListedNodes)) return false;
   return facts.hasFewNodes && isRoundAskingSeeds(facts);
 }
 
+/** When the request to the seed that was asked longest ago times out. */
 function earliestRequestTimeoutAt({ now, seeds }: JoinFacts): number {
   const earliestRequestAt = Math.min(now, ...seeds.askable.map(({ triedAt = now }) => triedAt));
   return earliestRequestAt + limits.requestFirstMs;
@@ -99,8 +99,8 @@ function isOnlyNode({ seeds, sources }: JoinFacts): boolean {
 }
 
 /**
- * The status of a node that has no peers yet, but was told the size of its group. It becomes `alone` once the
- * seed list has the expected length and is stable, and every seed has failed.
+ * The status of a node without peers that expects a group of `expectedNodes`. It stays `joining` until it has
+ * enough seeds, the seed list has stopped changing, and every seed has failed.
  */
 function statusWhileExpectingPeers({ now, seeds }: JoinFacts, expectedNodes: number): JoinStatus {
   const nodesWithSelf = seeds.otherNodeCount + 1;

@@ -1,5 +1,5 @@
-// Asks the seeds: one to join the network, the others to merge separate networks, and all again from time to
-// time, because a seed that has restarted knows nobody. join-status.ts computes the state.
+// Decides when to ask each seed for nodes. One answer is enough to join, but the other seeds are asked too, in
+// case they are in a separate network. Seeds are then polled, because one that restarts knows nobody.
 
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -28,7 +28,10 @@ import {
 import type { SelfLookup } from './self-lookup.js';
 
 export interface SeedRequest {
-  /** Set if only a source of last resort lists the seed. That source must then approve the seed first. */
+  /**
+   * Set for a seed that is asked only when all others fail. If the seed is a contact, and not just an address,
+   * `fallback.accepts` must approve it first.
+   */
   readonly fallback: Fallback | undefined;
   /** Whether this is a periodic check of a seed that responded last time. */
   readonly isPoll: boolean;
@@ -50,12 +53,12 @@ export interface JoinDeps {
   readonly selfLookup: Pick<SelfLookup, 'isRequested' | 'findableAt' | 'request' | 'onSeedReply' | 'onAlone'>;
   readonly networkSize: () => number;
   readonly hasNodes: () => boolean;
-  /** Whether the routing table has fewer than k nodes. */
+  /** Whether the whole routing table has fewer nodes than fit into one bucket. */
   readonly hasFewNodes: () => boolean;
   readonly isClientOnly: () => boolean;
   /** Whether the routing table has the seed's node. `id` is set once the seed has answered. */
   readonly isInTable: (seed: DialTarget, id: ContactId | undefined) => boolean;
-  /** The id of the peer with a session at the seed's address, even if it has refused our request. */
+  /** The id of the node that we are connected to at the seed's address. Known even if our request was refused. */
   readonly idAt?: (seed: DialTarget) => ContactId | undefined;
   /** How many sources have not reported yet, and whether all sources work. */
   readonly sources: () => JoinFacts['sources'];
@@ -68,7 +71,7 @@ export interface JoinDeps {
  * random time of up to this long. A client-only node does not wait.
  */
 const START_DELAY_MS = 300;
-/** With the option `expect`, the longest delay of the first request is this much per expected node. */
+/** If the option `expect` gives the group's size, the random start delay is up to this long for each node. */
 const START_DELAY_MS_PER_NODE = 120;
 const MAX_START_DELAY_MS = 12_000;
 /** After the join, the remaining seeds are asked at random times within this window, to spread the load. */
@@ -82,11 +85,11 @@ const POLL_INTERVAL_MS_PER_NODE = 200;
 const POLL_JITTER = 0.25;
 /** With more seeds than this, the interval for polling each seed grows in proportion to their number. */
 const SEEDS_POLLED_AT_FULL_RATE = 4;
-/** The longest backoff for a seed that may be restarting or cut off. */
+/** Caps the backoff after a failure, so that we soon notice when the seed is back. */
 const MAX_RETRY_DELAY_MS = 15_000;
 /** A seed that is not polled regularly is asked again after this time, unless it is in the routing table. */
 const REVISIT_MS = 1_200_000;
-/** There can be very many client-only nodes, so each polls a seed only this many times, while it knows few nodes. */
+/** The most polls of one seed by a node that accepts no connections. There can be very many such nodes. */
 const MAX_CLIENT_ONLY_POLLS = 6;
 
 /** The time of an event that is not scheduled. It is later than any other time. */
@@ -102,7 +105,9 @@ export class Join {
   #hasRegularSeedAnswered = false;
   #state: JoinState = 'joining';
   #round: (Round & Resolvers<void>) | undefined;
-  /** No seed is asked before this time. It delays the first request, and gives each seed a head start. */
+  /**
+   * No seed is asked before this time. Set at the start, and after each request to give that seed time to answer.
+   */
   #pausedUntil: number | undefined;
   #alarm: Alarm | undefined;
   #isStarted = false;
@@ -117,7 +122,7 @@ export class Join {
     return this.#state;
   }
 
-  /** Replaces the seeds from one origin. A node that has not joined asks new seeds at once. */
+  /** Replaces the seeds that `origin` supplies. New seeds are asked at once if the routing table is empty. */
   setSeeds(origin: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
     const nextTryAt = this.#deps.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
@@ -136,7 +141,7 @@ export class Join {
     await abortable(this.#round?.promise ?? Promise.resolve(), signal);
   }
 
-  /** Ends the random wait before the first request. Resolves when the first join has ended. */
+  /** Skips the random start delay, and waits for the first attempt to join, if that is still running. */
   async joinNow(): Promise<void> {
     if (this.#round === undefined || this.wasJoined) return;
     if (this.seeds.askable.every(isUntried)) this.#pausedUntil = undefined;
@@ -180,7 +185,7 @@ export class Join {
     if (this.#isClosed) return;
     const isAlone = !this.#deps.hasNodes();
     if (isAlone) this.#deps.selfLookup.onAlone();
-    // The jitter keeps nodes that have lost the same seed from retrying together.
+    // Retry after 0.5 to 1.5 times MIN_BACKOFF_MS, so that nodes that lost the same seed do not retry together.
     const retryAt = MIN_BACKOFF_MS / 2 + this.#randomTimeWithin(MIN_BACKOFF_MS);
     for (const seed of this.seeds.askable)
       if (isAlone || seed.id === id) seed.nextTryAt = Math.min(seed.nextTryAt, retryAt);
@@ -197,6 +202,10 @@ export class Join {
     return this.#deps.runtime.now();
   }
 
+  /**
+   * Starts an attempt to join, in which every seed is due at once. The first attempt may begin with a random
+   * delay.
+   */
   #startRound(): void {
     const sourcesDeadline = this.#now + limits.handshakeMs;
     this.#round = { sourcesDeadline, finishedSeeds: new Set(), ...withResolvers() };
@@ -236,7 +245,9 @@ export class Join {
     if (wakeAt < NEVER) this.#alarm = this.#deps.alarms.at(wakeAt, () => this.#onAlarm());
   }
 
-  /** Seeds of last resort are not asked if a regular seed has answered, or while a source may still supply one. */
+  /**
+   * Fallback seeds are not asked once a regular seed has answered, or while regular seeds may still be loading.
+   */
   #mustFallbackWait(): boolean {
     if (this.#hasRegularSeedAnswered) return true;
     if (this.#round === undefined) return false;
@@ -254,10 +265,7 @@ export class Join {
     return this.#now + randomFraction(this.#deps.runtime) * ms;
   }
 
-  /**
-   * When to look up our own key without waiting any longer for a seed. Normally a seed's response starts that
-   * lookup. If the seeds are slow, it starts from the nodes that are already in the routing table.
-   */
+  /** When to stop waiting for slow seeds, and look up our own key through the nodes that we already know. */
   get #selfLookupDeadline(): number {
     if (this.#deps.selfLookup.isRequested || !this.#deps.hasNodes()) return NEVER;
     const seedsInFlight = this.seeds.askable.filter(({ isBeingAsked }) => isBeingAsked);
@@ -279,6 +287,7 @@ export class Join {
       const dueAt =
         this.#pausedUntil === undefined ? seed.nextTryAt : Math.max(seed.nextTryAt, this.#pausedUntil);
       if (dueAt > this.#now) return dueAt;
+      // A skipped request is rescheduled as if the seed had answered.
       if (this.#canSkipRequest(seed)) this.#countAnswerAndReschedule(seed);
       else this.#askWithHeadStart(seed);
     }
@@ -297,7 +306,7 @@ export class Join {
     void this.#ask(seed, { isPoll: this.#isPolled(seed) && !isFailing(seed) });
   }
 
-  /** Asks one seed, records the outcome, and schedules the seed's next request. */
+  /** Asks one seed for nodes and passes them to `selfLookup`. Records the outcome and when to ask again. */
   async #ask(seed: KnownSeed, { isPoll }: Pick<SeedRequest, 'isPoll'>): Promise<void> {
     seed.isBeingAsked = true;
     seed.triedAt = this.#now;
@@ -311,7 +320,7 @@ export class Join {
       this.#recordAnswer(seed, request, answer);
       if (!this.#isClosed)
         await this.#deps.selfLookup.onSeedReply(answer.listedNodes, { isPoll, wasUnreachable });
-      // If the routing table is empty although the seed has responded, retry as after a failure.
+      // An answer that leaves us without any peer counts as a failure.
       if (!this.#deps.hasNodes()) this.#countFailureAndBackOff(seed);
     } catch (error) {
       this.#recordFailure(seed, asDisgoverError(error));
@@ -319,7 +328,7 @@ export class Join {
     this.#endAttempt(seed);
   }
 
-  /** If a node with another id has taken the seed's address, we join through it once all seeds have failed. */
+  /** Whether to join through a different node that now has the seed's address. Only if all seeds have failed. */
   #shouldAcceptAnyId(seed: KnownSeed): boolean {
     const isReplaced = seed.fault?.fault === 'ID_MISMATCH';
     return isReplaced && !isFallbackSeed(seed) && this.seeds.haveAllFailed;
@@ -344,9 +353,9 @@ export class Join {
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
-    // A regular seed that has not admitted us yet is still alive, so the fallback seeds are not needed.
+    // A refusal shows that the regular seed is alive, so the fallback seeds are not needed.
     if (hasNotAdmittedUs(seed) && !isFallbackSeed(seed)) this.#hasRegularSeedAnswered = true;
-    // Dialling ourselves is normal when all nodes share one seed list, so that error must not hide another.
+    // ERR_SELF_CONNECT is normal when all nodes share one seed list, so it never overwrites `lastFault`.
     if (!seed.isSelf || this.lastFault === undefined) this.lastFault = fault;
     this.#countFailureAndBackOff(seed);
     if (!isRepeatedFault) this.#deps.onSeedFailed(seed.target, fault);
@@ -388,9 +397,9 @@ export class Join {
     const { runtime, hasNodes } = this.#deps;
     seed.failures++;
     const maxMs = hasNotAdmittedUs(seed) ? MAX_BACKOFF_MS : MAX_RETRY_DELAY_MS;
-    // In a large group, many nodes retry the same seed, so each of them waits longer.
-    const scale = hasNodes() ? this.#pollIntervalMs / MIN_POLL_INTERVAL_MS : 1;
-    seed.nextTryAt = this.#now + scale * backoffMs(runtime, seed.failures, maxMs);
+    // In a large group, many nodes retry the same seed, so retries slow down by the same factor as polls.
+    const slowdownFactor = hasNodes() ? this.#pollIntervalMs / MIN_POLL_INTERVAL_MS : 1;
+    seed.nextTryAt = this.#now + slowdownFactor * backoffMs(runtime, seed.failures, maxMs);
   }
 
   /** Gives each seed that was never asked a random due time within the next SPREAD_MS. */

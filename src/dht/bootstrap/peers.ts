@@ -28,19 +28,16 @@ import type { Routing } from '../routing/routing.js';
 import { ConcurrentJoins, type ConcurrentJoinsDeps } from './concurrent-joins.js';
 import type { SeedAnswer, SeedRequest } from './join.js';
 
-/**
- * Request options for maintaining the routing table. A node is asked only every 15 minutes or so, so its
- * session is not worth keeping.
- */
+/** Closes the session after a ping. The next routine ping of the same node is about 15 minutes away. */
 const CLOSE_AFTER_REPLY = Object.freeze({ once: true });
 
 /**
- * A peer adds us to its routing table only after dialling us back. We assume that this takes at most this
- * many times as long as our request to the peer.
+ * A peer dials our address before adding us to its routing table. We allow it the duration of our own request to
+ * that peer, multiplied by this factor.
  */
 const DIAL_BACK_FACTOR = 1.5;
 
-/** A node that knows fewer nodes than this may be in an isolated subgroup, so it keeps asking its seeds for more. */
+/** While we know fewer nodes than this, we may be cut off from the rest, so we keep asking our seeds for more. */
 const ENOUGH_NODES = 20;
 
 /** A time that has always passed. */
@@ -49,7 +46,10 @@ const AT_ONCE = 0;
 /** What a lookup of our own key has learnt so far. */
 interface SelfLookupProgress {
   readonly isJoining: boolean;
-  /** The first contact that the lookup saw for each id. The lookup's request limit caps the size. */
+  /**
+   * Used to notice an id that appears at two addresses. Bounded, because a lookup sends a limited number of
+   * requests.
+   */
   readonly firstContactById: Map<ContactId, EncodedContact>;
   /** The closest node that has responded, and when it will probably have us in its routing table. */
   nearest?: { readonly key: Key; readonly knowsUsAt: number };
@@ -92,13 +92,16 @@ export class Peers {
     this.#concurrentJoins.onJoinerDone(session);
   }
 
-  /** Records a joining peer, and returns a promise if our reply to it has to wait for earlier joiners. */
+  /**
+   * Remembers the peer if it says that it is joining. Returns a promise if our reply must wait until it can list
+   * the peers that began to join earlier.
+   */
   delayReplyToJoiner(request: FindNode, session: Session): Promise<void> | undefined {
     const { routing, options } = this.#deps;
     if (request.isJoining && !session.endedBy)
       this.#joiners.set(session, (session.peer as EncodedContact).id);
-    // A reply lists k nodes. If the table has that many, there is no need to wait for other joining nodes.
-    return routing.size < options.k ? this.#concurrentJoins.awaitEarlierJoiners(request, session) : undefined;
+    const hasNodesForFullReply = routing.size >= options.k;
+    return hasNodesForFullReply ? undefined : this.#concurrentJoins.awaitEarlierJoiners(request, session);
   }
 
   /** Whether the node has recently told us that it is joining. */
@@ -107,9 +110,10 @@ export class Peers {
   }
 
   /**
-   * Several processes can use one key pair, as when a deploy starts new processes with the old keys. Returns
-   * the contact of the last one that joined and has a verified address, or else `node`. This lets the new
-   * processes meet each other before the old ones close.
+   * The contact of the verified process that joined last with the id of `node`, or else `node` itself.
+   *
+   * A deploy may start new processes with the old ids. Listing the new processes in our replies lets them meet
+   * each other before the old ones close.
    */
   latestProcessOf(node: EncodedContact): EncodedContact {
     let latest = node;
@@ -123,21 +127,24 @@ export class Peers {
     return peer.addresses.some((address) => this.#deps.routing.hasAnsweredAt(address, peer));
   }
 
-  /** Updates the routing table if the peer has said goodbye, or if the link to it broke. */
+  /**
+   * If the peer has shut down or its link broke, updates the routing table and resends replicas to any other
+   * process with the peer's id.
+   */
   onSessionClosed(session: Session): void {
     this.#joiners.delete(session);
     this.#concurrentJoins.onJoinerDone(session);
     const { isProved, endedBy } = session;
     const peer = session.peer as EncodedContact;
-    // A peer sends CLOSE before it hangs up. Without one, it was killed or the network has failed.
+    // LINK_LOST means that no CLOSE message came: the peer was killed, or the network has failed.
     const isLinkLost = isProved && endedBy?.code === 'LINK_LOST';
     if (session.isGoodbye) this.#onGoodbye(session);
     else if (isLinkLost) this.#deps.routing.checkLiveness(peer);
-    if (session.hasProvedKey && (session.isGoodbye || isLinkLost))
-      void this.#resendReplicasToSuccessors(peer);
+    const mayHaveExited = session.isGoodbye || isLinkLost;
+    if (session.hasProvedKey && mayHaveExited) void this.#resendReplicasToSuccessors(peer);
   }
 
-  /** Records a response in the routing table, and offers the peer to the table if it is new or missing. */
+  /** Records that a peer has answered us. If the routing table may lack the peer, tries to add it. */
   onAnswered(target: DialTarget, session: Session): void {
     if (this.#shouldOfferAfterAnswer(session)) {
       session.hasAnswered = true;
@@ -148,18 +155,19 @@ export class Peers {
     this.#restoreBridge(target);
   }
 
-  /** Whether a peer that has just responded should be offered to the routing table. */
+  /** Whether to try to add a peer that has just answered to the routing table. */
   #shouldOfferAfterAnswer(session: Session): boolean {
-    if (!session.isProved || session.isGuest) return false;
+    const isAcceptedPeer = session.isProved && !session.isGuest;
+    if (!isAcceptedPeer) return false;
     const isFirstAnswer = session.isDialled && !session.hasAnswered;
     if (isFirstAnswer) return true;
-    // A connected peer can be missing from the routing table, for example if one side was waiting for admission.
+    // The table can lack a connected peer, for example if the peer connected before it was allowed to join.
     return wasReachedAtOwnAddress(session) && this.#deps.routing.couldAdd(session.peer as EncodedContact);
   }
 
   /**
-   * A bridge is a node that also has a transport that we lack. A failed request takes it off our list of bridges,
-   * even if its session stays open. This puts it back when it responds again.
+   * Puts a node back into `bridges`, our list of nodes that have a transport that we lack. One failed request
+   * removes a node from that list, even if its session stays open.
    */
   #restoreBridge(node: EncodedContact): void {
     const { routing, bridges } = this.#deps;
@@ -190,15 +198,15 @@ export class Peers {
   /** The sessions of other processes that use the node's key pair at a different address. */
   #sessionsSharingKeyWith(node: EncodedContact): readonly Session[] {
     return [...this.#deps.pool.open()].filter(({ peer, isVisit, isGuest }) => {
-      // A link that only probes an address, or a peer with limited rights, never enters the routing table.
-      if (isVisit || isGuest) return false;
+      const mayEnterTable = !isVisit && !isGuest;
+      if (!mayEnterTable) return false;
       return peer?.id === node.id && !haveSameAddresses(peer, node);
     });
   }
 
   /**
-   * Called when a process has exited. Other processes with its key pair can lack replicas: hosts send them to
-   * only one process per key pair, and such processes cannot dial each other to hand them over.
+   * Sends replicas to the other processes that have the exited node's id (its successors). They may lack some: a
+   * host sends each replica to one process per id, and processes with the same id cannot dial each other.
    */
   async #resendReplicasToSuccessors(exitedNode: EncodedContact): Promise<void> {
     const { routing, handoff } = this.#deps;
@@ -221,11 +229,15 @@ export class Peers {
     else routing.checkLiveness(contact);
   }
 
-  /** Adds the peer to the routing table, or first has its address verified if we have not reached it there. */
+  /**
+   * Adds the peer to the routing table if we have reached it at its address. Otherwise requests a check of that
+   * address.
+   */
   #offerToTable(session: Session): void {
-    if (session.isVisit) return;
+    const mayEnterTable = !session.isVisit;
+    if (!mayEnterTable) return;
     const peer = session.peer as EncodedContact;
-    // An incoming connection does not prove that a known peer now listens at a new address.
+    // If a known peer dials us and claims a new address, we believe it only after dialling that address.
     const claimsNewAddress = !session.isDialled && this.#deps.routing.hasOtherAddress(peer);
     if (claimsNewAddress) session.isAddressProved = false;
     if (claimsNewAddress || !wasReachedAtOwnAddress(session)) this.#requestAddressCheck(peer, session);
@@ -233,23 +245,25 @@ export class Peers {
   }
 
   /**
-   * Verifies the address of a peer that we dialled, or that has a transport that we lack. For any other peer,
-   * `routing` decides whether and when to dial back.
+   * Asks `routing` to ping the address in the peer's contact. A check that is not urgent may be delayed or
+   * skipped.
    */
   #requestAddressCheck(peer: EncodedContact, session: Session): void {
     const { routing, rateLimiter, self } = this.#deps;
-    if (session.isDialled || isBridging(self.transportNames, peer)) {
+    // We need the peers that we chose to dial, and those that have a transport that we lack.
+    const isUrgent = session.isDialled || isBridging(self.transportNames, peer);
+    if (isUrgent) {
       routing.verify(peer, session.isAddressProved);
       return;
     }
-    // Dialling back is rate-limited, unless the link itself proves the peer's address.
+    // An unproved address could be someone else's, so dialling it is rate-limited.
     if (session.isAddressProved || rateLimiter.mayDialBack(session))
       routing.onDialledBy(peer, session.isAddressProved, this.#isBeingAsked(peer));
   }
 
   #addToTable(peer: EncodedContact, session: Session): void {
     const { routing, dialPolicy, bridges } = this.#deps;
-    // If the application gave us a contact of this peer, trust the peer's current contact too.
+    // Contacts given by the application are exempt from most limits on dialling. Keep that for the new contact.
     if (dialPolicy.isGiven(peer)) dialPolicy.trust(peer);
     routing.addAtAddresses(peer, session.reachedAt);
     bridges.recordResponse(peer);
@@ -285,14 +299,15 @@ export class Peers {
   }
 
   /**
-   * Verifies that the contact's id answers at the contact's address. Resolves to the node's own contact.
+   * Pings the contact's address, and checks the id of the node that answers. Resolves to that node's contact.
    * @throws as `RpcClient.ping`, or `ERR_ID_MISMATCH`.
    */
   async pingAddress(contact: EncodedContact): Promise<EncodedContact> {
     const { dialPolicy, client } = this.#deps;
     const isFromApplication = dialPolicy.isGiven(contact);
     const pong = checkId(contact, await client.pingAt(contact));
-    // Later dials use the node's entry in the routing table, so it inherits our trust in the application's contact.
+    // The application's contacts are exempt from most limits on dialling. Later dials use the routing table's
+    // copy of the contact, so exempt that copy too.
     if (isFromApplication) dialPolicy.trustKnown(contact);
     return verifiedContact(contact, pong);
   }
@@ -305,15 +320,19 @@ export class Peers {
   /** Asks a node for the nodes closest to a key, to fill the table. @throws as `RpcClient.ping`. */
   findNode(contact: EncodedContact, target: Key): Promise<readonly EncodedContact[]> {
     const { client, routing, options } = this.#deps;
-    // In a small group the same nodes are asked repeatedly, so their sessions stay open.
-    const closesSession = routing.size >= options.k;
-    return client.findNode(contact, { target: { key: target } }, { once: closesSession }, ({ contacts }) => {
+    // Close the session after the reply, except in a small group, where the same nodes are asked repeatedly.
+    const isLargeGroup = routing.size >= options.k;
+    return client.findNode(contact, { target: { key: target } }, { once: isLargeGroup }, ({ contacts }) => {
       this.#verifyBridges(contacts);
       return contacts;
     });
   }
 
-  /** Asks a seed for the nodes closest to this one. @throws as `pingAddress`. */
+  /**
+   * Asks a seed for the nodes closest to us, and verifies the seed's address. A periodic check (`isPoll`) may
+   * only ping the seed.
+   * @throws as `pingAddress`, or if a fallback seed has joined another cluster.
+   */
   async askSeed(seed: DialTarget, { fallback, isPoll }: SeedRequest): Promise<SeedAnswer> {
     const { dialPolicy, handoff } = this.#deps;
     dialPolicy.trust(seed);
@@ -324,8 +343,9 @@ export class Peers {
     }
     const { listedNodes, session } = await this.#askForOurNeighbours(seed);
     const peer = session.peer as EncodedContact;
-    // A seed that was dialled by name or at a mapped port must also answer at the address in its contact.
+    // We may have used a host name or a forwarded port. Check that the address in its contact works too.
     if (!wasReachedAtOwnAddress(session)) await this.pingAddress(peer);
+    // Remember the seed as a node to fetch replicas from.
     handoff.share.onSeed(peer);
     return { id: peer.id, listedNodes };
   }
@@ -334,7 +354,7 @@ export class Peers {
   #canPollWithPing(seed: DialTarget): boolean {
     const wantsMoreNodes = this.#deps.routing.size < ENOUGH_NODES;
     if (wantsMoreNodes) return false;
-    // A seed whose session is still open has not restarted.
+    // A seed that has restarted needs the full request. An open session rules out a restart.
     const hasOpenSession = this.idAt(seed) !== undefined;
     return hasOpenSession;
   }
@@ -345,7 +365,7 @@ export class Peers {
     return client.ping(seed, self.contact.idBytes, {}, toAnswer);
   }
 
-  /** A seed from a source of last resort may belong to another cluster by now, so that source checks it. */
+  /** Lets the plugin that supplied a fallback seed ask that seed whether it is still in our cluster. */
   #isInOurCluster(seed: EncodedContact, fallback: Fallback): Promise<boolean> {
     // With `visit`, neither node adds the other to its routing table.
     return fallback.accepts((tag, bytes) =>
@@ -384,7 +404,7 @@ export class Peers {
     };
     try {
       const query = { target: { key: self.contact.key }, isJoining, share: replicaFetch?.shareRequest };
-      // The lookup's sessions stay open until idle, so a node that closes soon can say goodbye over them.
+      // The connections stay open until idle. If we shut down soon, we use them to tell our neighbours.
       await lookupRunner.run(query, { start, burst: true }, onStep);
     } catch {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
@@ -398,23 +418,26 @@ export class Peers {
   #selfLookupStartNodes(listedNodes: readonly EncodedContact[]): readonly EncodedContact[] {
     const { self, options, routing, lookupRunner } = this.#deps;
     const nodesFromSeed = listedNodes.filter((node) => lookupRunner.isEligible(node));
-    // When merging with another network, start only from its nodes. Our own neighbours would crowd them out.
-    const isMerge = nodesFromSeed.length > 0 && routing.size >= options.k;
-    return isMerge ? nodesFromSeed : [...nodesFromSeed, ...this.startNodes(self.contact.key, options.k)];
+    // If we already have all our neighbours, the seed's nodes may belong to a separate network. Start from those
+    // alone, or the lookup would prefer our neighbours and never reach that network.
+    const mayBeOtherNetwork = nodesFromSeed.length > 0 && routing.size >= options.k;
+    return mayBeOtherNetwork
+      ? nodesFromSeed
+      : [...nodesFromSeed, ...this.startNodes(self.contact.key, options.k)];
   }
 
   #onSelfLookupStep(step: QueryStep, progress: SelfLookupProgress): void {
     if (step.type === 'failed') return;
     this.#verifyBridges(step.nodes.contacts);
-    if (progress.isJoining) this.#verifySecondAddresses(step.nodes.contacts, progress);
+    if (progress.isJoining) this.#verifyDuplicateIds(step.nodes.contacts, progress);
     this.#recordIfNearest(step, progress);
   }
 
   /**
-   * Two processes can share an id, but a lookup asks each id only once. So a node whose id we have already seen
-   * at another address is verified separately.
+   * Pings each node whose id we have already seen at another address. It may be a second process with that id,
+   * which the lookup would skip.
    */
-  #verifySecondAddresses(nodes: readonly EncodedContact[], { firstContactById }: SelfLookupProgress): void {
+  #verifyDuplicateIds(nodes: readonly EncodedContact[], { firstContactById }: SelfLookupProgress): void {
     const { routing, lookupRunner } = this.#deps;
     for (const node of nodes) {
       const firstContact = routing.storedContactOf(node) ?? firstContactById.get(node.id);
@@ -433,7 +456,10 @@ export class Peers {
     progress.nearest = { key: peer.key, knowsUsAt: options.runtime.now() + dialBackMs };
   }
 
-  /** Verifies a few bridges (nodes with a transport that we lack), even if the table has no room for them. */
+  /**
+   * Pings the listed nodes that have a transport that we lack, even if the table has no room for them. Such a
+   * bridge can search on our behalf among nodes that we cannot dial.
+   */
   #verifyBridges(listedNodes: readonly EncodedContact[]): void {
     const { self, bridges, routing } = this.#deps;
     for (const contact of listedNodes) {

@@ -10,10 +10,10 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 import { SOCKET_TRANSPORTS } from '../seed.js';
 
-/** A seed source, or the options of the node. */
+/** Where seeds come from: a plugin such as DNS or a file (a source), or the node's `seeds` option. */
 export interface SeedOrigin {
   readonly name: string;
-  /** Set for a source of last resort, whose seeds are asked only if all others fail. */
+  /** If set, these are fallback seeds: they are asked only if all other seeds fail. */
   readonly fallback?: Fallback | undefined;
 }
 
@@ -31,10 +31,7 @@ export interface KnownSeed {
   fault: DisgoverError | undefined;
   /** Consecutive failures. */
   failures: number;
-  /**
-   * How many times the seed has responded. Also includes scheduled requests that were skipped as unnecessary,
-   * for example because the seed was already in the routing table.
-   */
+  /** How many requests the seed has answered. A request that we skipped as unnecessary counts as answered. */
   answers: number;
   /** Whether a reply of the seed has listed a node. */
   hasListedNodes: boolean;
@@ -49,7 +46,7 @@ export class SeedList {
   #addresses: ReadonlySet<string> = new Set();
   readonly #mustFallbackWait: () => boolean;
 
-  /** While `mustFallbackWait` returns true, seeds of last resort are not asked, even if all others have failed. */
+  /** While `mustFallbackWait` returns true, fallback seeds are not asked, even if all others have failed. */
   constructor(mustFallbackWait: () => boolean = () => false) {
     this.#mustFallbackWait = mustFallbackWait;
   }
@@ -68,8 +65,8 @@ export class SeedList {
   }
 
   /**
-   * The number of other nodes that the seeds represent. DNS may list each node twice, by IPv4 and by IPv6 address,
-   * so only the IP version with more addresses counts.
+   * How many other nodes are among the seeds. DNS may list a node under both IPv4 and IPv6, so this takes the
+   * larger of those two counts, not their sum.
    */
   get otherNodeCount(): number {
     const listedSeeds = this.all.filter(isListed);
@@ -90,7 +87,7 @@ export class SeedList {
     return this.#addresses.has(address);
   }
 
-  /** Replaces the seeds from one origin, and returns whether the list changed. New seeds are due at `nextTryAt`. */
+  /** Replaces the seeds from one origin. Returns whether the list changed. New seeds are due at `nextTryAt`. */
   setSeeds(origin: SeedOrigin, targets: readonly DialTarget[], nextTryAt: number): boolean {
     const previousSeeds = new Set(this.#byKey.values());
     this.#replaceListOf(origin, targets, nextTryAt);
@@ -128,7 +125,7 @@ export class SeedList {
     for (const [key, seed] of this.#byKey) {
       if (isListed(seed)) continue;
       const isFormerPeer = seed.id !== undefined && !seed.isSelf;
-      // With no listed seed left to ask, keep the nodes that once responded, in case we lose all our peers.
+      // If no other seed is left, a former peer is our only way back into the network.
       if (!hasListedSeed && isFormerPeer) continue;
       this.#byKey.delete(key);
     }
@@ -161,11 +158,13 @@ function untriedSeed(target: DialTarget, nextTryAt: number): KnownSeed {
   };
 }
 
-/** Whether to dial a seed as `target` from now on, after `origin` has listed that target at the same address. */
+/**
+ * Whether the newly listed `target` replaces `seed.target`. Both have the same address, but their ids may differ.
+ */
 function shouldReplaceTarget(seed: KnownSeed, target: DialTarget, origin: SeedOrigin): boolean {
   const isRegularOrigin = origin.fallback === undefined;
   const isRegularSeed = isListed(seed) && !isFallbackSeed(seed);
-  // A regular source overrules a source of last resort, and never the other way round.
+  // A regular origin always wins over a fallback origin.
   if (isRegularOrigin && isFallbackSeed(seed)) return true;
   if (!isRegularOrigin && isRegularSeed) return false;
   const hasNewId = target instanceof EncodedContact && idOfTarget(seed.target) !== target.id;
@@ -181,14 +180,14 @@ export function isFailing({ failures }: KnownSeed): boolean {
   return failures > 0;
 }
 
-/** Whether only sources of last resort list the seed. */
+/** Whether the seed is asked only when all regular seeds have failed. */
 export function isFallbackSeed(seed: KnownSeed): boolean {
   return fallbackOf(seed) !== undefined;
 }
 
 /**
- * A source with a `fallback` is a last resort. If only such sources list the seed, returns the `fallback` of one
- * of them. Returns `undefined` if a regular source lists the seed, or if no source does.
+ * If every origin that lists the seed has a `fallback`, returns the last of them. Otherwise, or if no origin
+ * lists the seed, returns `undefined`.
  */
 export function fallbackOf({ rankByOrigin }: KnownSeed): Fallback | undefined {
   let lastFallback: Fallback | undefined;

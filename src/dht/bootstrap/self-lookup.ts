@@ -27,12 +27,12 @@ export interface SeedReplyContext {
   readonly wasUnreachable: boolean;
 }
 
-/** A client-only node defers its self-lookup, because a script that finds one entity does not need 20 sessions. */
-const DEFER_MS = 3_000;
 /**
- * How long to wait before concluding that a new peer is not joining. A joining node says so only in
- * its second request to a seed.
+ * How long a node that accepts no connections delays the lookup of its own key. It may be a short script, which
+ * does not need a connection to each neighbour.
  */
+const DEFER_MS = 3_000;
+/** How long a new peer has to tell us that it is joining. Its first request to a seed does not say so yet. */
 const JOINER_GRACE_MS = 500;
 /** One lookup can run while one more waits for its turn. */
 const MAX_PENDING_LOOKUPS = 2;
@@ -49,12 +49,9 @@ export class SelfLookup {
   #findableAt = 0;
   #deferralAlarm: Alarm | undefined;
   #mayDefer = true;
-  /** Whether this node may lack replicas, which the next lookup then asks for. */
+  /** Whether the next lookup also fetches the replicas that this node should hold. */
   #needsReplicas = false;
-  /**
-   * How many neighbours the last lookup missed. A neighbour that appears later, and is not joining, must have
-   * been running already, so the lookup should have found it.
-   */
+  /** How many neighbours we have met since the last lookup, not counting those that have only just joined. */
   #missedNeighbours = 0;
 
   constructor(deps: SelfLookupDeps) {
@@ -71,7 +68,7 @@ export class SelfLookup {
    * ended, or at once if a client-only node defers it. Never rejects.
    */
   request(listedNodes: readonly EncodedContact[] = []): Promise<void> {
-    // We may lack replicas if this is our first lookup, or if a seed has listed nodes that we may have missed.
+    // On a first lookup we have no replicas yet. Later, nodes listed by a seed may have some that we lack.
     if (!this.isRequested || listedNodes.length > 0) this.#needsReplicas = true;
     this.isRequested = true;
     this.listedBySeeds = [...listedNodes, ...this.listedBySeeds].slice(0, limits.lookupCandidates);
@@ -90,7 +87,10 @@ export class SelfLookup {
     return wasDeferred ? this.request() : this.#lastLookup;
   }
 
-  /** Starts a lookup from the nodes that a seed has listed, or only verifies the new neighbours among them. */
+  /**
+   * Looks up our own key if that is still to do, or if the seed's reply is a reason to repeat it. Otherwise only
+   * pings the new neighbours in the reply.
+   */
   async onSeedReply(
     listedNodes: readonly EncodedContact[],
     { isPoll, wasUnreachable }: SeedReplyContext,
@@ -100,14 +100,17 @@ export class SelfLookup {
     if (routing.size === 0) return;
     const newNeighbours = routing.newNeighbours(listedNodes);
     if (!this.isRequested) return this.request(listedNodes);
-    // A seed that was unreachable may belong to a separate network, so any node that it lists is worth a lookup.
+    // A seed that we reach only now may be in a separate network, so even its distant nodes matter.
     const nodesWorthLookup = wasUnreachable ? listedNodes : newNeighbours;
-    // A periodic poll does not repeat the lookup, because its reply may list dead nodes.
+    // Polls are excluded: a seed that keeps listing a dead node would cause a lookup at every poll.
     if (!isPoll && nodesWorthLookup.length > 0) return this.request(listedNodes);
     for (const node of newNeighbours) routing.verify(node);
   }
 
-  /** Called when a node enters the routing table. Checks whether our last lookup should have found it. */
+  /**
+   * Called when a node enters the routing table. If it is a neighbour and is not joining, it was already running
+   * during our last lookup, so it counts as missed.
+   */
   onNode(node: EncodedContact): void {
     const { alarms, routing, peers } = this.#deps;
     if (!this.#hasFinished || peers.isJoiner(node)) return;
@@ -117,8 +120,8 @@ export class SelfLookup {
   }
 
   /**
-   * Called when the routing table becomes empty. Runs a deferred lookup now, because the nodes that a seed
-   * listed earlier may still respond.
+   * Called when the routing table becomes empty. If a lookup is waiting for its alarm, runs it now: the nodes in
+   * `listedBySeeds` may get us back into the network.
    */
   onAlone(): void {
     this.isRequested = false;
@@ -130,11 +133,11 @@ export class SelfLookup {
   }
 
   /**
-   * A neighbour that our lookup missed comes from a separate part of the network, so we ask it for more
-   * neighbours. Every node does this, until the two parts have merged.
+   * Asks a neighbour that our lookup missed for the nodes near us, and repeats the lookup if it missed most. A
+   * missed neighbour is a sign of a split network, which heals as every node does this.
    */
   #onMissedNeighbour(node: EncodedContact): void {
-    // The liveness check of a neighbour also asks it for the nodes near us.
+    // For a neighbour, `checkLiveness` sends FIND-NODE for our own key.
     this.#deps.routing.checkLiveness(node);
     this.#missedNeighbours++;
     this.#repeatIfMostNeighboursMissed();
@@ -144,9 +147,9 @@ export class SelfLookup {
     const { options, routing } = this.#deps;
     const neighbourCount = Math.min(routing.size, options.k);
     if (this.#missedNeighbours <= neighbourCount / 2) return;
-    // A node that joined a small isolated subgroup never received the replicas that it should hold.
-    const wasInSmallSubgroup = routing.size - this.#missedNeighbours < options.k;
-    if (wasInSmallSubgroup) this.#needsReplicas = true;
+    // If we knew only a few nodes before, we never got our replicas from the rest of the network.
+    const knewFewNodes = routing.size - this.#missedNeighbours < options.k;
+    if (knewFewNodes) this.#needsReplicas = true;
     void this.request();
   }
 
@@ -161,10 +164,10 @@ export class SelfLookup {
   async #run(): Promise<void> {
     const { peers, routing } = this.#deps;
     const listedNodes = this.listedBySeeds;
-    const isJoining = this.#needsReplicas;
+    const fetchesReplicas = this.#needsReplicas;
     this.#needsReplicas = false;
     this.#missedNeighbours = 0;
-    this.#findableAt = await peers.lookUpSelf(listedNodes, isJoining);
+    this.#findableAt = await peers.lookUpSelf(listedNodes, fetchesReplicas);
     // If the list was replaced while this lookup ran, the next lookup still needs it.
     if (this.listedBySeeds === listedNodes) this.listedBySeeds = [];
     this.#pendingLookups--;

@@ -60,7 +60,7 @@ export class SourceWatch {
     this.#readLoop = this.#readUpdates();
   }
 
-  /** Resolves when the source has ended. It may send a goodbye first. */
+  /** Stops the seed source and waits for it. The source may first announce that this node is leaving. */
   close(): Promise<void> {
     this.#abort.abort();
     return this.#readLoop;
@@ -90,7 +90,7 @@ export class SourceWatch {
     }
   }
 
-  /** Passes on the valid seeds of an update, and reports the others. @throws if the update is malformed. */
+  /** Passes the valid seeds to `onSeeds`, and each error to `onFault`. @throws if the update is malformed. */
   #applyUpdate(update: SeedUpdate): void {
     const { context, onSeeds, onFault } = this.#deps;
     const { targets, faults } = this.#parseUpdate(update);

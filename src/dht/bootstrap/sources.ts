@@ -7,7 +7,7 @@ import { limits } from '../../base/limits.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import { SourceWatch, type SourceWatchDeps } from './source-watch.js';
 
-/** How long `close` waits for the sources to send their goodbyes and end. */
+/** How long `close` waits for the seed sources to stop. Some first announce that this node is leaving. */
 const CLOSE_TIMEOUT_MS = 500;
 
 export class Sources {

@@ -1,8 +1,8 @@
-// Chooses the requests that fill one bucket evenly over its range. It does no I/O.
+// Chooses the requests that find nodes for one bucket of the routing table. It does no I/O.
 //
-// A single lookup finds only the nodes around one key. A large bucket would then cover a small part of its
-// range, which costs later lookups a hop. So the bucket is split into sub-ranges, and the emptiest is served
-// first (Salah, Roos, Strufe 2014). Each request adds the answering node and yields the next candidates.
+// Lookups save a hop if those nodes are spread evenly over the bucket's keys (Salah, Roos, Strufe 2014), but one
+// lookup finds only nodes near one key. So the bucket is split into sub-ranges, and the emptiest is filled first.
+// A node that answers enters the table, and the nodes that it lists are the next candidates to ask.
 
 import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -34,16 +34,14 @@ interface SubRange {
   nodeCount: number;
   /** Up to MAX_CANDIDATES nodes that replies have listed, and that we have not asked yet. */
   candidates: EncodedContact[];
-  /** How thoroughly we have searched the sub-range for nodes, in points towards FULL_SEARCH_SCORE. */
-  searchScore: number;
+  /** How many times we have searched the sub-range for nodes. It can be a fraction. At 1, we stop searching. */
+  timesSearched: number;
 }
 
 /** One candidate to ask, and a spare in case the first does not answer. */
 const MAX_CANDIDATES = 2;
-/** A sub-range with this score is not searched again. One request that targets it earns the full score. */
-const FULL_SEARCH_SCORE = 2;
-/** A reply that only happens to cover a sub-range earns less, because its sender may be new and know few nodes. */
-const COVERED_BY_REPLY_SCORE = 1;
+/** A reply that spans a sub-range counts as only half a search of it: the sender may be new and know few nodes. */
+const HALF_A_SEARCH = 0.5;
 /** The request budget: two per missing entry, plus a few. It ends the fill if most nodes are dead. */
 const REQUESTS_PER_ENTRY = 2;
 const SPARE_REQUESTS = 4;
@@ -57,7 +55,7 @@ export class BucketFill {
   readonly #indexBits: number;
   // The nodes that we have asked, so that none is asked twice. Grows by at most one per request.
   readonly #askedIds = new Set<ContactId>();
-  // Each request in flight, with the sub-range that its peer would fill.
+  // Maps each request in flight to the sub-range of the node being asked, if that node is new to the table.
   readonly #inFlight = new Map<FillRequest, SubRange | undefined>();
   /** How many nodes the bucket will have if all requests in flight succeed. */
   #nodeCount: number;
@@ -67,13 +65,14 @@ export class BucketFill {
     const { bucket, k, entries } = options;
     this.#options = options;
     this.#bucket = bucket;
+    // At least one sub-range for each entry of a full bucket, unless the bucket has too few keys for that.
     this.#indexBits = Math.min(bucket, Math.ceil(Math.log2(k)));
     const length = 2 ** this.#indexBits;
     this.#ranges = Array.from({ length }, (_, index) => ({
       index,
       nodeCount: 0,
       candidates: [],
-      searchScore: 0,
+      timesSearched: 0,
     }));
     for (const { key } of entries) this.#rangeOf(key).nodeCount++;
     this.#nodeCount = entries.length;
@@ -90,16 +89,17 @@ export class BucketFill {
     const rangeToFill = this.#chooseRangeToFill();
     const peer = this.#takeCandidate(rangeToFill);
     let rangeToSearch = rangeToFill;
-    // A candidate enters the table just by answering, so we can ask it about another sub-range.
+    // Any answer puts `peer` into the table, filling its own sub-range. So the request can search a different
+    // one.
     if (peer !== undefined) rangeToSearch = this.#chooseRangeToSearch() ?? rangeToFill;
-    rangeToSearch.searchScore += FULL_SEARCH_SCORE;
+    rangeToSearch.timesSearched++;
     const request = { peer, target: this.#randomKeyInRange(rangeToSearch.index) };
     this.#requestsLeft--;
     this.#inFlight.set(request, peer === undefined ? undefined : rangeToFill);
     return request;
   }
 
-  /** Prefers a sub-range that is empty, and then one in which we already know a node to ask. */
+  /** Empty sub-ranges come first. Among equals, one with a node to ask comes before one that needs a search. */
   #chooseRangeToFill(): SubRange {
     const emptyRange = this.#emptiestRange(isEmptyWithCandidate) ?? this.#emptiestRange(isEmptyAndUnsearched);
     if (emptyRange !== undefined) return emptyRange;
@@ -120,15 +120,15 @@ export class BucketFill {
     return candidate;
   }
 
-  /** Takes candidates from a reply, and records which parts of the bucket the reply covers. */
+  /** Remembers the nodes in a reply as candidates to ask, and records which sub-ranges the reply spans. */
   recordResponse(request: FillRequest, senderKey: Key, contacts: readonly EncodedContact[]): void {
     if (!this.#inFlight.delete(request)) return;
     for (const contact of contacts) this.addCandidate(contact);
-    // A node knows its own neighbours best, so only a sender inside the bucket lists its nodes without gaps.
-    if (this.#isInBucket(senderKey)) this.#scoreCoveredRanges(request.target, contacts.at(-1));
+    // Only a sender that is itself in the bucket knows those keys well enough for its reply to count as a search.
+    if (this.#isInBucket(senderKey)) this.#markHalfSearched(request.target, contacts.at(-1));
   }
 
-  /** Takes back a failed request: its peer no longer counts as added, nor its target as searched. */
+  /** Undoes the counts that `next` raised in the hope that the request would succeed. */
   recordFailure(request: FillRequest): void {
     const range = this.#inFlight.get(request);
     if (!this.#inFlight.delete(request)) return;
@@ -136,7 +136,7 @@ export class BucketFill {
       range.nodeCount--;
       this.#nodeCount--;
     }
-    this.#rangeOf(request.target).searchScore -= FULL_SEARCH_SCORE;
+    this.#rangeOf(request.target).timesSearched--;
   }
 
   /** Remembers a node from a reply as one to ask, if it belongs in this bucket and is still needed. */
@@ -159,7 +159,10 @@ export class BucketFill {
     return this.#nodeCount < this.#options.k && this.#requestsLeft > 0 && this.#ranges.some(isWorthARequest);
   }
 
-  /** Finds a matching sub-range by descending into the emptier half each time. Ties are broken at random. */
+  /**
+   * Picks a matching sub-range where the bucket has few nodes. Halves the list until one is left, each time
+   * keeping the emptier half that has a match. Ties are broken at random.
+   */
   #emptiestRange(matches: (range: SubRange) => boolean): SubRange | undefined {
     if (!this.#ranges.some(matches)) return undefined;
     const randomBits = this.#options.randomBytes(1)[0] as number;
@@ -200,7 +203,7 @@ export class BucketFill {
     return this.#ranges[this.#rangeIndexOf(key)] as SubRange;
   }
 
-  /** Reads the index of a key's sub-range from the bits that follow the prefix that all keys of the bucket share. */
+  /** All keys of a bucket start with the same bits. The next `#indexBits` bits are the index of the sub-range. */
   #rangeIndexOf(key: Key): number {
     let index = 0;
     for (let bit = 1; bit <= this.#indexBits; bit++) index = 2 * index + bitAt(key, this.#bucket - bit);
@@ -218,18 +221,21 @@ export class BucketFill {
     return target;
   }
 
-  /** Raises the search score of the sub-ranges between a request's target and the furthest node in its reply. */
-  #scoreCoveredRanges(target: Key, furthestNode: EncodedContact | undefined): void {
+  /**
+   * A reply lists the nodes closest to `target`, so its sender knows no others up to `furthestNode`. Counts that
+   * as half a search of each sub-range in between.
+   */
+  #markHalfSearched(target: Key, furthestNode: EncodedContact | undefined): void {
     const coversWholeBucket = furthestNode === undefined || !this.#isInBucket(furthestNode.key);
     if (coversWholeBucket) {
-      for (const range of this.#ranges) range.searchScore += COVERED_BY_REPLY_SCORE;
+      for (const range of this.#ranges) range.timesSearched += HALF_A_SEARCH;
       return;
     }
     const targetIndex = this.#rangeIndexOf(target);
     const coveredDistance = this.#rangeIndexOf(furthestNode.key) ^ targetIndex;
     for (const range of this.#ranges) {
       const distance = range.index ^ targetIndex;
-      if (distance < coveredDistance) range.searchScore += COVERED_BY_REPLY_SCORE;
+      if (distance < coveredDistance) range.timesSearched += HALF_A_SEARCH;
     }
   }
 }
@@ -241,7 +247,7 @@ function flipBit(key: Key, position: number): void {
 }
 
 const hasCandidate = ({ candidates }: SubRange) => candidates.length > 0;
-const isUnsearched = (range: SubRange) => !hasCandidate(range) && range.searchScore < FULL_SEARCH_SCORE;
+const isUnsearched = (range: SubRange) => !hasCandidate(range) && range.timesSearched < 1;
 const isEmptyWithCandidate = (range: SubRange) => range.nodeCount === 0 && hasCandidate(range);
 const isEmptyAndUnsearched = (range: SubRange) => range.nodeCount === 0 && isUnsearched(range);
 const isWorthARequest = (range: SubRange) => hasCandidate(range) || isUnsearched(range);

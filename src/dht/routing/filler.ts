@@ -29,8 +29,8 @@ const REFILL_INTERVAL_MS = 30_000;
 const MAX_TIMER_LAG_MS = 20;
 const MAX_INTERVAL_MS = 60_000;
 /**
- * Each timer that fires on time shrinks the interval between requests by this factor. The recovery is slow,
- * because many nodes may share the busy process.
+ * While the process is not busy, each step multiplies the interval between requests by this. It is close to 1,
+ * because many nodes may run in the process and speed up together.
  */
 const RECOVERY_FACTOR = 0.95;
 /** The interval varies at random by this fraction, so that nodes do not send in step. */

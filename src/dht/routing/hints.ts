@@ -1,8 +1,8 @@
-// A cache of nodes beyond the routing table, within a byte budget. A hint is verified (the node has answered,
-// but its bucket is full) or unverified (it was in a reply). Hints serve only as start nodes of our lookups.
+// A cache of nodes that are not in the routing table, within a byte budget. Its entries are called hints, and
+// serve only as start nodes of our lookups.
 //
-// The key space is split into cells of 4 to 8 hints. For a target in cell c, the ith closest cell is c XOR i.
-// All data is in typed arrays, so 28,000 hints take only a dozen objects.
+// To find the hints near a key quickly, the key space is split into equal cells of 4 to 8 hints. Each hint is an
+// index (a slot) into a dozen typed arrays, so it needs no object of its own.
 
 import { type Key, keyBytes } from '../../base/id/key.js';
 import { prefixOf } from '../../base/id/prefix.js';
@@ -11,8 +11,8 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { contactIn } from '../../base/wire/contact-interner.js';
 
 const CONTACT_BYTES = limits.hintContactBytes;
-/** The size of a hint: its contact, plus one element in each of four 32-bit and three 8-bit arrays. */
-const HINT_BYTES = CONTACT_BYTES + 4 + 4 + 4 + 4 + 1 + 1 + 1;
+/** The memory for one cached node: its contact, plus an element in four 32-bit arrays and three 8-bit arrays. */
+const HINT_BYTES = CONTACT_BYTES + 4 * Uint32Array.BYTES_PER_ELEMENT + 3 * Uint8Array.BYTES_PER_ELEMENT;
 const CELL_BYTES = 4;
 const MIN_CELLS = 2;
 /** A full cache has at least this many hints per cell, on average. */
@@ -70,10 +70,11 @@ export class Hints {
   #size = 0;
   #evictionCursor = 0;
 
-  /** `bytes` is the total budget. If it is too small for one hint, none is kept. */
+  /** @param bytes The memory for the whole cache. If it is too little for one node, the cache stays empty. */
   constructor(bytes: number) {
-    const bytesForHints = bytes - Uint32Array.BYTES_PER_ELEMENT * REFERRER_GROUPS - MIN_CELLS * CELL_BYTES;
-    this.maxSize = Math.max(0, Math.floor(bytesForHints / (HINT_BYTES + CELL_BYTES / MEAN_HINTS_PER_CELL)));
+    const fixedBytes = Uint32Array.BYTES_PER_ELEMENT * REFERRER_GROUPS + MIN_CELLS * CELL_BYTES;
+    const bytesPerHint = HINT_BYTES + CELL_BYTES / MEAN_HINTS_PER_CELL;
+    this.maxSize = Math.max(0, Math.floor((bytes - fixedBytes) / bytesPerHint));
   }
 
   get size(): number {
@@ -85,7 +86,10 @@ export class Hints {
     return this.#capacity * HINT_BYTES + this.#firstSlotOfCell.byteLength + this.#hintsPerGroup.byteLength;
   }
 
-  /** Caches a node that the peer with the key `referrer` has listed in a reply. */
+  /**
+   * Caches a node from a reply. An earlier entry for that node is replaced only if it is stale.
+   * @param referrer The key of the peer that sent the reply.
+   */
   addUnverified(contact: EncodedContact, referrer: Key, now: number): void {
     if (!this.#canStore(contact)) return;
     const nowSeconds = Math.floor(now / 1_000);
@@ -96,6 +100,7 @@ export class Hints {
       return;
     }
     if (oldSlot !== NO_SLOT) this.#remove(oldSlot);
+    // Peers whose keys end in the same byte share one quota.
     const referrerGroup = referrer[keyBytes - 1] as number;
     if (this.#hasReachedQuota(referrerGroup)) return;
     if (!this.#makeRoomFor(contact.key, 'unverified', nowSeconds)) return;
@@ -134,7 +139,7 @@ export class Hints {
     const cellWidth = 2 ** (DISTANCE_BITS - this.#cellBits);
     const slots: number[] = [];
     const distances: number[] = [];
-    // Visit the cells in order of their XOR distance from the target's cell.
+    // Visit the closest cells first. The cell at distance d from the target's cell is `targetCell ^ d`.
     for (let cellDistance = 0; cellDistance < cellCount && slots.length < count; cellDistance++) {
       if (cellDistance * cellWidth >= distanceLimit) break;
       let nextSlot = this.#firstSlotOfCell[targetCell ^ cellDistance] as number;
@@ -174,13 +179,13 @@ export class Hints {
     return slot;
   }
 
-  /** Whether a group of peers has already supplied its full share of the cache. */
+  /** Whether these peers have supplied as many cached nodes as they may. The quota stops a flood from one peer. */
   #hasReachedQuota(referrerGroup: number): boolean {
     const quota = Math.max(MIN_QUOTA, this.maxSize / QUOTA_DIVISOR);
     return (this.#hintsPerGroup[referrerGroup] ?? 0) >= quota;
   }
 
-  /** Counts the hint in `slot` against the group of peers that supplied it. */
+  /** Counts the cached node in `slot` towards the quota of the peers that told us about it. */
   #chargeQuota(slot: number, referrerGroup: number): void {
     this.#referrerGroup[slot] = referrerGroup;
     this.#hintsPerGroup[referrerGroup] = (this.#hintsPerGroup[referrerGroup] as number) + 1;
@@ -225,7 +230,7 @@ export class Hints {
     return true;
   }
 
-  /** A node that we have only heard of never displaces one that has answered us recently. */
+  /** An unverified node never evicts a verified one, unless the verified one is stale. */
   #mayEvict(slot: number, newKind: HintKind, nowSeconds: number): boolean {
     return newKind === 'verified' || this.#isVerified[slot] === 0 || this.#isStale(slot, nowSeconds);
   }
@@ -333,8 +338,8 @@ export class Hints {
 }
 
 /**
- * The XOR distance between two keys, each given as its first two 32-bit words. Uses only 21 bits of the second
- * word, so that the result fits a double exactly. That is enough to tell hints apart.
+ * The XOR distance between the first 53 bits of two keys: all 32 of `high`, and the top 21 of `low`. A double
+ * holds 53 bits exactly, and they are enough to tell the cached nodes apart.
  */
 function distance(highA: number, lowA: number, highB: number, lowB: number): number {
   return ((highA ^ highB) >>> 0) * 2 ** 21 + ((lowA ^ lowB) >>> 11);

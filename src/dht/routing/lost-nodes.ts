@@ -16,9 +16,7 @@ export interface LostNodesDeps extends Pick<RoutingDeps, 'runtime' | 'alarms'> {
   readonly onNodeReturned: (contact: EncodedContact) => void;
 }
 
-/**
- * The time between two rounds of probes. It is long enough to stay within limits.dialsPerAddressPerMinute.
- */
+/** The time between two rounds of probes. 7.5 rounds a minute stay within limits.dialsPerAddressPerMinute. */
 const ROUND_MS = 8_000;
 const ROUND_JITTER = 0.2;
 /** A node is probed more often for this long after it stopped responding. */

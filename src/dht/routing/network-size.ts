@@ -4,8 +4,10 @@ import type { Key } from '../../base/id/key.js';
 import { PREFIX_BITS, prefixOf } from '../../base/id/prefix.js';
 
 /**
- * Estimates the number of nodes from our k nearest neighbours, listed closest first. The
- * result is usually within 25 % of the truth, and exact below k nodes.
+ * Estimates the number of nodes: the closer our neighbours are, the larger the network. Usually right within 25
+ * %.
+ * @param neighbours Sorted closest first.
+ * @param k How many neighbours the estimate uses. If there are fewer, their number is the result.
  */
 export function networkSizeOf(ownKey: Key, neighbours: readonly { readonly key: Key }[], k: number): number {
   const kthNeighbour = neighbours[k - 1];

@@ -1,4 +1,5 @@
-// Liveness checks. A table entry may respond over any session, but a newcomer must respond at its advertised address.
+// Checks that nodes are alive. A table entry may answer over any session, but a new node must answer at the
+// address in its contact.
 
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -70,14 +71,12 @@ export class NodeChecks {
 
   /**
    * Queues a ping of the contact's address.
-   * @param isOnDiallersMachine The address is on the machine that dialled us, so no rate limit applies.
+   * @param isOnPeersMachine The address is on the peer's own machine, so the ping needs no rate limit.
    * @returns A promise of the ping's error, if any. `undefined` if the queue is full.
    */
-  queueAddressCheck(contact: EncodedContact, isOnDiallersMachine: boolean): Promise<unknown> | undefined {
-    // Reuse a pending check: our check can make the node dial us back, which would start another one.
-    return (
-      this.#addressChecks.pendingResultOf(contact) ?? this.#addressChecks.add(contact, isOnDiallersMachine)
-    );
+  queueAddressCheck(contact: EncodedContact, isOnPeersMachine: boolean): Promise<unknown> | undefined {
+    // Reuse a pending check. Our ping can make the node dial us, and that would queue a second check.
+    return this.#addressChecks.pendingResultOf(contact) ?? this.#addressChecks.add(contact, isOnPeersMachine);
   }
 
   cancelQueued(contact: EncodedContact): void {
@@ -126,8 +125,7 @@ export class NodeChecks {
   async #checkLiveness(contact: EncodedContact): Promise<unknown> {
     const isInTable = this.#table.storedContactOf(contact)?.equals(contact);
     if (!isInTable) return this.#checkAddress(contact);
-    // Check a neighbour with FIND-NODE instead of PING. The reply also reveals new nodes near us, which
-    // spreads the work of looking up our own key over time.
+    // A neighbour gets FIND-NODE instead of PING. Its reply reveals new nodes near us, without a separate lookup.
     if (this.#table.isNeighbour(contact)) return this.askForNeighbours(contact);
     try {
       this.#table.add(await this.#deps.peers.ping(contact));

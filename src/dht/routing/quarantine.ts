@@ -18,7 +18,10 @@ export class Quarantine {
   readonly #decayMs: number;
   readonly #maxBackoffMs: number;
 
-  /** @param decayMs Each period of this length without a failure halves the next backoff. By default, none does. */
+  /**
+   * @param decayMs After a node's quarantine ends, one of its failures is forgiven every `decayMs`. Default
+   * never.
+   */
   constructor(decayMs = Number.POSITIVE_INFINITY, maxBackoffMs: number = limits.quarantineLastMs) {
     this.#maxBackoffMs = maxBackoffMs;
     this.#decayMs = decayMs;
@@ -93,7 +96,7 @@ export class Quarantine {
   }
 }
 
-/** Requests that were in flight together fail one after another. Only the first of those failures counts. */
+/** Whether the contact is still quarantined. If so, requests that were in flight together count as one failure. */
 function isAlreadyCounted(
   previous: QuarantineEntry,
   now: number,

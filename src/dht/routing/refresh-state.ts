@@ -8,7 +8,7 @@ export const FURTHEST_BUCKET = 255;
 
 export class RefreshState {
   readonly #ownKey: Key;
-  // When each bucket last had a lookup or was filled. Each collection here has at most 256 entries.
+  // When each of the 256 buckets last had a lookup or was filled. That number also bounds the sets below.
   readonly #lookedUpAt = new Map<number, number>();
   // The buckets that have been filled. Any other bucket needs a refresh, even if it had a recent lookup.
   readonly #filledBuckets = new Set<number>();

@@ -76,7 +76,7 @@ export class RoutingTable {
   readonly #buckets: Buckets;
   // The entries of all buckets, unordered.
   readonly #entries: TableEntry[] = [];
-  /** The `k-bucket` package reports the result of an addition only through events. Their handlers store it here. */
+  /** `k-bucket` reports the result of an addition only through events. Their handlers store it here. */
   #lastAddOutcome: AddOutcome | undefined;
 
   constructor(options: RoutingTableOptions) {
@@ -130,6 +130,7 @@ export class RoutingTable {
     const shouldMoveToEnd = now - entry.verifiedAt >= MIN_REORDER_INTERVAL_MS;
     entry.verifiedAt = now;
     entry.failures = 0;
+    // Adding an entry again moves it to the end of its bucket, as the most recently seen.
     if (shouldMoveToEnd) this.#buckets.add(entry);
   }
 
@@ -137,7 +138,7 @@ export class RoutingTable {
     return this.getByKey(keyOfId(id));
   }
 
-  /** The entry of the node with this key. */
+  /** Faster than `get`, which must first hash the id into a key. */
   getByKey(key: Key): TableEntry | undefined {
     return this.#buckets.get(key) ?? undefined;
   }
@@ -193,7 +194,7 @@ export class RoutingTable {
     return !this.#transportCounts.areAllWithin(reach);
   }
 
-  /** The bucket of the furthest among our `count` closest neighbours. */
+  /** Takes the `count` entries closest to us, and returns the bucket of the last one. */
   bucketOfNearest(count: number): number | undefined {
     return this.closest(this.#options.own, count, { doubtful: true }).at(-1)?.bucket;
   }
@@ -235,12 +236,12 @@ export class RoutingTable {
       : { ...candidate, contact: this.#dialableOr(winner, latestContact) };
   }
 
-  /** Falls back to the verified contact if the arbiter's merge has dropped every address that we can dial. */
+  /** Returns `winner`, the arbiter's result, unless it has no address that we can dial. */
   #dialableOr(winner: EncodedContact, verifiedContact: EncodedContact): EncodedContact {
     return this.#options.isDialable(winner) ? winner : verifiedContact;
   }
 
-  /** The arbiter sees even the first contact of a node, and may change it. */
+  /** Passes the contact of a new node through the arbiter, which may change it even without a conflict. */
   #arbitrateNewNode(contact: EncodedContact): EncodedContact {
     return this.#dialableOr(this.#options.arbitrate(undefined, contact), contact);
   }

@@ -33,13 +33,15 @@ const FIRST_ROUND_SIZE = 3;
 const MAX_FAILURES = 2;
 /** How many spare nodes we try to keep for each full bucket, to replace entries that die. */
 const REPLACEMENTS_WANTED = 2;
-/** A bucket or table with fewer entries than this needs new nodes at once. */
+/**
+ * With fewer entries than this, a bucket verifies new nodes without delay, and a shrinking table asks for more.
+ */
 const FEW_ENTRIES = 4;
 const NEARLY_EMPTY_BUCKET_SIZE = 2;
-/** A node that has answered within this time is not checked again. That saves work when many nodes join at once. */
+/** A node that has answered within this time is not checked again. That saves work when many join at once. */
 const RECENT_RESPONSE_MS = 60_000;
 
-/** For this long after a node fails, the network may be partitioned, so holders may disagree. */
+/** For this long after any node fails, lookups allow for a network partition, in which holders can disagree. */
 const RECENT_FAILURE_MS = 300_000;
 /** Timers vary at random by this fraction, so that nodes do not act in step. */
 const TIMER_JITTER = 0.2;
@@ -135,7 +137,7 @@ export class Routing implements CheckedTable {
     this.#livenessCheckAlarm ??= this.#scheduleLivenessCheck();
   }
 
-  /** Remembers a node that does not fit into the table. It can replace a dead entry, and lookups can start at it. */
+  /** Caches a node that does not fit into the table. It can replace a dead entry, and lookups can start at it. */
   #addToCaches(contact: EncodedContact): void {
     this.#replacements.add(contact);
     this.#hints.addVerified(contact, this.#deps.runtime.now());
@@ -148,43 +150,44 @@ export class Routing implements CheckedTable {
 
   /**
    * Pings the contact's address, and adds the node to the table if it responds.
-   * @param isOnDiallersMachine The address is on the machine that dialled us, so no rate limit applies.
+   * @param isOnPeersMachine The address is on the peer's own machine, so the ping needs no rate limit.
    */
-  verify(contact: EncodedContact, isOnDiallersMachine = false): void {
+  verify(contact: EncodedContact, isOnPeersMachine = false): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
     const wasJustVerified =
       this.storedContactOf(contact)?.equals(contact) && this.#hasRespondedRecently(contact);
     const isWaitingForRoom = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
-    // Our check dials the node, which then checks us in turn. Skipping repeated checks ends that cycle.
+    // A node that we dial checks us by dialling back. Without this return, the two checks would repeat for ever.
     if (wasJustVerified || isWaitingForRoom) return;
-    this.#checks.queueAddressCheck(contact, isOnDiallersMachine);
+    this.#checks.queueAddressCheck(contact, isOnPeersMachine);
   }
 
   /**
    * Handles a node that has dialled us, and decides whether to verify its address now, later or not at all.
-   * @param isOnDiallersMachine The address is on the machine that dialled us, so no rate limit applies.
+   * @param isOnPeersMachine The address is on the peer's own machine, so the ping needs no rate limit.
    * @param hasRequestInFlight We have sent the node a request, and are waiting for its response.
    */
-  onDialledBy(contact: EncodedContact, isOnDiallersMachine: boolean, hasRequestInFlight = false): void {
+  onDialledBy(contact: EncodedContact, isOnPeersMachine: boolean, hasRequestInFlight = false): void {
     const bucket = bucketIndex(this.#deps.own, contact.key);
     if (this.#isClosed || bucket === undefined || !this.#deps.isDialable(contact)) return;
     const entry = this.#table.getByKey(contact.key);
     if (entry !== undefined) {
       const hasFailedOrChanged = entry.failures > 0 || !entry.contact.equals(contact);
-      if (hasFailedOrChanged) this.verify(contact, isOnDiallersMachine);
+      if (hasFailedOrChanged) this.verify(contact, isOnPeersMachine);
     } else if (this.#table.sizeOf(bucket) >= this.#deps.k) {
       const needsReplacements = this.#replacements.countInBucketOf(contact.key) < REPLACEMENTS_WANTED;
-      if (needsReplacements) this.verify(contact, isOnDiallersMachine);
+      if (needsReplacements) this.verify(contact, isOnPeersMachine);
     } else if (hasRequestInFlight || this.#canPostponeVerification(contact, bucket)) {
+      // Verified later: by its response to our request, or by the next maintenance.
       this.#replacements.add(contact);
     } else {
-      this.verify(contact, isOnDiallersMachine);
+      this.verify(contact, isOnPeersMachine);
     }
   }
 
   /**
-   * Whether a new node can wait for the maintenance that runs once a minute. Waiting saves work: a joining node
-   * is busy now, and a short-lived one is gone by then.
+   * Whether to leave the ping of a new node to the next maintenance, about a minute away at most. By then a
+   * joining node is less busy, and a short-lived node is gone.
    */
   #canPostponeVerification(contact: EncodedContact, bucket: number): boolean {
     return this.#table.sizeOf(bucket) >= FEW_ENTRIES && !this.#lostNodes.has(contact);
@@ -194,8 +197,8 @@ export class Routing implements CheckedTable {
    * Pings the contact's address, even if the node is already in the table.
    * @returns A promise of the ping's error, if any. `undefined` if the check could not be queued.
    */
-  checkAddress(contact: EncodedContact, isOnDiallersMachine: boolean): Promise<unknown> | undefined {
-    return this.#isClosed ? undefined : this.#checks.queueAddressCheck(contact, isOnDiallersMachine);
+  checkAddress(contact: EncodedContact, isOnPeersMachine: boolean): Promise<unknown> | undefined {
+    return this.#isClosed ? undefined : this.#checks.queueAddressCheck(contact, isOnPeersMachine);
   }
 
   /** Resolves when the address checks that are pending now have ended. */
@@ -207,7 +210,7 @@ export class Routing implements CheckedTable {
     return this.#table.get(id)?.contact;
   }
 
-  /** The contact that the table has for the same node. It may differ from the argument. */
+  /** The table's contact for the same node, which may differ from the argument. Unlike `get`, hashes no id. */
   storedContactOf({ key }: EncodedContact): EncodedContact | undefined {
     return this.#table.getByKey(key)?.contact;
   }
@@ -223,7 +226,7 @@ export class Routing implements CheckedTable {
     return storedContact !== undefined && !haveSameAddresses(storedContact, contact);
   }
 
-  /** Caches the contacts that another node (the referrer) has listed in a reply, as start nodes for later lookups. */
+  /** Caches the contacts from a reply, so that later lookups can start from them. The referrer sent the reply. */
   addHints(contacts: readonly EncodedContact[], { key: referrerKey }: EncodedContact): void {
     const { own, runtime, hintBytes } = this.#deps;
     if (hintBytes === 0 || this.#isClosed) return;
@@ -255,7 +258,7 @@ export class Routing implements CheckedTable {
     if (!isAlreadyCounted) this.#countFailure(contact.id, entry, now);
   }
 
-  /** Counts a failure against a table entry. Then checks the node again, or removes it if it has failed too often. */
+  /** Counts a failure against a table entry. Then checks the node again, or removes it at MAX_FAILURES. */
   #countFailure(id: ContactId, entry: TableEntry, now: number): void {
     entry.failedAt = now;
     entry.failures++;
@@ -299,7 +302,10 @@ export class Routing implements CheckedTable {
     this.#tryToFillVacancy(entry.key);
   }
 
-  /** Removes a node that has told us that it is closing, unless the table has it under another address. */
+  /**
+   * Removes and quarantines a node that is shutting down, or that the cluster has declared dead. If the table has
+   * the same id at another address, that entry stays.
+   */
   onGoodbye(contact: EncodedContact): void {
     if (this.#isClosed) return;
     this.#checks.cancelQueued(contact);
@@ -344,7 +350,7 @@ export class Routing implements CheckedTable {
     this.remove(id);
   }
 
-  /** Makes lookups skip a failed node for longer, because the caller is already pinging it to see if it returns. */
+  /** Makes lookups skip a failed node for longer, because the caller already pings it to see if it returns. */
   prolongQuarantine(id: ContactId, probedContact: EncodedContact, quarantineMs: number): void {
     const now = this.#deps.runtime.now();
     this.#quarantine.prolong(id, probedContact, now, now + quarantineMs);
@@ -365,9 +371,10 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * Whether so many nodes are closer to the key that we cannot be one of its holders.
+   * Whether we know at least `replicas` nodes that are closer to the key than we are, so that we are not a
+   * holder.
    * @param reach Counts only the nodes that can be dialled with these transports.
-   * @param marginFactor Multiplies the number of closer nodes that is required.
+   * @param marginFactor With 2, for example, twice as many nodes must be closer.
    */
   isTooFarToHold(key: Key, reach?: Reach, marginFactor = 1): boolean {
     const { own, k, replicas = k } = this.#deps;
@@ -379,7 +386,10 @@ export class Routing implements CheckedTable {
     return !this.#table.hasCloserEntries(count, target, key);
   }
 
-  /** The table's nodes closest to the target, closest first. Leaves out those that failed their last request. */
+  /**
+   * The nodes that our replies list: those closest to the target, closest first. Leaves out nodes that did not
+   * answer their last request.
+   */
   closest(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
     return this.#table.closest(target, count, { reach }).map(({ contact }) => contact);
   }
@@ -401,10 +411,13 @@ export class Routing implements CheckedTable {
       : closestOf(target, [...hints, ...tableNodes], count + hints.length);
   }
 
-  /** Cached nodes from outside the table that would give a lookup a better start than `tableNodes` alone. */
+  /**
+   * The hints (cached nodes from outside the table) that are worth asking in a lookup of `target`.
+   * @param tableNodes Must be sorted closest first.
+   */
   #hintsFor(target: Key, tableNodes: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
     const now = this.#deps.runtime.now();
-    // A cached node may be dead, so it is worth trying only if it is close enough to be asked in the first round.
+    // A cached node may be dead, so use it only if it is closer than a table node that we would ask first.
     const closerThan = tableNodes[FIRST_ROUND_SIZE - 1]?.key;
     return this.#hints
       .closest(target, limits.hintsAWalk, now, closerThan)
@@ -519,15 +532,16 @@ export class Routing implements CheckedTable {
   /** Whether we should keep pinging a node that was removed from the table for not responding. */
   #shouldProbeLost({ key }: EncodedContact, wasLostRecently: boolean): boolean {
     if (wasLostRecently) return this.#hasRoomFor(key);
-    // No lookup passes through a node that accepts no connections, so its pings would help only itself.
+    // Nobody finds nodes through us if we accept no connections, so ping only if we have no peer left.
     if (this.#deps.isClientOnly()) return this.size === 0;
-    // Lookups find a returning node through its closest neighbours, so only those need to keep pinging it.
+    // A node that comes back can be found once its closest neighbours know it, so only they keep pinging.
     return this.#isCloseNeighbourOf(key);
   }
 
   #isCloseNeighbourOf(key: Key): boolean {
     const bucket = bucketIndex(this.#deps.own, key) as number;
-    // Every node in the key's bucket is closer to the key than we are, so there must be few of them.
+    // All nodes in this bucket are closer to the key than we are. If there are hardly any, we are among the
+    // closest.
     return this.#table.sizeOf(bucket) < NEARLY_EMPTY_BUCKET_SIZE;
   }
 

@@ -20,8 +20,8 @@ export interface VerifierDeps {
 interface Check extends Resolvers<unknown> {
   readonly key: string;
   readonly contact: EncodedContact;
-  /** Whether the address is on the machine that dialled us. If so, the check is not rate-limited. */
-  readonly isOnDiallersMachine: boolean;
+  /** Whether the address is known to be on the peer's own machine. If so, the check skips the rate limit. */
+  readonly isOnPeersMachine: boolean;
 }
 
 export class Verifier {
@@ -55,15 +55,15 @@ export class Verifier {
 
   /**
    * Queues a check of the contact.
-   * @param isOnDiallersMachine The address is on the machine that dialled us, so no rate limit applies.
+   * @param isOnPeersMachine The address is on the peer's own machine, so the ping needs no rate limit.
    * @returns A promise that resolves when the check ends or is cancelled. `undefined` if the queue is full.
    */
-  add(contact: EncodedContact, isOnDiallersMachine = false): Promise<unknown> | undefined {
+  add(contact: EncodedContact, isOnPeersMachine = false): Promise<unknown> | undefined {
     const key = queueKeyOf(contact);
     const queuedCheck = this.#queue.get(key);
     if (queuedCheck !== undefined) return queuedCheck.promise;
     if (this.#queue.size >= limits.verifications) return undefined;
-    const check = { key, contact, isOnDiallersMachine, ...withResolvers<unknown>() };
+    const check = { key, contact, isOnPeersMachine, ...withResolvers<unknown>() };
     this.#queue.set(key, check);
     this.#startQueued();
     return check.promise;
@@ -99,7 +99,7 @@ export class Verifier {
     const { now, alarms } = this.#deps;
     for (const [key, check] of this.#queue) {
       if (this.#inFlight.size >= this.#deps.maxConcurrentChecks) break;
-      const mayStart = check.isOnDiallersMachine || this.#rateLimit.take(now());
+      const mayStart = check.isOnPeersMachine || this.#rateLimit.take(now());
       if (!mayStart) continue;
       this.#queue.delete(key);
       void this.#runCheck(check);
