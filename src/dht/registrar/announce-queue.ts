@@ -1,5 +1,6 @@
-// The queue of ids to announce or withdraw. It sends a few at a time, or all in one sweep if many are
-// waiting. It sends nothing while the routing table is empty.
+// The queue of ids whose contact or withdrawal must be sent to the holders. A short queue is sent id by id. A long
+// one is sent in a sweep, which packs many ids into each request. Nothing is sent while the routing table is
+// empty.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -49,7 +50,7 @@ interface SingleSend {
 
 /** How long to wait for more ids before sending the queued ones together. */
 const SWEEP_DELAY_MS = 50;
-/** If this many ids arrive while a sweep waits to start, it waits once more. */
+/** If the queue grows by this many ids within SWEEP_DELAY_MS, sending is delayed again to collect more. */
 const FAST_GROWTH_IDS = 1_000;
 
 export class AnnounceQueue {
@@ -63,7 +64,7 @@ export class AnnounceQueue {
   // Ids of the running sweep. At most KeyOrder.maxItems entries.
   #idsInSweep: CallersById = new LazyMap();
   #sweepAlarm: Alarm | undefined;
-  #isContinuePending = false;
+  #willServeCallers = false;
   #isClosed = false;
 
   constructor(deps: AnnounceQueueDeps) {
@@ -80,10 +81,10 @@ export class AnnounceQueue {
     const callers = this.#queuedIds.get(id);
     if (callers === undefined) this.#queuedIds.set(id, [caller]);
     else callers.push(caller);
-    if (!this.#isContinuePending) void this.#continueSoon();
+    if (!this.#willServeCallers) void this.#serveCallersSoon();
   }
 
-  /** Enqueues ids for which no caller waits: one batch per turn of the event loop, the first one at once. */
+  /** Enqueues ids that nobody waits for. Yields to the event loop after every BATCH_SIZE ids. */
   add(ids: Iterable<ContactId>): void {
     void this.#addInBatches(ids, this.#bulkWorkScope);
   }
@@ -126,17 +127,17 @@ export class AnnounceQueue {
     }
   }
 
-  /** Waits for a microtask, so that ids which are enqueued in one loop can share a sweep. */
+  /** Waits for a microtask first, so that ids enqueued in one synchronous loop can be sent together. */
   async #startSendsSoon(): Promise<void> {
     await undefined;
     this.startSends();
   }
 
-  /** Continues after a microtask, so that calls which are made in one loop can share a sweep. */
-  async #continueSoon(): Promise<void> {
-    this.#isContinuePending = true;
+  /** Waits for a microtask first, so that the ids of calls made in one synchronous loop can be sent together. */
+  async #serveCallersSoon(): Promise<void> {
+    this.#willServeCallers = true;
     await undefined;
-    this.#isContinuePending = false;
+    this.#willServeCallers = false;
     this.#startSendsOrReleaseCallers();
   }
 
@@ -145,7 +146,7 @@ export class AnnounceQueue {
     this.abortAllBut(new LazyMap());
   }
 
-  /** Aborts all ids except `keptIds`, and rejects their callers with `ERR_CLOSED`. */
+  /** Drops each id that is not in `keptIds`: its send is aborted, and its callers get `ERR_CLOSED`. */
   abortAllBut(keptIds: IdSet): void {
     const closeError = new DisgoverError('CLOSED', 'the node is closed');
     this.#abortBulkWork(closeError);
@@ -178,8 +179,8 @@ export class AnnounceQueue {
     this.#idsInSweep = new LazyMap();
     for (const id of keptIds.keys()) {
       const callers = takeCallers(oldQueue, id).concat(takeCallers(oldSweep, id));
-      const isCoveredByRunningSend = !oldQueue.has(id) && this.#singleSends.has(id);
-      if (!isCoveredByRunningSend) this.#queuedIds.set(id, callers);
+      const isLatestStateBeingSent = !oldQueue.has(id) && this.#singleSends.has(id);
+      if (!isLatestStateBeingSent) this.#queuedIds.set(id, callers);
     }
     return callersIn(oldQueue, oldSweep);
   }
@@ -203,7 +204,7 @@ export class AnnounceQueue {
     else void this.#sweep();
   }
 
-  /** Sends the waiting ids in one sweep. Ids that the sweep gives up count as unacknowledged. */
+  /** Sends the queued ids in bulk, and reports each to its callers and to `onDone`. Then starts the next sends. */
   async #sweep(): Promise<void> {
     const idsInSweep = this.#takeIdsForSweep();
     const abortScope = this.#bulkWorkScope;
@@ -218,12 +219,13 @@ export class AnnounceQueue {
       for (const id of ids) finish(id, ackLevel);
     };
     await this.#deps.sweep([...idsInSweep.keys()], onSwept, abortScope).catch(() => {});
+    // Any ids that are left were given up, so they count as unacknowledged.
     if (!abortScope.aborted)
       await forEachInSlices(idsInSweep.keys(), this.#deps.runtime, (id) => finish(id, 'none'));
     this.#startSendsOrReleaseCallers();
   }
 
-  /** Takes as many waiting ids as fit into a sweep, except those that are being sent one by one. */
+  /** Dequeues up to `KeyOrder.maxItems` ids. An id stays queued while an earlier send of it is running. */
   #takeIdsForSweep(): CallersById {
     const idsForSweep = this.#queuedIds;
     this.#queuedIds = new LazyMap();

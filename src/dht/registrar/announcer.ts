@@ -53,7 +53,7 @@ export class Announcer {
   readonly #deps: AnnouncerDeps;
   readonly #queue: AnnounceQueue;
   readonly #schedule: RepublishSchedule;
-  // Withdrawals that are queued, or scheduled for a retry. Its size is bounded by the former registrations.
+  // Withdrawals that are queued, or scheduled for a retry. At most one per former registration.
   readonly #withdrawals = new LazyMap<ContactId, EncodedContact>();
   // Ids that were never announced because the routing table was empty. At most one id per registration.
   readonly #unannouncedIds = new Set<ContactId>();
@@ -158,7 +158,9 @@ export class Announcer {
   republishAll(): void {
     if (this.#isClosing || this.#schedule.size === 0) return;
     const { alarms, runtime } = this.#deps;
-    this.#republishAllAlarm ??= alarms.after(jittered(runtime, MAX_REPUBLISH_DELAY_MS / 2, 1), () => {
+    if (this.#republishAllAlarm !== undefined) return;
+    const delayMs = jittered(runtime, MAX_REPUBLISH_DELAY_MS / 2, 1); // between 0 and the maximum
+    this.#republishAllAlarm = alarms.after(delayMs, () => {
       this.#republishAllAlarm = undefined;
       this.#queue.add(this.#schedule.takeAll());
     });
@@ -251,10 +253,10 @@ export class Announcer {
    * expire.
    */
   #onWithdrawalSent(id: ContactId, ackLevel: AckLevel): void {
-    // If the id was queued again meanwhile, this method runs again after that send.
+    // The id was queued again meanwhile, so leave the decision until that send has finished.
     if (this.#queue.has(id)) return;
     if (this.#shouldRetryWithdrawal(id, ackLevel)) {
-      // Reporting too few acks moves the backoff on by one step, which may be its last.
+      // 'few' makes the schedule retry with exponential backoff. The retries end when that backoff does.
       this.#schedule.set(id, 'few', limits.registrationMs);
       const hasRetriesLeft = this.#schedule.isBackingOff(id);
       if (hasRetriesLeft) return;
@@ -278,7 +280,7 @@ export class Announcer {
       shutdown.onProgress();
     }
     const areAllSent = shutdown.remaining.size + this.#withdrawals.size === 0;
-    // A closing node gives up early if no holder has acknowledged its first withdrawal.
+    // If not even the first withdrawal was acknowledged, close without waiting for the rest.
     if (areAllSent || !shutdown.hasAnyAck) shutdown.stopWaiting();
   }
 }

@@ -12,7 +12,7 @@ import type { Relays } from '../relay/relays.js';
 import type { RegistrarDeps } from './deps.js';
 
 const RANDOM_ID_BYTES = 20;
-/** The length of random ids if contacts are signed. Ids of 20 bytes are then reserved for public keys. */
+/** Signed contacts reserve 20-byte ids for those derived from public keys, so random ids need another length. */
 const SIGNED_RANDOM_ID_BYTES = 24;
 
 /** Options that users put into a contact by mistake, each with the advice for its warning. */
@@ -36,8 +36,9 @@ export class ContactBuilder {
   }
 
   /**
-   * Validates and encodes the argument of `register`. It adds a missing id and drops the address, so a found
-   * contact can be passed in to take over its entity. @throws `ERR_BAD_CONTACT`, `ERR_BAD_ID` and the like.
+   * Validates and encodes the argument of `register`, and gives it an id if it has none. Drops `transport`, so
+   * that a contact returned by `find` can be registered at this node's address.
+   * @throws `ERR_BAD_CONTACT`, `ERR_BAD_ID` and the like.
    */
   read(contact: unknown): EncodedContact {
     const { self } = this.#deps;
@@ -66,15 +67,15 @@ export class ContactBuilder {
   }
 
   /**
-   * Completes a contact with the address of this node or of its relays. The arbiter then adds the fields for
-   * the version after `previousVersion`, and may mutate `input`.
-   * @throws if the arbiter's defaults throw.
+   * Adds the fields that the application leaves out: our address (or those of our relays), and the arbiter's
+   * fields for the version after `previousVersion`. May mutate `input`.
+   * @throws if the arbiter's `defaults` function throws.
    */
   fill(input: Contact, previousVersion: EncodedContact | undefined): EncodedContact {
     const { self } = this.#deps;
     const { addresses } = this.#relays;
     const transport = self.contact.contact.transport ?? (addresses.length > 0 ? addresses : undefined);
-    const signingTime = previousVersion === undefined ? undefined : this.#timeOfClaim(previousVersion);
+    const signingTime = previousVersion === undefined ? undefined : this.#timestampOfClaim(previousVersion);
     return self.completeContact(input, transport, previousVersion, signingTime);
   }
 
@@ -85,13 +86,13 @@ export class ContactBuilder {
     if (!hasMetadataCopiedFrom(previousVersion, input) || asWritten.equals(previousVersion)) return asWritten;
     // The application has passed an edited copy, such as `{ ...found, data }`, which still has the old version.
     const withNewVersion = this.fill(this.#withoutArbiterFields(input, previousVersion), previousVersion);
-    // Some arbiters do not increment the version, so dropping the copied one can make the contact older.
+    // An arbiter that does not increment versions may have filled in a lower one. Then keep the copied version.
     return this.#deps.arbitration.prefersStored(previousVersion, withNewVersion) ? asWritten : withNewVersion;
   }
 
   #withoutArbiterFields(input: EncodedContact, previousVersion: EncodedContact): Contact {
     const { id, data, ...metadata } = input.contact;
-    // Filling a bare id shows which fields the arbiter adds.
+    // To learn which fields the arbiter adds, let it complete a contact that has only an id.
     const arbiterFields = this.fill({ id }, previousVersion).contact;
     const applicationFields = Object.entries(metadata).filter(
       ([name]) => !Object.hasOwn(arbiterFields, name),
@@ -106,12 +107,12 @@ export class ContactBuilder {
    */
   nextAgainst(winner: EncodedContact, input: EncodedContact): EncodedContact {
     if (haveSameFields(['data'], input, winner)) return this.nextOf(winner, input);
-    // Different data under one version means two concurrent changes. Keep any version that the application has
-    // set, so that the arbiter decides between them.
+    // Our data differs from the winner's, so an equal version means a concurrent change, which the arbiter must
+    // decide. Avoid `nextOf`, which would raise such a version.
     return this.fill(input.draft(), winner);
   }
 
-  /** The contact to send as withdrawal. `undefined` if the arbiter's defaults throw; replicas then expire. */
+  /** Builds the withdrawal of our contact. If the arbiter throws, there is none, and the replicas must expire. */
   withdrawalOf(ourContact: EncodedContact): EncodedContact | undefined {
     try {
       return this.#deps.self.withdrawalOf(ourContact);
@@ -122,17 +123,18 @@ export class ContactBuilder {
   }
 
   /**
-   * The time with which to sign an update of our claimed contact: when we won the claim. `undefined` for any
-   * other contact.
+   * Updates of a claimed contact are signed with the timestamp of the claim. Returns that timestamp, or
+   * `undefined` if `previousVersion` is not our current, claimed and signed contact.
    */
-  #timeOfClaim(previousVersion: EncodedContact): number | undefined {
+  #timestampOfClaim(previousVersion: EncodedContact): number | undefined {
     const { admission, claims, contacts } = this.#deps;
     const { id } = previousVersion;
     if (!claims?.ownerships.isEstablished(id)) return undefined;
     if (previousVersion !== contacts.registrations.get(id)) return undefined;
-    // We may have lost the claim without knowing. An update signed with the current time would then be newer
-    // than the next owner's contact, and nodes would refuse that contact.
-    return admission?.appliesTo(id) ? previousVersion.stamp : undefined;
+    // Another host may have taken over our claim unnoticed. If we signed with the current time, nodes would refuse
+    // the new owner's contact as older than our update.
+    const mayBeSigned = admission?.appliesTo(id);
+    return mayBeSigned ? previousVersion.stamp : undefined;
   }
 
   /**
@@ -168,7 +170,7 @@ export class ContactBuilder {
     const { runtime, arbiterDefaults, identity } = this.#deps.options;
     const encoded = EncodedContact.encode(Object.create(Object.prototype, properties));
     if (!(encoded instanceof Refusal)) return encoded;
-    // The bad number may be a version of NaN. The arbiter's defaults then throw a more helpful error.
+    // If the invalid number is the contact's version, `arbiterDefaults` throws a more helpful error than ours.
     if (encoded.code === 'BAD_NUMBER')
       arbiterDefaults(Object.create(Object.prototype, properties), {
         now: wallClock(runtime),

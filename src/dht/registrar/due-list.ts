@@ -24,7 +24,7 @@ export class DueList<Item> {
     return this.#dueTicks.size;
   }
 
-  /** When the first item is due, or `Infinity` if there is none. It may be too early after a deletion. */
+  /** When the first item is due, or `Infinity` if there is none. May still be the time of a deleted item. */
   get nextDueAt(): number {
     return this.#timeOf(this.#firstDueTick);
   }

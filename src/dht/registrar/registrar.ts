@@ -10,16 +10,16 @@
 // 3. The holders respond with any conflicting contacts (`publish/answers.ts`). The call may retry with a
 //    newer version. If another running host still wins, `winners.ts` emits `displaced`.
 // 4. Holders that missed the announce get it again (`publish/redelivery.ts`). Timers and events republish the
-//    contact before its copies expire (`republish-schedule.ts`, `republish-triggers.ts`).
+//    contact before its replicas expire (`republish-schedule.ts`, `republish-triggers.ts`).
 //
 // Invariant: the local registration is the source of truth, and the holders converge on its latest state.
 //
 // Why it holds: the queue contains ids rather than contacts, and the state is read when an id's turn comes.
 // An id has one send in progress at a time, and switching between registered and withdrawn aborts that send.
 // Of overlapping calls, the last one wins (`calls/overlaps.ts`). A holder that misses a change anyway learns
-// of it when it next asks the host to confirm its copy.
+// of it when it next asks the host to confirm its replica.
 //
-// When it does not hold: a host that has crashed or is cut off cannot update its copies, so they can remain
+// When it does not hold: a host that has crashed or is cut off cannot update its replicas, so they can remain
 // until they expire. `register` also resolves if no holder was reached, and retries in the background. It
 // does not keep other hosts from registering the id; `claim/claims.ts` describes single ownership.
 
@@ -98,14 +98,16 @@ export class Registrar {
     return this.#deps.builder.read(contact);
   }
 
-  /** Resolves to false if the arbiter prefers the known contact. @throws as `Disgover.unregister`. */
+  /** Resolves to false if a newer version than `contact` is known. @throws as `Disgover.unregister`. */
   unregister(contact: unknown, signal: AbortSignal | undefined): Promise<boolean> {
     return this.#deps.calls.start(new UnregisterCall(this.#deps, contact, signal));
   }
 
   /**
-   * Ends all registrations; later calls reject with `ERR_CLOSED`. With `notifiesHolders`, it also sends the
-   * withdrawals. Returns `undefined` if there is nothing to send. The promise never rejects.
+   * Ends all registrations, and makes later calls reject with `ERR_CLOSED`.
+   * @param notifiesHolders Whether to withdraw the registrations from their holders.
+   * @param patience Limits the wait for the withdrawals.
+   * @returns `undefined` if there is nothing to send, and otherwise a promise that never rejects.
    */
   withdrawAll(notifiesHolders: boolean, patience: Patience): Promise<void> | undefined {
     const { contacts } = this.#node;
@@ -139,13 +141,16 @@ export class Registrar {
     this.#deps.relays.onNode(contact);
   }
 
-  /** Responds to a request to confirm our registration of the id. */
+  /**
+   * Responds to a request to confirm our registration of the id. If another host's contact may have beaten ours,
+   * also checks that in the background.
+   */
   answerAbout(id: ContactId, { isOutranked }: Question): HostAnswer {
     const { contacts, self, claims } = this.#node;
     const contact = contacts.registrations.get(id);
     const winner = this.winners.winnerOver(id);
     if (isOutranked) {
-      // The asker knows a contact that beats ours. If we know of none, announce again, so that holders report it.
+      // The asker knows a contact that beats ours. If we do not, republish: the holders will respond with it.
       if (contact !== undefined && winner === undefined) this.triggers.onChallenged(id);
       this.winners.onSupersededNotice(id);
     } else {
@@ -163,7 +168,7 @@ export class Registrar {
     return contact === undefined ? { confirmation } : { contact, confirmation };
   }
 
-  /** A process that has just restarted may be about to register the id again, unless it has unregistered it. */
+  /** Just after a restart, the application may still register any id that it has not explicitly unregistered. */
   #mayRegisterSoon(id: ContactId): boolean {
     const { contacts, options } = this.#node;
     const hasJustStarted = options.runtime.now() - this.#startedAt < times.restartGraceMs;
@@ -194,6 +199,7 @@ export class Registrar {
 
   /** Tells the unresponsive host of a conflicting contact about our registration, in case that host comes back. */
   #notifyHostOf(otherCopy: HostCopy): void {
+    // A host that accepts no connections cannot be sent our contact directly.
     if (isRelayedOnly(otherCopy.contact)) this.#node.notices.notifyLoser(otherCopy);
     else this.#publisher.announceToHostOf(otherCopy.contact);
   }

@@ -1,6 +1,7 @@
-// The registrations of a client-only node, kept as the application wrote them so that new versions can be
-// built. A contact names its relays, so it needs a new version when they change. A signed contact needs one
-// for each republish, since holders treat a second announce of one version as a replay.
+// Builds new versions of a client-only node's contacts. Such a node accepts no connections, so its contacts list
+// the addresses of relays, which forward PINGs to it. A contact needs a new version:
+// - when the relays change;
+// - for each republish if it is signed, since holders treat a repeated version as a replay.
 
 import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -57,13 +58,13 @@ export class RelayedEntities {
     const relayAddresses = this.#relays.addresses;
     if (ourContact === undefined || winningContact === undefined || relayAddresses.length === 0) return false;
     const isOutdated =
-      this.#isUnfitToResend(ourContact, relayAddresses) &&
+      this.#hasOldRelaysOrIsReplay(ourContact, relayAddresses) &&
       !this.#isSignedAndSuperseded(ourContact, winningContact);
     ourContact.forgetParsed(); // saves memory with many registrations
     return isOutdated;
   }
 
-  #isUnfitToResend(ourContact: EncodedContact, relayAddresses: Relays['addresses']): boolean {
+  #hasOldRelaysOrIsReplay(ourContact: EncodedContact, relayAddresses: Relays['addresses']): boolean {
     const haveRelaysChanged = !isSameJson(ourContact.contact.transport, relayAddresses);
     if (haveRelaysChanged) return true;
     return this.#announcedVersions.has(ourContact) && this.#looksLikeReplay(ourContact);
@@ -71,28 +72,32 @@ export class RelayedEntities {
 
   /** A signed contact that has lost must not get a new version, which would take the id back from the winner. */
   #isSignedAndSuperseded(ourContact: EncodedContact, winningContact: EncodedContact): boolean {
-    return this.#deps.admission?.appliesTo(ourContact.id) === true && winningContact !== ourContact;
+    const mayBeSigned = this.#deps.admission?.appliesTo(ourContact.id) === true;
+    return mayBeSigned && winningContact !== ourContact;
   }
 
-  /** Registers the next version of the entity. @throws if the arbiter's defaults throw. */
+  /** Updates our contact with the current relays, as a new version if possible. @throws if the arbiter throws. */
   renew(id: ContactId): void {
     const { contacts } = this.#deps;
     const input = this.#inputs.get(id);
     const ourContact = contacts.registrations.get(id);
     const winningContact = contacts.registrations.winningContact(id);
     if (input === undefined || ourContact === undefined || winningContact === undefined) return;
-    // If another host has won, we build no newer version, because that would take the id back.
+    // If another host's contact has beaten ours, keep our version. A newer one would take the id from that host.
     const newerVersion =
       winningContact === ourContact ? this.#buildNewerVersion(ourContact, input) : undefined;
     if (newerVersion === undefined) this.#updateAddressesOnly(ourContact);
     else contacts.register(newerVersion, { keepsStamp: true });
   }
 
-  /** Returns `undefined` if no new version beats our contact, as with an arbiter that has no versions. */
+  /**
+   * Builds a version that lists the current relays and beats `ourContact`. Returns `undefined` if that is
+   * impossible, as with an arbiter that has no versions.
+   */
   #buildNewerVersion(ourContact: EncodedContact, input: EncodedContact): EncodedContact | undefined {
     const { data } = input.contact;
     const idAndData = data === undefined ? { id: ourContact.id } : { id: ourContact.id, data };
-    // The application's contact may set a fixed version, so the second attempt uses only its id and data.
+    // Try all of the application's fields first. They may pin the version, so fall back to only the id and data.
     for (const fields of [input.contact, idAndData]) {
       const candidate = this.#builder.fill(copyOfJson(fields), ourContact);
       const winner = this.#deps.arbitration.decide(ourContact, candidate);
@@ -102,19 +107,17 @@ export class RelayedEntities {
     return undefined;
   }
 
-  /** Puts the current relays into our contact, and keeps its version and its time of registration. */
+  /** Puts the addresses of the current relays into our contact, and changes nothing else. */
   #updateAddressesOnly(ourContact: EncodedContact): void {
     const { admission, contacts } = this.#deps;
     const movedContact = EncodedContact.from({ ...ourContact.contact, transport: this.#relays.addresses });
     movedContact.stamp = ourContact.stamp;
     // A signed contact is left as it is, because new addresses would break its signature.
-    if (!admission?.appliesTo(ourContact.id)) contacts.replaceRegistration(movedContact);
+    const mayBeSigned = admission?.appliesTo(ourContact.id);
+    if (!mayBeSigned) contacts.replaceRegistration(movedContact);
   }
 
-  /**
-   * Splits the registrations into batches of one frame each. Takes only as many registrations as a relay
-   * keeps.
-   */
+  /** Our contacts, in batches that each fit into one request. Stops at the number that a relay will store. */
   batches(): Iterable<readonly EncodedContact[]> {
     return framesOf(this.#contactsUpToRelayLimit());
   }
@@ -129,7 +132,7 @@ export class RelayedEntities {
     }
   }
 
-  /** Whether a holder would treat another announce of this version as a replay by a third party. */
+  /** Whether holders would ignore this version as a replay if we sent it again. Runs their check locally. */
   #looksLikeReplay(ourContact: EncodedContact): boolean {
     const { admission, self } = this.#deps;
     const { id } = self.contact;

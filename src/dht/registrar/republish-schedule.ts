@@ -17,15 +17,15 @@ import type { Publisher } from './publish/publisher.js';
 /** The delay after an announce that no holder has acknowledged. */
 const RETRY_MS = 10_000;
 /**
- * After too few acks, the republish period is halved this many times, to about 9 seconds. It then doubles
- * with each announce. This costs seven extra announces, and reaches holders soon after they return.
+ * The first delay after too few holders have acknowledged: 20 minutes halved 7 times, or about 9 seconds. The
+ * delay then doubles each time, so seven extra sends reach the missing holders soon after they return.
  */
 const FIRST_BACKOFF_HALVINGS = 7;
 const JITTER = 0.1;
 /** How many ids are queued for sending in one turn of the event loop. A million would block it for a second. */
 export const BATCH_SIZE = 8_192;
-/** A registration is republished early, by up to this fraction of its period, if it can join a sweep. */
-const EARLY_SHARE = 0.25;
+/** An id may be republished early by this fraction of its period, so that it is sent together with others. */
+const MAX_EARLY_FRACTION = 0.25;
 
 export interface RepublishScheduleDeps {
   readonly runtime: Runtime;
@@ -42,12 +42,13 @@ interface BatchOptions {
 
 export class RepublishSchedule {
   readonly #deps: RepublishScheduleDeps;
-  // One list per period. The index says how often limits.republishMs is halved. At most one id per registration.
+  // List n has the ids that wait for limits.republishMs / 2 ** n. At most one id per registration.
   readonly #listsByHalvings: (DueList<ContactId> | undefined)[] = [];
   // Ids that no holder has acknowledged. At most one id per registration.
   readonly #retries: DueList<ContactId>;
   readonly #allLists: DueList<ContactId>[];
-  // Ids in backoff, each with how often its period is currently halved. At most one id per registration.
+  // Ids that are republished sooner because too few holders acknowledged them. The value is the number of times
+  // that the republish period is halved. At most one id per registration.
   readonly #backoffs = new LazyMap<ContactId, number>();
   /** Whether the last batch was full, so that more ids may be due. */
   #wasBatchFull = false;
@@ -58,7 +59,7 @@ export class RepublishSchedule {
     this.#deps = deps;
     this.#retries = new DueList(deps.runtime.now());
     this.#allLists = [this.#retries];
-    this.#listOf(0);
+    this.#getOrCreateList(0); // the list for the full republish period
   }
 
   get size(): number {
@@ -73,7 +74,10 @@ export class RepublishSchedule {
     return this.#backoffs.has(id);
   }
 
-  /** Schedules the next announce of an id that was just sent, and that holders keep for `lifetimeMs`. */
+  /**
+   * Schedules the next republish of an id that was just sent. It comes sooner if `lifetimeMs` is short, or if too
+   * few holders have acknowledged.
+   */
   set(id: ContactId, ackLevel: AckLevel, lifetimeMs: number): void {
     this.#removeFromLists(id);
     const normalHalvings = halvingsForLifetime(lifetimeMs);
@@ -81,7 +85,7 @@ export class RepublishSchedule {
       ackLevel === 'none' ? normalHalvings : this.#advanceBackoff(id, ackLevel, normalHalvings);
     const periodMs = periodMsOf(halvings);
     if (ackLevel === 'none' && RETRY_MS < periodMs) this.#addTo(this.#retries, id, RETRY_MS);
-    else this.#addTo(this.#listOf(halvings), id, periodMs);
+    else this.#addTo(this.#getOrCreateList(halvings), id, periodMs);
     this.#setAlarm();
   }
 
@@ -100,11 +104,14 @@ export class RepublishSchedule {
     for (const list of this.#allLists) list.delete(id);
   }
 
-  /** Starts, advances or ends the id's backoff. Returns how often to halve the republish period this time. */
+  /**
+   * Returns how many times to halve the republish period for the id's next delay. Too few acks start a backoff: a
+   * short delay, which each later call doubles until it is back to normal.
+   */
   #advanceBackoff(id: ContactId, ackLevel: AckLevel, normalHalvings: number): number {
     const previousHalvings = this.#backoffs.get(id);
     if (previousHalvings === undefined && ackLevel === 'enough') return normalHalvings;
-    // Once started, a backoff doubles the delay up to the normal period, even if enough holders acknowledge.
+    // One halving fewer doubles the delay. A running backoff continues even if enough holders acknowledge.
     const backoffHalvings = previousHalvings === undefined ? FIRST_BACKOFF_HALVINGS : previousHalvings - 1;
     const halvings = Math.max(normalHalvings, backoffHalvings);
     if (halvings > normalHalvings) this.#backoffs.set(id, halvings);
@@ -116,7 +123,7 @@ export class RepublishSchedule {
     this.#alarm?.cancel();
   }
 
-  /** One alarm serves all ids. It is set to the earliest due time. */
+  /** Sets the one alarm that all ids share: to the earliest due time, or to now if due ids may be left over. */
   #setAlarm(): void {
     const { runtime, alarms } = this.#deps;
     const nextDueAt = this.#wasBatchFull
@@ -132,11 +139,12 @@ export class RepublishSchedule {
     });
   }
 
-  /** Takes one batch of due ids. It includes ids that are due soon if that makes a sweep worthwhile. */
+  /** Takes one batch of due ids. Adds those that are due soon, if there are then enough to send in bulk. */
   #takeDue(): ContactId[] {
     const now = this.#deps.runtime.now();
-    const willSweep = this.#wasBatchFull || this.#deps.publisher.isWorthSweeping(this.#countDueSoon(now));
-    const dueIds = this.#takeBatch({ maxIds: BATCH_SIZE, dueBy: now, includesDueSoon: willSweep });
+    const willSendInBulk =
+      this.#wasBatchFull || this.#deps.publisher.isWorthSweeping(this.#countDueSoon(now));
+    const dueIds = this.#takeBatch({ maxIds: BATCH_SIZE, dueBy: now, includesDueSoon: willSendInBulk });
     this.#wasBatchFull = dueIds.length === BATCH_SIZE;
     return dueIds;
   }
@@ -169,8 +177,8 @@ export class RepublishSchedule {
     return ids;
   }
 
-  /** The list whose period is limits.republishMs halved `halvings` times. Created on first use. */
-  #listOf(halvings: number): DueList<ContactId> {
+  /** The list of the ids that wait for limits.republishMs / 2 ** halvings. */
+  #getOrCreateList(halvings: number): DueList<ContactId> {
     const existingList = this.#listsByHalvings[halvings];
     if (existingList !== undefined) return existingList;
     const list = new DueList<ContactId>(this.#deps.runtime.now());
@@ -180,10 +188,7 @@ export class RepublishSchedule {
   }
 }
 
-/**
- * How often the republish period is halved for a short-lived contact: never for the default lifetime, once
- * for half of it, and so on.
- */
+/** The republish period shrinks with the lifetime: 0 halvings for the default lifetime, 1 for half of it, etc. */
 function halvingsForLifetime(lifetimeMs: number): number {
   return Math.ceil(Math.log2(limits.registrationMs / lifetimeMs));
 }
@@ -194,5 +199,5 @@ function periodMsOf(halvings: number): number {
 
 /** How long before its due time an id may be republished, in order to be sent together with others. */
 function maxEarlyMsOf(halvings: number): number {
-  return EARLY_SHARE * periodMsOf(halvings);
+  return MAX_EARLY_FRACTION * periodMsOf(halvings);
 }

@@ -25,10 +25,10 @@ interface RepublishTriggersDeps {
 
 /**
  * All contacts are republished once this fraction of the routing table is new or gone, since the same fraction of
- * holders has probably changed. Old holders pass their replicas to new ones, but some replicas get lost when k is
- * small or nodes crash.
+ * holders has probably changed. Old holders do pass their replicas on, but that can fail if holders are few or
+ * crash.
  */
-const CHURN_SHARE = 0.5;
+const CHURN_FRACTION = 0.5;
 
 export class RepublishTriggers {
   readonly #deps: RepublishTriggersDeps;
@@ -42,8 +42,8 @@ export class RepublishTriggers {
   }
 
   /**
-   * Called when a node responds after a series of failed requests. If several nodes, or all known ones, were
-   * failing for long enough, this node was probably cut off, so it republishes everything.
+   * Called at the first response after a series of failed requests. If the outage was long and involved several
+   * peers (or all that we know), we were probably cut off, so we republish everything.
    */
   onOutageEnded(outage: Outage): void {
     const { routing, announcer } = this.#deps;
@@ -51,13 +51,13 @@ export class RepublishTriggers {
     if (outage.nodes >= Math.min(OUTAGE_NODES, routing.size)) announcer.republishAll();
   }
 
-  /** Counts a change of the routing table, and republishes everything once CHURN_SHARE of it has changed. */
+  /** Counts a change of the routing table, and republishes everything once CHURN_FRACTION of it has changed. */
   onTableChanged(change: 'added' | 'removed'): void {
     const { runtime, routing, announcer } = this.#deps;
     // The periodic republish has already made up for older changes.
     if (runtime.now() - this.#churn.since > limits.republishMs) this.#churn = this.#newChurnCounts();
     this.#churn[change]++;
-    if (this.#churn[change] < CHURN_SHARE * routing.size) return;
+    if (this.#churn[change] < CHURN_FRACTION * routing.size) return;
     this.#churn = this.#newChurnCounts();
     announcer.republishAll();
   }
@@ -72,12 +72,15 @@ export class RepublishTriggers {
     this.#deps.announcer.republishAll();
   }
 
-  /** Another host has announced the id. Holders may have its contact instead of ours. */
+  /** Called when another host has registered our id too. Holders may now have that host's contact, not ours. */
   onChallenged(id: ContactId): void {
     this.#deps.announcer.republishThrottled(id);
   }
 
-  /** A claim is waiting for holders to verify our address. Announcing again is the only way to learn the result. */
+  /**
+   * Called while holders put off storing our claimed contact until they have verified our address. They do not
+   * report when that is done, so we send the contact again.
+   */
   onDeferred(id: ContactId): void {
     this.#deps.announcer.republish(id);
   }
@@ -95,8 +98,8 @@ export class RepublishTriggers {
   }
 
   /**
-   * Called when a relay reconnects. The relay may have ignored our resent signed contacts as replays, so
-   * contacts that need a new version are republished.
+   * Called after we have resent our contacts to a reconnected relay. The relay may ignore a signed version that it
+   * has seen before, so each contact that needs a new version is republished.
    */
   onRelayReconnected(): void {
     const { relayed, announcer } = this.#deps;

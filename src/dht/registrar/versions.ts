@@ -1,4 +1,5 @@
-// Lets extensions register exact versions of contacts. Unlike `register`, it never creates a newer version.
+// Lets a plugin, such as the cluster, choose the exact version of a contact to register. Unlike with `register`, a
+// conflict never leads to a retry with a newer version.
 
 import { arbiterFor } from '../../base/arbiter/rules.js';
 import type { IdRules } from '../../base/contracts/arbiter.js';
@@ -35,17 +36,13 @@ export class ExactVersions implements Versions, IdRules {
     return this.#node.admission?.appliesTo(id) === true;
   }
 
-  /**
-   * Signs a statement as the arbiter would sign contacts of `subjectId`. The proof is a contact whose id is
-   * the statement.
-   */
+  /** Signs `statement`, by wrapping it in a contact as the id. The arbiter of `subjectId` signs that contact. */
   prove(statement: Contact['id'], subjectId: string): Contact {
     return this.#node.self.proofOf(statement, subjectId).contact;
   }
 
   /**
-   * Whether the arbiter accepts `proof` as a statement about `subjectId`. An arbiter without an admission
-   * check accepts any proof.
+   * Verifies a result of `prove` with the arbiter of `subjectId`. Always true if that arbiter lets anyone write.
    */
   isProof(proof: Contact, subjectId: string): boolean {
     const circumstances = {
@@ -74,7 +71,10 @@ export class ExactVersions implements Versions, IdRules {
     return this.#deps.contacts.registrations.get(id);
   }
 
-  /** The contact that supersedes our registration. With `withWithdrawals`, it may be a withdrawn contact. */
+  /**
+   * The contact that has beaten our registration. Checks it again in the background if it is stale.
+   * @param withWithdrawals Whether a contact that has since been withdrawn counts too.
+   */
   rival(id: ContactId, withWithdrawals = true): Contact | undefined {
     const { contacts, winners } = this.#deps;
     const ourContact = this.own(id);
@@ -95,7 +95,7 @@ export class ExactVersions implements Versions, IdRules {
     const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
     // Replace the registration directly, because the arbiter might otherwise keep the previous version.
     contacts.replaceRegistration(contact);
-    contacts.reinstate(contact.id);
+    contacts.reinstate(contact.id); // forgets any contact that had beaten ours
     registerVersion(this.#deps, contact, {
       get input() {
         return builder.read(contact.contact);

@@ -1,6 +1,5 @@
-// Detects that another host's contact has beaten one of our registrations, which then moves from `challenged` to
-// `displaced` (see `contacts/rivalry.ts`). A winning contact that a holder reports may have been withdrawn since,
-// so a find confirms it first.
+// Emits `displaced` when another host's contact, the winner, has beaten one of our registrations. Holders may
+// report a winner that was already withdrawn, so a find confirms it first. `contacts/rivalry.ts` has the states.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -39,9 +38,8 @@ export class Winners {
   }
 
   /**
-   * Reports a displacement if a new contact from another host now supersedes our registration.
-   * @param isConfirmed Whether that host has just confirmed its contact. If not, a find checks the contact
-   * first.
+   * Calls `onDisplaced` if another host's contact has beaten our registration, unless that was already reported.
+   * @param isConfirmed Whether that host has just confirmed its contact. If not, a find checks it first.
    */
   checkDisplacement(id: ContactId, isConfirmed: boolean): void {
     const { contacts, onDisplaced, isRegistering } = this.#deps;
@@ -78,11 +76,11 @@ export class Winners {
   /** The last known contact from another host that supersedes our registration. */
   winnerOver(id: ContactId): HostCopy | undefined {
     const otherCopy = this.#deps.contacts.livingRival(id);
-    // A merge of several contacts does not displace ours.
+    // If the arbiter has merged several hosts' contacts, no single host has won.
     return otherCopy?.isMerge ? undefined : otherCopy;
   }
 
-  /** The contact with which we answer a plain ping for the id. */
+  /** The contact to return to a PING that asks for the id without requesting a confirmation. */
   contactForPing(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.#deps;
     if (this.winnerOver(id) === undefined) return contacts.hostedContact(id);
@@ -91,8 +89,8 @@ export class Winners {
   }
 
   /**
-   * Whether we know of another host's contact for the id that supersedes ours, or is merged with ours into a
-   * set. That contact could have been withdrawn since, and only a find can tell.
+   * Whether the id's value depends on another host's contact, which either beats ours or adds elements to the same
+   * set. Only a find can tell whether that contact is still registered.
    */
   needsConfirmation(id: ContactId): boolean {
     const otherCopy = this.#cachedOrHeldCopy(id);
@@ -104,7 +102,7 @@ export class Winners {
     const { cache, held } = this.#deps.contacts;
     const cachedCopy = cache.get(id);
     if (cachedCopy?.status === 'unconfirmed') return cachedCopy;
-    // Storing another host's share of a set clears the id's cache entry, so look at the stored replicas too.
+    // The cache entry is cleared when we store another host's elements of a set, so check our replicas too.
     return held.copiesOf(id)[0];
   }
 
@@ -128,15 +126,15 @@ export class Winners {
   ): Promise<boolean> | undefined {
     if (!this.needsConfirmation(id) && !this.#cachedSetHasRemovedElements(replacedVersion)) return undefined;
     return this.confirmWinner(id).then(async (isSuperseded) => {
-      // Elements that we have removed may come from a former holder, which no longer gets our announces.
-      // A fresh find makes that node ask us for the current version.
+      // A former holder gets no updates from us, so it may still return elements that we have removed from the
+      // set. This find makes it ask us for the current version.
       if (this.#cachedSetHasRemovedElements(replacedVersion))
         await this.#deps.finder.findCopy(id, reads.current).catch(() => {});
       return isSuperseded;
     });
   }
 
-  /** Whether the cached set still has elements that our old contact added and our current one has dropped. */
+  /** Whether we have removed elements from a set since `oldVersion`, but our cache still shows them. */
   #cachedSetHasRemovedElements(oldVersion: EncodedContact | undefined): boolean {
     const { contacts, arbitration } = this.#deps;
     if (oldVersion === undefined || !arbitration.isLeasedSet(oldVersion)) return false;
@@ -146,7 +144,7 @@ export class Winners {
     return !this.#includesAll(currentVersion, oldVersion);
   }
 
-  /** A set includes another if merging the two leaves it unchanged. */
+  /** Whether `set` has all elements of `subset`. If so, the arbiter has nothing to merge, and returns `set`. */
   #includesAll(set: EncodedContact | undefined, subset: EncodedContact): boolean {
     return set !== undefined && this.#deps.arbitration.decide(set, subset) === set;
   }
@@ -163,13 +161,14 @@ export class Winners {
     const { registrations } = this.#deps.contacts;
     const release = await this.#findSlots.acquire(new AbortScope());
     const ourContact = registrations.get(id);
-    const registeredAt = ourContact?.stamp;
+    const stampBeforeFind = ourContact?.stamp;
     const previousWinner = this.winnerOver(id);
     const foundCopy = ourContact === undefined ? undefined : await this.#findBestCopy(ourContact);
     release();
     this.#runningConfirmations.delete(id);
-    if (registrations.get(id)?.stamp !== registeredAt) {
-      // Our registration has changed during the find, so the result confirms nothing.
+    const hasRegistrationChanged = registrations.get(id)?.stamp !== stampBeforeFind;
+    if (hasRegistrationChanged) {
+      // The find was about our previous registration, so start over.
       const isConfirmed = false;
       this.checkDisplacement(id, isConfirmed);
       return isConfirmed;
@@ -185,9 +184,9 @@ export class Winners {
     return finder.findCopy(ourContact.id, readMode).catch(() => undefined);
   }
 
-  /** Reports a displacement, and returns true, if a find has returned the contact that supersedes ours. */
+  /** Returns whether the find has confirmed the contact that beats ours, and emits `displaced` if that is news. */
   #handleFoundCopy(id: ContactId, foundCopy: Copy, previousWinner: HostCopy | undefined): boolean {
-    // If the find did not return the previous winner, that winner's host may be unresponsive.
+    // The find skips unresponsive hosts, which may be why it did not return the previous winner.
     if (previousWinner !== undefined && !previousWinner.contact.equals(foundCopy.contact))
       this.#deps.onUnresponsiveWinner(previousWinner);
     const isConfirmed = this.winnerOver(id)?.contact.equals(foundCopy.contact) === true;

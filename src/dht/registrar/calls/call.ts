@@ -88,7 +88,7 @@ export abstract class Call<Result> implements Caller {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    if (signal !== undefined) wait(signal, this);
+    if (signal !== undefined) wait(signal, this); // an abort calls `this.onAbort`
   }
 
   /** Copies the arguments, since the application may change them while the call is queued. May throw. */

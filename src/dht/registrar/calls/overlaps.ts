@@ -16,7 +16,7 @@ export interface Overlap {
 }
 
 export class Overlaps {
-  // Its size is bounded by the application's running calls.
+  // At most one entry per running `register` call.
   readonly #byId = new LazyMap<ContactId, Overlap>();
 
   /** The number of ids with a running `register`. */

@@ -21,11 +21,11 @@ export interface RegisterRequest extends Caller {
 }
 
 /**
- * Extra settings for a registration made by a claim. An owner that updates its contact sets `keepsStamp`, to keep
- * the original time of registration. Such an update does not retry when holders report a conflicting contact.
+ * Extra settings for a registration made by a claim. `keepsStamp` marks an update by the claim's owner. An update
+ * keeps its place in the order of the id's registrations, and is not retried after a conflict.
  */
 export interface ClaimSettings extends StampOptions {
-  /** An ended version, such as a dead owner's contact. The new version must still supersede it. */
+  /** A contact that is no longer registered, such as a dead owner's, but that the new version must still beat. */
   readonly endedPredecessor?: EncodedContact | undefined;
   readonly leaseMs?: number | undefined;
   /** Runs just before the registration changes. It throws to prevent the change. */
@@ -86,6 +86,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   }
 
   copyArguments(): void {
+    // Anything but plain data is copied by encoding it, which the `input` getter does.
     this.#input = copyOfPlain(this.#input) ?? this.input;
   }
 
@@ -114,9 +115,12 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     return mustWait ? undefined : this.#currentContact(announcedVersion);
   }
 
+  get #isUpdateOfClaim(): boolean {
+    return this.claimSettings?.keepsStamp === true;
+  }
+
   #mayRetry(): boolean {
-    const isUpdateOfClaim = this.claimSettings?.keepsStamp;
-    return this.#isLastCallApplied && this.#attempts < MAX_ATTEMPTS && !isUpdateOfClaim;
+    return this.#hasMadeLatestChange && this.#attempts < MAX_ATTEMPTS && !this.#isUpdateOfClaim;
   }
 
   /** Starts a find to check that a conflicting contact is still registered. Returns false if none is needed. */
@@ -142,7 +146,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     if (winner === undefined) return undefined;
     const nextVersion = builder.nextAgainst(winner, this.input);
     if (!nextVersion.equals(announcedVersion)) return nextVersion;
-    // Announcing an identical contact again helps only if the arbiter lets the later registration win a tie.
+    // The contact is unchanged. Sending it again helps only if it lost for having been registered first.
     return contacts.wouldWinLater(announcedVersion) ? nextVersion : undefined;
   }
 
@@ -162,20 +166,20 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   }
 
   #failureNeedsRollback(overlap: Overlap): boolean {
-    // A new registration is tentative until one of the concurrent calls for its id succeeds.
+    // Only a new registration is rolled back. `isTentative` means that it is new and no call has succeeded yet.
     const haveAllCallsFailed = overlap.isTentative && overlap.runningCalls === 1;
-    const wasCreatedByThisCall = this.#replacedVersion === undefined && this.#isLastCallApplied;
+    const wasCreatedByThisCall = this.#replacedVersion === undefined && this.#hasMadeLatestChange;
     return haveAllCallsFailed || wasCreatedByThisCall;
   }
 
-  /** True until a later call changes the registration. */
-  get #isLastCallApplied(): boolean {
+  /** Whether this call was the last to change the registration. */
+  get #hasMadeLatestChange(): boolean {
     return this.#overlap?.lastCallApplied === this.#sequenceNumber;
   }
 
   /**
-   * Builds and announces the first version. If a later call has overruled this one, returns the result
-   * instead.
+   * Builds the first version, and starts to send it to the holders. If a later call has already changed the
+   * registration, sends nothing and returns the current contact.
    */
   #announceFirstVersion(): Contact | undefined {
     const { contacts, builder } = this.deps;
@@ -194,8 +198,9 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   /** The known contact that the new version must supersede. */
   #predecessor(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.deps;
-    // An update of a claim builds on our own version, so that it does not take the id back from a new owner.
-    if (this.claimSettings?.keepsStamp) return contacts.registrations.get(id);
+    // Another host may have taken over our claim. An update must not beat that host, so it follows our own
+    // version.
+    if (this.#isUpdateOfClaim) return contacts.registrations.get(id);
     return contacts.latestVersion(id, this.claimSettings?.endedPredecessor);
   }
 

@@ -1,4 +1,4 @@
-// One call of `unregister`. It ends the registration, then waits until the withdrawal was sent.
+// Implements `unregister`: removes the contact from this node, then tells the holders to drop their replicas.
 
 import { contactIdOf, isIdAlone } from '../../../base/id/contact-id.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -6,15 +6,12 @@ import { copyOfPlain } from '../../contact-input.js';
 import type { Caller } from '../announce-queue.js';
 import { Call, type CallDeps } from './call.js';
 
-/**
- * When a registration is ended: always, or only if the arbiter does not prefer a known version to the
- * caller's.
- */
+/** With 'unlessOutdated', the registration stays if we know a newer version than the one to unregister. */
 type EndCondition = 'unlessOutdated' | 'always';
 
 /**
- * Ends the registration at once. Calls `caller.onDone` once the withdrawal is sent. Returns false, and
- * changes nothing, if the arbiter keeps another contact.
+ * Ends the registration at once, and calls `caller.onDone` when the withdrawal is sent. Returns false, and changes
+ * nothing, if `condition` is not met or the id is the node's own.
  */
 export function endRegistration(
   deps: CallDeps,
@@ -50,7 +47,7 @@ export class UnregisterCall extends Call<boolean> {
     else this.#idOrContact = copyOfPlain(idOrContact) ?? this.deps.builder.readWithdrawal(idOrContact);
   }
 
-  /** Ends the registration. A bare id always ends it; for a whole contact, the arbiter decides. */
+  /** Ends the registration, unless the application has passed an outdated contact instead of just an id. */
   protected firstStep(): boolean | undefined {
     const { contacts, builder, overlaps } = this.deps;
     const idOrContact = this.#idOrContact;

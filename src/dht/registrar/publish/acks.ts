@@ -1,5 +1,5 @@
-// Counts how many of the k closest nodes have acknowledged an announce. Unresponsive nodes count among the k: they
-// may be back soon, and lookups ask them first.
+// Counts how many of an id's holders have acknowledged a contact or its withdrawal. Unresponsive nodes still count
+// as holders: they may be back soon, and lookups ask them first.
 
 import { ClosestList } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -11,9 +11,9 @@ import type { Nodes } from '../../../base/wire/messages.js';
 export type AckLevel = 'enough' | 'few' | 'none';
 
 /**
- * What a node has done with an announce.
- * - `passedOn`: it is closing, and brings the contact to the nodes that stay.
- * - `deferred`: it has not verified this node's address, and stores the contact only if that succeeds.
+ * What a holder has done with a contact that we sent.
+ * - `passedOn`: the holder is closing, and forwards the contact to other nodes.
+ * - `deferred`: the holder will store the contact only after it has verified our address.
  */
 export type Receipt = 'stored' | 'passedOn' | 'deferred';
 
@@ -25,8 +25,8 @@ export function receiptOf(response: Nodes): Receipt {
 /** Reports ids that a sweep has finished. */
 export type OnSwept = (ids: readonly ContactId[], ackLevel: AckLevel) => void;
 
-/** The fraction of acks that is enough. It is below 1 because routing tables always name a few dead nodes. */
-const ENOUGH_ACKS_SHARE = 0.75;
+/** The fraction of holders that must acknowledge. Below 1, since routing tables always list a few dead nodes. */
+const ENOUGH_ACKS_FRACTION = 0.75;
 
 export class AckCounter {
   readonly #closestNodes: ClosestList<EncodedContact>;
@@ -43,7 +43,7 @@ export class AckCounter {
     this.#isHostedHere = isHostedHere;
   }
 
-  /** Adds candidates for the closest nodes, whether they answer or not. */
+  /** Adds possible holders, responsive or not. Only those closest to the target are kept. */
   add(nodes: Iterable<EncodedContact>): void {
     for (const node of nodes)
       if (!this.#isHostedHere(node.id) && !this.#excludedNodeIds.has(node.id)) this.#closestNodes.add(node);
@@ -77,7 +77,7 @@ export class AckCounter {
   }
 }
 
-/** Whether enough of the intended holders have acknowledged. At least one of them must have done so. */
+/** Whether enough holders have acknowledged. Never returns 'none': the caller handles that case. */
 export function ackLevelOf(ackCount: number, holderCount: number): AckLevel {
-  return ackCount < ENOUGH_ACKS_SHARE * holderCount ? 'few' : 'enough';
+  return ackCount < ENOUGH_ACKS_FRACTION * holderCount ? 'few' : 'enough';
 }

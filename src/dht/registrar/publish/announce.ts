@@ -1,4 +1,4 @@
-// Kademlia's STORE for one id: a lookup of its key, then one burst that carries the contact to the holders.
+// Stores (announces) or removes (withdraws) one contact: looks up its holders, then sends to all of them at once.
 
 import {
   type DisgoverError,
@@ -30,8 +30,8 @@ type SendDeps = Pick<AnnounceDeps, 'contacts' | 'lookupRunner'>;
 
 interface SendOptions extends Pick<ConvergeOptions, 'signal' | 'start'> {
   /**
-   * Set when this version was sent before. Holders may then refuse a signed contact as a replay, and such a
-   * refusal must not end our claim of the id.
+   * Set if this version was sent before. A `STALE_SEQ` refusal may then only mean that the holder has seen it
+   * already, so the refusal does not end our claim of the id.
    */
   readonly isResend?: boolean;
 }
@@ -61,7 +61,7 @@ export async function announce(
   const onResponse = (response: Nodes, holder: EncodedContact) =>
     answers.handleSingle(response, holder, ourContact);
   const onMissed = (holder: EncodedContact) => deps.redelivery.toHolder(holder, ourContact.id);
-  // Limit the time: the next announce waits for this one, and must arrive before the copies expire.
+  // The next republish waits for this send, so time out long before the replicas expire.
   const timeoutMs = Math.min(limits.lookupMs, lifetimeMsOf(ourContact) / 4);
   try {
     const ackLevel = await sendToHolders(
@@ -109,8 +109,8 @@ export function announceFor(contact: EncodedContact, host: ContactId, deps: Send
 }
 
 /**
- * How many of the closest nodes get a withdrawal. This is more than `replicas`, because nodes that joined
- * since the announce may have displaced holders that still have the contact.
+ * How many of the closest nodes get a withdrawal: `replicas` plus a margin. When closer nodes join, a former
+ * holder drops out of the closest `replicas`, but may still have the contact.
  */
 export function withdrawalFanout(replicas: number): number {
   return Math.ceil(1.5 * replicas);
@@ -164,8 +164,7 @@ async function sendToHolders(
   try {
     await sendToClosestNodes(lookupRunner, query, { ...options, onNodesListed }, visit);
   } catch (error) {
-    // The lookup throws if some nodes are late, or if all refuse the contact. But one ack is enough for the send
-    // to succeed.
+    // Ignore an error that only means slow or refusing holders, provided that one holder has received the query.
     const isIncomplete = INCOMPLETE_LOOKUP.has((error as DisgoverError).code);
     if (!isIncomplete || acks.ackLevel === 'none') throw error;
   }

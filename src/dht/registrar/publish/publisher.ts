@@ -1,5 +1,5 @@
-// Sends announces and withdrawals: one id by a lookup, many ids by a sweep. They go to the holders, to the
-// relays of a client-only node, and to the hosts of contacts that ours supersede.
+// Sends our contacts and their withdrawals, singly (`announce.ts`) or in bulk (`sweep.ts`). They go to the
+// holders, to our relays if we have any, and to hosts whose contacts have lost to ours.
 
 import {
   type DisgoverError,
@@ -29,8 +29,8 @@ import { type AnnounceDeps, announce, announceQuery, withdraw } from './announce
 import { Answers } from './answers.js';
 import { type Receiver, Redelivery } from './redelivery.js';
 
-/** With this many ids per region of k nodes, a sweep needs fewer requests than single announces. */
-const MIN_IDS_PER_REGION = 2;
+/** Sending in bulk saves requests once the average node is a holder of this many of the ids. */
+const MIN_IDS_PER_HOLDER = 2;
 /** A sweep does not wait for slow nodes if it includes a contact whose lifetime is this short. */
 const SHORT_LIFETIME_MS = 120_000;
 
@@ -44,11 +44,8 @@ export class Publisher {
   readonly #winners: Winners;
   readonly #redelivery: Redelivery;
   readonly #sendDeps: SweepDeps & AnnounceDeps;
-  /**
-   * Lets sweeps finish only one region of the key space per turn of the event loop, since finishing a region
-   * may resume a thousand waiting calls.
-   */
-  readonly #regionBudget: TickBudget;
+  /** Reports one batch of sent ids per turn of the event loop, since each may resume a thousand waiting calls. */
+  readonly #batchBudget: TickBudget;
   readonly #lastSweep: LastSweep;
 
   constructor(deps: RegistrarDeps, relays: Relays, relayed: RelayedEntities, winners: Winners) {
@@ -57,7 +54,7 @@ export class Publisher {
     this.#deps = deps;
     this.#relays = relays;
     this.#relayed = relayed;
-    this.#regionBudget = new TickBudget(runtime, 1);
+    this.#batchBudget = new TickBudget(runtime, 1);
     this.#winners = winners;
     const now = () => runtime.now();
     this.#redelivery = new Redelivery({
@@ -102,21 +99,24 @@ export class Publisher {
   isWorthSweeping(count: number): boolean {
     const { options, self, routing, contacts } = this.#deps;
     if (count <= limits.announcesAtOnce) return false;
-    // A client-only host may need new relays for each announce, so it announces ids one by one. It can sweep once
-    // it has no registrations left, because only withdrawals remain.
+    // A client-only node must check its relays before it sends each contact, so it sends them one by one.
+    // Withdrawals, which are all that is left without registrations, need no such check.
     if (self.isClientOnly && contacts.registrations.size > 0) return false;
+    // Sending in bulk supports only one set of holders per id.
     if (this.#hasHoldersPerTransport()) return false;
-    return count * options.replicas >= MIN_IDS_PER_REGION * routing.networkSize;
+    return count * options.replicas >= MIN_IDS_PER_HOLDER * routing.networkSize;
   }
 
-  /** If some nodes lack one of our transports, each transport has its own holders. A sweep cannot handle that. */
+  /** Whether some node lacks one of our transports. An id then has separate holders for each transport. */
   #hasHoldersPerTransport(): boolean {
     const { self, routing } = this.#deps;
     return [...self.transportNames].some((name) => routing.hasNodeOutside(new Set([name])));
   }
 
   /**
-   * Announces our registration of the id to its holders and our relays. @throws as `announce.ts` does.
+   * Sends our contact for the id to its holders and our relays, and looks for conflicting contacts. A client-only
+   * node first brings the contact up to date.
+   * @throws the errors of `announce` in `announce.ts`.
    */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
     const { contacts, self, options } = this.#deps;
@@ -151,23 +151,26 @@ export class Publisher {
     const { contacts, arbitration } = this.#deps;
     if (this.#winners.needsConfirmation(ourContact.id)) return false;
     if (contacts.registrations.get(ourContact.id) !== ourContact) return false;
-    // Other hosts may have added elements to a set.
+    // If the contact is a set, other hosts may have added elements that we have not seen.
     return !arbitration.isLeasedSet(ourContact);
   }
 
-  /** Sends the withdrawal to its holders and our relays. @throws as the function `withdraw`. */
+  /** Sends the withdrawal to the holders and our relays. @throws the errors of `withdraw` in `announce.ts`. */
   async withdraw(contact: EncodedContact, signal: Abortable): Promise<AckLevel> {
     const relaySends = this.#sendToRelays({ target: { id: contact.idBytes }, withdrawn: [contact] }, signal);
     const [ackLevel] = await Promise.all([withdraw(contact, this.#deps, { signal }), relaySends]);
     return ackLevel;
   }
 
-  /** Announces the ids in one sweep. @throws the signal's reason. */
+  /**
+   * Sends our contacts for the ids in bulk. After each batch, follows up on refusals and conflicts, and then calls
+   * `onSwept`. @throws the signal's reason.
+   */
   async announceMany(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<void> {
     const { contacts } = this.#deps;
     const answers = new Answers(this.#sendDeps);
-    // Contacts that a holder refused. A refusal omits the conflicting contact, so each is announced again on
-    // its own, which looks up the conflict. At most one entry per id of a region.
+    // Refused contacts are sent again singly, because only a single send looks up the conflict behind a refusal.
+    // At most one entry per id of a batch.
     const refusedContacts: EncodedContact[] = [];
     const task: SweepTask = {
       queryField: 'announced',
@@ -181,7 +184,7 @@ export class Publisher {
       },
       onSwept: async (sweptIds, ackLevel) => {
         await Promise.all([this.#announceEach(refusedContacts.splice(0), signal), this.#redelivery.flush()]);
-        await Promise.all([this.#findConflictsViaBridges(sweptIds), this.#regionBudget.next()]);
+        await Promise.all([this.#findConflictsViaBridges(sweptIds), this.#batchBudget.next()]);
         onSwept(sweptIds, ackLevel);
       },
     };
@@ -202,7 +205,7 @@ export class Publisher {
       contactOf,
       onSwept: async (sweptIds, ackLevel) => {
         const relaySends = this.#withdrawFromRelays(sweptIds, contactOf, signal);
-        await Promise.all([...relaySends, this.#regionBudget.next()]);
+        await Promise.all([...relaySends, this.#batchBudget.next()]);
         onSwept(sweptIds, ackLevel);
       },
     };
@@ -239,7 +242,9 @@ export class Publisher {
       await this.#sendToRelay(relay, { target: { key }, announced });
   }
 
-  /** Announces our registration to the host of another contact of its id, until that host answers. */
+  /**
+   * Sends our contact with the same id to the host of `otherContact`, and retries if that host does not answer.
+   */
   announceToHostOf(otherContact: EncodedContact): void {
     if (this.#deps.self.isAt(addressesOf(otherContact))) return;
     this.#redelivery.toHost(otherContact);
@@ -255,8 +260,8 @@ export class Publisher {
   }
 
   /**
-   * Looks for conflicting contacts on nodes that share no transport with us, through a bridge: a node that has
-   * both transports. Resolves to false if there are no nodes beyond our transports.
+   * Holders that share no transport with us cannot report conflicts to us. If such nodes exist, runs a find for
+   * each id, which reaches them through a node with both transports (a bridge). Resolves to whether they exist.
    */
   async #findConflictsViaBridges(ids: readonly ContactId[]): Promise<boolean> {
     if (!(await this.#deps.outOfReach.hasNodes())) return false;
@@ -269,21 +274,21 @@ export class Publisher {
     const { contacts, arbitration } = this.#deps;
     const ourContact = contacts.registrations.get(id);
     if (ourContact === undefined) return undefined;
-    // If we already know a contact that beats ours, we need it to build a higher version. A find would make us
-    // forget that contact if it was withdrawn.
+    // Skip the find if a winner is known. Our next version must beat that winner even if it was withdrawn, and a
+    // find would then make us forget it.
     if (this.#winners.winnerOver(id)) return undefined;
-    // The elements of a set must be confirmed by their hosts. For other contacts, the holders' word is enough.
+    // A set's elements last only while their hosts confirm them. For other contacts, asking the holders is enough.
     if (arbitration.isLeasedSet(ourContact)) return this.#winners.confirmWinner(id);
     return this.#winners.readFromHolders(id);
   }
 
-  /** Passes the holders' rejection on to our claim of the id, unless the id was registered again meanwhile. */
+  /** Tells our claim of the id that holders have rejected its contact, unless the rejection no longer applies. */
   #onRejected(rejectedVersion: EncodedContact, code: FaultCode): void {
     const { contacts, claims } = this.#deps;
     const currentVersion = contacts.registrations.get(rejectedVersion.id);
     const isSameVersion = currentVersion === rejectedVersion;
-    const isSameClaim = currentVersion?.stamp === rejectedVersion.stamp;
-    // `STALE_SEQ` rejects one version. Other codes, such as that of a takeover, also reject later updates.
+    const isSameClaim = currentVersion?.stamp === rejectedVersion.stamp; // updates keep the claim's stamp
+    // `STALE_SEQ` says that one version is outdated. Other codes, such as `CLAIM_LOST`, apply to the whole claim.
     const stillApplies = code === 'STALE_SEQ' ? isSameVersion : isSameClaim;
     if (stillApplies) claims?.ownerships.onRejected(rejectedVersion.id, code);
   }
@@ -315,8 +320,11 @@ export class Publisher {
     if (ourContact === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
     // Announce the old version first, so that the responses reveal whether another host has taken the id.
     const ackLevel = await announce(ourContact, this.#sendDeps, { signal, isResend: true });
-    if (this.#shouldAwaitMissingHolders(id, ackLevel))
-      await alarms.sleep(Math.min(1.5 * times.redeliveryMs, lifetimeMsOf(ourContact) / 8));
+    if (this.#shouldAwaitMissingHolders(id, ackLevel)) {
+      const retryAndResponseMs = 1.5 * times.redeliveryMs;
+      const maxWaitMs = lifetimeMsOf(ourContact) / 8; // the new version must arrive before the replicas expire
+      await alarms.sleep(Math.min(retryAndResponseMs, maxWaitMs));
+    }
     await this.#findConflictsViaBridges([id]);
     if (signal.aborted || !this.#relayed.isOutdated(id)) return;
     try {
@@ -327,13 +335,13 @@ export class Publisher {
   }
 
   /**
-   * Whether a new version must wait until a retry has reached the holders that missed our announce, as after
-   * a partition. They may know that another host has taken the id.
+   * Whether to retry the holders that did not acknowledge, before building a new version. After a partition, they
+   * may know that another host has taken the id.
    */
   #shouldAwaitMissingHolders(id: ContactId, ackLevel: AckLevel): boolean {
     if (ackLevel === 'enough') return false;
-    // The owner of a claim cannot wait, because it looks dead until it announces its new relays. Nor does it need
-    // to: if the claim was taken over, holders refuse every version of it.
+    // Never wait if we have claimed the id: we look dead until holders learn our new relays. That is safe, because
+    // holders refuse all our versions once another host has taken over the claim.
     return !this.#deps.claims?.ownerships.has(id);
   }
 
@@ -373,8 +381,8 @@ export class Publisher {
         void this.#redelivery.flush();
         return receiptOf(response) !== 'deferred';
       }
-      // The receiver is a host whose contact ours supersedes. Ignore the `conflicts` in its response: they
-      // include its own contact, which would make us queue yet another announce to it.
+      // The receiver is a host that has lost to us. Ignore `response.conflicts`: it lists the losing contact, so
+      // we would notify the same host again.
       return await this.#deps.client.findNode(receiver, query, {}, (response, { peer }) => {
         answers.recordReturnedContact(firstContact, response, peer as EncodedContact);
         return receiptOf(response) !== 'deferred';

@@ -1,7 +1,6 @@
-// Retries announces to individual nodes until they arrive. There are two kinds of receiver:
-// - Holders that missed an announce. A holder asks the host only about copies that it has, so it would not
-//   notice a missing one.
-// - Hosts whose contacts ours supersedes. A losing host must be able to refer others to the winner.
+// Sends our contacts to individual nodes, with retries. There are two kinds of receiver:
+// - A holder that missed a contact. Holders only check the replicas that they have, so it would never notice.
+// - A host whose contact has lost to ours. It needs our contact in order to refer others to us.
 
 import type { TransportInfo } from '../../../base/contracts/transport.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -54,15 +53,16 @@ export class Redelivery {
   }
 
   /**
-   * Queues an announce to the host of `contact`, which our registration has superseded. That host must learn
-   * that it has lost before it republishes. `flush` sends the announce.
+   * Queues our contact for the host of `losingContact`, to be sent by `flush`. Retries last for one republish
+   * period, because that host must learn that it has lost before it republishes.
    */
-  toHost(contact: EncodedContact): void {
-    const addresses = addressesOf(contact);
-    if (addresses.length > 0) this.#add(hostKeyOf(contact), addresses, contact.id, limits.republishMs);
+  toHost(losingContact: EncodedContact): void {
+    const addresses = addressesOf(losingContact);
+    if (addresses.length > 0)
+      this.#add(hostKeyOf(losingContact), addresses, losingContact.id, limits.republishMs);
   }
 
-  /** Makes the first attempt for each newly queued host. Does not wait for hosts that are already being retried. */
+  /** Makes the first attempt for each newly queued host. Does not wait for hosts that are being retried. */
   flush(): Promise<unknown> {
     const attempts: Promise<void>[] = [];
     for (const [receiverKey, delivery] of this.#deliveries) {
@@ -90,8 +90,8 @@ export class Redelivery {
   }
 
   #hasRoomFor(receiverKey: string): boolean {
-    const pendingIdCount = this.#deliveries.get(receiverKey)?.ids.size ?? 0;
-    return pendingIdCount > 0 || this.#deliveries.size < limits.sweepHosts;
+    const isAlreadyQueued = (this.#deliveries.get(receiverKey)?.ids.size ?? 0) > 0;
+    return isAlreadyQueued || this.#deliveries.size < limits.sweepHosts;
   }
 
   #retryLater(receiverKey: string, delivery: Delivery): Alarm {
@@ -100,9 +100,7 @@ export class Redelivery {
     });
   }
 
-  /**
-   * Sends the delivery's contacts until a frame fails. Schedules a retry for the rest, if there is time left.
-   */
+  /** Sends the contacts in batches until one fails. Schedules a retry for the rest, if there is time left. */
   async #deliver(receiverKey: string, delivery: Delivery): Promise<void> {
     const { send, now } = this.#deps;
     for (const contacts of framesOf(this.#drainRegistrations(delivery.ids))) {
@@ -113,14 +111,14 @@ export class Redelivery {
       for (const { id } of contacts) delivery.ids.add(id);
       break;
     }
-    // Yield, so that the caller stores this promise in `delivery.attempt` before the next line overwrites it.
+    // The caller assigns our promise to `delivery.attempt`. Let it do so first, or it would overwrite the timer.
     await undefined;
     if (delivery.ids.size > 0 && now() < delivery.giveUpAt)
       delivery.attempt = this.#retryLater(receiverKey, delivery);
     else this.#deliveries.delete(receiverKey);
   }
 
-  /** Yields our registrations of the ids. Each id leaves the set once the caller has asked for the next. */
+  /** Yields our contact for each id, and then deletes the id. If the loop stops early, its last id is kept. */
   *#drainRegistrations(ids: Set<ContactId>): Iterable<EncodedContact> {
     for (const id of ids) {
       const registration = this.#deps.registrationOf(id);

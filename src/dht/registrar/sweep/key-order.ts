@@ -1,11 +1,9 @@
-// Sorts the ids of a sweep by key, in 8 bytes per id. Each bucket is sorted when the sweep reaches it, since
-// sorting a million ids at once would block the event loop.
+// Sorts ids by key (their hash), using 8 bytes per id. Sorting a million at once would block the event loop, so
+// they are split into buckets, and each bucket is sorted when it is first read.
 
 import { lowerBound } from './region.js';
 
-/**
- * An item's 32-bit key prefix and its index are packed into one double, which leaves 20 bits for the index.
- */
+/** Each item is packed into the 52-bit mantissa of a double: 32 bits of its key, and 20 bits for its index. */
 const MAX_ITEMS = 2 ** 20;
 /** One bucket for each value of a key's first byte. */
 const BUCKETS = 256;
@@ -69,7 +67,7 @@ export class KeyOrder {
   }
 
   #packedAt(position: number): number {
-    // Sorting moves items only within their bucket, so the item now at this position tells which bucket to sort.
+    // Even before sorting, each item is in the right bucket. So the item at `position` tells which bucket to sort.
     const prefix = (this.#packedItems[position] as number) / MAX_ITEMS;
     this.#sortBucketOnce(bucketOf(prefix));
     return this.#packedItems[position] as number;

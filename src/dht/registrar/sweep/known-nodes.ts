@@ -1,4 +1,4 @@
-// The nodes that a sweep knows near its current position, sorted by key.
+// While many ids are sent in key order (`sweep.ts`), this tracks the nodes near the current key.
 
 import { closestOf } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -10,10 +10,10 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { positionsIn, type Region, regionAround, shareOf } from './region.js';
 
 /**
- * A region needs no lookup if this fraction of its estimated nodes is known, because their responses will
- * list the rest.
+ * No lookup is needed once we know this fraction of the nodes expected in a range of keys. The known nodes will
+ * list the rest in their responses.
  */
-const MIN_KNOWN_SHARE = 0.6;
+const MIN_KNOWN_FRACTION = 0.6;
 
 interface SortedNodes {
   readonly nodes: readonly EncodedContact[];
@@ -25,14 +25,14 @@ export class KnownNodes {
    * The usable nodes. Each region's responses add to them, and `trimAround` trims them to limits.sweepNodes.
    */
   readonly #byId = new Map<ContactId, EncodedContact>();
-  // The contact at which each node has failed. The node may still answer at another address.
+  // The contact that we used in each node's failed request. The node may still answer at another address.
   readonly #failedContacts = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
   // Nodes that should be holders but are unavailable. They count as holders that have not acknowledged.
   readonly #unavailableNodes = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
   #sortedCache: SortedNodes | undefined;
-  // The nodes in the finished regions, and the share of the key space that those cover.
+  // The part of the key space that is finished: how many nodes it has, and its fraction of the whole.
   #sweptNodeCount = 0;
-  #sweptShare = 0;
+  #sweptFraction = 0;
 
   get size(): number {
     return this.#byId.size;
@@ -67,7 +67,7 @@ export class KnownNodes {
     return count;
   }
 
-  /** The smallest region around a prefix that has `count` known nodes. */
+  /** The smallest region that contains `prefix` and at least `count` known nodes, or else the whole key space. */
   regionAround(prefix: number, count: number): Region {
     return regionAround(prefix, this.#sortedByKey().prefixes, count);
   }
@@ -81,14 +81,16 @@ export class KnownNodes {
   /** Counts a finished region towards the estimate of the node density. */
   onSwept(region: Region): void {
     this.#sweptNodeCount += this.inRegion(region).length;
-    this.#sweptShare += shareOf(region);
+    this.#sweptFraction += shareOf(region);
   }
 
-  /** Whether enough of the region's nodes are known, judged by the node density of the finished regions. */
+  /**
+   * Whether we know enough of the region's nodes, assuming that nodes are as dense there as in finished regions.
+   */
   covers(region: Region): boolean {
     const nodeCount = this.inRegion(region).length;
-    if (this.#sweptShare === 0 || nodeCount === 0) return false;
-    return nodeCount >= (MIN_KNOWN_SHARE * this.#sweptNodeCount * shareOf(region)) / this.#sweptShare;
+    if (this.#sweptFraction === 0 || nodeCount === 0) return false;
+    return nodeCount >= (MIN_KNOWN_FRACTION * this.#sweptNodeCount * shareOf(region)) / this.#sweptFraction;
   }
 
   /** Called when the sweep moves on to `key`. If too many nodes are known, drops those furthest from it. */

@@ -1,6 +1,6 @@
-// The final sweep of a closing node. A single request withdraws all our contacts from a holder, so the sweep
-// only has to find the holders, and a sample of the ids is enough for that. The remaining ids are sent only
-// if a holder does not support that request.
+// Withdraws all contacts of a closing node. One request makes a holder drop all our replicas, so we only have to
+// find the holders, and a sample of the ids is enough for that. The remaining ids are sent only if a holder does
+// not support that request.
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
@@ -11,14 +11,14 @@ import type { NodesQuery } from '../../../net/rpc/client.js';
 import { Sweep, type SweepDeps, type SweepTask } from './sweep.js';
 
 /**
- * How many ids the sample contains for each node in the network. The sample should reach every holder: one
- * that is missed keeps our replicas, which delays the next claim of those ids.
+ * A closing node finds its holders from a sample of its ids: this many per node in the network. The number is
+ * generous, because a missed holder keeps our replicas, which delays the next claim of those ids.
  */
 const IDS_PER_NODE = 64;
 
 export class LastSweep {
   readonly #deps: SweepDeps;
-  // Whether each node has removed all our copies. Its size is bounded by the nodes that the sweep reaches.
+  // Whether each node has dropped all our replicas. At most one entry per node that we have asked.
   readonly #dropAllResults = new LazyMap<ContactId, Promise<boolean>>();
   #hasAnyNodeDroppedAll = false;
   /** Set if a node does not support the request to drop all our replicas. */
@@ -47,7 +47,9 @@ export class LastSweep {
     return new Sweep(task, { ...this.#deps, findNode }, signal).run();
   }
 
-  /** Sends a query with withdrawals, after asking the node to drop all our replicas. */
+  /**
+   * Asks the node to drop all our replicas, then sends `query`. Omits the query's withdrawals if the node did so.
+   */
   async #dropAllThenQuery(node: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes> {
     const { findNode } = this.#deps;
     const hasDroppedAll = await this.#askOnceToDropAll(node, query.target, signal);

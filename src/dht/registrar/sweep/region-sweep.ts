@@ -1,5 +1,5 @@
-// A pure state machine that decides which keys of a region go to which node. The sweep calls `next` after
-// each round. It is done when the k closest known nodes of every key have answered and named no closer one.
+// Decides which keys of a region (see `region.ts`) go to which node in each round of requests, and does no I/O.
+// The rounds end when the holders of every key have answered, and have listed no closer node.
 
 import { closestOf } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';

@@ -1,5 +1,5 @@
-// A region is the set of all keys with a common bit prefix. If the region around a key has k nodes, it
-// contains the key's k closest nodes: by XOR distance, every key outside is further away than any inside.
+// A region is the set of all keys that start with the same bits. By XOR distance, a key is closer to everything in
+// its region than to anything outside. So if the region has 20 nodes, they are the key's 20 closest.
 
 import { PREFIX_BITS } from '../../../base/id/prefix.js';
 
@@ -18,7 +18,7 @@ export function regionOf(prefix: number, bits: number): Region {
   return { bits, first, last: first + size - 1 };
 }
 
-/** The smallest region around a prefix with `count` nodes, or the whole key space. */
+/** The smallest region that contains `prefix` and at least `count` nodes, or else the whole key space. */
 export function regionAround(prefix: number, sortedNodePrefixes: readonly number[], count: number): Region {
   for (let bits = PREFIX_BITS; bits > 0; bits--) {
     const region = regionOf(prefix, bits);

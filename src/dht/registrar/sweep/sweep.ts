@@ -1,9 +1,9 @@
-// A sweep announces or withdraws many ids at once. It goes through the ids in key order, region by region,
-// and sends each node its contacts in as few FIND-NODE requests as possible.
+// A sweep sends many contacts or withdrawals to their holders, in as few FIND-NODE requests as possible. It goes
+// through the ids in key order, one region (a range of neighbouring keys) at a time.
 //
-// The same requests discover nodes. Half of them target the current region, which confirms the k closest
-// nodes of each key. The other half target the next region, which then rarely needs a lookup. So a sweep
-// costs little more than one request per holder (bench: `announce`).
+// Each response also lists the nodes closest to the request's target. Half of the requests target the current
+// region, to reveal holders that we have missed. The others target the next region, which then rarely needs a
+// lookup. So a sweep costs little more than one request per holder (bench: `announce`).
 
 import type { Runtime } from '../../../base/contracts/runtime.js';
 import { type DisgoverError, isContactRefused } from '../../../base/errors.js';
@@ -41,7 +41,7 @@ export interface SweepDeps {
 export interface SweepTask {
   /** The field of the FIND-NODE request that carries the contacts. */
   readonly queryField: 'announced' | 'withdrawn';
-  /** Skips slow nodes instead of waiting. Set when this node is closing, or when the contacts expire soon. */
+  /** Skips slow nodes instead of waiting. Set for withdrawals, and for contacts that expire soon. */
   readonly isUrgent?: boolean;
   /** At most `KeyOrder.maxItems`. */
   readonly ids: readonly ContactId[];
@@ -105,7 +105,7 @@ export class Sweep {
   readonly #signal: Abortable;
   readonly #holderCount: number;
   readonly #frameSlots = new Semaphore(limits.sweepFrames, limits.requestsInFlight, 'announces');
-  /** Runs work in time slices. A thousand ids for each of k nodes would otherwise block the event loop. */
+  /** Runs work in time slices. Preparing a thousand ids for every holder at once would block the event loop. */
   readonly #inTimeSlice: InSlice;
 
   constructor(task: SweepTask, deps: SweepDeps, signal: Abortable) {
@@ -137,7 +137,10 @@ export class Sweep {
     return abortable(this.#deps.alarms.sleep(ms), this.#signal);
   }
 
-  /** Sends the ids of a key range, one region of neighbouring nodes at a time. */
+  /**
+   * Sends the ids of a key range, region by region. Skips an id if no nodes are found near it, and gives up the
+   * range after MAX_FAILED_LOOKUPS such ids in a row.
+   */
   async #sweepRange(order: KeyOrder, { start, end }: KeyRange): Promise<void> {
     const knownNodes = new KnownNodes();
     let failedLookups = 0;
@@ -196,8 +199,8 @@ export class Sweep {
   #lookUpNodes(key: Key, knownNodes: KnownNodes): Promise<unknown> {
     const { lookupRunner } = this.#deps;
     const timeoutMs = this.#task.isUrgent ? URGENT_LOOKUP_MS : limits.lookupMs;
-    // Only the closest few nodes have to answer. The requests that carry our contacts reach the others.
-    const answersNeeded = lookupRunner.alpha;
+    // Wait only for the closest few nodes. The others will be contacted anyway, when we send them our contacts.
+    const answersNeeded = lookupRunner.alpha; // as many as a lookup asks in parallel
     const options = { signal: this.#signal, count: answersNeeded, timeoutMs };
     return lookupRunner.run({ target: { key } }, options, (step) => {
       if (step.type !== 'failed') this.#addNodes([step.peer.contact, ...step.nodes.contacts], knownNodes);
@@ -268,12 +271,13 @@ export class Sweep {
     const allDone = Promise.all(sends.map((send) => send.then(countDone)));
     const deadline = halfDone.promise.then(() => {
       const medianMs = runtime.now() - startMs;
-      return this.#pause(URGENT_LOOKUP_MS / 2 + 2 * medianMs);
+      const minExtraWaitMs = URGENT_LOOKUP_MS / 2; // on a fast network, the median is close to 0
+      return this.#pause(minExtraWaitMs + 2 * medianMs);
     });
     await Promise.race([allDone, deadline]);
   }
 
-  /** Adds the nodes to `knownNodes`. Those that have failed recently get no request, but count as unavailable. */
+  /** Adds the nodes to `knownNodes`, except our own. Those that have failed recently are marked as unavailable. */
   #addNodes(nodes: readonly EncodedContact[], knownNodes: KnownNodes): void {
     const { lookupRunner, contacts } = this.#deps;
     knownNodes.add(nodes.filter((node) => lookupRunner.isEligible(node)));
@@ -345,8 +349,8 @@ export class Sweep {
       this.#recordRefusal(contacts[0] as EncodedContact, state);
       return true;
     }
-    // Either the response was full, or the node stopped at a contact that it refuses, without saying which.
-    // Smaller frames solve both problems.
+    // Either the response had no room for all conflicts, or the node refused a contact without saying which.
+    // Sending each half separately solves both problems.
     for (const half of halvesOf(contacts))
       if (!(await this.#sendFrame(node, target, half, state))) return false;
     return true;
@@ -401,7 +405,7 @@ function discoveryTarget(
   return keys[Math.floor(fractionOfKeys * keys.length)] as Key;
 }
 
-/** Rates a finished region by the share of its nodes that were available. */
+/** Whether enough of a finished region's nodes have acknowledged. Each node that is still available counts. */
 function ackLevelIn(region: Region, knownNodes: KnownNodes): AckLevel {
   const availableCount = knownNodes.inRegion(region).length;
   return ackLevelOf(availableCount, availableCount + knownNodes.unavailableIn(region));
