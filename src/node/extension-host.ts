@@ -91,12 +91,16 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
   }
 
   gone(contact: Contact, { isSilent = false } = {}): void {
-    const { routing, contacts, liveness, quorum } = this.#engine;
+    const { routing, contacts, liveness, quorum, options } = this.#engine;
     const node = EncodedContact.from(contact);
     const counts =
       routing.storedContactOf(node) !== undefined ||
       liveness.recentlySilentNodes().some(({ id }) => id === node.id);
+    const wasSurelyGone = liveness.isSurelyGone(node);
     routing.onGoodbye(node);
+    // A cluster also declares its members dead if a firewall rejects all our connections. So that verdict is no
+    // better evidence than a refused connection, and must not let this node renew its leases alone.
+    if (isSilent && !wasSurelyGone) liveness.markGone(node, options.runtime.now());
     contacts.onHostDied(node, isSilent);
     // The member may have restarted as a plain node, which answers, but never tells the cluster that it lives.
     if (isSilent && counts)

@@ -77,7 +77,10 @@ export class Leases {
     const group = this.#groupsByLeaseMs.get(leaseMs);
     if (group !== undefined) {
       group.count++;
-      group.earliestWonAt = Math.min(group.earliestWonAt, wonAt);
+      if (wonAt >= group.earliestWonAt) return;
+      // This claim's ballot was slow, so its lease ends sooner than the timer expects.
+      group.earliestWonAt = wonAt;
+      this.renewOrExpire();
       return;
     }
     // `#witnesses`, the nodes that renew our leases, is not kept up to date while we have no claims. Start it

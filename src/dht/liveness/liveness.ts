@@ -143,7 +143,7 @@ export class Liveness {
   /**
    * Records that a tracked node's process has left.
    * @param refusedAt When a request to the node failed. Omit it if there is better evidence: the node said that
-   *   it is closing, another node has taken its address, or the cluster has also declared it dead.
+   *   it is closing, or another node has taken its address.
    */
   markGone({ id }: EncodedContact, refusedAt?: number): void {
     const record = this.#records.get(id);

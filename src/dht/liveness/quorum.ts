@@ -212,7 +212,7 @@ export class Quorum {
       (reason) => reason,
     );
     const hasExited = error instanceof DisgoverError && !isSilence(error);
-    if (hasExited) liveness.markGone(node);
+    if (hasExited) liveness.markGone(node, this.#deps.options.runtime.now());
     return error === undefined;
   }
 

@@ -52,6 +52,16 @@ describe('an owner whose membership ends', () => {
   );
 
   it(
+    'gives up if all members refuse its connections, although its cluster declares them dead',
+    amongMembers(async (nodes) => {
+      const owned = await nodes.claim('owner', { leaseMs: 15_000 });
+      for (const member of nodes.range(0, 5)) nodes.kill(member);
+      await nodes.runtime.sleep(15_000);
+      expect(owned.stillOwns()).to.equal(false);
+    }),
+  );
+
+  it(
     'is found if it has restarted as a plain node before the cluster declares it dead',
     amongMembers(async (nodes) => {
       nodes.kill('owner');

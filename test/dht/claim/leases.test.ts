@@ -1,0 +1,32 @@
+import { expect } from 'chai';
+import { Alarms } from '../../../src/base/runtime/alarms.js';
+import { Leases, type LeasesDeps } from '../../../src/dht/claim/leases.js';
+import { Liveness } from '../../../src/dht/liveness/liveness.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+import { encodedNodeOf } from '../../support/contacts.js';
+
+describe('Leases', () => {
+  it('ends a lease in time although its slow ballot began before that of a running lease', async () => {
+    const runtime = new VirtualRuntime();
+    const cutOff = {
+      options: { runtime, k: 20 },
+      alarms: new Alarms(runtime),
+      self: { contact: encodedNodeOf('own') },
+      routing: { closest: () => ['a', 'b', 'c'].map((name) => encodedNodeOf(name)) },
+      liveness: new Liveness(runtime),
+      quorum: { ping: async () => {} },
+      registrar: { relays: [] },
+    };
+    const [slowAt, quickAt] = [runtime.now(), runtime.now() + 4_000];
+    const endedAfterMs: number[] = [];
+    const leases = new Leases(cutOff as unknown as LeasesDeps, () => {
+      endedAfterMs.push(runtime.now() - slowAt);
+      return quickAt;
+    });
+    await runtime.advance(4_000);
+    leases.add(5_000, quickAt);
+    leases.add(5_000, slowAt);
+    await runtime.advance(2_000);
+    expect(endedAfterMs[0]).to.be.within(4_500, 4_600);
+  });
+});
