@@ -36,7 +36,12 @@ export class Finding extends LookupNetwork {
     this.contacts = contacts;
     this.finder = new Finder({
       alarms: new Alarms(this.runtime),
-      self: { contact: own, isClientOnly: false, transportNames: new Set(['memory']) },
+      self: {
+        contact: own,
+        isClientOnly: false,
+        transportNames: new Set(['memory']),
+        canDial: () => this.hosts.canDial,
+      },
       contacts,
       arbitration,
       confirmer,

@@ -92,10 +92,15 @@ export class DisjointLookup implements LookupMachine {
     this.#pathByPendingRequest.get(peer)?.recordRequest(peer, lateAt);
   }
 
-  recordResponse(peer: LookupPeer, contacts: Iterable<EncodedContact>): boolean {
+  recordResponse(
+    peer: LookupPeer,
+    contacts: Iterable<EncodedContact>,
+    hasTarget?: boolean,
+    listedNodes?: readonly EncodedContact[],
+  ): boolean {
     const path = this.#pathByPendingRequest.get(peer);
     this.#pathByPendingRequest.delete(peer);
-    return path?.recordResponse(peer, contacts) ?? false;
+    return path?.recordResponse(peer, contacts, hasTarget, listedNodes) ?? false;
   }
 
   recordFailure(peer: LookupPeer, kind?: FailureKind): boolean {

@@ -67,6 +67,14 @@ class ManualLookup {
 }
 
 describe('DisjointLookup', () => {
+  it('does not take a node for a holder if it lists k closer nodes, even ones that cannot be asked', () => {
+    const manual = new ManualLookup(2, [8, 9], {});
+    manual.ask();
+    const peer = manual.peers.get(8) as LookupPeer;
+    manual.lookup.recordResponse(peer, [], true, manual.network.all(1, 2));
+    expect(peer.isHolder).to.equal(false);
+  });
+
   context('when it begins', () => {
     it('deals the known nodes to its paths, and asks one node on each', () => {
       const manual = new ManualLookup(3, [1, 2, 3, 4], {});

@@ -90,6 +90,16 @@ describe('Finder', () => {
         expect(await finding.find({ fresh: true })).to.include({ clock: 4 });
       });
 
+      it('trusts the contact of a host that it cannot dial only if the holder has confirmed it', async () => {
+        const finding = new Finding({ start: [1] });
+        const thing = hostedAt('host');
+        finding.holds.set(1, thing.contact);
+        finding.hosts.canDial = false;
+        expect(await finding.find({ fresh: true, alive: true })).to.deep.equal(thing.contact);
+        finding.ttlSeconds = 0;
+        expect(await finding.find({ fresh: true, alive: true })).to.equal(undefined);
+      });
+
       it('asks the host if the holder reports no remaining lifetime', async () => {
         const finding = new Finding({ start: [1] });
         const thing = hostedAt('host');
