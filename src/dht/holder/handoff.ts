@@ -199,8 +199,8 @@ export class Handoff {
   }
 
   /**
-   * Called when the id's current holders do not have it. Drops our copies if we are no longer a holder, because
-   * nobody tells a former holder when a registration ends or a claim replaces it.
+   * Called when a find has not found the id. Any copy that we keep as a former holder is then outdated, because
+   * withdrawals go only to the current holders.
    */
   dropIfFormerHolder(id: ContactId): void {
     const { routing, contacts } = this.#deps;

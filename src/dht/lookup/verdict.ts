@@ -59,8 +59,8 @@ export interface Findings {
   /** Nodes on another transport were not searched (`sides.ts`). Never true if all nodes use the same one. */
   readonly hasUnsearchedSide: boolean;
   /**
-   * A holder returned a registration that has ended. A holder returns only its best copy, so it may still
-   * have a valid one from another host.
+   * Whether we had to discard a holder's copy because its registration has ended. A response carries only one
+   * copy, so that holder may still have a valid one from another host.
    */
   readonly hasSeenEndedCopy: boolean;
   /** A holder got a copy from another holder, and cannot confirm it because the host is unresponsive. */
