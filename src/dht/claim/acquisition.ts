@@ -2,7 +2,8 @@
 //
 // Invariant: a claim succeeds only when at least half of the responding holders have accepted its contact.
 // Reservations last only seconds, so it is the stored copies that keep other claimants out. A holder that is
-// still verifying our address does not count, because it drops the contact if the verification fails.
+// still verifying our address does not count, because it drops the contact if the verification fails. A
+// holder with a full store does count, but the claim fails if most holders are full.
 //
 // A slow announce needs more evidence. If holders are late, this node may be cut off, so it must reach a
 // majority of the closest nodes. If the reservations may have expired, another claimant may have them by now,

@@ -7,6 +7,7 @@
 // Invariant: in a group of up to k nodes, an owner with a lease stops before its successor starts. The owner
 // measures the lease from when it *sent* the last successful round, and gives up slightly early. A claimant
 // measures from its first unanswered probe, which is later, and needs more than half of the k closest nodes.
+// `claims.ts` lists the exceptions.
 //
 // An unresponsive node remains a witness after the routing table drops it. Otherwise an owner that is cut off
 // would soon renew with just the few nodes on its side. A node that refuses connections remains a witness until

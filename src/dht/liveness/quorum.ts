@@ -3,7 +3,8 @@
 // The holders alone are too few to tell. With three replicas, two unresponsive holders could mean one broken
 // rack, or that we are cut off from everyone else. So before a find or claim ignores unresponsive holders, it
 // pings the `options.k` closest nodes and requires a majority. Unresponsive nodes count towards the total, or each
-// side of a partition would see itself as the whole group.
+// side of a partition would see itself as the whole group. If `replicas` equals k, those nodes are the holders
+// themselves, so ballots and finds count their responses and need no extra pings.
 //
 // A node that refuses the connection is assumed to have exited, and is left out of the total. That lets the
 // survivors continue when most processes crash. The price is that a firewall that splits the group by

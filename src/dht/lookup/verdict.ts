@@ -17,7 +17,7 @@
 //
 // Three further doubts each cause one retry. If no time is left for it, the verdict is:
 // - `unknown` if holders left during the search;
-// - `absent` if a holder returned a copy that had ended;
+// - `absent` if the lookup completed, and a holder returned a copy that had ended;
 // - `absent` if most holders are newly started nodes of release 0.4.0.
 
 import type { Copy } from '../contacts/copy.js';
