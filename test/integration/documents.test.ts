@@ -103,7 +103,7 @@ describe('the documents', () => {
 
   it('have an arbiter that keeps all laws', async () => {
     const arbiter = sample('priority-arbiter');
-    const check = sample('check-arbiter').replace(/^import .* from '\.\/mine\.mjs';$/m, '');
+    const check = sample('check-arbiter').replace(/^import .* from '\.\/priority\.mjs';$/m, '');
     const printed = await linesOf(inline([arbiter, check, 'console.log(ok, notes);'].join('\n')));
     expect(printed).to.deep.equal(['true []']);
   });

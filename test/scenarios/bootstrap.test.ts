@@ -352,3 +352,16 @@ describe('a source of seeds', () => {
       expect(source.readers).to.equal(0);
     }));
 });
+
+describe('a node that `expect: 1` lets start without its seeds', () => {
+  it('points to the errors of the seeds, instead of asking for seeds', () => {
+    const nodes = new SimulatedNodes(1);
+    return nodes.run(async () => {
+      const node = await nodes.start('first', ['absent'], { expect: 1 });
+      await nodes.runtime.sleep(10_000);
+      const { state, hint } = node.bootstrap.explain();
+      expect(state).to.equal('alone');
+      expect(hint).to.include('every seed has failed');
+    });
+  });
+});

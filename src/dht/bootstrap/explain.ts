@@ -125,6 +125,8 @@ function joinHint({ state, seeds }: Join, sources: readonly SourceWatch[], expec
   const nodesWithSelf = seeds.otherNodeCount + 1;
   if (state === 'joining' && nodesWithSelf < expected)
     return `${expected} nodes are expected, and ${nodesWithSelf} are named, this one included: add seeds, or expect fewer`;
+  if (state === 'alone' && nodesWithSelf > 1)
+    return 'this node is a group of its own: every seed has failed, and `expect` lets it start without them. See what each seed says';
   if (state === 'alone' && sources.length > 0)
     return 'this node is a group of its own: no source names another node. Check each source, unless other nodes will connect to this one';
   if (state === 'alone')
