@@ -177,7 +177,8 @@ export async function startAgentOn(
     await store.close();
   };
   try {
-    node = await Disgover.start({ ...(await withStore(options, store)), dial, runtime, metrics }, call);
+    const nodeOptions = await withStore(options, store, () => state === 'starting');
+    node = await Disgover.start({ ...nodeOptions, dial, runtime, metrics }, call);
     const directory = store.directory(node.id);
     const host = node;
     const formerMembers = store.peers().map(({ id }) => id as ContactId);
@@ -329,10 +330,14 @@ function defaultName({ port }: HttpOptions): string {
 }
 
 /** Adds the stored key, so that the node keeps its id, and the members of the last run as seeds. */
-async function withStore({ node, dataDir }: AgentOptions, store: Store): Promise<DisgoverOptions> {
+async function withStore(
+  { node, dataDir }: AgentOptions,
+  store: Store,
+  isStarting: () => boolean,
+): Promise<DisgoverOptions> {
   if (dataDir === undefined) return node;
   const hasId = node.identity !== undefined || node.id !== undefined;
-  const peers = formerPeers(store);
+  const peers = formerPeers(store, isStarting);
   return {
     ...node,
     ...(!hasId && { identity: await openIdentity(join(dataDir, 'node.key')) }),

@@ -30,7 +30,7 @@ const REMEMBER_MS = 5_000;
 const SETTLED_MS = 600_000;
 
 /** The members of the last run as a source of seeds; `undefined` if none are stored. */
-export function formerPeers(store: Store): BootstrapSource | undefined {
+export function formerPeers(store: Store, isStarting: () => boolean): BootstrapSource | undefined {
   const peers = store.peers();
   const seeds = peers
     .slice(0, limits.seedsPerSource)
@@ -38,7 +38,10 @@ export function formerPeers(store: Store): BootstrapSource | undefined {
   if (seeds.length === 0) return undefined;
   return {
     name: 'members of the last run',
-    fallback: recalling(peers.map(({ id }) => id as ContactId)),
+    fallback: recalling(
+      peers.map(({ id }) => id as ContactId),
+      isStarting,
+    ),
     async *seeds(signal, { runtime }) {
       yield { seeds };
       await sleep(runtime, ASKED_MS, signal);

@@ -273,6 +273,29 @@ describe('a data directory', () => {
     ),
   );
 
+  let isMoving = false;
+
+  it(
+    'does not make a running agent follow a former member that is just starting in another cluster',
+    story(
+      async ({ world, a, b, c, sleep }) => {
+        isMoving = true;
+        await b.stop();
+        await a.stop();
+        await a.start();
+        await c.stop();
+        const other = await world.add();
+        const started = c.start();
+        // The agent asks the members of its last run while one of them listens, but has not joined yet.
+        for (let i = 0; i < 5; i++) await Promise.all([a.node.bootstrap.retry().catch(() => {}), sleep(1)]);
+        await started;
+        await sleep(30_000);
+        expect(states(other)).to.deep.equal(['m2 alive', 'm3 alive']);
+      },
+      { node: (slot) => (isMoving ? { seeds: slot === 2 ? ['memory://127.1.0.4:7000'] : [] } : {}) },
+    ),
+  );
+
   let hasLink = true;
   const seedsOf = (slot: number) =>
     [slot ^ 1, ...(hasLink ? [0] : [])].map((one) => `memory://127.1.0.${one + 1}:7000`);

@@ -3,6 +3,7 @@
 
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { picked } from '../../base/runtime/random.js';
 import { type Item, itemBytes, readItems, TAG } from '../wire/codec.js';
@@ -46,12 +47,20 @@ export function isOurs(answer: readonly Item[], isKnown: (id: ContactId) => bool
   return answer.find((item) => item.type === 'company')?.ids.every(isKnown);
 }
 
-/** Returns the check for seeds from an earlier run: it rejects a node that has moved to another cluster. */
-export function recalling(formerMembers: readonly ContactId[]): Fallback {
+/**
+ * Returns the check for seeds from an earlier run: it rejects a node that has moved to another cluster.
+ *
+ * A node that is still starting cannot say which cluster it is in, so it is asked again later. We accept it only
+ * while we are starting too, because members that restart together would otherwise wait for each other.
+ */
+export function recalling(formerMembers: readonly ContactId[], isStarting: () => boolean): Fallback {
   return {
     async accepts(ask) {
       const answer = await ask(TAG, itemBytes({ type: 'recall' }));
-      return answer === undefined || isOurs(readItems(answer), (id) => formerMembers.includes(id)) !== false;
+      if (answer !== undefined)
+        return isOurs(readItems(answer), (id) => formerMembers.includes(id)) !== false;
+      if (isStarting()) return true;
+      throw new DisgoverError('NOT_READY', 'the node has not joined a cluster yet');
     },
   };
 }
