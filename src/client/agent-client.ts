@@ -137,6 +137,8 @@ export class AgentClient {
 
   /** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`. */
   constructor(options: AgentClientOptions = {}) {
+    if (typeof options === 'string' || options instanceof URL)
+      throw new DisgoverError('BAD_OPTION', 'pass the URL as an option: new AgentClient({ url })');
     this.#connection = new Connection(options);
   }
 
