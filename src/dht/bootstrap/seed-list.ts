@@ -72,7 +72,7 @@ export class SeedList {
     const listedSeeds = this.all.filter(isListed);
     const others = countByAddressKind(listedSeeds.filter(({ isSelf }) => !isSelf));
     const self = countByAddressKind(listedSeeds.filter(({ isSelf }) => isSelf));
-    // If we have found ourselves only among the IPv6 seeds, assume that one IPv4 seed is us too, and vice versa.
+    // DNS lists a dual-stack host twice. If only one of our two addresses is recognised, discount the other too.
     if (self.ipv6 > 0 && self.ipv4 === 0) others.ipv4--;
     if (self.ipv4 > 0 && self.ipv6 === 0) others.ipv6--;
     return others.notSingleIp + Math.max(others.ipv4, others.ipv6, 0);

@@ -46,7 +46,7 @@ export interface RunOptions {
   readonly burst?: boolean;
   /** Ends once `count` nodes have answered, even if closer ones are late. Default false. */
   readonly skipsLate?: boolean;
-  /** How long to wait for a late node once half of the closest have responded. Ignored with several paths. */
+  /** How long to wait for a late node once half of the closest nodes have responded. Ignored if `paths` > 1. */
   readonly patienceMs?: number;
   /** If true, the lookup first asks one node that is probably a holder, and waits for it. Default false. */
   readonly isOneHolderEnough?: boolean;

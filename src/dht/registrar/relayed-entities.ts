@@ -83,7 +83,7 @@ export class RelayedEntities {
     const ourContact = contacts.registrations.get(id);
     const winningContact = contacts.registrations.winningContact(id);
     if (input === undefined || ourContact === undefined || winningContact === undefined) return;
-    // If another host's contact has beaten ours, keep our version. A newer one would take the id from that host.
+    // If another host's contact has beaten ours, do not raise our version. That would take the id back.
     const newerVersion =
       winningContact === ourContact ? this.#buildNewerVersion(ourContact, input) : undefined;
     if (newerVersion === undefined) this.#updateAddressesOnly(ourContact);
