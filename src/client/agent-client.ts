@@ -136,10 +136,9 @@ export class AgentClient {
   readonly #connection: Connection;
 
   /** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`. */
-  constructor(options: AgentClientOptions = {}) {
-    if (typeof options === 'string' || options instanceof URL)
-      throw new DisgoverError('BAD_OPTION', 'pass the URL as an option: new AgentClient({ url })');
-    this.#connection = new Connection(options);
+  constructor(options: AgentClientOptions | string | URL = {}) {
+    const isUrl = typeof options === 'string' || options instanceof URL;
+    this.#connection = new Connection(isUrl ? { url: String(options) } : options);
   }
 
   get url(): string {

@@ -229,7 +229,7 @@ describe('AgentClient', () => {
     expect(url).to.equal(client.url);
     for (const wrong of ['', 'agent', '127.0.0.1', '127.0.0.1:99999', 'tcp://127.0.0.1:6742'])
       expectThrowsCode(() => new AgentClient({ url: wrong }), 'ERR_BAD_URL');
-    expectThrowsCode(() => new AgentClient(url as never), 'ERR_BAD_OPTION');
+    expect(new AgentClient(url).url).to.equal(url);
   });
 
   it('rejects calls and new watches with ERR_AGENT_NOT_RUNNING if no agent runs', async () => {
