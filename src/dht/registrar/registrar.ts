@@ -113,11 +113,11 @@ export class Registrar {
     const { contacts } = this.#node;
     const { calls, announcer, builder } = this.#deps;
     calls.closeError = new DisgoverError('CLOSED', 'the node is closed');
-    const registrations = contacts.releaseAll();
+    const released = contacts.releaseAll();
     if (notifiesHolders) this.#publisher.isWithdrawingAll = true;
-    else registrations.clear();
+    else released.clear();
     const allSent = announcer.withdrawAll(
-      registrations,
+      released,
       (registration) => builder.withdrawalOf(registration),
       () => patience.onProgress(),
     );
