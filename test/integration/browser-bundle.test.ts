@@ -35,6 +35,9 @@ async function read(entryPoints: readonly string[], options: BuildOptions = {}) 
   };
 }
 
+/** An entry that only re-exports from the chunks has no source map. */
+const hasCode = (path: string) => readFileSync(join(folder, path), 'utf8').includes('(');
+
 describe('the bundle for browsers', () => {
   it('imports only its own modules, and never calls require', async () => {
     const { inputs } = await read(all);
@@ -53,7 +56,7 @@ describe('the bundle for browsers', () => {
   });
 
   it('has the text of each source in its source maps', async () => {
-    for (const path of Object.keys((await read(all)).inputs)) {
+    for (const path of Object.keys((await read(all)).inputs).filter(hasCode)) {
       const { sources, sourcesContent } = JSON.parse(readFileSync(join(folder, `${path}.map`), 'utf8'));
       expect(sourcesContent, path).to.have.lengthOf(sources.length).and.not.include(null);
     }
@@ -61,10 +64,12 @@ describe('the bundle for browsers', () => {
 
   it('has each source file once across the entry points of a node', async () => {
     const { inputs } = await read(all.filter((name) => name !== 'client.js'));
-    const sources = Object.keys(inputs).flatMap((path): string[] => {
-      const map = JSON.parse(readFileSync(join(folder, `${path}.map`), 'utf8'));
-      return map.sources.map((source: string) => join(path, '..', source));
-    });
+    const sources = Object.keys(inputs)
+      .filter(hasCode)
+      .flatMap((path): string[] => {
+        const map = JSON.parse(readFileSync(join(folder, `${path}.map`), 'utf8'));
+        return map.sources.map((source: string) => join(path, '..', source));
+      });
     expect(sources.filter((source) => source.endsWith('src/base/errors.ts'))).to.have.lengthOf(1);
     expect(sources.filter((source, i) => sources.indexOf(source) < i)).to.deep.equal([]);
   });
