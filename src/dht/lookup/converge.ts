@@ -1,5 +1,5 @@
 // Sends a query to the nodes closest to a key, in two steps:
-// 1. A normal lookup learns who they are. It ends when the closest few (3 by default) have responded.
+// 1. A normal lookup finds those nodes. It ends when the closest few (3 by default) have responded.
 // 2. The query goes to all of them at once. That takes 1 round trip, instead of 9 to 10 with 3 nodes at a time.
 //
 // Only step 2 carries a contact to store or withdraw. Otherwise nodes along the way would store replicas that the
