@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { expect } from 'chai';
-import { type Link, limits, type TransportInfo } from '../../src/plugin.js';
+import { type Link, type LinkCloseReason, limits, type TransportInfo } from '../../src/plugin.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
 import { type RawPair, received, tcpFrame, tcpPair, wsFrame, wsPair } from './raw-pairs.js';
@@ -77,44 +77,50 @@ for (const { name, make, pairOf, frameOf, headerBytes, closeBytes, lastBytes } o
     });
 
     context('with a peer that does not read', () => {
-      /** Sends until the kernel takes no more. */
+      /** Sends until the kernel takes no more. It may take more later, even if the peer has read nothing. */
       const fill = () => {
         while (link.send(Buffer.alloc(1_000)));
       };
 
-      it('stops reading until the peer reads', async () => {
-        const { frames, closed } = listenTo(link);
-        fill();
-        expect(link.isCongested).to.equal(true);
-        peer.write(frameOf('a'));
-        await otherLinkCarriesAFrame();
-        expect(frames).to.deep.equal([]);
-        peer.resume();
-        await once(peer, 'data');
-        peer.end();
-        expect((await closed)?.code).to.equal('LINK_LOST');
-        expect(frames).to.deep.equal(['a']);
-        expect(link.isCongested).to.equal(false);
-      });
-
-      it('keeps the frames of a chunk until the peer reads', async () => {
-        const frames: string[] = [];
-        const closed = new Promise((resolve) =>
+      /** Opens the link, and notes for each frame whether the link was congested when it was delivered. */
+      const noteDeliveries = (afterFrame?: (text: string) => void) => {
+        const deliveries: { text: string; wasCongested: boolean }[] = [];
+        const closed = new Promise<LinkCloseReason | undefined>((resolve) =>
           link.open({
             onFrame: (frame) => {
-              if (frames.push(Buffer.from(frame).toString()) === 1) fill();
+              const text = Buffer.from(frame).toString();
+              deliveries.push({ text, wasCongested: link.isCongested === true });
+              afterFrame?.(text);
             },
             onPartialFrame: () => undefined,
             onClose: resolve,
           }),
         );
+        return { deliveries, closed };
+      };
+
+      it('stops reading until the peer reads', async () => {
+        const { deliveries, closed } = noteDeliveries();
+        fill();
+        expect(link.isCongested).to.equal(true);
+        peer.write(frameOf('a'));
+        await otherLinkCarriesAFrame();
+        peer.resume();
+        await once(peer, 'data');
+        peer.end();
+        expect((await closed)?.code).to.equal('LINK_LOST');
+        expect(deliveries).to.deep.equal([{ text: 'a', wasCongested: false }]);
+        expect(link.isCongested).to.equal(false);
+      });
+
+      it('keeps the frames of a chunk until the peer reads', async () => {
+        const { deliveries, closed } = noteDeliveries((text) => text === 'a' && fill());
         peer.write(Buffer.concat(['a', 'b', 'c'].map(frameOf)));
         await otherLinkCarriesAFrame();
-        expect(frames).to.deep.equal(['a']);
         peer.resume();
         peer.end();
         await closed;
-        expect(frames).to.deep.equal(['a', 'b', 'c']);
+        expect(deliveries).to.deep.equal(['a', 'b', 'c'].map((text) => ({ text, wasCongested: false })));
       });
 
       it('ends with SLOW_READER when more than 128 KiB are queued', async () => {
