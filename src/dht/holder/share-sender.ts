@@ -311,8 +311,9 @@ export class ShareSender {
     while (idsToSend.size > 0) {
       const hasArrived = await this.#send(newcomer, drain(idsToSend));
       if (!hasArrived) {
-        // Forget the failed transfer, so that the newcomer's next request restarts it.
-        this.forget(session);
+        // Forget the failed transfer, so that the newcomer's next request restarts it. If a newer transfer
+        // has replaced it, that one continues.
+        if (this.#newcomers.get(session) === newcomer) this.forget(session);
         return;
       }
     }

@@ -5,6 +5,7 @@
 // when it returns.
 
 import type { DisgoverError } from '../../base/errors.js';
+import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { keyOfId } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
@@ -15,9 +16,9 @@ import type { NodeDeps } from '../deps.js';
 import { isSilence } from '../liveness/liveness.js';
 import { times } from '../times.js';
 import { addForReceiver, sendCopies } from './handoff-frames.js';
-import type { Holdings } from './holdings.js';
+import { type Holdings, hostExcludedFromHolding } from './holdings.js';
 
-export type StandInDeps = Pick<NodeDeps, 'alarms' | 'options' | 'routing' | 'client'>;
+export type StandInDeps = Pick<NodeDeps, 'alarms' | 'options' | 'self' | 'routing' | 'client'>;
 
 /** A closing node has usually exited within this time after sending its last copy. */
 const SENDER_EXIT_MS = limits.closeMs / 2;
@@ -56,16 +57,16 @@ export class StandIn {
     for (const [holder, ids] of idsByHolder) void this.#deliver(holder, ids);
   }
 
-  /** The nodes closest to the id, or none if this node is itself a holder. */
+  /** The id's holders, or none if this node is one of them. */
   #holdersToForwardTo(id: ContactId): readonly EncodedContact[] {
-    const { routing, options } = this.#deps;
+    const { self, routing, options } = this.#deps;
     const key = keyOfId(id);
-    const host = this.#holdings.copiesOf(id)[0]?.host;
-    const closestNodes = routing.closest(key, options.replicas);
-    // A host is not a holder of its own contact. If it is among the closest nodes, one more node is a holder.
-    const includesHost = closestNodes.some((node) => node.id === host);
-    const isSelfHolder = routing.isAmongClosest(key, includesHost ? options.replicas + 1 : options.replicas);
-    return isSelfHolder ? [] : closestNodes;
+    const excludedHost = hostExcludedFromHolding(this.#holdings.copiesOf(id));
+    // One extra, in case the excluded host is among them.
+    const closestNodes = routing.closest(key, options.replicas + 1);
+    const candidates = [self.contact, ...closestNodes.filter((node) => node.id !== excludedHost)];
+    const holders = closestOf(key, candidates, options.replicas);
+    return holders.includes(self.contact) ? [] : holders;
   }
 
   /** Sends the ids' copies to one holder. While it does not respond, retries for up to times.silentNodeMs. */
