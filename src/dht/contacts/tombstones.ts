@@ -37,7 +37,11 @@ export class Tombstones {
   /** The id's withdrawn contact. Looks for a tombstone that applies only to `sender`, then for a general one. */
   get(id: ContactId, sender?: ContactId): EncodedContact | undefined {
     if (this.size === 0) return undefined;
-    const tombstone = this.#tombstones.get(keyFor(id, sender)) ?? this.#tombstones.get(id);
+    return this.#unexpiredContact(keyFor(id, sender)) ?? this.#unexpiredContact(id);
+  }
+
+  #unexpiredContact(key: string): EncodedContact | undefined {
+    const tombstone = this.#tombstones.get(key);
     return tombstone !== undefined && tombstone.expiresAt > this.#now() ? tombstone.contact : undefined;
   }
 
