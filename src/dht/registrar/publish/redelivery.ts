@@ -90,8 +90,7 @@ export class Redelivery {
   }
 
   #hasRoomFor(receiverKey: string): boolean {
-    const isAlreadyQueued = (this.#deliveries.get(receiverKey)?.ids.size ?? 0) > 0;
-    return isAlreadyQueued || this.#deliveries.size < limits.sweepHosts;
+    return this.#deliveries.has(receiverKey) || this.#deliveries.size < limits.sweepHosts;
   }
 
   #retryLater(receiverKey: string, delivery: Delivery): Alarm {

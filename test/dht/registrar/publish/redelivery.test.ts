@@ -76,6 +76,16 @@ describe('Redelivery', () => {
     expect(redelivery.size).to.equal(limits.sweepHosts);
   });
 
+  it('accepts another id for a node that it is sending to, even if it can remember no further node', async () => {
+    const host = new Host();
+    host.redelivery.toHolder(holder, a.id);
+    for (let i = 1; i < limits.sweepHosts; i++) host.redelivery.toHost(hostedAt(`host-${i}`, {}, 'a'));
+    await host.runtime.advance(5_050);
+    host.redelivery.toHolder(holder, b.id);
+    await host.runtime.advance(MINUTE);
+    expect(host.arrived).to.deep.equal([[a], [b]]);
+  });
+
   it('sends nothing more and keeps no timer when it is closed', async () => {
     const host = Object.assign(new Host(), { isReachable: false });
     host.redelivery.toHolder(holder, a.id);
