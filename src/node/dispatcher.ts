@@ -68,7 +68,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     reports.emitTableChange('nodeAdded', node);
     bootstrap.onNodeAdded(node);
     registrar.onNodeAdded(node);
-    handoff.sender.onNodeJoined(node);
+    handoff.onNodeAdded(node);
   }
 
   onRemoved(node: EncodedContact): void {

@@ -195,3 +195,42 @@ describe('a contact whose holders change', () => {
       expect((await nodes.get('again-7').find(id))?.data).to.equal('here');
     }));
 });
+
+describe('a node that meets a running group', () => {
+  const inGroup = (scenario: (nodes: SimulatedNodes, handedOver: HandedOver[]) => Promise<void>) => {
+    const nodes = new SimulatedNodes(1, { k: 8 }, { latencyMs: 5 });
+    const handedOver: HandedOver[] = [];
+    return nodes.run(async () => {
+      for (let i = 0; i < 12; i++) {
+        const host = `node-${i}`;
+        const transport = overheard(memory({ network: nodes.network, host, port: 1 }), (message) => {
+          if (message.type === 'findNode') handedOver.push(...(message.handedOver ?? []));
+        });
+        await nodes.start(host, i === 0 ? [] : ['node-0'], { transport });
+      }
+      await nodes.runtime.sleep(MINUTE);
+      await scenario(nodes, handedOver);
+    });
+  };
+
+  it('does not send the group the replicas that it has just received', () =>
+    inGroup(async (nodes, handedOver) => {
+      for (let i = 0; i < 50; i++) await nodes.get(`node-${i % 12}`).register({ name: `lamp-${i}` });
+      await nodes.start('newcomer', ['node-0']);
+      await nodes.runtime.sleep(SOON_MS);
+      expect(isHolding(nodes.get('newcomer'))).to.equal(true);
+      expect(handedOver).to.have.length(0);
+    }));
+
+  it('sends the group the replicas that it got while it was alone', () =>
+    inGroup(async (nodes, handedOver) => {
+      const heal = nodes.network.partition(['loner', 'client'], [...nodes.byName.keys()]);
+      await nodes.start('loner', ['node-0']);
+      const client = await nodes.start('client', ['loner'], { listen: false });
+      await client.register({ id, data: 'here' });
+      nodes.network.freeze('client');
+      heal();
+      await nodes.runtime.sleep(MINUTE);
+      expect(handedOver.map(({ contact }) => contact.id)).to.include(id);
+    }));
+});

@@ -76,6 +76,8 @@ export class Handoff {
   readonly #standIn: StandIn;
   readonly #startedAt: number;
   #departure: Departure | undefined;
+  /** Whether this node came to the group without replicas, and is still getting to know it. */
+  #isNewcomer = false;
 
   constructor(deps: HandoffDeps) {
     this.#deps = deps;
@@ -172,6 +174,20 @@ export class Handoff {
   settledNodesNear(newcomer: EncodedContact, reach: Reach): readonly EncodedContact[] {
     if (this.share.isSettled) return this.shareSender.settledNodesNear(newcomer, reach);
     return closestOf(newcomer.key, this.share.nodesToRecommend, this.#deps.options.k);
+  }
+
+  /**
+   * Called when a node enters the routing table. That node may be a new holder, which needs replicas from us.
+   *
+   * If this node is the newcomer, however, it is only meeting the nodes that were there before it. They already
+   * have the replicas that it is receiving, so it sends them none.
+   */
+  onNodeAdded(node: EncodedContact): void {
+    const { routing, contacts } = this.#deps;
+    const isFirstPeer = routing.size === 1;
+    if (isFirstPeer) this.#isNewcomer = contacts.held.size === 0;
+    else if (this.share.isSettled) this.#isNewcomer = false;
+    if (!this.#isNewcomer) this.sender.onNodeJoined(node);
   }
 
   /** Starts monitoring the other holders, and forwards the new copy if the id's holders are changing. */
