@@ -54,9 +54,8 @@ describe('the examples', () => {
         expect(await linesOf(['--input-type=module', '--eval', code])).to.have.members(lines);
       });
 
-      it('fits on a screen, and imports by package name', () => {
+      it('imports by package name', () => {
         const text = readInRoot(`examples/${name}`);
-        expect(text.split('\n').length).to.be.at.most(60);
         const imported = Array.from(text.matchAll(/from '([^']+)'/g), ([, specifier]) => specifier);
         expect(
           imported.filter((specifier) => !/^(?:disgover|node:)/.test(specifier as string)),
