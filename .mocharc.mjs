@@ -7,6 +7,8 @@ export default {
     'unhandled-rejections=strict',
     'disable-warning=DisgoverWarning',
     'disable-warning=DEP0205', // Node 26 prefers `registerHooks`, which Node 20 lacks.
+    // Simulations make much short-lived garbage. A larger young generation saves a tenth of their time.
+    'max-semi-space-size=64',
   ],
   require: ['test/support/seed.ts', 'test/support/state-home.ts', 'test/support/leaks.ts'],
   // leaks.ts reports what is left open, so nothing is hidden by this.

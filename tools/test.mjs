@@ -1,6 +1,6 @@
 // `npm test` runs the quick tests in several processes, and ends with a summary.
-// With `--all`, it also runs the slow files, and all tests at their full sizes.
-// `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files.
+// With `--all`, it also runs the slow files and the tests marked `@slow`, and all tests at their full sizes.
+// `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files, including their slow tests.
 // Other options are passed to mocha.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -36,6 +36,10 @@ const computing = [
   ...(runsAll ? [longest] : []),
   ...files.filter((file) => file !== longest && !waiting.includes(file)),
 ];
+
+// mocha accepts only one filter, so the caller's own replaces ours.
+const hasFilter = options.some((option) => /^(?:-[fg]|--f?grep)\b/.test(option));
+const filter = runsAll || hasFilter ? [] : ['--fgrep=@slow', '--invert'];
 
 const folder = mkdtempSync(join(tmpdir(), 'disgover-test-'));
 const children = [];
@@ -76,8 +80,8 @@ const lanes = await Promise.all(
   hasFiles
     ? [run('tests', [])]
     : [
-        run('real time', ['--parallel', `--jobs=${cores + 1}`, ...waiting]),
-        run('virtual time', ['--parallel', `--jobs=${Math.max(2, cores)}`, ...computing], 4),
+        run('real time', ['--parallel', `--jobs=${cores + 1}`, ...filter, ...waiting]),
+        run('virtual time', ['--parallel', `--jobs=${Math.max(2, cores)}`, ...filter, ...computing], 4),
       ],
 );
 const passed = lanes.reduce((sum, lane) => sum + lane.passed, 0);

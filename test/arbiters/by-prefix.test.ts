@@ -61,7 +61,7 @@ describe('byPrefix', () => {
         .with.property('code', 'ERR_BAD_OPTION');
   });
 
-  it('carries signed names, sets, standbys and claims among 24 nodes with 3 replicas', async () => {
+  it('carries signed names, sets, standbys and claims among 24 nodes with 3 replicas @slow', async () => {
     const nodes = new SimulatedNodes(1, { replicas: 3, logger });
     await nodes.run(async () => {
       for (let i = 0; i < 24; i++) await nodes.start(`n${i}`, i ? ['n0'] : [], mixed(`key ${i}`));

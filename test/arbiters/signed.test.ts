@@ -349,7 +349,7 @@ describe('signed', () => {
       expectRefusal(holder.ask(forgery(-1), { from }), 'RATE_LIMITED');
     });
 
-    it('limits the checks a second across all peers, and never checks a signature twice', () => {
+    it('limits the checks a second across all peers, and never checks a signature twice @slow', () => {
       const { arbiterAdmission } = signed();
       const context = { known: undefined, isWithdrawal: false, isFromHost: true, isAnnounced: true };
       const contacts = Array.from({ length: limits.signaturesPerSecond + 1 }, (_, i) =>

@@ -20,7 +20,7 @@ function mixed(scenario: (world: SimulatedClusters) => Promise<void>): Promise<v
 
 describe("a member's registration that a plain node has outranked", () => {
   for (const end of ['unregisters', 'crashes'])
-    it(`is listed again when that node ${end}`, () =>
+    it(`is listed again when that node ${end} @slow`, () =>
       mixed(async (world) => {
         await world.get('plain-0').register({ id, data: 'plain' });
         await world.runtime.sleep(2_000);
@@ -31,7 +31,7 @@ describe("a member's registration that a plain node has outranked", () => {
         expect(world.clusters().flatMap(listed)).to.deep.equal(Array(4).fill('printer'));
       }));
 
-  it('loses at all members, although the two hosts cannot reach each other', () =>
+  it('loses at all members, although the two hosts cannot reach each other @slow', () =>
     mixed(async (world) => {
       world.network.partition(['node-1'], ['plain-0']);
       await world.get('plain-0').register({ id, data: 'plain' });

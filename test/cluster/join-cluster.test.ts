@@ -212,7 +212,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'converges after two halves were partitioned for minutes',
+    'converges after two halves were partitioned for minutes @slow',
     run(async (world) => {
       await world.joinMany(10);
       await world.runtime.sleep(30_000);

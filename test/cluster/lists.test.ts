@@ -166,7 +166,7 @@ describe('the lists of a cluster', () => {
   });
 
   for (const leases of [false, true])
-    it(`keep a set ${leases ? 'with' : 'without'} leases findable for other nodes when one of its hosts has died`, async () => {
+    it(`keep a set ${leases ? 'with' : 'without'} leases findable for other nodes when one of its hosts has died @slow`, async () => {
       const hosts = ['a', 'b', 'c'];
       for (const dying of hosts) {
         const nodes = new SimulatedNodes(1, gSet({ path: 'workers', leases }));

@@ -42,7 +42,7 @@ describe('a program that is killed and started again at its address', () => {
 
 describe('a set with leases', () => {
   it(
-    'loses the part of a killed member in finds, too, and keeps that of a node outside the cluster',
+    'loses the part of a killed member in finds, too, and keeps that of a node outside the cluster @slow',
     story(
       async ({ world, a, sleep }) => {
         const { network, runtime } = world;
@@ -75,7 +75,7 @@ describe('a set with leases', () => {
 
 describe('a member that returns from a partition', () => {
   it(
-    'does not make the other members declare each other dead',
+    'does not make the other members declare each other dead @slow',
     story(async ({ world, a, b, c, sleep }) => {
       const others = [b, c, await world.add(), await world.add()];
       for (const other of others) await put(other, `at-${other.slot}`, {});

@@ -183,7 +183,7 @@ describe('Services', () => {
     expect(list.get('billing')).to.deep.include({ number: 5 });
   });
 
-  it('remembers the numbers of 10,000 services that have ended', async () => {
+  it('remembers the numbers of 10,000 services that have ended @slow', async () => {
     const { services, end } = started();
     for (let i = 0; i <= 10_000; i++) {
       await services.register(`service-${i}`, { id: { name: 'a' } });

@@ -144,7 +144,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'that is degraded shows no member as left',
+    'that is degraded shows no member as left @slow',
     controlled(async (world) => {
       await world.begin();
       for (const name of ['b', 'c', 'd']) await world.join(name, ['a']);
@@ -175,7 +175,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'takes back a member that missed a change of epoch, and revives no ended registration',
+    'takes back a member that missed a change of epoch, and revives no ended registration @slow',
     controlled(async (world) => {
       const control = world.controller();
       await world.begin({ control });
@@ -197,7 +197,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'admits a node again whose membership ended during a partition',
+    'admits a node again whose membership ended during a partition @slow',
     controlled(async (world) => {
       const a = await world.begin();
       for (const name of ['b', 'c']) await world.join(name, ['a']);
@@ -213,7 +213,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'lists no node that is not admitted, even if a member knows that node',
+    'lists no node that is not admitted, even if a member knows that node @slow',
     controlled(async (world) => {
       const a = world.controller({ admit: () => 'guest' });
       await world.begin({ control: a });

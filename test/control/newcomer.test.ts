@@ -4,7 +4,7 @@ import { sized } from '../support/size.js';
 
 describe('a newcomer in a cluster of three with a control plane', () => {
   for (const seed of ['leader', 'b'] as const)
-    it(`gets no registration rows from the leader if its seed is ${seed}`, async () => {
+    it(`gets no registration rows from the leader if its seed is ${seed} @slow`, async () => {
       expect(await rowsFromLeader(sized(300, 1_000), seed)).to.equal(0);
     });
 });

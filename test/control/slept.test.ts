@@ -12,7 +12,7 @@ describe('a member that was off while another epoch began, and has kept its list
   // After ten minutes it is no member any more.
   for (const minutes of [2, sized(11, 20)])
     it(
-      `rejoins by itself after ${minutes} minutes, and revives no deleted registration`,
+      `rejoins by itself after ${minutes} minutes, and revives no deleted registration @slow`,
       controlled(async (world) => {
         const control = world.controller();
         await world.begin({ control });

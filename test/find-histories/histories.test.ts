@@ -26,7 +26,7 @@ describe('plain nodes under faults', function () {
 });
 
 describe('a history of plain nodes', () => {
-  it('has the same trace in each run', async () => {
+  it('has the same trace in each run @slow', async () => {
     const traces: string[][] = [[], []];
     for (const trace of traces) await run(historyOf(1), { print: (line) => trace.push(line) });
     expect(traces[0]).to.have.length.above(50).and.deep.equal(traces[1]);

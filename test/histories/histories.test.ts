@@ -24,7 +24,7 @@ describe('agents and programs under faults', function () {
 });
 
 describe('a history with a control plane', () => {
-  it('agrees with the model without steps, and logs the control state of each member', async () => {
+  it('agrees with the model without steps, and logs the control state of each member @slow', async () => {
     const lines: string[] = [];
     const history = historyOf(1, 0, true);
     expect(await run(history, (line) => lines.push(line))).to.equal(undefined);

@@ -586,7 +586,7 @@ describe('Disgover', () => {
         expect(nodes.runtime.now() - startMs).to.be.within(300, 320);
       }));
 
-    it('rejects with ERR_BUSY when the queue of finds is full', () =>
+    it('rejects with ERR_BUSY when the queue of finds is full @slow', () =>
       withNodes(3, async (nodes, node) => {
         nodes.network.partition(['node-0'], ['node-1', 'node-2']);
         const most = limits.searches + limits.searchesQueued;

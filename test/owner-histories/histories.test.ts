@@ -29,7 +29,7 @@ describe('owners through deploys, scaling and stalls', function () {
 });
 
 describe('a history of owners', () => {
-  it('has the same trace in each run', async () => {
+  it('has the same trace in each run @slow', async () => {
     const traces: string[][] = [[], []];
     for (const trace of traces) await run(historyOf(1), { print: (line) => trace.push(line) });
     expect(traces[0]).to.have.length.above(50).and.deep.equal(traces[1]);

@@ -128,7 +128,7 @@ describe('a group', () => {
       expect([a.state, b.state]).to.deep.equal(['joined', 'joined']);
     }));
 
-  it(`admits ${BURST} nodes that start within a second with the same two seeds`, () =>
+  it(`admits ${BURST} nodes that start within a second with the same two seeds @slow`, () =>
     world(7, async (nodes) => {
       await nodes.startCrowd('seed', 2, 0, ['seed0', 'seed1']);
       await nodes.runtime.sleep(MINUTE);

@@ -232,7 +232,7 @@ describe('claim', () => {
         count,
       ));
 
-  it('loses to the owner just after new nodes have replaced all holders, and a find has it', () =>
+  it('loses to the owner just after new nodes have replaced all holders, and a find has it @slow', () =>
     world(
       { replicas: 3 },
       async (nodes) => {
@@ -318,7 +318,7 @@ describe('claim', () => {
       expect((await next.claim({ name }, { timeoutMs: 2_000 })).isMine).to.equal(true);
     }));
 
-  it('does not take a name whose copies full holders have evicted', () =>
+  it('does not take a name whose copies full holders have evicted @slow', () =>
     world(
       { replicas: 3, heldBytes: 65_536 },
       async (nodes) => {
@@ -392,7 +392,7 @@ describe('claim', () => {
       }
     }));
 
-  it('lets thousands of calls share requests', () =>
+  it('lets thousands of calls share requests @slow', () =>
     world({}, async (nodes) => {
       const host = nodes.any();
       const { frames } = nodes.network.counts;

@@ -84,7 +84,7 @@ describe('watch', () => {
       expect(dataOf(seen)).to.deep.equal([{ of: ['a'] }, { of: ['a', 'b'] }, { of: ['b'] }]);
     }));
 
-  it('sees a register after new nodes have replaced all holders', () =>
+  it('sees a register after new nodes have replaced all holders @slow', () =>
     world(
       {},
       async (nodes) => {
@@ -122,7 +122,7 @@ describe('watch', () => {
       expect(dataOf(seen)).to.deep.equal([1, undefined]);
     }));
 
-  it('sees within 10 s that the host of 1,500 ids is frozen', () =>
+  it('sees within 10 s that the host of 1,500 ids is frozen @slow', () =>
     world(
       { replicas: 3 },
       async (nodes) => {

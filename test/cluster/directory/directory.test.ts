@@ -204,7 +204,7 @@ describe('the rows of ended runs', () => {
     return { ...table(rows, origin), ...(hasStates && { hasStates }) };
   };
 
-  it('do not count towards the limit, and those of programs are evicted first', () => {
+  it('do not count towards the limit, and those of programs are evicted first @slow', () => {
     const [agent, program] = [idOf('agent'), idOf('program')];
     const hidden = new Set([agent, program]);
     const directory = directoryOf({ isHidden: (origin) => hidden.has(origin) });

@@ -109,7 +109,7 @@ describe('tombstones of rows', () => {
     expect([set.of(db.id), changed]).to.deep.equal([[], []]);
   });
 
-  it('beyond the limit are evicted oldest first, alike at each member, and are not accepted again', () => {
+  it('beyond the limit are evicted oldest first, alike at each member, and are not accepted again @slow', () => {
     const all = many(limits.rowTombstones + 15);
     const oldest = all.slice(0, 30);
     const { set, changed } = setOf(all);

@@ -72,7 +72,7 @@ describe('members of a cluster', () => {
     expect(healedMs).to.be.below(15_000);
   });
 
-  it('have about the same traffic in a large cluster as in a small one', () => {
+  it('have about the same traffic in a large cluster as in a small one @slow', () => {
     const [small, large] = [100, sized(400, 1_000)].map((members) =>
       measureLoad(deps, { members, seed: 1 }),
     ) as [number, number];

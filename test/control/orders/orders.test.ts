@@ -46,7 +46,7 @@ describe('orders', () => {
   );
 
   it(
-    'double in one decision when the members double',
+    'double in one decision when the members double @slow',
     controlled(async (world) => {
       const control = world.controller();
       await world.begin({ control });
@@ -86,7 +86,7 @@ describe('orders', () => {
   );
 
   it(
-    'stay unchanged at every member while the control plane is degraded',
+    'stay unchanged at every member while the control plane is degraded @slow',
     controlled(async (world) => {
       const names = await nine(world);
       await world.runtime.sleep(5_000);

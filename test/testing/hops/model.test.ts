@@ -52,7 +52,7 @@ describe('the model', () => {
     });
   });
 
-  it('finds an entity in 1.30 hops, 3.9 requests and 1.05 round trips, always asking alpha at a time', () => {
+  it('finds an entity in 1.30 hops, 3.9 requests and 1.05 round trips, always asking alpha at a time @slow', () => {
     const outcomes = run({ target: 'entity', plain: true });
     expect(successOf(outcomes)).to.equal(1);
     expect(hopsOf(outcomes)).to.be.closeTo(1.3, 0.06);
@@ -69,7 +69,7 @@ describe('the model', () => {
   });
 
   context('in rounds', () => {
-    it("needs the 1.93 hops of ProbeLab's RFM 19.1 among 25,000 nodes with alpha 10", () => {
+    it("needs the 1.93 hops of ProbeLab's RFM 19.1 among 25,000 nodes with alpha 10 @slow", () => {
       const outcomes = run({
         rounds: true,
         target: 'entity',
@@ -100,7 +100,7 @@ describe('the model', () => {
     expect(hopsOf(run({ k: 8, target: 'entity' }))).to.be.closeTo(1.83, 0.07);
   });
 
-  it('needs 0.93 hops one request at a time', () => {
+  it('needs 0.93 hops one request at a time @slow', () => {
     expect(hopsOf(run({ alpha: 1 }))).to.be.closeTo(0.927, 0.06);
   });
 
@@ -132,7 +132,7 @@ describe('the model', () => {
   });
 
   // A share near 0.75 of 600 lookups has a standard error of 0.018.
-  context('when three in ten nodes lie', () => {
+  context('when three in ten nodes lie @slow', () => {
     const lying = { adversaries: 0.3, nodes: 10_000, seed: 1, lookups: 600 };
 
     it('often fails on one path with forged contacts, and rarely on four paths', () => {

@@ -43,7 +43,7 @@ async function failureOf(scenario: Scenario): Promise<ScenarioFailure> {
 }
 
 describe('runScenario', () => {
-  it('gives the same result and trace hash for the same seed, under churn, loss and partitions', async () => {
+  it('gives the same result and trace hash for the same seed, under churn, loss and partitions @slow', async () => {
     const hashes = new Set<string>();
     const seeds = sized([1, 2], [1, 2, 3]);
     for (const seed of seeds) {

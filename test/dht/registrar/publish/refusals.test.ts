@@ -53,7 +53,7 @@ describe('a registration that other nodes refuse to hold', () => {
       },
     ));
 
-  it('is reported once, however often it is announced, and again when it is registered anew', () =>
+  it('is reported once, however often it is announced, and again when it is registered anew @slow', () =>
     withHost(
       (nodes) => ({ ...keyed(nodes), ...signed() }),
       keyed,
