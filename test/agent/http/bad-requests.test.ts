@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { expect } from 'chai';
 import type { Agent, AgentOptions } from '../../../src/agent/index.js';
 import { DisgoverError } from '../../../src/base/errors.js';
@@ -30,6 +31,19 @@ interface Case {
 }
 
 const put = `PUT /v1/contacts/${printer}`;
+const shortLimits = { requestMs: 100, headersMs: 50 };
+
+/** Suspends the short limits until the next headers are read, because a busy process reads them late. */
+function awaitHeaders(agent: Agent): void {
+  const limit = (limits: object) =>
+    agent.reload({ node: { transport: [] }, http: { host: '127.0.0.1', port: 0, limits } });
+  const onHeaders = () => {
+    unsubscribe('http.server.request.start', onHeaders);
+    limit(shortLimits);
+  };
+  limit({});
+  subscribe('http.server.request.start', onHeaders);
+}
 
 /** With an agent that has these options, and to which `happens` has happened. */
 const tables: readonly (readonly [
@@ -125,7 +139,7 @@ const tables: readonly (readonly [
   ],
   [
     'without tokens',
-    { limits: { requestMs: 100, headersMs: 50 } },
+    {},
     [
       { what: 'an empty body', request: put, headers: [JSON_TYPE], status: 400, code: 'BAD_JSON' },
       {
@@ -200,23 +214,6 @@ const tables: readonly (readonly [
         status: 413,
         code: 'BODY_TOO_LARGE',
         says: { connection: 'close' },
-      },
-      {
-        what: 'a body in chunks without end',
-        request: put,
-        headers: [JSON_TYPE, 'Transfer-Encoding: chunked'],
-        body: '1\r\n{\r\n',
-        message: 'raise limits.request_ms',
-        status: 408,
-        code: 'REQUEST_TIMEOUT',
-      },
-      {
-        what: 'headers without end',
-        request: 'GET /v1/members',
-        headers: [NO_END],
-        message: 'raise limits.headers_ms',
-        status: 408,
-        code: 'REQUEST_TIMEOUT',
       },
       {
         what: '65 headers',
@@ -462,6 +459,36 @@ const tables: readonly (readonly [
         code: 'BAD_JSON',
       },
     ],
+  ],
+  [
+    'with little time for headers',
+    { limits: shortLimits },
+    [
+      {
+        what: 'headers without end',
+        request: 'GET /v1/members',
+        headers: [NO_END],
+        message: 'raise limits.headers_ms',
+        status: 408,
+        code: 'REQUEST_TIMEOUT',
+      },
+    ],
+  ],
+  [
+    'with little time for a body',
+    { limits: shortLimits },
+    [
+      {
+        what: 'a body in chunks without end',
+        request: put,
+        headers: [JSON_TYPE, 'Transfer-Encoding: chunked'],
+        body: '1\r\n{\r\n',
+        message: 'raise limits.request_ms',
+        status: 408,
+        code: 'REQUEST_TIMEOUT',
+      },
+    ],
+    awaitHeaders,
   ],
   [
     'beyond its limits',
