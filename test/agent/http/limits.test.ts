@@ -97,8 +97,10 @@ describe('an agent at its limits', () => {
 
   it('answers a connection above the limit with 503, and logs the setting', async () => {
     await startWith({ limits: { connections: 0, watchers: 1 } });
-    await Events.open(`${agent.http}/v1/watch`);
+    // `fetch` closes an unread response when it is collected as garbage.
+    const events = await Events.open(`${agent.http}/v1/watch`);
     const { status, headers, body } = await send(agent, 'GET /v1/members');
+    events.close();
     expect(status).to.equal(503);
     expect(headers).to.include({ connection: 'close', 'retry-after': '1' });
     expect(body.message).to.include('raise limits.connections');
@@ -109,12 +111,10 @@ describe('an agent at its limits', () => {
     const [first, second] = ['of-the-first-program', 'of-the-second-program'] as const;
     const tokens = [first, second].map((token) => ({ token, scopes: ['read'] as const }));
     await startWith({ tokens, limits: { watchersPerToken: 1 } });
-    const statuses: number[] = [];
-    for (const token of [first, first, first, second]) {
-      const { response } = await Events.open(`${agent.http}/v1/watch`, { Authorization: `Bearer ${token}` });
-      statuses.push(response.status);
-    }
-    expect(statuses).to.deep.equal([200, 429, 429, 200]);
+    const streams: Events[] = [];
+    for (const token of [first, first, first, second])
+      streams.push(await Events.open(`${agent.http}/v1/watch`, { Authorization: `Bearer ${token}` }));
+    expect(streams.map(({ response }) => response.status)).to.deep.equal([200, 429, 429, 200]);
     expect([...new Set(logged)]).to.deep.equal(['limits.watchers_per_token']);
   });
 
