@@ -172,7 +172,19 @@ describe('AgentClient', () => {
   });
 
   it('resumes its watch and repeats its registrations when the agent restarts', async () => {
-    const { ended, release } = await client.register(printer, { ttlMs: 5_000 }).then((registration) => ({
+    // The renewal waits until the watch has seen the new agent's empty list.
+    let renew!: () => void;
+    const mayRenew = new Promise<void>((resolve) => {
+      renew = resolve;
+    });
+    const owner = new AgentClient({
+      url: client.url,
+      fetch: async (url, init) => {
+        if (url.pathname.endsWith('/renew')) await mayRenew;
+        return fetch(url, init);
+      },
+    });
+    const { ended, release } = await owner.register(printer, { ttlMs: 5_000 }).then((registration) => ({
       ended: registration.ended,
       release: () => registration.release(),
     }));
@@ -185,6 +197,7 @@ describe('AgentClient', () => {
     await agent.close();
     await start();
     await changeWith(changes, hasNot);
+    renew();
     await changeWith(changes, has);
     expect([told[0], told[1], told.at(-1)]).to.deep.equal(['connected', 'lost', 'connected']);
     await release();
