@@ -40,6 +40,8 @@ describe('an agent that restarts in a cluster', () => {
         await until(() => other?.registry.get(id) !== undefined);
         await before.close();
         await other?.registry.put({ id, data: 'new' });
+        // The agent restores its records as soon as it has the list of any one member.
+        await until(() => one.registry.get(id)?.data === 'new');
         const after = await startBeside(one, { dataDir });
         try {
           expect(after.registry.size).to.equal(0);

@@ -12,6 +12,7 @@ import { type Agent, type DnsOptions, startAgent } from '../../../src/agent/inde
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { tcp } from '../../../transports/tcp/index.js';
 import { expectCode } from '../../support/expect-code.js';
+import { freePort } from '../../support/free-port.js';
 import { queryOf } from '../../support/responders.js';
 
 const host = '127.0.0.1';
@@ -43,8 +44,7 @@ describe('the DNS server', () => {
   }
 
   it('answers at each of its addresses, gives the agent its role, and counts', async () => {
-    const { agent: first, port } = await start();
-    await first.close();
+    const port = await freePort();
     const { agent } = await start({ port, alsoAt: [{ host: '::1', port }] });
     for (const server of [`${host}:${port}`, `[::1]:${port}`]) {
       const resolver = new Resolver();
@@ -87,8 +87,7 @@ describe('the DNS server', () => {
   });
 
   it('does not start if its port is taken for UDP', async () => {
-    const { agent, port } = await start();
-    await agent.close();
+    const port = await freePort();
     const other = createSocket('udp4').bind(port, host);
     await once(other, 'listening');
     await expectCode(start({ port }), 'ERR_ADDRESS_IN_USE').finally(() => other.close());

@@ -4,11 +4,15 @@ import { withAgents } from '../../support/agents.js';
 import { needs } from '../../support/needs.js';
 import { type Target, withPrometheus } from '../../support/prometheus.js';
 
-/** Waits until Prometheus has asked each target for its metrics. */
+/** A scrape has only a second, which a busy process may miss. */
+const hasResult = ({ health, lastError }: Target) =>
+  health !== 'unknown' && !lastError.includes('deadline exceeded');
+
+/** Waits until each target has answered or refused Prometheus. */
 async function scraped(count: number, targets: () => Promise<readonly Target[]>): Promise<readonly Target[]> {
   for (;;) {
     const all = await targets();
-    if (all.length >= count && all.every(({ health }) => health !== 'unknown')) return all;
+    if (all.length >= count && all.every(hasResult)) return all;
     await sleep(100);
   }
 }

@@ -68,8 +68,7 @@ describe('/registry', () => {
   it('spreads an instance to all agents without a request', () =>
     withAgents(5, {}, async (agents) => {
       await register(agents[0], 'a:1', 7);
-      const isThere = ({ cluster }: Agent) => cluster.services.waitFor(['web'], { timeoutMs: 2_000 });
-      await Promise.all(agents.map(isThere));
+      await until(() => agents.every(({ cluster }) => cluster.services.find('web').length > 0));
       for (const one of await lists(agents))
         expect(one).to.deep.equal({ 'a:1': { app_name: 'web', last_update: 7 } });
     }));

@@ -166,6 +166,8 @@ describe('the page of an agent', () => {
   });
 
   it('shows markup in contacts as text', async () => {
+    // The name comes with the agent's health, apart from the lists.
+    await until(async () => (await page.title()) === 'north · disgover');
     const contact = await second.node.register({
       id: idOf(markup),
       service: markup,
@@ -186,6 +188,8 @@ describe('the page of an agent', () => {
     );
     await page.getByRole('link', { name: 'contacts' }).click();
     await row('sensor 1').first().waitFor();
+    // The list grows as the changes arrive, and its end moves.
+    await until(async () => Number(await page.getByRole('table').getAttribute('aria-rowcount')) > count);
     expect(await page.getByRole('row').count()).to.be.below(100);
     await page.evaluate('scrollTo(0, document.body.scrollHeight)');
     await row(`sensor ${count}`).waitFor();
@@ -202,14 +206,15 @@ describe('the page of an agent', () => {
   });
 
   it('shows since when the agent has not answered, and reconnects when it is back', async () => {
-    let lone = await start();
+    const http = { port: await freePort() };
+    let lone = await start({ http });
     try {
       await page.goto(lone.http);
       const live = page.getByText('live', { exact: true });
       await live.waitFor();
       await lone.close();
       await page.getByText('has not responded since').waitFor();
-      lone = await start({ http: { port: Number(new URL(lone.http).port) } });
+      lone = await start({ http });
       await live.waitFor();
     } finally {
       await lone.close();

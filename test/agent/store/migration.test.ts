@@ -75,6 +75,8 @@ const hasShop = (agent: Agent) => agent.cluster.services.find('shop').length ===
 
 async function expectList(agent: Agent, entries: readonly Entry[]): Promise<void> {
   const listed = () => agent.cluster.list().filter(({ service }) => service !== 'burst');
+  // The rows of the other member may come in several messages.
+  await until(() => killed.acknowledged.every((name) => isListed(agent, name)));
   await until(() => listed().length === entries.length);
   expect(listed().map(({ id, service, data }) => ({ id, service, data }))).to.have.deep.members(entries);
   expect(killed.acknowledged.filter((name) => !isListed(agent, name))).to.deep.equal([]);
