@@ -6,7 +6,8 @@ import { inSrvOrder } from '../../../src/sources/dns/srv-order.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { address, type DnsReply, DnsServer, type Respond, srv } from '../../support/dns-server.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
-import { HastyRuntime, Reading, sourceContext } from '../../support/sources.js';
+import { Reading, sourceContext } from '../../support/sources.js';
+import { SteadyRuntime } from '../../support/steady-runtime.js';
 
 const SERVICE = '_disgover._tcp.example.net';
 const [NXDOMAIN, SERVFAIL, REFUSED, FORMERR, NOTIMP] = [3, 2, 5, 1, 4];
@@ -19,7 +20,10 @@ const serve = async (respond: Respond) => {
   servers.push(server);
   return server;
 };
-const read = (source: Parameters<typeof dnsSrv>[0], context = sourceContext()) => {
+const read = (
+  source: Parameters<typeof dnsSrv>[0],
+  context = sourceContext({ runtime: new SteadyRuntime() }),
+) => {
   const reading = new Reading(dnsSrv(source), context);
   readings.push(reading);
   return reading;
@@ -166,7 +170,7 @@ describe('dnsSrv', () => {
       zone({ 'n1.example.net': hosts }, 1)({ type, name }, 'udp', 0, true),
     );
     const options = { name: SERVICE, servers: [server.address], minTtlMs: 500 };
-    const reading = read(options, sourceContext({ runtime: new HastyRuntime() }));
+    const reading = read(options, sourceContext({ runtime: new SteadyRuntime(10) }));
     expect(await reading.next()).to.deep.equal(['tcp://10.0.0.1:6742']);
     hosts = ['10.0.0.2'];
     expect(await reading.until((seeds) => seeds[0] === 'tcp://10.0.0.2:6742')).to.be.greaterThan(90);
@@ -306,7 +310,7 @@ describe('dnsSrv', () => {
 
 describe('dnsNames', () => {
   const follow = (text: string) => {
-    const reading = new Reading(dnsNames(text), sourceContext({ runtime: new HastyRuntime() }));
+    const reading = new Reading(dnsNames(text), sourceContext({ runtime: new SteadyRuntime(10) }));
     readings.push(reading);
     return reading;
   };

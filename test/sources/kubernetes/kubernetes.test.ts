@@ -14,7 +14,8 @@ import { ApiServer, type SliceInput } from '../../support/api-server.js';
 import { pair, pem } from '../../support/certificates.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { HttpProxy } from '../../support/http-proxy.js';
-import { HastyRuntime, Reading, sourceContext } from '../../support/sources.js';
+import { Reading, sourceContext } from '../../support/sources.js';
+import { SteadyRuntime } from '../../support/steady-runtime.js';
 import { until } from '../../support/until.js';
 
 const seed = (i: number, port = 6742) => `tcp://10.0.0.${i}:${port}`;
@@ -143,14 +144,16 @@ describe('kubernetes', () => {
   describe('its watch', () => {
     let reading: Reading;
 
-    beforeEach(async () => {
+    /** With a short `silenceMs`, the watch may be closed at any moment, and miss what the server sends only once. */
+    const watch = async (query = '') => {
       server.put('a', { endpoints: ['10.0.0.1'] });
-      reading = follow('&silenceMs=300');
+      reading = follow(query);
       await reading.until(are(seed(1)));
       await isWatched();
-    });
+    };
 
     it('resumes from its last version after the connection breaks', async () => {
+      await watch();
       server.drop();
       server.put('b', { endpoints: ['10.0.0.2'] });
       await reading.until(are(seed(1), seed(2)));
@@ -158,6 +161,7 @@ describe('kubernetes', () => {
     });
 
     it('starts at the last bookmark', async () => {
+      await watch('&silenceMs=300');
       server.put('x', { service: 'other', endpoints: [] });
       // The watch falls silent and is reopened. A bookmark that was sent just then is lost, and sent again.
       await until(async () => {
@@ -172,6 +176,7 @@ describe('kubernetes', () => {
     });
 
     it('lists again after 410 as a status', async () => {
+      await watch();
       server.drop();
       server.put('b', { endpoints: ['10.0.0.2'] });
       server.delete('a');
@@ -181,6 +186,7 @@ describe('kubernetes', () => {
     });
 
     it('lists again after 410 as an event', async () => {
+      await watch();
       server.isSilent = true;
       server.put('b', { endpoints: ['10.0.0.2'] });
       server.isSilent = false;
@@ -190,6 +196,7 @@ describe('kubernetes', () => {
     });
 
     it('is reopened when it falls silent', async () => {
+      await watch('&silenceMs=300');
       server.isSilent = true;
       server.put('b', { endpoints: ['10.0.0.2'] });
       server.isSilent = false;
@@ -197,11 +204,12 @@ describe('kubernetes', () => {
     });
 
     it('is reopened with a backoff', async () => {
+      await watch();
       await reading.stop();
       await until(() => server.watchers === 0);
       const count = () => server.asked.filter((one) => one.startsWith('watch')).length;
       const [before, startMs] = [count(), performance.now()];
-      follow('', undefined, sourceContext({ runtime: new HastyRuntime() }));
+      follow('', undefined, sourceContext({ runtime: new SteadyRuntime(10) }));
       await until(() => {
         if (server.watchers > 0) server.drop();
         return count() >= before + 7;
@@ -211,6 +219,7 @@ describe('kubernetes', () => {
     });
 
     it('ends with a code when it receives an invalid event', async () => {
+      await watch();
       server.tellNonsense();
       await expectCode(reading.next(), 'ERR_SOURCE_BAD_ANSWER');
     });
@@ -316,7 +325,7 @@ describe('accessTo', () => {
       folder,
     );
     const signal = new AbortController().signal;
-    const client = new ApiClient(access, { runtime: new SystemRuntime(), signal, timeoutMs: 2_000 });
+    const client = new ApiClient(access, { runtime: new SystemRuntime(), signal, timeoutMs: 60_000 });
     expect(await client.get('/apis')).to.include({ kind: 'APIGroupList' });
     server.token = 'second';
     await expectCode(client.get('/apis'), 'ERR_SOURCE_DENIED');

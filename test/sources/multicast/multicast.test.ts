@@ -10,7 +10,9 @@ import { multicast } from '../../../src/sources/multicast/index.js';
 import { whereBroadcast } from '../../../src/sources/multicast/interfaces.js';
 import { decodePacket, encodePacket } from '../../../src/sources/multicast/packet.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+import { freePort } from '../../support/free-port.js';
 import { type ContextOptions, Reading, sourceContext } from '../../support/sources.js';
+import { SteadyRuntime } from '../../support/steady-runtime.js';
 
 const GROUP = '239.255.67.42';
 let port = 0;
@@ -45,10 +47,7 @@ class SleptRuntime extends SystemRuntime {
 
 describe('multicast', () => {
   beforeEach(async () => {
-    const socket = createSocket('udp4').bind(0, '127.0.0.1');
-    await once(socket, 'listening');
-    ({ port } = socket.address());
-    socket.close();
+    port = await freePort();
   });
   afterEach(async () => {
     await Promise.all(readings.map((reading) => reading.stop()));
@@ -62,7 +61,8 @@ describe('multicast', () => {
   it('yields the contacts of the other nodes at once, and never its own', async () => {
     const a = join('a', { port: 7001 });
     await a.next();
-    const b = join('b', { port: 7002 });
+    // A stall must not end its short wait for the first answers.
+    const b = join('b', { port: 7002, runtime: new SteadyRuntime() });
     expect(await b.next()).to.deep.equal([
       { id: idOf('a'), transport: [{ type: 'tcp', host: '127.0.0.1', port: 7001 }] },
     ]);

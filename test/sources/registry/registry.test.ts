@@ -11,7 +11,8 @@ import { type RegistryOptions, registry } from '../../../src/sources/registry/in
 import { pair, pem } from '../../support/certificates.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { savedForms } from '../../support/saved-forms.js';
-import { HastyRuntime, Reading, sourceContext } from '../../support/sources.js';
+import { Reading, sourceContext } from '../../support/sources.js';
+import { SteadyRuntime } from '../../support/steady-runtime.js';
 
 type Respond = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -50,7 +51,10 @@ describe('registry', () => {
     await once(server, 'listening');
     return `${secure ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}/contacts`;
   };
-  const read = (source: string | RegistryOptions, context = sourceContext()) => {
+  const read = (
+    source: string | RegistryOptions,
+    context = sourceContext({ runtime: new SteadyRuntime() }),
+  ) => {
     const reading = new Reading(registry(source), context);
     readings.push(reading);
     return reading;
@@ -90,7 +94,7 @@ describe('registry', () => {
       response.writeHead(status, { etag });
       response.end(status === 304 ? undefined : JSON.stringify(list));
     });
-    const reading = read({ url, intervalMs: 500 }, sourceContext({ runtime: new HastyRuntime() }));
+    const reading = read({ url, intervalMs: 500 }, sourceContext({ runtime: new SteadyRuntime(10) }));
     await reading.next();
     while (statuses.length < 2) await new Promise((resolve) => setTimeout(resolve, 20));
     list = seeds as string[];
@@ -141,7 +145,9 @@ describe('registry', () => {
   ];
   for (const [what, code, respond] of fails) {
     it(`ends with ${code} when ${what}`, async () => {
-      await expectCode(read({ url: await serve(respond), timeoutMs: 200 }).next(), code);
+      // Only an answer that stays away may meet the timeout.
+      const timeoutMs = what.startsWith('it never') ? 200 : 60_000;
+      await expectCode(read({ url: await serve(respond), timeoutMs }).next(), code);
     });
   }
 
