@@ -8,6 +8,7 @@ import { etcd } from '../../../src/control/backends/etcd.js';
 import type { EtcdOptions } from '../../../src/control/backends/etcd-options.js';
 import { EtcdServers } from '../../support/etcd-servers.js';
 import { needs } from '../../support/needs.js';
+import { SteadyRuntime } from '../../support/steady-runtime.js';
 import { put, Reader } from './reader.js';
 
 const KEYS = 1_200;
@@ -44,7 +45,9 @@ describe('the data in etcd', () => {
     });
     await once(link.listen(0, '127.0.0.1'), 'listening');
     ends.push(() => link.close());
-    return open({ endpoints: [`http://127.0.0.1:${(link.address() as AddressInfo).port}`] });
+    // The link stalls with this process. The store must not take that for a silent server.
+    const runtime = new SteadyRuntime();
+    return open({ endpoints: [`http://127.0.0.1:${(link.address() as AddressInfo).port}`], runtime });
   }
 
   /** Runs `meanwhile` before the first request for a second page. */

@@ -33,12 +33,12 @@ describe('a full etcd', () => {
     await first.found();
     await until(() => first.isLeader && first.state === 'normal');
 
-    // The history of one key fills it.
+    // The history of one key fills it. A commit may also fail before that, because the server is slow.
     const filler = connect('filler');
     await until(() =>
       filler.commit(put('x'.repeat(100_000))).then(
         () => false,
-        () => true,
+        ({ message }: Error) => message.includes('NOSPACE'),
       ),
     );
     for (const write of [() => join(first), () => filler.lease(1_000)])

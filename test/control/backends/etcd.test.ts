@@ -4,7 +4,18 @@ import { EtcdServers } from '../../support/etcd-servers.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { type Fate, LossyProxy } from '../../support/lossy-proxy.js';
 import { needs } from '../../support/needs.js';
+import { until } from '../../support/until.js';
 import { put, Reader } from './reader.js';
+
+async function succeeds(endpoint: string, path: string, body: object): Promise<boolean> {
+  try {
+    const response = await fetch(`${endpoint}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
+    await response.text();
+    return response.ok;
+  } catch {
+    return false;
+  }
+}
 
 describe('etcd', () => {
   it('refuses invalid addresses and prefixes', () => {
@@ -33,7 +44,14 @@ describe('etcd', () => {
       needs(this, 'etcd');
       servers = await EtcdServers.start();
     });
+    beforeEach(() => allServe());
     after(() => servers?.close());
+
+    /** A server that comes back may cause an election. That is over when each server can read. */
+    async function allServe() {
+      for (const endpoint of servers.endpoints)
+        await until(() => succeeds(endpoint, 'kv/range', { key: 'AA==' }));
+    }
 
     it('writes each change once, though answers are lost', async () => {
       let count = 0;
@@ -50,6 +68,8 @@ describe('etcd', () => {
         open(servers.endpoints, prefix),
       ];
       const reader = new Reader(other);
+      // A commit that comes before the first read would be a part of the whole state.
+      await reader.until((changes) => changes.length > 0);
       const revisions = [];
       for (let i = 0; i < 10; i++) revisions.push(await lossy.commit(put(`${i}`)));
       await reader.has('9');
@@ -131,7 +151,7 @@ describe('etcd', () => {
       await expectCode(backend.commit(put('1')), 'ERR_CONTROL_UNAVAILABLE');
       expect(await backend.status()).to.deep.equal({ servers: 3, up: 1 });
       for (const server of [0, 1]) servers.restart(server);
-      await servers.ready();
+      await allServe();
       expect((await backend.read('')).entries).to.deep.equal([]);
       await backend.close();
     });

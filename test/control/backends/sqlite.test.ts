@@ -13,7 +13,6 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
@@ -229,15 +228,21 @@ describe('sqlite', () => {
   });
 
   it('refuses reads while it cannot delete an expired lease', async () => {
+    // In real time, the lease could expire while the commit waits for the disk, before the lock is taken.
+    const runtime = new VirtualRuntime();
+    await backend.close();
+    backend = sqlite(file, { runtime });
     const lease = await backend.lease(200);
     await backend.commit({ puts: [{ key: 'office', value: 'taken', lease }] });
     const other = new Database(file);
     other.exec('begin immediate');
     // What is there is read until the lease has run out.
-    while ((await backend.read('').catch(() => undefined)) !== undefined) await setImmediate();
+    expect(await valuesIn(backend)).to.deep.equal(['taken']);
+    await runtime.advance(400);
+    await expectCode(runtime.run(backend.read('')), 'ERR_CONTROL_UNAVAILABLE');
     other.exec('commit');
     other.close();
-    expect((await backend.read('')).entries).to.deep.equal([]);
+    expect(await runtime.run(valuesIn(backend))).to.deep.equal([]);
   });
 
   it('restarts the watch of a reader that is too far behind', async () => {

@@ -4,6 +4,7 @@ import { ControlLog } from '../../../src/control/log/control-log.js';
 import { EtcdServers } from '../../support/etcd-servers.js';
 import { idOf } from '../../support/ids.js';
 import { suiteNeeds } from '../../support/needs.js';
+import { until } from '../../support/until.js';
 
 describe('a log whose store was restored from a backup', () => {
   suiteNeeds('etcd');
@@ -12,7 +13,7 @@ describe('a log whose store was restored from a backup', () => {
     const servers = await EtcdServers.start(1);
     const backend = etcd({ endpoints: servers.endpoints });
     const log = await ControlLog.open(backend, { node: idOf('a') });
-    const until = (isSo: () => boolean) =>
+    const untilChanged = (isSo: () => boolean) =>
       new Promise<void>((resolve) => {
         const look = () => {
           if (!isSo()) return;
@@ -26,11 +27,13 @@ describe('a log whose store was restored from a backup', () => {
     const members = () => [...log.decided.members.values()].map(({ node }) => node);
 
     await log.found();
-    await until(() => log.isLeader);
+    await untilChanged(() => log.isLeader);
     await join('kept');
     await servers.kill(0);
     const restore = servers.backUp(0);
     servers.restart(0);
+    // For a few seconds the log does not notice that its store is away.
+    await servers.ready();
     await until(() => log.isLeader && log.state === 'normal');
     await join('forgotten');
     const read: string[] = [];
@@ -41,9 +44,9 @@ describe('a log whose store was restored from a backup', () => {
     await servers.kill(0);
     restore();
     servers.restart(0);
-    await until(() => log.epoch === 2);
+    await untilChanged(() => log.epoch === 2);
     expect(members()).to.deep.equal([idOf('kept')]);
-    await until(() => log.isLeader);
+    await untilChanged(() => log.isLeader);
     await join('new');
     expect(members()).to.deep.equal([idOf('kept'), idOf('new')]);
     await log.close();
