@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { fragmented, RawWebSocket } from '../support/raw-web-socket.js';
+import { until } from '../support/until.js';
 import { WsVictim } from '../support/ws-victim.js';
 
 const CONNECTIONS = 20;
@@ -28,6 +29,11 @@ describe('a node that gets 60,000 one-byte fragments from each of 20 peers', () 
     for (let round = 0; round < 3; round++) await attack(port, FRAGMENTS / 20);
     const before = await victim.tell();
     await attack(port, FRAGMENTS);
+    // A peer may see the end of its connection before the node has reported the refusal.
+    await until(async () => {
+      const counts = Object.values((await victim.tell()).refused);
+      return counts.reduce((sum, count) => sum + count, 0) >= 4 * CONNECTIONS;
+    });
     const after = await victim.tell();
     expect(after.refused).to.deep.equal({ TOO_MANY_FRAGMENTS: 4 * CONNECTIONS });
     const grown = Math.max(after.rssBytes - before.rssBytes, after.peakBytes - before.peakBytes);

@@ -11,6 +11,7 @@ import { guardedLookup } from '../../../src/io/sockets/guarded-lookup.js';
 import { type DialGuard, DisgoverError } from '../../../src/plugin.js';
 import { connect } from '../../../transports/sockets/connect.js';
 import { expectCode } from '../../support/expect-code.js';
+import { until } from '../../support/until.js';
 
 /** Notes what it is asked, and forbids these addresses. */
 class NotingGuard implements DialGuard {
@@ -143,7 +144,7 @@ describe('a connection with a guard', () => {
   it('connects to an allowed address', async () => {
     await dial('localhost', new NotingGuard('::1'));
     await dial('127.0.0.1', new NotingGuard());
-    expect(connections).to.equal(2);
+    await until(() => connections === 2);
   });
 
   it('connects to the checked address, although the name resolves differently a moment later', async () => {
