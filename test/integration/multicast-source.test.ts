@@ -49,10 +49,13 @@ describe('multicast sources on one network segment', () => {
     const groupOf = (name: string) => (name < 'c' ? 'red' : 'blue');
     await start('multicast://239.255.67.42:6742?intervalMs=200', groupOf);
     const wanted = NAMES.map((name) => others(name).filter((other) => groupOf(other) === groupOf(name)));
-    await Promise.all(nodes.map((node, i) => node.hears(...(wanted[i] ?? []))));
+    const allHear = () => Promise.all(nodes.map((node, i) => node.hears(...(wanted[i] ?? []))));
+    await allHear();
     // Some ten announcements of each.
     await new Promise((resolve) => setTimeout(resolve, 2_000));
-    expect(nodes.map(({ names }) => names)).to.deep.equal(wanted.map((names) => names.join()));
+    expect(nodes.map(({ everHeard }) => everHeard)).to.deep.equal(wanted);
+    // A process that stalls for three intervals expires at the others, until its next announcement.
+    await allHear();
   });
 
   it('discover each other again after the address of an interface changes', async () => {

@@ -17,6 +17,7 @@ const file = fileURLToPath(import.meta.url);
 
 export class MulticastProcess {
   readonly #child: ChildProcess;
+  readonly #everHeard = new Set<string>();
   #names = '';
   #onNames = () => {};
 
@@ -37,6 +38,7 @@ export class MulticastProcess {
       child.on('message', (said: Said) => {
         if ('isReady' in said) return resolve();
         host.#names = said.names.join();
+        for (const name of said.names) host.#everHeard.add(name);
         host.#onNames();
       });
     });
@@ -50,6 +52,11 @@ export class MulticastProcess {
   /** The names of those that are heard. */
   get names(): string {
     return this.#names;
+  }
+
+  /** The sorted names of all that it has heard, also of those that have expired since. */
+  get everHeard(): string[] {
+    return [...this.#everHeard].sort();
   }
 
   /** Resolves when it hears these and no others. */
