@@ -1,11 +1,17 @@
 // The examples with several processes. Each test kills or stops some of the processes.
 
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { ExampleProcesses } from '../support/example-processes.js';
+import { type ExampleProcess, ExampleProcesses } from '../support/example-processes.js';
 import { until } from '../support/until.js';
 
 const isOfOffice = (line: string) => line.startsWith('speaks for');
+
+async function kill({ child }: ExampleProcess): Promise<void> {
+  child.kill('SIGKILL');
+  await once(child, 'exit');
+}
 
 describe('the examples with several processes', () => {
   let processes: ExampleProcesses;
@@ -14,34 +20,46 @@ describe('the examples with several processes', () => {
   });
   afterEach(() => processes.end());
 
+  /** Runs an example to its end. */
+  async function outputOf(path: string, ...args: string[]): Promise<string[]> {
+    const output: string[] = [];
+    for await (const line of (await processes.start(path, ...args)).lines) output.push(line);
+    return output;
+  }
+
   it('have a pool that continues with the remaining workers when one is killed', async () => {
     const first = await processes.startNode('workers/worker');
     const second = await processes.startNode('workers/worker', first.address);
-    const pool = await processes.start('workers/pool', first.address, '20');
-    const done: { readonly task: number; readonly isSecond: boolean }[] = [];
-    let failures = 0;
+    // The pool does not wait for this test, so it has tasks to spare.
+    const pool = await processes.start('workers/pool', first.address, '500');
+    const workers: number[] = [];
+    const isLeftToFirst = () => workers.slice(-5).filter((pid) => pid === first.child.pid).length === 5;
     for await (const line of pool.lines) {
-      const [, task, worker] = /^task-(\d+) is done by (\d+)$/.exec(line) ?? [];
-      if (task === undefined) failures++;
-      else done.push({ task: Number(task), isSecond: Number(worker) === second.child.pid });
-      if (done.length === 4 && !second.child.killed) second.child.kill('SIGKILL');
+      expect(line).to.match(new RegExp(`^task-${workers.length + 1} is done by \\d+$`));
+      workers.push(Number(line.split(' ').at(-1)));
+      if (second.child.killed && isLeftToFirst()) break;
+      if (!second.child.killed && workers.length >= 4 && workers.at(-1) === second.child.pid)
+        await kill(second);
     }
-    expect(done.map(({ task }) => task)).to.deep.equal(Array.from({ length: 20 }, (_, i) => i + 1));
-    expect(done.slice(0, 4).some(({ isSecond }) => isSecond)).to.equal(true);
-    expect(done.slice(-5).some(({ isSecond }) => isSecond)).to.equal(false);
-    expect(failures).to.equal(0);
+    expect([second.child.killed, isLeftToFirst()], workers.join()).to.deep.equal([true, true]);
+    expect(await outputOf('workers/pool', first.address, '1')).to.deep.equal([
+      `task-1 is done by ${first.child.pid}`,
+    ]);
   });
 
   it('have actors on several hosts that receive events until their host dies', async () => {
     const first = await processes.startNode('actors/lamp');
     const second = await processes.startNode('actors/lamp', first.address);
-    const lampSwitch = await processes.start('actors/switch', first.address, '8');
+    // The switch does not wait for this test, so it has turns to spare.
+    const lampSwitch = await processes.start('actors/switch', first.address, '200');
     const told: string[] = [];
     for await (const line of lampSwitch.lines) {
       told.push(line);
-      if (told.length === 2) second.child.kill('SIGKILL');
+      if (second.child.killed && line === '1 lamps') break;
+      if (!second.child.killed && line === '2 lamps') await kill(second);
     }
-    expect([told[0], told.at(-1)]).to.deep.equal(['2 lamps', '1 lamps break']);
+    expect(told.slice(-2)).to.deep.equal(['2 lamps', '1 lamps']);
+    expect(await outputOf('actors/switch', first.address, '0')).to.deep.equal(['1 lamps break']);
   });
 
   it('have virtual actors that start at one host, and at another one after a kill', async () => {
@@ -54,14 +72,14 @@ describe('the examples with several processes', () => {
     const hosts = [first, ...others];
     const owners = ownersOf(await Promise.all(hosts.map(add)));
     expect(owners).to.have.length(1);
-    hosts.find(({ child }) => child.pid === owners[0])?.child.kill('SIGKILL');
+    await kill(hosts.find(({ child }) => child.pid === owners[0]) as ExampleProcess);
     // A request at the moment of the kill may have reached the cart, and then fails.
     await sleep(1_000);
     const living = hosts.filter(({ child }) => !child.killed);
     const successors = ownersOf(await Promise.all(living.map(add)));
     expect(successors).to.have.length(1);
     expect(living.map(({ child }) => child.pid)).to.include.members(successors);
-  }).timeout(60_000);
+  });
 
   it('have counters that never decrease when the heralds are stopped and resumed', async () => {
     const first = await processes.startNode('replicated-counter');
