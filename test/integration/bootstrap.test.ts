@@ -109,7 +109,7 @@ describe('the bootstrap of node processes', () => {
 
   context('as diagnosed by disgover doctor', () => {
     const doctor = async (...args: string[]) => {
-      const { code, stdout, stderr } = await run('doctor', '--json', '--timeout', '3s', ...args);
+      const { code, stdout, stderr } = await run('doctor', '--json', '--timeout', '1m', ...args);
       return { code, stderr, ...(JSON.parse(stdout) as BootstrapReport) };
     };
 

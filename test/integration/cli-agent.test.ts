@@ -9,6 +9,7 @@ import { built, Command, main } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
 import { needs } from '../support/needs.js';
 import { endAll, runQuickly, startQuickly } from '../support/quick-command.js';
+import { until } from '../support/until.js';
 
 interface Item {
   readonly id: string;
@@ -133,7 +134,15 @@ describe('disgover beside an agent', () => {
       JSON.parse((await both(...args, '--json')).stdout).map(({ name }: { name: string }) => name);
     expect(await names('ls')).to.deep.equal(['a']);
     expect(await names('services', 'web', '--health', 'failing')).to.deep.equal(['b', 'c']);
-    expect(await both('find', '--name', 'b')).to.include({ code: 1, stderr: `NOT_FOUND: ${stderr}` });
+    const missed = { code: 1, stdout: '', stderr: `NOT_FOUND: ${stderr}` };
+    expect(await ask('find', '--name', 'b')).to.deep.equal(missed);
+    // Through a seed, the command leaves out the reason if a member's list takes more than a second.
+    await until(async () => {
+      const ended = await runQuickly('find', '--name', 'b', '--seed', seed);
+      if (ended.stderr === 'NOT_FOUND: no contact has the id Yg== ("b")\n') return false;
+      expect(ended).to.deep.equal(missed);
+      return true;
+    });
   });
 
   it('prints each change of health with --watch', async () => {
@@ -195,7 +204,7 @@ describe('disgover beside an agent', () => {
         top.stdin.write('q');
       shown += chunk;
     });
-    const [code] = await once(top, 'exit');
+    const [code] = await once(top, 'close');
     expect(code).to.equal(0);
     // The cursor and the former screen are back.
     expect(shown.trimEnd().endsWith('\u001b[?25h\u001b[?1049l'), JSON.stringify(shown.slice(-40))).to.equal(

@@ -14,6 +14,15 @@ const agentWith = (...args: readonly string[]) => [
   ...args,
 ];
 
+/** A leader that stalls for some seconds loses its lease, and is elected again. Leaves out these entries. */
+function withoutNewTerms(log: readonly Decision[]): Decision[] {
+  const leads = log.filter(({ type }) => type === 'lead');
+  const repeated = leads.filter(
+    ({ node, epoch }, i) => node === leads[i - 1]?.node && epoch === leads[i - 1]?.epoch,
+  );
+  return log.filter((decision) => !repeated.includes(decision));
+}
+
 class Agent {
   readonly id: string;
   readonly seed: string;
@@ -59,7 +68,9 @@ class Agent {
     await until(async () => {
       const log = await this.json<readonly Decision[]>('log');
       expect(log.map(({ number }) => number)).to.deep.equal(log.map((_, i) => i + 1));
-      logged = log.map(({ type }) => type).filter((type) => type !== 'arrange');
+      logged = withoutNewTerms(log)
+        .map(({ type }) => type)
+        .filter((type) => type !== 'arrange');
       return logged.length >= types.length;
     });
     expect(logged).to.deep.equal(types);

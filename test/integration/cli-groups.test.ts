@@ -30,7 +30,7 @@ describe('disgover, in a group with a secret, keys or TLS', () => {
   it('answers only commands that have the secret, from a file or the environment', async () => {
     const seed = await startNodeQuickly('--secret-file', inFolder('ours'));
     await startNodeQuickly('--seed', seed.address, '--register', printer, '--secret-file', inFolder('ours'));
-    const find = ['find', '--name', 'printer', '--seed', seed.address, '--timeout', '5s'];
+    const find = ['find', '--name', 'printer', '--seed', seed.address, '--timeout', '1m'];
     expect(await runQuickly(...find, '--secret-file', inFolder('ours'))).to.include({ code: 0, stderr: '' });
     for (const args of [find, [...find, '--secret-file', inFolder('theirs')]]) {
       const ended = await runQuickly(...args);

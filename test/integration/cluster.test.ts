@@ -34,8 +34,8 @@ describe('a cluster of five processes', () => {
   it('agrees on its members and registrations', async () => {
     await members[4]?.register({ id: idOf('printer') });
     await agree(members, ({ registered }) => registered.includes(idOf('printer')));
-    const lists = await Promise.all(members.map((member) => member.list()));
-    for (const { states } of lists) expect(Object.values(states)).to.deep.equal(Array(5).fill('alive'));
+    // A member that has stalled is a suspect until it refutes that.
+    await agree(members, ({ states }) => Object.values(states).join() === Array(5).fill('alive').join());
   });
 
   it('declares a killed process dead, and drops its registrations', async () => {

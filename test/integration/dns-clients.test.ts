@@ -184,6 +184,7 @@ describe('the DNS server of an agent', () => {
   function behindUnbound(...settings: readonly string[]) {
     suiteNeeds('unbound');
     // The agent stands in for the root servers, so that no query leaves the loopback.
+    // With its least timeout of 50 ms, unbound would give up on an agent that stalls for two seconds.
     return inFront(
       'unbound',
       '-d -c FOLDER/conf',
@@ -191,6 +192,7 @@ describe('the DNS server of an agent', () => {
           interface: 127.0.0.1@${port}
           ${['username', 'chroot', 'pidfile', 'directory'].map((name) => `${name}: ""`).join('\n')}
           use-syslog: no
+          infra-cache-min-rtt: 3000
           module-config: "iterator"
           ${settings.join('\n')}
         forward-zone:
