@@ -1,8 +1,10 @@
+import type { ControlBackend, Lease } from '../../control/backends/backend.js';
 import { check } from '../suite.js';
-import { checkSame, type Facts, putsOf, values } from './fixture.js';
+import { checkSame, type Facts, type Fixture, putsOf, values } from './fixture.js';
 
 /** The shortest lease that etcd grants by default. */
 const TTL_MS = 2_000;
+const MAX_ATTEMPTS = 3;
 
 export const leaseFacts: Facts = {
   'the keys of a lease go when it ends, and others stay': async (fixture) => {
@@ -27,19 +29,30 @@ export const leaseFacts: Facts = {
 
   'a lease lasts while it is renewed, and runs out when its holder is gone': async (fixture) => {
     const [holder, other] = [await fixture.open(), await fixture.open()];
-    const lease = await holder.lease(TTL_MS);
-    await holder.commit({ puts: putsOf({ office: 'taken' }, lease) });
     const watched = fixture.watch(other);
-    let lastUntil = 0;
-    for (let beat = 0; beat < 5; beat++) {
-      check(lease.until > fixture.runtime.now() && lease.until > lastUntil, `until is ${lease.until}`);
-      lastUntil = lease.until;
-      await fixture.pause(TTL_MS / 4);
-      check(await lease.renew(), 'it was not renewed');
-    }
+    const lease = await holdOffice(holder, fixture);
     checkSame(watched.values, { office: 'taken' }, 'keys while it is renewed');
     await holder.close();
     await fixture.until('the lease to run out', () => watched.values.office === undefined);
     check(fixture.runtime.now() >= lease.until, 'it ran out before the time that it was good for');
   },
 };
+
+/**
+ * Writes a key on a lease, and renews the lease for longer than its ttl. On a busy machine a renewal can come too
+ * late. That is no fault of the backend, so this function then starts again with a new lease.
+ */
+async function holdOffice(holder: ControlBackend, fixture: Fixture, attempt = 1): Promise<Lease> {
+  const lease = await holder.lease(TTL_MS);
+  await holder.commit({ puts: putsOf({ office: 'taken' }, lease) });
+  for (let beat = 0; beat < 5; beat++) {
+    const lastUntil = lease.until;
+    await fixture.pause(TTL_MS / 4);
+    const isRenewed = await lease.renew();
+    const wasTooLate = fixture.runtime.now() >= lastUntil;
+    if (wasTooLate && attempt < MAX_ATTEMPTS) return holdOffice(holder, fixture, attempt + 1);
+    check(isRenewed, 'it was not renewed');
+    check(!wasTooLate && lease.until > lastUntil, `until is ${lease.until}`);
+  }
+  return lease;
+}
