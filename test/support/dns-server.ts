@@ -2,8 +2,9 @@
 
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { type AddressInfo, createServer, type Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { type Answer, AUTHORITATIVE_ANSWER, decode, encode, type Packet, type Question } from 'dns-packet';
+import { freePort } from './free-port.js';
 
 /** Parts of the packet that answers; `rcode` by number. Bytes are sent as they are; `undefined` is silence. */
 export type DnsReply =
@@ -54,9 +55,10 @@ export class DnsServer {
   }
 
   static async start(respond: Respond): Promise<DnsServer> {
-    const tcp = createServer().listen(0, '127.0.0.1');
+    const port = await freePort();
+    const tcp = createServer().listen(port, '127.0.0.1');
     await once(tcp, 'listening');
-    const udp = createSocket('udp4').bind((tcp.address() as AddressInfo).port, '127.0.0.1');
+    const udp = createSocket('udp4').bind(port, '127.0.0.1');
     await once(udp, 'listening');
     return new DnsServer(udp, tcp, respond);
   }

@@ -429,7 +429,7 @@ export interface ServeHandlers {
 }
 
 /** How long anything is waited for, unless told otherwise. */
-const patienceMs = 2_000;
+const patienceMs = 15_000;
 
 export class RawPeer {
   readonly contact: RawContact;

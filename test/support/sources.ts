@@ -3,7 +3,6 @@
 import { createHmac } from 'node:crypto';
 import type { BootstrapSource, Seed, SourceContext } from '../../src/base/contracts/bootstrap-source.js';
 import type { Contact } from '../../src/base/contracts/contact.js';
-import type { Timer } from '../../src/base/contracts/runtime.js';
 import { SystemRuntime } from '../../src/base/runtime/system-runtime.js';
 
 export interface ContextOptions extends Partial<Omit<SourceContext, 'contact' | 'seal'>> {
@@ -11,13 +10,6 @@ export interface ContextOptions extends Partial<Omit<SourceContext, 'contact' | 
   readonly id?: string;
   readonly port?: number;
   readonly host?: string;
-}
-
-/** Timers run ten times as fast, for sources that ask again after seconds. */
-export class HastyRuntime extends SystemRuntime {
-  override setTimer(ms: number, run: () => void): Timer {
-    return super.setTimer(ms / 10, run);
-  }
 }
 
 /** What a node of these makes tells its sources. */
