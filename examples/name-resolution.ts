@@ -9,7 +9,7 @@ import { tcp } from 'disgover/transports/tcp';
 
 /** `names.fetch` and `names.connect` use the same endpoints. */
 async function resolve(names: Resolver, name: string): Promise<string> {
-  const [endpoint] = await names.endpoints(name, { signal: AbortSignal.timeout(5_000) });
+  const [endpoint] = await names.endpoints(name, { signal: AbortSignal.timeout(30_000) });
   return endpoint === undefined ? 'no such name' : `${endpoint.host}:${endpoint.port}`;
 }
 

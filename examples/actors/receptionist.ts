@@ -37,6 +37,9 @@ export async function openReceptionist(seeds: readonly string[]) {
       actor.subscribe({ complete: () => actors.delete(path) && node.unregister(instance) });
     },
 
+    /** Resolves once the service has an actor. */
+    waitFor: (name: string) => services.waitFor([name], { timeoutMs: 30_000 }),
+
     /** Sends an event to all actors of the service, and returns how many got it. */
     async tell(name: string, event: EventObject): Promise<number> {
       const instances = services.find(service<{ mailbox: string }>(name));

@@ -6,6 +6,7 @@ import { openReceptionist } from './receptionist.js';
 
 const [seed = '', times = '20'] = process.argv.slice(2);
 const receptionist = await openReceptionist([seed]);
+await receptionist.waitFor('lamp');
 for (let i = 0; i < Number(times); i++) {
   console.log(`${await receptionist.tell('lamp', { type: 'TOGGLE' })} lamps`);
   await sleep(500);

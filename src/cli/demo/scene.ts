@@ -14,13 +14,13 @@ import type { Stage } from './stage.js';
 /** Returns the text to show for the expected contact, and undefined for any other. */
 export type Expected = (contact: Contact) => string | undefined;
 
-/** Maximum time until a change has reached all agents. */
+/** How long a change may take to reach all agents. */
 const SOON_MS = 2_000;
-/** Maximum time until the next check has failed and all agents know it. */
+/** How long it may take until the next check has failed and all agents know it. */
 const CHECKED_MS = 5_000;
 const PAUSE_MS = 20;
-/** Maximum time until a dead agent is listed as dead. Normally it takes at most three seconds. */
-const LISTED_MS = 10_000;
+/** A step fails after this time, even on a busy machine. */
+const MAX_STEP_MS = 30_000;
 
 export class Scene {
   readonly #agents: readonly DemoProcess[];
@@ -186,14 +186,18 @@ function findsSoon({ client }: DemoProcess, name: string, expected: Expected): P
   return soon(async () => expect(await client.find(idOf(name)), expected));
 }
 
-/** Retries `run`, since changes take a moment to reach all agents. @throws the last error. */
-async function soon<Value>(run: () => Promise<Value>, maxMs = SOON_MS): Promise<Value> {
-  const endsAt = performance.now() + maxMs;
-  for (;;) {
+/**
+ * Retries `run`, since changes take a moment to reach all agents. Only the pauses between attempts count towards
+ * `waitMs`, so that one slow attempt does not fail the step.
+ * @throws the last error.
+ */
+async function soon<Value>(run: () => Promise<Value>, waitMs = SOON_MS): Promise<Value> {
+  const endsAt = performance.now() + MAX_STEP_MS;
+  for (let pausedMs = 0; ; pausedMs += PAUSE_MS) {
     try {
       return await run();
     } catch (error) {
-      if (performance.now() > endsAt) throw error;
+      if (pausedMs >= waitMs || performance.now() > endsAt) throw error;
     }
     await setTimeout(PAUSE_MS);
   }
@@ -201,9 +205,9 @@ async function soon<Value>(run: () => Promise<Value>, maxMs = SOON_MS): Promise<
 
 /** Resolves when the agent lists the member as dead. */
 async function seesEnd({ client }: DemoProcess, id: string): Promise<void> {
-  for await (const change of client.watch({ signal: AbortSignal.timeout(LISTED_MS) }))
+  for await (const change of client.watch({ signal: AbortSignal.timeout(MAX_STEP_MS) }))
     if (membersIn(change).some((member) => member.id === id && member.state === 'dead')) return;
-  throw new Error(`not dead in every list after ${LISTED_MS / 1_000} s`);
+  throw new Error(`not dead in every list after ${MAX_STEP_MS / 1_000} s`);
 }
 
 function membersIn(change: ClusterChange) {
