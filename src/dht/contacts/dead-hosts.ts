@@ -1,4 +1,4 @@
-// The addresses of hosts that are known to be dead. Their contacts are hidden until a node answers there.
+// The addresses of hosts that the cluster has declared dead. Their contacts are hidden until a node answers there.
 
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -13,6 +13,7 @@ export class DeadHosts {
     return this.#mayRunByAddress.size;
   }
 
+  /** @param mayRun True if the host has only stopped responding. False if it is known to have exited. */
   add(node: EncodedContact, mayRun: boolean): void {
     const addressKey = placeOf(node);
     // A contact without an address does not identify a host.

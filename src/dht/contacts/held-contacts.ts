@@ -100,8 +100,10 @@ export class HeldContacts {
 
   /** Whether there is no room for the contact, because the store is full or its id has too many hosts. */
   isDeclined(contact: EncodedContact): boolean {
-    const hasSeveralCopies = this.#listsById.get(contact.id)?.next !== undefined;
-    if (!hasSeveralCopies) return this.#wouldBeEvicted(contact);
+    // An id's copies form a linked list, with one copy per host.
+    const hasSeveralHosts = this.#listsById.get(contact.id)?.next !== undefined;
+    if (!hasSeveralHosts) return this.#wouldBeEvicted(contact);
+    // The id is already stored, so only the limit on its hosts can keep the contact out.
     const hasMaxHosts = this.copiesOf(contact.id).length >= limits.partsOfContact;
     return hasMaxHosts && !this.has(contact);
   }

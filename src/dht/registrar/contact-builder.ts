@@ -131,8 +131,8 @@ export class ContactBuilder {
     const { id } = previousVersion;
     if (!claims?.ownerships.isEstablished(id)) return undefined;
     if (previousVersion !== contacts.registrations.get(id)) return undefined;
-    // Another host may have taken over our claim unnoticed. If we signed with the current time, nodes would refuse
-    // the new owner's contact as older than our update.
+    // Keep the claim's timestamp, because another host may have taken over unnoticed. Among signed contacts the
+    // latest wins, so an update that is signed with the current time would supersede the new owner's contact.
     const mayBeSigned = admission?.appliesTo(id);
     return mayBeSigned ? previousVersion.stamp : undefined;
   }

@@ -405,7 +405,10 @@ function discoveryTarget(
   return keys[Math.floor(fractionOfKeys * keys.length)] as Key;
 }
 
-/** Whether enough of a finished region's nodes have acknowledged. Each node that is still available counts. */
+/**
+ * How well a finished region was acknowledged. A node that failed was marked as unavailable, so each node that is
+ * still available has acknowledged.
+ */
 function ackLevelIn(region: Region, knownNodes: KnownNodes): AckLevel {
   const availableCount = knownNodes.inRegion(region).length;
   return ackLevelOf(availableCount, availableCount + knownNodes.unavailableIn(region));
