@@ -112,7 +112,7 @@ describe('backups', () => {
     before(built);
     afterEach(() => Promise.all(agents.splice(0).map((agent) => agent.close())));
 
-    it('saves a busy controller, which the manual restores in its running cluster', async function () {
+    it('saves a busy controller, which the manual restores in its running cluster @slow', async function () {
       needs(this, 'realpath', 'mv', 'cp');
       const options = { dataDir: at('data'), control: `sqlite:${at('data', 'control.db')}` };
       const agent = await start(options);

@@ -4,7 +4,7 @@ import { put, remove, story } from '../support/simulated-agents.js';
 
 describe('an agent that lacks rows', () => {
   it(
-    'also gets those that are written while others are on their way',
+    'also gets those that are written while others are on their way @slow',
     story(async ({ a, b, c, sleep }) => {
       const data = 'x'.repeat(1_500);
       for (let burst = 0; burst < 4; burst++) {
@@ -28,7 +28,7 @@ describe('an agent that lacks rows', () => {
     });
 
   it(
-    'asks again after a pause, since a member that takes it for dead sends none',
+    'asks again after a pause, since a member that takes it for dead sends none @slow',
     story(async ({ world, a, b, c, sleep }) => {
       for (let round = 0; round < 10; round++) {
         await put(b, 'db', {});

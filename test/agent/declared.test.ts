@@ -18,7 +18,7 @@ const reload = ({ agent }: Machine, services?: readonly DeclaredService[]) =>
 
 describe('the services of an agent’s configuration', () => {
   it(
-    'are registered at each agent that has them, and a replaced machine comes back with them',
+    'are registered at each agent that has them, and a replaced machine comes back with them @slow',
     story(
       async ({ a, b, sleep }) => {
         expect(a.cluster.services.find('web')).to.have.length(3);

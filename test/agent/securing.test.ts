@@ -124,7 +124,7 @@ describe('the guide to securing a cluster', () => {
     await expectCode(host.reload(), 'ERR_BAD_KEY');
   });
 
-  it('turns on TLS: the cluster is split until the last restart, and loses no registration', async () => {
+  it('turns on TLS: the cluster is split until the last restart, and loses no registration @slow', async () => {
     const seeds: string[] = [];
     for (let i = 0; i < 3; i++) seeds.push(`tcp://127.0.0.1:${await freePort()}`);
     const all = seeds.map((listen) => hostAt(listen, seeds));
@@ -181,7 +181,7 @@ describe('the guide to securing a cluster', () => {
     });
   }
 
-  it('renews a certificate at SIGHUP, and keeps it if the next one is invalid', async () => {
+  it('renews a certificate at SIGHUP, and keeps it if the next one is invalid @slow', async () => {
     await built();
     const host = hostAt('tcp://127.0.0.1:0');
     host.certify('server', 'ca');

@@ -61,7 +61,7 @@ describe('an agent warns', () => {
   });
 
   it(
-    'of no other arbiter when a maintenance ends beside a standby',
+    'of no other arbiter when a maintenance ends beside a standby @slow',
     story(async ({ world, a, b, sleep }) => {
       for (let i = 0; i < 6; i++) await world.add();
       await put(b, 'db', { data: 'standby', standby: true });

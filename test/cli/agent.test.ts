@@ -122,20 +122,20 @@ describe('disgover agent', () => {
     });
   }
 
-  it('says how many members there are when it has joined', async () => {
+  it('says how many members there are when it has joined @slow', async () => {
     const { listen } = JSON.parse(await new Command(['agent', '--json', ...here]).line());
     const joined = new Command(['agent', ...here, '--seed', listen]);
     expect(await joined.line(/^joined/)).to.equal('joined: 2 members');
   });
 
-  it('exits with 0 at SIGTERM during --start-wait', async () => {
+  it('exits with 0 at SIGTERM during --start-wait @slow', async () => {
     const agent = new Command(['agent', ...here, '--start-wait', '1h', '--log-level', 'info']);
     await agent.errorLine(/starts in/);
     agent.signal('SIGTERM');
     expect(await agent.ended).to.include({ code: 0, stdout: '' });
   });
 
-  it('names the roles that it waits for with --needs', async () => {
+  it('names the roles that it waits for with --needs @slow', async () => {
     const agent = new Command(['agent', ...here, '--needs', 'dns']);
     await agent.errorLine(/waits until other members have the roles that it needs: dns/);
     agent.signal('SIGTERM');
@@ -169,14 +169,14 @@ describe('disgover agent', () => {
     });
   });
 
-  it('prints an example configuration that passes --check', async () => {
+  it('prints an example configuration that passes --check @slow', async () => {
     const path = join(folder, 'example.toml');
     await writeFile(path, (await run('agent', '--example')).stdout);
     const checked = await run('agent', '--config', path, '--http', '127.0.0.1:0', '--check');
     expect(checked).to.deep.equal({ code: 0, stdout: 'the configuration is valid\n', stderr: '' });
   });
 
-  it('reloads its configuration at SIGHUP, and keeps the old one if the new one is invalid', async () => {
+  it('reloads its configuration at SIGHUP, and keeps the old one if the new one is invalid @slow', async () => {
     const path = join(folder, 'disgover.toml');
     const tokens = join(folder, 'tokens');
     const [old, new_] = ['old-token-old-token', 'new-token-new-token'];
@@ -216,7 +216,7 @@ describe('disgover agent', () => {
     expect(await members(old).catch((fault) => fault)).to.include({ code: 'ERR_UNAUTHENTICATED' });
   });
 
-  it('ends when its terminal closes', async function () {
+  it('ends when its terminal closes @slow', async function () {
     needs(this, 'script');
     const command = [process.execPath, main, 'agent', ...here].join(' ');
     // `script` is the terminal of the agent. What the agent inherits from it closes when the agent has ended.

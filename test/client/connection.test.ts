@@ -36,13 +36,13 @@ describe('AgentClient, at a server that misbehaves', () => {
     await once(response, 'close');
   }
 
-  it('ends a silent watch at its signal, also after a garbage collection', async () => {
+  it('ends a silent watch at its signal, also after a garbage collection @slow', async () => {
     const next = client.watch({ signal: controller.signal }).next();
     await stallAndAbort('text/event-stream');
     expect(await next).to.include({ done: true });
   });
 
-  it('ends a half answered call at its signal, also after a garbage collection', async () => {
+  it('ends a half answered call at its signal, also after a garbage collection @slow', async () => {
     const call = client.members({ signal: controller.signal }).catch((reason) => reason);
     await stallAndAbort('application/json');
     expect(await call).to.equal('enough');

@@ -6,9 +6,9 @@ import { serverTls } from '../support/certificates.js';
 import { complies } from '../support/transport-suite.js';
 
 complies(() => ws(), { name: 'ws on IPv4' });
-complies(() => ws({ host: '::1' }), { name: 'ws on IPv6' });
+complies(() => ws({ host: '::1' }), { name: 'ws on IPv6 @slow' });
 
-complies(() => ws({ tls: serverTls }), { name: 'ws over TLS' });
+complies(() => ws({ tls: serverTls }), { name: 'ws over TLS @slow' });
 
 describe('with a shared HTTP server', () => {
   const servers: Server[] = [];

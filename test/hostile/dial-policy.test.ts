@@ -307,7 +307,7 @@ describe('liars that all name one third-party address', () => {
   const stranger = addressOf(STRANGER, PORT);
 
   for (const way of ['in their replies', 'as their own address'] as const) {
-    it(`${way}: the node dials it at most 12 times in any minute`, async () => {
+    it(`${way}: the node dials it at most 12 times in any minute @slow`, async () => {
       const world = new World(7);
       const { network, runtime } = world;
       const dialledAt: number[] = [];

@@ -354,7 +354,7 @@ describe('a node fed with mutated frames', () => {
         expect(arena.total).to.be.at.least(20 * ROUNDS);
       }));
 
-    it(`in replies keeps answering (seed ${seed})`, () =>
+    it(`in replies keeps answering (seed ${seed}) @slow`, () =>
       Arena.run(seed, async (arena) => {
         const transport = await listenAsNode(arena);
         for (let round = 0; round < ASKS; round++) {

@@ -139,7 +139,7 @@ describe('a peer that asks for too many finds on its behalf', () => {
 });
 
 describe('a peer that announces too many contacts through its relay', () => {
-  it("is held to the relay's limits of rate and memory", () => {
+  it("is held to the relay's limits of rate and memory @slow", () => {
     const scene = new Scene();
     return scene.run(async (bridge) => {
       const flooder = new Flooder(scene);
@@ -199,7 +199,7 @@ describe('false bridges', () => {
     'return another contact': () => ({ exact: other }),
     'only point to further nodes': () => ({ beyond: true }),
   })) {
-    it(`that ${how} do not stop a find from asking the next bridge`, () => {
+    it(`that ${how} do not stop a find from asking the next bridge @slow`, () => {
       const scene = new Scene();
       return scene.run(async (bridge, red) => {
         const liars = ['a', 'b'].map((name) => new FalseBridge(scene, name, bring));

@@ -7,7 +7,7 @@ const CONNECTIONS = 20;
 const FRAGMENTS = 60_000;
 const MiB = 1_048_576;
 
-describe('a node that gets 60,000 one-byte fragments from each of 20 peers', () => {
+describe('a node that gets 60,000 one-byte fragments from each of 20 peers @slow', () => {
   let victim: WsVictim;
 
   before(async () => {

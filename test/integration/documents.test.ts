@@ -40,7 +40,7 @@ describe('the documents', () => {
     expect(await linesOf(inline(example))).to.deep.equal([shown?.replace(/(port:) \d+/, '$1 6742')]);
   });
 
-  it('have a program that asks an agent', async () => {
+  it('have a program that asks an agent @slow', async () => {
     const agent = new DisgoverCommand(['agent', '--http', '127.0.0.1:0', '--json']);
     try {
       const { http } = JSON.parse(await agent.line());
@@ -52,7 +52,7 @@ describe('the documents', () => {
     }
   });
 
-  it('have two programs that find each other from two processes', async () => {
+  it('have two programs that find each other from two processes @slow', async () => {
     // At a free port, since others may use the one that is written there.
     const hosting = sample('name-host').replace('port: 6742', 'port: 0');
     host = spawn(process.execPath, inline(hosting), { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
@@ -65,7 +65,7 @@ describe('the documents', () => {
     expect((await linesOf(inline(finding))).join('')).to.include("data: { url: 'http://10.0.0.7:8080' }");
   });
 
-  it('have shell commands that ask an agent', async function () {
+  it('have shell commands that ask an agent @slow', async function () {
     needs(this, 'curl');
     await built();
     const agent = new DisgoverCommand(['agent', '--json', '--http', '127.0.0.1:0']);
@@ -88,7 +88,7 @@ describe('the documents', () => {
     }
   });
 
-  it('have a program whose processes share a set', async () => {
+  it('have a program whose processes share a set @slow', async () => {
     const left = sample('worker-set');
     host = spawn(process.execPath, inline(left), { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
     let seed: string | undefined;
@@ -108,13 +108,13 @@ describe('the documents', () => {
     expect(printed).to.deep.equal(['true []']);
   });
 
-  it('have an arbiter under which a later registration loses', async () => {
+  it('have an arbiter under which a later registration loses @slow', async () => {
     const arbiter = sample('priority-arbiter');
     const using = sample('losing-registration').replace(/^import .*priority\.mjs';$/m, '');
     expect(await linesOf(inline(`${arbiter}\n${using}`))).to.deep.equal(['{ priority: 2 }']);
   });
 
-  it('have an adapter for prom-client that records a find', async () => {
+  it('have an adapter for prom-client that records a find @slow', async () => {
     const using = `
       import { Disgover, idOf } from 'disgover';
       import { tcp } from 'disgover/transports/tcp';
@@ -129,12 +129,12 @@ describe('the documents', () => {
     expect(printed.join()).to.include('disgover_events_total{name="signatureMade"}');
   });
 
-  it('have a receptionist that finds the mailbox of an actor', async () => {
+  it('have a receptionist that finds the mailbox of an actor @slow', async () => {
     const printed = await linesOf(inline(sample('receptionist')));
     expect(printed).to.deep.equal(["[ 'http://10.0.0.7:9000/1' ]"]);
   });
 
-  it('show the real report for an arbiter that breaks a law', async () => {
+  it('show the real report for an arbiter that breaks a law @slow', async () => {
     const arbiter = sample('broken-arbiter');
     const samples = sample('broken-arbiter-contact');
     const rest = `import { checkArbiter } from 'disgover/testing';
@@ -144,7 +144,7 @@ describe('the documents', () => {
     expect((await linesOf(inline(`${arbiter}\n${rest}`))).join('\n')).to.equal(shown);
   });
 
-  it('have a node that keeps its key, and refuses a node without the secret', async () => {
+  it('have a node that keeps its key, and refuses a node without the secret @slow', async () => {
     writeFileSync(join(folder, 'group.secret'), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
     const started = inFolder(sample('secured-node'));
     const rest = `const options = { transport: tcp(), group: 'shop-production', seeds: [node.contact] };
@@ -157,29 +157,29 @@ describe('the documents', () => {
     expect((await linesOf(inline(`${started}\n${rest}`)))[1]).to.equal(id);
   });
 
-  it('have a set that several nodes fill', async () => {
+  it('have a set that several nodes fill @slow', async () => {
     const close = 'await Promise.all([left, right, client].map((node) => node.close()));';
     const printed = await linesOf(inline(`${sample('shared-set')}\n${close}`));
     expect(printed).to.deep.equal(['{ workers: { ada: 2, grace: 4 } }']);
   });
 
-  it('have a node that signs with the key of a file', async () => {
+  it('have a node that signs with the key of a file @slow', async () => {
     const started = inFolder(sample('signed-node'));
     const rest = "console.log((await node.register({ data: 'mine' })).data); await node.close();";
     expect(await linesOf(inline(`${started}\n${rest}`))).to.deep.equal(['mine']);
   });
 
-  it('have a simulation that survives a crash', async () => {
+  it('have a simulation that survives a crash @slow', async () => {
     const printed = await linesOf(inline(sample('simulated-crash')));
     expect(printed.join()).to.match(/^still here in \d+ frames$/);
   });
 
-  it('have a simulation that pauses a process', async () => {
+  it('have a simulation that pauses a process @slow', async () => {
     const printed = await linesOf(inline(sample('simulated-pause')));
     expect(printed.join()).to.match(/^answered after 3\d\d ms$/);
   });
 
-  it('have a program that measures hops', async () => {
+  it('have a program that measures hops @slow', async () => {
     const printed = await linesOf(inline(sample('measure-hops')));
     expect(printed.join()).to.match(/^1000 50 \d,100000 50 \d$/);
   });

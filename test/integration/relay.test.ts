@@ -38,7 +38,7 @@ describe('an entity at a node over TCP that does not listen', () => {
     }
   });
 
-  it('answers pings through the remaining relays and a new one after a relay closes', async () => {
+  it('answers pings through the remaining relays and a new one after a relay closes @slow', async () => {
     const nodes = await startMany(6);
     const browser = await start(false, nodes[0]);
     // On a busy machine the start may end before the node has met enough relays.

@@ -525,7 +525,7 @@ describe('the resolver', () => {
     };
 
     for (const [library, call] of Object.entries(clients))
-      it(`keeps the weights and the connections of ${library} through a rolling deploy`, async () => {
+      it(`keeps the weights and the connections of ${library} through a rolling deploy @slow`, async () => {
         const http = closing(names.httpAgent());
         let connections = 0;
         const start = async (weight: number) => {

@@ -374,7 +374,7 @@ describe('DNS: a service', () => {
   );
 
   it(
-    "is truncated to the client's UDP size, and fills a whole message over TCP",
+    "is truncated to the client's UDP size, and fills a whole message over TCP @slow",
     served(async ({ world, host, ask }) => {
       const add = async (from: number, to: number) => {
         const addresses = Array.from(

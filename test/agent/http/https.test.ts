@@ -75,7 +75,7 @@ describe('an agent with HTTPS', () => {
     }
   });
 
-  it('is not called absent by a command that does not trust it', () =>
+  it('is not called absent by a command that does not trust it @slow', () =>
     served({ tls: pair('server') }, async (agent) => {
       await built();
       const { code, stderr } = await new Command(['members'], { DISGOVER_AGENT: agent.http }).ended;
@@ -94,7 +94,7 @@ describe('an agent with HTTPS', () => {
       });
   });
 
-  it('shows no part of a key that a command gets in place of its path', async () => {
+  it('shows no part of a key that a command gets in place of its path @slow', async () => {
     await built();
     const { stderr } = await new Command(['members'], {
       DISGOVER_AGENT: 'https://127.0.0.1:1',
@@ -103,7 +103,7 @@ describe('an agent with HTTPS', () => {
     expect(stderr).to.include('KEY_FILE_UNREADABLE').and.not.include('BEGIN');
   });
 
-  it('can demand certificates of clients, which commands take from the environment', () =>
+  it('can demand certificates of clients, which commands take from the environment @slow', () =>
     served({ tls: mutualTls }, async (agent) => {
       await expectCode(clientOf(agent).health(), 'ERR_AGENT_NOT_RUNNING');
       await built();

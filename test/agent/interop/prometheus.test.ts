@@ -18,7 +18,7 @@ async function scraped(count: number, targets: () => Promise<readonly Target[]>)
 }
 
 describe('Prometheus', () => {
-  it('finds instances by http_sd and by eureka_sd, and scrapes them', async function () {
+  it('finds instances by http_sd and by eureka_sd, and scrapes them @slow', async function () {
     needs(this, 'prometheus');
     await withAgents(1, {}, ({ 0: agent }) => {
       const { services } = agent.cluster;

@@ -14,7 +14,7 @@ describe('a full etcd', () => {
     for (const end of ends.reverse()) await end();
   });
 
-  it('makes its leader degraded, also after a restart, until the steps of the manual make room', async function () {
+  it('makes its leader degraded, also after a restart, until the steps of the manual make room @slow', async function () {
     needs(this, 'etcd', 'etcdctl');
     const servers = await EtcdServers.one('--quota-backend-bytes=1000000');
     ends.push(() => servers.close());

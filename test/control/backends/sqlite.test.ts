@@ -198,7 +198,7 @@ describe('sqlite', () => {
     expect(message).to.include('version 1000');
   });
 
-  it('waits while another process writes, and reports the lock after 3 s', async () => {
+  it('waits while another process writes, and reports the lock after 3 s @slow', async () => {
     const { revision } = await backend.read('');
     const other = new Database(file);
     const commit = () => backend.commit({ puts: [{ key: 'a', value: '1' }] });

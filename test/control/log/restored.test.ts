@@ -9,7 +9,7 @@ import { until } from '../../support/until.js';
 describe('a log whose store was restored from a backup', () => {
   suiteNeeds('etcd');
 
-  it('begins another epoch, and restarts its readers', async () => {
+  it('begins another epoch, and restarts its readers @slow', async () => {
     const servers = await EtcdServers.start(1);
     const backend = etcd({ endpoints: servers.endpoints });
     const log = await ControlLog.open(backend, { node: idOf('a') });

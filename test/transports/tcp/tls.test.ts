@@ -420,7 +420,7 @@ describe('tcp with tls', () => {
       expect(links).to.have.length(1);
     });
 
-    it('ends silent, hesitating and trickling connections after 5 s', async () => {
+    it('ends silent, hesitating and trickling connections after 5 s @slow', async () => {
       const { info, ended } = await listen();
       const [silent, hesitant, trickling] = [1, 2, 3].map(() => connect(info.port, '127.0.0.1')) as [
         Socket,
