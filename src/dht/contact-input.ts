@@ -16,8 +16,8 @@ export function checkObject(contact: unknown): GivenContact {
 }
 
 /**
- * The id of a contact to register, or `undefined`. Throws for a promise, bytes, a date and the like, which
- * would otherwise get a random id and never be found.
+ * The id of a contact to register, or `undefined` if it has none. Throws if the contact is a promise, bytes, a
+ * date or the like, because such a value would get a random id and never be found.
  * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_NOT_PLAIN`.
  */
 export function givenId(contact: GivenContact): unknown {
@@ -51,8 +51,8 @@ export function withId(contact: unknown): unknown {
 }
 
 /**
- * Copies plain data, because the application may change its object later. Returns `undefined` for any other value.
- * The caller must then encode the value at once, which costs far more (bench: `memory --loop`).
+ * Copies plain data, because the application may change its object later. Returns `undefined` if the value is not
+ * plain data. The caller must then copy it by encoding it, which costs far more (bench: `memory --loop`).
  */
 export function copyOfPlain(value: unknown): object | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
@@ -93,7 +93,7 @@ function isPlainContainer(value: object): boolean {
   let keyCount = 0;
   for (const key in value) {
     if (getterOf.call(value, key) !== undefined) return false;
-    // A property that reads as undefined may have only a setter.
+    // A property that reads as `undefined` may be an accessor with only a setter, which the check above misses.
     if ((value as Fields)[key] === undefined) return false;
     keyCount++;
   }

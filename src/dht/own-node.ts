@@ -81,8 +81,9 @@ export class OwnNode {
   }
 
   /**
-   * The contact to send to holders when a registration ends. If holders check contacts (`arbiterAdmission`), for
-   * example by their signatures, the arbiter marks it as a withdrawal. Otherwise it is the registered contact.
+   * The contact to send to holders when a registration ends. Normally that is the registered contact itself. But
+   * if holders check the contacts that they receive (`arbiterAdmission`), for example by their signatures, the
+   * arbiter builds a version that is marked as a withdrawal.
    * @throws the errors of `arbiterDefaults`, and contact errors.
    */
   withdrawalOf(registration: EncodedContact): EncodedContact {

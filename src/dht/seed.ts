@@ -57,6 +57,7 @@ export function parseSeed(seed: Seed, defaultTransport: string): DialTarget {
 function checkDialable<Target extends DialTarget>(target: Target): Target {
   let firstError: unknown;
   for (const { type, host, port } of addressesOf(target)) {
+    // Other transports have their own host syntax, which we cannot check, so their addresses count as valid.
     if (!SOCKET_TRANSPORTS.has(type)) return target;
     try {
       checkHost(host);

@@ -37,7 +37,8 @@ export const times = Object.freeze({
    */
   minSilentHostMs: 1_000,
   /**
-   * How long a restarted host has to register its ids again. A claim for one of them extends its deadline by this.
+   * How long a restarted host has to register its ids again. Another node's claim for one of those ids extends its
+   * own deadline by this much.
    */
   restartGraceMs: 10_000,
   /**

@@ -20,7 +20,10 @@ export class Warnings {
     return [...this.#byMessage.values()];
   }
 
-  /** Counts the error. Returns true if its cause is new and should be reported. */
+  /**
+   * Counts the error. Returns true if it should be reported: its message is new, and there is still room for
+   * another message with its code.
+   */
   add({ code, message }: DisgoverError): boolean {
     const count = this.#byMessage.get(message)?.count ?? 0;
     const isNewCause = count === 0;

@@ -48,7 +48,7 @@ export class ConcurrentJoins {
 
   /**
    * If the peer is looking up its own key, returns a promise that resolves when we may reply: once the peers that
-   * began to join earlier are verified, or after a timeout.
+   * began to join earlier are verified, or after a timeout. Any other request need not wait, and gets `undefined`.
    */
   awaitEarlierJoiners({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
     const asker = session.peer as EncodedContact;

@@ -34,8 +34,8 @@ export interface JoinStatus {
 const UNDECIDED: JoinStatus = Object.freeze({});
 
 /**
- * A wait this short before reporting `joined` is skipped. Our timers are too coarse for it, and another node's
- * lookup of us takes that long anyway.
+ * If other nodes will be able to find us within this time, we report `joined` at once. Our timers are too coarse
+ * for so short a wait, and another node's lookup of us takes that long anyway.
  */
 const NEGLIGIBLE_WAIT_MS = 16;
 

@@ -293,6 +293,7 @@ export class Join {
     }
   }
 
+  /** Whether a seed that is due need not be asked: it is no longer listed, or we know it and do not poll it. */
   #canSkipRequest(seed: KnownSeed): boolean {
     // A seed that its source has dropped is asked only while this node has no peers.
     if (!isListed(seed) && this.#deps.hasNodes()) return true;
@@ -328,7 +329,10 @@ export class Join {
     this.#endAttempt(seed);
   }
 
-  /** Whether to join through a different node that now has the seed's address. Only if all seeds have failed. */
+  /**
+   * Whether to ignore the id that the seed was given with, and join through the other node that has answered at
+   * its address. This is a last resort, for when all seeds have failed.
+   */
   #shouldAcceptAnyId(seed: KnownSeed): boolean {
     const isReplaced = seed.fault?.fault === 'ID_MISMATCH';
     return isReplaced && !isFallbackSeed(seed) && this.seeds.haveAllFailed;

@@ -32,15 +32,15 @@ import type { SeedAnswer, SeedRequest } from './join.js';
 const CLOSE_AFTER_REPLY = Object.freeze({ once: true });
 
 /**
- * A peer dials our address before adding us to its routing table. We allow it the duration of our own request to
- * that peer, multiplied by this factor.
+ * A peer dials our address before adding us to its routing table. We estimate that this takes as long as our own
+ * request to that peer took, multiplied by this factor.
  */
 const DIAL_BACK_FACTOR = 1.5;
 
 /** While we know fewer nodes than this, we may be cut off from the rest, so we keep asking our seeds for more. */
 const ENOUGH_NODES = 20;
 
-/** A time that has always passed. */
+/** A time in the past, which `lookUpSelf` returns if there is nothing to wait for. */
 const AT_ONCE = 0;
 
 /** What a lookup of our own key has learnt so far. */
@@ -94,7 +94,7 @@ export class Peers {
 
   /**
    * Remembers the peer if it says that it is joining. Returns a promise if our reply must wait until it can list
-   * the peers that began to join earlier.
+   * the peers that began to join earlier, or `undefined` if we may reply at once.
    */
   delayReplyToJoiner(request: FindNode, session: Session): Promise<void> | undefined {
     const { routing, options } = this.#deps;
@@ -110,7 +110,8 @@ export class Peers {
   }
 
   /**
-   * The contact of the verified process that joined last with the id of `node`, or else `node` itself.
+   * Several processes may share the id of `node`. Returns the contact of the one that joined last and is verified,
+   * or `node` itself if there is none.
    *
    * A deploy may start new processes with the old ids. Listing the new processes in our replies lets them meet
    * each other before the old ones close.
@@ -177,6 +178,7 @@ export class Peers {
     if (tableEntry !== undefined) bridges.recordResponse(tableEntry);
   }
 
+  /** Records a failed request. Ignores a target that is only an address, because it names no node to blame. */
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
     if (!(target instanceof EncodedContact)) return;
     const { bridges, routing } = this.#deps;
@@ -234,6 +236,7 @@ export class Peers {
    * address.
    */
   #offerToTable(session: Session): void {
+    // A visit is a session on which both sides have agreed not to add each other to their routing tables.
     const mayEnterTable = !session.isVisit;
     if (!mayEnterTable) return;
     const peer = session.peer as EncodedContact;
@@ -263,7 +266,8 @@ export class Peers {
 
   #addToTable(peer: EncodedContact, session: Session): void {
     const { routing, dialPolicy, bridges } = this.#deps;
-    // Contacts given by the application are exempt from most limits on dialling. Keep that for the new contact.
+    // Contacts given by the application are exempt from most limits on dialling. If the peer was given that way,
+    // exempt the contact that it has sent us too, because later dials will use that one.
     if (dialPolicy.isGiven(peer)) dialPolicy.trust(peer);
     routing.addAtAddresses(peer, session.reachedAt);
     bridges.recordResponse(peer);
@@ -354,7 +358,7 @@ export class Peers {
   #canPollWithPing(seed: DialTarget): boolean {
     const wantsMoreNodes = this.#deps.routing.size < ENOUGH_NODES;
     if (wantsMoreNodes) return false;
-    // A seed that has restarted needs the full request. An open session rules out a restart.
+    // A seed that has restarted needs the full request. An open session rules out a restart, so a PING will do.
     const hasOpenSession = this.idAt(seed) !== undefined;
     return hasOpenSession;
   }
@@ -379,7 +383,9 @@ export class Peers {
     return client.findNode(seed, { target: { key: self.contact.key } }, {}, readReply);
   }
 
-  /** The id of the peer with an open session at the target. */
+  /**
+   * The id of the peer at the target, or `undefined` unless we have a session there whose handshake is complete.
+   */
   idAt(target: DialTarget): ContactId | undefined {
     const session = this.#deps.pool.get(target);
     return session?.isProved ? session.peer?.id : undefined;
@@ -410,6 +416,7 @@ export class Peers {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
     if (replicaFetch !== undefined) void handoff.share.finishFetch(replicaFetch);
+    // Waiting is pointless if nobody can dial us, or if no node has answered.
     if (self.isClientOnly || progress.nearest === undefined) return AT_ONCE;
     // Lookups of our id end at our nearest neighbour, so they find us as soon as that node knows us.
     return progress.nearest.knowsUsAt;

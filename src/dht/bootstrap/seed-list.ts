@@ -72,7 +72,8 @@ export class SeedList {
     const listedSeeds = this.all.filter(isListed);
     const others = countByAddressKind(listedSeeds.filter(({ isSelf }) => !isSelf));
     const self = countByAddressKind(listedSeeds.filter(({ isSelf }) => isSelf));
-    // DNS lists a dual-stack host twice. If only one of our two addresses is recognised, discount the other too.
+    // DNS lists a dual-stack host twice, once for IPv4 and once for IPv6. If we have recognised ourselves in only
+    // one of the two, one seed of the other kind is probably this node too, so it is not counted.
     if (self.ipv6 > 0 && self.ipv4 === 0) others.ipv4--;
     if (self.ipv4 > 0 && self.ipv6 === 0) others.ipv6--;
     return others.notSingleIp + Math.max(others.ipv4, others.ipv6, 0);
@@ -125,7 +126,7 @@ export class SeedList {
     for (const [key, seed] of this.#byKey) {
       if (isListed(seed)) continue;
       const isFormerPeer = seed.id !== undefined && !seed.isSelf;
-      // If no other seed is left, a former peer is our only way back into the network.
+      // If no listed seed is left, a former peer is our only way back into the network, so we keep it.
       if (!hasListedSeed && isFormerPeer) continue;
       this.#byKey.delete(key);
     }
@@ -186,8 +187,8 @@ export function isFallbackSeed(seed: KnownSeed): boolean {
 }
 
 /**
- * If every origin that lists the seed has a `fallback`, returns the last of them. Otherwise, or if no origin
- * lists the seed, returns `undefined`.
+ * The `fallback` setting of a seed that only fallback origins list. With several such origins, the last one
+ * counts. Returns `undefined` if a regular origin lists the seed, or if no origin does.
  */
 export function fallbackOf({ rankByOrigin }: KnownSeed): Fallback | undefined {
   let lastFallback: Fallback | undefined;

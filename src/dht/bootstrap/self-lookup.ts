@@ -97,10 +97,11 @@ export class SelfLookup {
   ): Promise<void> {
     const { routing } = this.#deps;
     if (this.#pendingLookups > 0) await this.#lastLookup;
+    // Not even the seed is in the routing table. `Join` counts that as a failure, and asks the seed again later.
     if (routing.size === 0) return;
     const newNeighbours = routing.newNeighbours(listedNodes);
     if (!this.isRequested) return this.request(listedNodes);
-    // A seed that we reach only now may be in a separate network, so even its distant nodes matter.
+    // A seed that we reach only now may be in a separate network, so any node that it lists justifies a lookup.
     const nodesWorthLookup = wasUnreachable ? listedNodes : newNeighbours;
     // Polls are excluded: a seed that keeps listing a dead node would cause a lookup at every poll.
     if (!isPoll && nodesWorthLookup.length > 0) return this.request(listedNodes);
@@ -108,8 +109,8 @@ export class SelfLookup {
   }
 
   /**
-   * Called when a node enters the routing table. If it is a neighbour and is not joining, it was already running
-   * during our last lookup, so it counts as missed.
+   * Called when a node enters the routing table. A neighbour that is not joining was already running during our
+   * last lookup, which should have found it. So we count it as a neighbour that the lookup has missed.
    */
   onNode(node: EncodedContact): void {
     const { alarms, routing, peers } = this.#deps;
@@ -133,8 +134,8 @@ export class SelfLookup {
   }
 
   /**
-   * Asks a neighbour that our lookup missed for the nodes near us, and repeats the lookup if it missed most. A
-   * missed neighbour is a sign of a split network, which heals as every node does this.
+   * A neighbour that our lookup missed is a sign of a split network. So we ask it for the nodes near us, and
+   * repeat the lookup if most of our neighbours were missed. The split heals as every node does this.
    */
   #onMissedNeighbour(node: EncodedContact): void {
     // For a neighbour, `checkLiveness` sends FIND-NODE for our own key.
@@ -147,13 +148,14 @@ export class SelfLookup {
     const { options, routing } = this.#deps;
     const neighbourCount = Math.min(routing.size, options.k);
     if (this.#missedNeighbours <= neighbourCount / 2) return;
-    // If we knew only a few nodes before, we never got our replicas from the rest of the network.
+    // If we knew only a few nodes before, the rest of the network never sent us our replicas, so fetch them now.
     const knewFewNodes = routing.size - this.#missedNeighbours < options.k;
     if (knewFewNodes) this.#needsReplicas = true;
     void this.request();
   }
 
   #startOrQueue(): void {
+    // A lookup is already waiting to start, and will serve this request too.
     if (this.#pendingLookups >= MAX_PENDING_LOOKUPS) return;
     const isIdle = this.#pendingLookups === 0;
     this.#pendingLookups++;

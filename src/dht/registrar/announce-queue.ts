@@ -121,6 +121,7 @@ export class AnnounceQueue {
     if (this.#deps.publisher.isWorthSweeping(this.#queuedIds.size)) return this.#scheduleSweep();
     for (const [id, callers] of this.#queuedIds) {
       if (this.#singleSends.size >= limits.announcesAtOnce) return;
+      // An id has only one send at a time, so it stays queued until its running send has ended.
       if (this.#singleSends.has(id) || this.#idsInSweep.has(id)) continue;
       this.#queuedIds.delete(id);
       void this.#sendSingle(id, callers);

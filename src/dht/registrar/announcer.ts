@@ -99,8 +99,9 @@ export class Announcer {
   }
 
   /**
-   * Stops announcing the id and sends its withdrawal, then calls `caller.onDone`. It calls that at once if
-   * there is nothing to send, or if the routing table is empty.
+   * Stops announcing the id and sends its withdrawal, then calls `caller.onDone`. It calls that at once if the
+   * routing table is empty, or if there is nothing to send: `withdrawal` is `undefined`, or the id was never
+   * announced.
    */
   withdraw(id: ContactId, withdrawal: EncodedContact | undefined, caller: Caller): void {
     this.#throttles.get(id)?.deferredRepublish?.cancel();
@@ -256,7 +257,8 @@ export class Announcer {
     // The id was queued again meanwhile, so leave the decision until that send has finished.
     if (this.#queue.has(id)) return;
     if (this.#shouldRetryWithdrawal(id, ackLevel)) {
-      // 'few' makes the schedule retry with exponential backoff. The retries end when that backoff does.
+      // Whatever the real ack level was, pass 'few', which makes the schedule retry with exponential backoff. We
+      // stop retrying once the delay has grown back to the normal republish period.
       this.#schedule.set(id, 'few', limits.registrationMs);
       const hasRetriesLeft = this.#schedule.isBackingOff(id);
       if (hasRetriesLeft) return;

@@ -84,7 +84,8 @@ export class ContactBuilder {
     const asWritten = this.fill(input.draft(), previousVersion);
     if (previousVersion === undefined) return asWritten;
     if (!hasMetadataCopiedFrom(previousVersion, input) || asWritten.equals(previousVersion)) return asWritten;
-    // The application has passed an edited copy, such as `{ ...found, data }`, which still has the old version.
+    // The application has passed an edited copy, such as `{ ...found, data }`, which still has the old version. So
+    // we remove the arbiter's fields, and let the arbiter fill them in again.
     const withNewVersion = this.fill(this.#withoutArbiterFields(input, previousVersion), previousVersion);
     // An arbiter that does not increment versions may have filled in a lower one. Then keep the copied version.
     return this.#deps.arbitration.prefersStored(previousVersion, withNewVersion) ? asWritten : withNewVersion;
@@ -107,12 +108,15 @@ export class ContactBuilder {
    */
   nextAgainst(winner: EncodedContact, input: EncodedContact): EncodedContact {
     if (haveSameFields(['data'], input, winner)) return this.nextOf(winner, input);
-    // Our data differs from the winner's, so an equal version means a concurrent change, which the arbiter must
-    // decide. Avoid `nextOf`, which would raise such a version.
+    // Our data differs from the winner's. If the application has given the same version as the winner has, the two
+    // are concurrent changes, and the arbiter must choose. So we avoid `nextOf`, which would raise our version.
     return this.fill(input.draft(), winner);
   }
 
-  /** Builds the withdrawal of our contact. If the arbiter throws, there is none, and the replicas must expire. */
+  /**
+   * Builds the withdrawal of our contact. Returns `undefined` if the arbiter throws. The replicas are then left to
+   * expire.
+   */
   withdrawalOf(ourContact: EncodedContact): EncodedContact | undefined {
     try {
       return this.#deps.self.withdrawalOf(ourContact);
@@ -170,7 +174,8 @@ export class ContactBuilder {
     const { runtime, arbiterDefaults, identity } = this.#deps.options;
     const encoded = EncodedContact.encode(Object.create(Object.prototype, properties));
     if (!(encoded instanceof Refusal)) return encoded;
-    // If the invalid number is the contact's version, `arbiterDefaults` throws a more helpful error than ours.
+    // The invalid number may be the contact's version, for which `arbiterDefaults` throws a more helpful error
+    // than ours. So we call it first, only to let it throw.
     if (encoded.code === 'BAD_NUMBER')
       arbiterDefaults(Object.create(Object.prototype, properties), {
         now: wallClock(runtime),

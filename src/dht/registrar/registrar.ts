@@ -150,7 +150,8 @@ export class Registrar {
     const contact = contacts.registrations.get(id);
     const winner = this.winners.winnerOver(id);
     if (isOutranked) {
-      // The asker knows a contact that beats ours. If we do not, republish: the holders will respond with it.
+      // The asker knows a contact that beats ours. If we know of none, we republish ours, because the holders will
+      // then respond with that contact.
       if (contact !== undefined && winner === undefined) this.triggers.onChallenged(id);
       this.winners.onSupersededNotice(id);
     } else {
@@ -168,7 +169,10 @@ export class Registrar {
     return contact === undefined ? { confirmation } : { contact, confirmation };
   }
 
-  /** Just after a restart, the application may still register any id that it has not explicitly unregistered. */
+  /**
+   * Whether the application may be about to register the id. Just after a restart, that is true of any id that it
+   * has not explicitly unregistered.
+   */
   #mayRegisterSoon(id: ContactId): boolean {
     const { contacts, options } = this.#node;
     const hasJustStarted = options.runtime.now() - this.#startedAt < times.restartGraceMs;

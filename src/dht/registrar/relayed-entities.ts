@@ -70,7 +70,10 @@ export class RelayedEntities {
     return this.#announcedVersions.has(ourContact) && this.#looksLikeReplay(ourContact);
   }
 
-  /** A signed contact that has lost must not get a new version, which would take the id back from the winner. */
+  /**
+   * Whether our contact may be signed, and has lost to another. It must then not get a new version, which would
+   * take the id back from the winner.
+   */
   #isSignedAndSuperseded(ourContact: EncodedContact, winningContact: EncodedContact): boolean {
     const mayBeSigned = this.#deps.admission?.appliesTo(ourContact.id) === true;
     return mayBeSigned && winningContact !== ourContact;
@@ -97,7 +100,8 @@ export class RelayedEntities {
   #buildNewerVersion(ourContact: EncodedContact, input: EncodedContact): EncodedContact | undefined {
     const { data } = input.contact;
     const idAndData = data === undefined ? { id: ourContact.id } : { id: ourContact.id, data };
-    // Try all of the application's fields first. They may pin the version, so fall back to only the id and data.
+    // Try all of the application's fields first. They may include a fixed version, which cannot beat our current
+    // contact. In that case, try again with only the id and data.
     for (const fields of [input.contact, idAndData]) {
       const candidate = this.#builder.fill(copyOfJson(fields), ourContact);
       const winner = this.#deps.arbitration.decide(ourContact, candidate);

@@ -129,6 +129,7 @@ export class RepublishSchedule {
     const nextDueAt = this.#wasBatchFull
       ? runtime.now()
       : Math.min(...this.#allLists.map((list) => list.nextDueAt));
+    // The alarm already fires early enough, or no id is scheduled.
     if (nextDueAt >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = nextDueAt;

@@ -36,7 +36,10 @@ export class ExactVersions implements Versions, IdRules {
     return this.#node.admission?.appliesTo(id) === true;
   }
 
-  /** Signs `statement`, by wrapping it in a contact as the id. The arbiter of `subjectId` signs that contact. */
+  /**
+   * Has the arbiter of `subjectId` sign `statement`. Arbiters sign only contacts, so the result is a contact with
+   * the statement in its `id` field.
+   */
   prove(statement: Contact['id'], subjectId: string): Contact {
     return this.#node.self.proofOf(statement, subjectId).contact;
   }
@@ -72,7 +75,8 @@ export class ExactVersions implements Versions, IdRules {
   }
 
   /**
-   * The contact that has beaten our registration. Checks it again in the background if it is stale.
+   * The contact that has beaten our registration, or `undefined` if none has or the id is not registered here. If
+   * that contact was not confirmed recently, a find checks it again in the background.
    * @param withWithdrawals Whether a contact that has since been withdrawn counts too.
    */
   rival(id: ContactId, withWithdrawals = true): Contact | undefined {
@@ -84,7 +88,7 @@ export class ExactVersions implements Versions, IdRules {
     return winner?.contact;
   }
 
-  /** Whether our contact was winning until another host announced a better one. */
+  /** Whether our contact was winning until another host announced one that the arbiter prefers. */
   isOvertaken(id: ContactId): boolean {
     return this.#deps.contacts.registrations.rivalry(id).isOvertaken;
   }

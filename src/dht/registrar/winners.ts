@@ -17,7 +17,9 @@ export interface WinnersDeps extends Pick<RegistrarDeps, 'contacts' | 'arbitrati
   /** Whether a `register` is running for the id. That call may still win, and checks the winner when it ends. */
   readonly isRegistering: (id: ContactId) => boolean;
   readonly onDisplaced: (displacement: Displacement) => void;
-  /** Called when a better contact is ignored because its host is unresponsive. That host may come back. */
+  /**
+   * Called when a contact that beats ours is ignored because its host is unresponsive. That host may come back.
+   */
   readonly onUnresponsiveWinner: (winner: HostCopy) => void;
 }
 
@@ -57,8 +59,8 @@ export class Winners {
   }
 
   /**
-   * If our registration has lost to a contact that was not confirmed within `maxAgeMs`, checks that contact
-   * again in the background. Nobody tells us when it is withdrawn.
+   * Nobody tells us when a contact that has beaten ours is withdrawn. So if that contact was not confirmed within
+   * `maxAgeMs`, this checks it again in the background.
    */
   recheckStaleWinner(id: ContactId, maxAgeMs: number = limits.cacheMs): void {
     const { options, isRegistering } = this.#deps;
@@ -68,7 +70,7 @@ export class Winners {
     if (!isRegistering(id)) void this.confirmWinner(id);
   }
 
-  /** Called when another node tells us that a better contact has superseded our registration. */
+  /** Called when another node tells us that another host's contact has beaten our registration. */
   onSupersededNotice(id: ContactId): void {
     this.recheckStaleWinner(id, IGNORE_NOTICES_MS);
   }
@@ -166,6 +168,7 @@ export class Winners {
     const foundCopy = ourContact === undefined ? undefined : await this.#findBestCopy(ourContact);
     release();
     this.#runningConfirmations.delete(id);
+    // The stamp orders the registrations of an id, so a different stamp means that ours was replaced or has ended.
     const hasRegistrationChanged = registrations.get(id)?.stamp !== stampBeforeFind;
     if (hasRegistrationChanged) {
       // The find was about our previous registration, so start over.
@@ -186,7 +189,8 @@ export class Winners {
 
   /** Returns whether the find has confirmed the contact that beats ours, and emits `displaced` if that is news. */
   #handleFoundCopy(id: ContactId, foundCopy: Copy, previousWinner: HostCopy | undefined): boolean {
-    // The find skips unresponsive hosts, which may be why it did not return the previous winner.
+    // The find skips unresponsive hosts. So if it did not return the previous winner, we assume that this winner's
+    // host is unresponsive.
     if (previousWinner !== undefined && !previousWinner.contact.equals(foundCopy.contact))
       this.#deps.onUnresponsiveWinner(previousWinner);
     const isConfirmed = this.winnerOver(id)?.contact.equals(foundCopy.contact) === true;

@@ -34,13 +34,19 @@ interface SubRange {
   nodeCount: number;
   /** Up to MAX_CANDIDATES nodes that replies have listed, and that we have not asked yet. */
   candidates: EncodedContact[];
-  /** How many times we have searched the sub-range for nodes. It can be a fraction. At 1, we stop searching. */
+  /**
+   * How many times we have searched the sub-range for nodes. At 1, we stop searching. A reply to a request for
+   * another sub-range can add a fraction (HALF_A_SEARCH).
+   */
   timesSearched: number;
 }
 
 /** One candidate to ask, and a spare in case the first does not answer. */
 const MAX_CANDIDATES = 2;
-/** A reply that spans a sub-range counts as only half a search of it: the sender may be new and know few nodes. */
+/**
+ * A reply can also show which nodes a sub-range has that we did not ask about. That counts as only half a search
+ * of it, because the sender may be new and know few nodes.
+ */
 const HALF_A_SEARCH = 0.5;
 /** The request budget: two per missing entry, plus a few. It ends the fill if most nodes are dead. */
 const REQUESTS_PER_ENTRY = 2;
@@ -89,8 +95,8 @@ export class BucketFill {
     const rangeToFill = this.#chooseRangeToFill();
     const peer = this.#takeCandidate(rangeToFill);
     let rangeToSearch = rangeToFill;
-    // Any answer puts `peer` into the table, filling its own sub-range. So the request can search a different
-    // one.
+    // Any answer puts `peer` into the table, and so fills the sub-range that `peer` is in. The request is
+    // therefore free to ask about a different sub-range.
     if (peer !== undefined) rangeToSearch = this.#chooseRangeToSearch() ?? rangeToFill;
     rangeToSearch.timesSearched++;
     const request = { peer, target: this.#randomKeyInRange(rangeToSearch.index) };
@@ -222,8 +228,8 @@ export class BucketFill {
   }
 
   /**
-   * A reply lists the nodes closest to `target`, so its sender knows no others up to `furthestNode`. Counts that
-   * as half a search of each sub-range in between.
+   * A reply lists the nodes closest to `target`, so its sender knows no other node that is closer than the last
+   * one listed (`furthestNode`). Adds half a search to each sub-range that lies within that distance.
    */
   #markHalfSearched(target: Key, furthestNode: EncodedContact | undefined): void {
     const coversWholeBucket = furthestNode === undefined || !this.#isInBucket(furthestNode.key);

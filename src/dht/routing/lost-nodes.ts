@@ -64,7 +64,7 @@ export class LostNodes {
     this.#deps.onNodeReturned(node);
     if (this.#hasProbedAllThisRound) return;
     this.#hasProbedAllThisRound = true;
-    // One node is back, so a partition has probably healed. The others may be back too.
+    // One node is back, so a partition has probably healed. We probe all the others now, at most once per round.
     for (const { contact } of this.#newestFirst()) this.#deps.probe(contact);
   }
 

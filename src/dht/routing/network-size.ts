@@ -4,8 +4,8 @@ import type { Key } from '../../base/id/key.js';
 import { PREFIX_BITS, prefixOf } from '../../base/id/prefix.js';
 
 /**
- * Estimates the number of nodes: the closer our neighbours are, the larger the network. Usually right within 25
- * %.
+ * Estimates the number of nodes: the closer our neighbours are, the larger the network. The error is usually below
+ * 25%.
  * @param neighbours Sorted closest first.
  * @param k How many neighbours the estimate uses. If there are fewer, their number is the result.
  */

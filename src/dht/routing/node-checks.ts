@@ -72,7 +72,8 @@ export class NodeChecks {
   /**
    * Queues a ping of the contact's address.
    * @param isOnPeersMachine The address is on the peer's own machine, so the ping needs no rate limit.
-   * @returns A promise of the ping's error, if any. `undefined` if the queue is full.
+   * @returns `undefined` if the queue is full. Otherwise a promise that resolves to the ping's error, or to
+   * `undefined` if the ping succeeded or was cancelled.
    */
   queueAddressCheck(contact: EncodedContact, isOnPeersMachine: boolean): Promise<unknown> | undefined {
     // Reuse a pending check. Our ping can make the node dial us, and that would queue a second check.
@@ -101,6 +102,7 @@ export class NodeChecks {
     try {
       await this.#deps.peers.pingAddress(oldContact);
     } catch (error) {
+      // A local error says nothing about the old address, so the table keeps the old contact.
       if (this.#isClosed || isLocalError(error)) return;
       this.#table.remove(id);
       this.#table.add(newContact);
@@ -121,7 +123,10 @@ export class NodeChecks {
     for (const node of this.#table.newNeighbours(listedNodes)) this.#table.verify(node);
   }
 
-  /** Checks that a node is alive. Unless the table has exactly this contact, its address is verified too. */
+  /**
+   * Checks that a node is alive. Unless the table has exactly this contact, its address is verified too. Resolves
+   * to the error if that verification fails, and to `undefined` in all other cases.
+   */
   async #checkLiveness(contact: EncodedContact): Promise<unknown> {
     const isInTable = this.#table.storedContactOf(contact)?.equals(contact);
     if (!isInTable) return this.#checkAddress(contact);

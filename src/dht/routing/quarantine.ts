@@ -96,7 +96,10 @@ export class Quarantine {
   }
 }
 
-/** Whether the contact is still quarantined. If so, requests that were in flight together count as one failure. */
+/**
+ * Whether the contact is still quarantined for an earlier failure. A new failure is then ignored, so that requests
+ * that were in flight together count as one.
+ */
 function isAlreadyCounted(
   previous: QuarantineEntry,
   now: number,

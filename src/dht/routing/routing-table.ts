@@ -143,6 +143,7 @@ export class RoutingTable {
     return this.#buckets.get(key) ?? undefined;
   }
 
+  /** Returns whether the table had an entry for the key. */
   remove(key: Key): boolean {
     const oldSize = this.size;
     this.#buckets.remove(key);
@@ -194,7 +195,9 @@ export class RoutingTable {
     return !this.#transportCounts.areAllWithin(reach);
   }
 
-  /** Takes the `count` entries closest to us, and returns the bucket of the last one. */
+  /**
+   * The bucket of the furthest of the `count` entries that are closest to us. `undefined` if the table is empty.
+   */
   bucketOfNearest(count: number): number | undefined {
     return this.closest(this.#options.own, count, { doubtful: true }).at(-1)?.bucket;
   }
@@ -236,7 +239,7 @@ export class RoutingTable {
       : { ...candidate, contact: this.#dialableOr(winner, latestContact) };
   }
 
-  /** Returns `winner`, the arbiter's result, unless it has no address that we can dial. */
+  /** Returns `winner`, the arbiter's result, or `verifiedContact` if `winner` has no address that we can dial. */
   #dialableOr(winner: EncodedContact, verifiedContact: EncodedContact): EncodedContact {
     return this.#options.isDialable(winner) ? winner : verifiedContact;
   }

@@ -34,9 +34,11 @@ const MAX_FAILURES = 2;
 /** How many spare nodes we try to keep for each full bucket, to replace entries that die. */
 const REPLACEMENTS_WANTED = 2;
 /**
- * With fewer entries than this, a bucket verifies new nodes without delay, and a shrinking table asks for more.
+ * If a bucket has fewer entries than this, new nodes for it are verified without delay. If a goodbye leaves the
+ * whole table with fewer, we ask our neighbours for more nodes.
  */
 const FEW_ENTRIES = 4;
+/** If a lost node's bucket has fewer entries than this, we count as one of that node's closest neighbours. */
 const NEARLY_EMPTY_BUCKET_SIZE = 2;
 /** A node that has answered within this time is not checked again. That saves work when many join at once. */
 const RECENT_RESPONSE_MS = 60_000;
@@ -195,7 +197,8 @@ export class Routing implements CheckedTable {
 
   /**
    * Pings the contact's address, even if the node is already in the table.
-   * @returns A promise of the ping's error, if any. `undefined` if the check could not be queued.
+   * @returns `undefined` if the check could not be queued. Otherwise a promise that resolves to the ping's error,
+   * or to `undefined` if the ping succeeded or was cancelled.
    */
   checkAddress(contact: EncodedContact, isOnPeersMachine: boolean): Promise<unknown> | undefined {
     return this.#isClosed ? undefined : this.#checks.queueAddressCheck(contact, isOnPeersMachine);
@@ -252,6 +255,7 @@ export class Routing implements CheckedTable {
     this.#quarantine.recordFailure(contact.id, now, contact);
     this.#hints.forget(contact.key);
     const entry = this.#table.getByKey(contact.key);
+    // A failure at one address says nothing about a table entry that has the node at another address.
     if (entry === undefined || this.hasOtherAddress(contact)) return;
     // Requests that were in flight together count as one failure.
     const isAlreadyCounted = entry.failures > 0 && sentAt < entry.failedAt;
@@ -269,7 +273,7 @@ export class Routing implements CheckedTable {
     }
     this.#lostNodes.add(entry.contact);
     this.remove(id);
-    // The bucket may hold more dead nodes, whose places the waiting replacements could take.
+    // The bucket may hold more dead nodes. If replacements are waiting for a place, we check its oldest entry too.
     if (this.#replacements.countInBucketOf(entry.key) > 0) this.#checkLeastRecentlySeen(entry.bucket);
   }
 
@@ -513,7 +517,7 @@ export class Routing implements CheckedTable {
     if (previousNode === undefined || previousNode.id === contact.id) return;
     const latestContact = this.storedContactOf(previousNode) ?? previousNode;
     const stillListsAddress = addressesOf(latestContact).some((other) => addressKey(other) === key);
-    // The previous node has moved to another address, so it may still be running.
+    // If the previous node has moved to another address, it may still be running there, so we do not forget it.
     if (!stillListsAddress) return;
     this.#forgetNode(previousNode);
     this.#deps.events.onReplaced(previousNode, contact);

@@ -11,7 +11,10 @@ export interface Overlap {
   lastCallBegun: number;
   /** The sequence number of the last call that has changed the registration. */
   lastCallApplied: number;
-  /** One of the calls has created the registration, and no call has succeeded since. */
+  /**
+   * True if one of the calls has created the registration, and none has succeeded since. If they all fail, the
+   * registration is rolled back.
+   */
   isTentative: boolean;
 }
 

@@ -1,5 +1,6 @@
-// One call of `register`. It announces the contact, and then a newer version if holders have a better contact.
-// A failed call rolls back a new registration, but keeps a contact that has replaced an earlier one.
+// One call of `register`. It announces the contact. If the holders report a contact that the arbiter prefers, it
+// tries again with a newer version. A failed call rolls back a new registration, but keeps a contact that has
+// replaced an earlier one.
 
 import type { RegisterOptions } from '../../../base/call-options.js';
 import type { Contact } from '../../../base/contracts/contact.js';
@@ -22,7 +23,8 @@ export interface RegisterRequest extends Caller {
 
 /**
  * Extra settings for a registration made by a claim. `keepsStamp` marks an update by the claim's owner. An update
- * keeps its place in the order of the id's registrations, and is not retried after a conflict.
+ * keeps the claim's stamp (the number that orders the registrations of an id), and is not retried after a
+ * conflict.
  */
 export interface ClaimSettings extends StampOptions {
   /** A contact that is no longer registered, such as a dead owner's, but that the new version must still beat. */
@@ -90,6 +92,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     this.#input = copyOfPlain(this.#input) ?? this.input;
   }
 
+  /** Like every step, returns the call's result, or `undefined` if the call now has to wait. */
   protected firstStep(): Contact | undefined {
     this.#overlap = this.deps.overlaps.begin(this.input.id);
     this.#sequenceNumber = this.#overlap.lastCallBegun;
@@ -146,7 +149,8 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     if (winner === undefined) return undefined;
     const nextVersion = builder.nextAgainst(winner, this.input);
     if (!nextVersion.equals(announcedVersion)) return nextVersion;
-    // The contact is unchanged. Sending it again helps only if it lost for having been registered first.
+    // The new version equals the old one. Sending it again helps only if the arbiter prefers whichever contact was
+    // registered later.
     return contacts.wouldWinLater(announcedVersion) ? nextVersion : undefined;
   }
 
@@ -178,8 +182,8 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   }
 
   /**
-   * Builds the first version, and starts to send it to the holders. If a later call has already changed the
-   * registration, sends nothing and returns the current contact.
+   * Builds the first version, starts to send it to the holders, and returns `undefined` to wait for them. If a
+   * later call has already changed the registration, sends nothing and returns the current contact.
    */
   #announceFirstVersion(): Contact | undefined {
     const { contacts, builder } = this.deps;
@@ -198,8 +202,8 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   /** The known contact that the new version must supersede. */
   #predecessor(id: ContactId): EncodedContact | undefined {
     const { contacts } = this.deps;
-    // Another host may have taken over our claim. An update must not beat that host, so it follows our own
-    // version.
+    // Another host may have taken over our claim. An update must not beat that host's contact, so we build it on
+    // our own last version, not on the newest one that we know.
     if (this.#isUpdateOfClaim) return contacts.registrations.get(id);
     return contacts.latestVersion(id, this.claimSettings?.endedPredecessor);
   }

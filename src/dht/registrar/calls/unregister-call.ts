@@ -47,7 +47,10 @@ export class UnregisterCall extends Call<boolean> {
     else this.#idOrContact = copyOfPlain(idOrContact) ?? this.deps.builder.readWithdrawal(idOrContact);
   }
 
-  /** Ends the registration, unless the application has passed an outdated contact instead of just an id. */
+  /**
+   * Ends the registration. Returns false if it stays, as when the application has passed an outdated contact.
+   * Returns true if there is nothing to withdraw, or `undefined` to wait until the withdrawal is sent.
+   */
   protected firstStep(): boolean | undefined {
     const { contacts, builder, overlaps } = this.deps;
     const idOrContact = this.#idOrContact;
@@ -56,7 +59,7 @@ export class UnregisterCall extends Call<boolean> {
     const id = contactIdOf(idOrContact);
     const ourContact = contacts.registrations.get(id);
     if (ourContact !== undefined) return this.#withdraw(ourContact, 'always');
-    // Nothing is registered yet, but an earlier call may be about to register the id.
+    // Nothing is registered yet, but an earlier call may be about to register the id, so prevent that.
     overlaps.overrule(id);
     return true;
   }

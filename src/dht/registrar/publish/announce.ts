@@ -164,7 +164,8 @@ async function sendToHolders(
   try {
     await sendToClosestNodes(lookupRunner, query, { ...options, onNodesListed }, visit);
   } catch (error) {
-    // Ignore an error that only means slow or refusing holders, provided that one holder has received the query.
+    // If the error only means that some holders were slow or refused, and at least one has acknowledged, we ignore
+    // it. The ack level then tells the caller how far we got.
     const isIncomplete = INCOMPLETE_LOOKUP.has((error as DisgoverError).code);
     if (!isIncomplete || acks.ackLevel === 'none') throw error;
   }
@@ -174,7 +175,8 @@ async function sendToHolders(
 
 function countResponse(acks: AckCounter, holder: EncodedContact, response: Nodes, query: NodesQuery): void {
   acks.add([holder, ...response.contacts]);
-  // A closing holder hands its replicas to other nodes, but loses any that arrive just before it exits.
+  // A closing holder hands its replicas to other nodes, but loses any that arrive just before it exits. So its
+  // response to an announce does not count as an ack.
   const mayLoseContact = response.unsure === 'closing' && query.announced !== undefined;
   if (!mayLoseContact) acks.ack(holder);
 }

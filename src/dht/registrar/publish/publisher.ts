@@ -99,8 +99,8 @@ export class Publisher {
   isWorthSweeping(count: number): boolean {
     const { options, self, routing, contacts } = this.#deps;
     if (count <= limits.announcesAtOnce) return false;
-    // A client-only node must check its relays before it sends each contact, so it sends them one by one.
-    // Withdrawals, which are all that is left without registrations, need no such check.
+    // A client-only node must check its relays before it announces each contact, so it announces them one by one.
+    // Once it has no registrations, only withdrawals are left to send, and those can go in bulk.
     if (self.isClientOnly && contacts.registrations.size > 0) return false;
     // Sending in bulk supports only one set of holders per id.
     if (this.#hasHoldersPerTransport()) return false;
@@ -115,7 +115,8 @@ export class Publisher {
 
   /**
    * Sends our contact for the id to its holders and our relays, and looks for conflicting contacts. A client-only
-   * node first brings the contact up to date.
+   * node first brings the contact up to date. Resolves to 'none' without sending if the id is no longer
+   * registered.
    * @throws the errors of `announce` in `announce.ts`.
    */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
@@ -138,7 +139,10 @@ export class Publisher {
     return ackLevel;
   }
 
-  /** The holders that our claim of the id has already found, so that an announce can start from them. */
+  /**
+   * The holders that our claim of the id has already found, so that an announce can start from them. With
+   * `undefined`, the announce starts from the routing table as usual.
+   */
   #holdersFoundByClaim(id: ContactId): readonly EncodedContact[] | undefined {
     const { self, claims } = this.#deps;
     // One list of holders is not enough for several transports, because each transport has its own.
@@ -269,15 +273,18 @@ export class Publisher {
     return true;
   }
 
-  /** Runs a find for other hosts' contacts of an id that we have registered. */
+  /**
+   * Runs a find for other hosts' contacts of an id that we have registered. Returns `undefined` if none is needed.
+   */
   #findConflict(id: ContactId): Promise<unknown> | undefined {
     const { contacts, arbitration } = this.#deps;
     const ourContact = contacts.registrations.get(id);
     if (ourContact === undefined) return undefined;
-    // Skip the find if a winner is known. Our next version must beat that winner even if it was withdrawn, and a
-    // find would then make us forget it.
+    // Skip the find if we already know a contact that beats ours. Our next version must beat that contact even if
+    // it has been withdrawn, but a find that noticed the withdrawal would make us forget it.
     if (this.#winners.winnerOver(id)) return undefined;
-    // A set's elements last only while their hosts confirm them. For other contacts, asking the holders is enough.
+    // A set's elements last only while their hosts confirm them, so for a set the find must ask the hosts too. For
+    // other contacts, asking the holders is enough.
     if (arbitration.isLeasedSet(ourContact)) return this.#winners.confirmWinner(id);
     return this.#winners.readFromHolders(id);
   }
@@ -287,7 +294,8 @@ export class Publisher {
     const { contacts, claims } = this.#deps;
     const currentVersion = contacts.registrations.get(rejectedVersion.id);
     const isSameVersion = currentVersion === rejectedVersion;
-    const isSameClaim = currentVersion?.stamp === rejectedVersion.stamp; // updates keep the claim's stamp
+    // The stamp orders the registrations of an id. All versions that belong to one claim have the same stamp.
+    const isSameClaim = currentVersion?.stamp === rejectedVersion.stamp;
     // `STALE_SEQ` says that one version is outdated. Other codes, such as `CLAIM_LOST`, apply to the whole claim.
     const stillApplies = code === 'STALE_SEQ' ? isSameVersion : isSameClaim;
     if (stillApplies) claims?.ownerships.onRejected(rejectedVersion.id, code);
@@ -305,6 +313,9 @@ export class Publisher {
     reports.registrationRefused({ id: ourContact.id, holder: holder.id, code });
   }
 
+  /**
+   * A refusal is not worth reporting if it is temporary, or if our contact has been replaced, withdrawn or beaten.
+   */
   #isRefusalRelevant(ourContact: EncodedContact, code: FaultCode): boolean {
     const isTemporary = code === 'RATE_LIMITED';
     if (isTemporary) return false;
@@ -340,8 +351,8 @@ export class Publisher {
    */
   #shouldAwaitMissingHolders(id: ContactId, ackLevel: AckLevel): boolean {
     if (ackLevel === 'enough') return false;
-    // Never wait if we have claimed the id: we look dead until holders learn our new relays. That is safe, because
-    // holders refuse all our versions once another host has taken over the claim.
+    // Never wait if we have claimed the id, because we look dead until the holders learn our new relays. Not
+    // waiting is safe here: if another host has taken over the claim, the holders refuse all our versions anyway.
     return !this.#deps.claims?.ownerships.has(id);
   }
 
@@ -365,8 +376,8 @@ export class Publisher {
   }
 
   /**
-   * Announces the contacts to one node. Resolves to false if that should be retried: the node is unresponsive,
-   * or has not verified our address.
+   * Announces the contacts to one node. Resolves to true if they have arrived, or if a retry would be pointless.
+   * Resolves to false to ask for a retry: the node is unresponsive, or has not verified our address.
    */
   async #redeliver(receiver: Receiver, announced: readonly EncodedContact[]): Promise<boolean> {
     const answers = new Answers(this.#sendDeps);

@@ -110,7 +110,8 @@ export class Redelivery {
       for (const { id } of contacts) delivery.ids.add(id);
       break;
     }
-    // The caller assigns our promise to `delivery.attempt`. Let it do so first, or it would overwrite the timer.
+    // The caller stores this function's promise in `delivery.attempt`. If the loop had nothing to send, that has
+    // not happened yet. So we yield once, or the promise would overwrite the timer that we may store below.
     await undefined;
     if (delivery.ids.size > 0 && now() < delivery.giveUpAt)
       delivery.attempt = this.#retryLater(receiverKey, delivery);

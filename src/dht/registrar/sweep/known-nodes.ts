@@ -89,6 +89,7 @@ export class KnownNodes {
    */
   covers(region: Region): boolean {
     const nodeCount = this.inRegion(region).length;
+    // Until a region is finished, we have no density to compare with, so we assume that nodes are missing.
     if (this.#sweptFraction === 0 || nodeCount === 0) return false;
     return nodeCount >= (MIN_KNOWN_FRACTION * this.#sweptNodeCount * shareOf(region)) / this.#sweptFraction;
   }

@@ -32,7 +32,9 @@ export class RegionSweep {
     this.#holderCount = holderCount;
   }
 
-  /** The assignments of the next round. Each key goes to each node at most once. */
+  /**
+   * The assignments of the next round, or none if the region is finished. Each key goes to each node at most once.
+   */
   next(): readonly Assignment[] {
     const nodes = this.#knownNodes.inRegion(this.#region);
     if (areSameNodes(nodes, this.#previousNodes)) return [];

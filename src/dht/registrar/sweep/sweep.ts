@@ -178,7 +178,7 @@ export class Sweep {
     return Array.from({ length: batchEnd - start }, (_, offset) => this.#idAt(order, start + offset));
   }
 
-  /** Runs a lookup if too few nodes around the key are known. Resolves to false if it finds no node. */
+  /** Runs a lookup if too few nodes around the key are known. Resolves to whether we now have nodes to send to. */
   async #discoverNodesAround(key: Key, knownNodes: KnownNodes): Promise<boolean> {
     const { lookupRunner, count } = this.#deps;
     const region = knownNodes.regionAround(prefixOf(key), this.#holderCount);
@@ -232,6 +232,7 @@ export class Sweep {
       const contacts = await this.#contactsOf(ids);
       const { sends, unfinishedNodes } = this.#startRound(round, assignments, contacts, state);
       await (isUrgent ? this.#waitForMost(sends) : Promise.all(sends));
+      // Only an urgent sweep can have sends that are still running here. It treats those slow nodes as failed.
       for (const node of unfinishedNodes) knownNodes.dropFailed(node);
     }
     if (state.ackedIds.size > 0) await onSwept([...state.ackedIds], ackLevelIn(region, knownNodes));
@@ -335,6 +336,7 @@ export class Sweep {
         if (contacts.length === 0) return undefined;
         return this.#deps.findNode(node, { target, [queryField]: contacts }, this.#signal);
       });
+      // No contact was left to send. The node was not asked, so it does not count as failed.
       if (response === undefined) return true;
       await this.#inTimeSlice(() => this.#recordResponse(response, node, contacts, state));
       const mayOmitConflicts = queryField === 'announced' && contacts.length > 1 && isFull(response);
@@ -345,6 +347,7 @@ export class Sweep {
     } finally {
       release();
     }
+    // A single contact gets this far only if the node has refused it.
     if (contacts.length === 1) {
       this.#recordRefusal(contacts[0] as EncodedContact, state);
       return true;
