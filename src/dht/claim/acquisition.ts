@@ -60,7 +60,7 @@ export class Acquisition {
     this.win = win;
   }
 
-  /** The holders keep an id reserved only briefly. After that, they may grant it to another claimant. */
+  /** Whether our ballot began so long ago that the holders may have granted the id to another claimant. */
   get mayHaveLostReservations(): boolean {
     if (this.win === undefined) return false;
     return this.#deps.options.runtime.now() - this.win.ballotStartedAt >= times.reservedMs;
@@ -88,6 +88,8 @@ export class Acquisition {
       registrar.triggers.onDeferred(id);
       await Promise.race([this.#storedByHalf.promise, alarms.sleep(pauseMs)]);
     }
+    // If no holder has responded, or most may still drop our contact, we cannot count on other claimants being
+    // kept out.
     if (this.#receipts.size === 0 || this.#areMostHoldersVerifyingUs) return false;
     if (this.win !== undefined && this.mayHaveLostReservations) return this.win.voteAgain();
     // Recent votes prove that we are not cut off from the group. Without them, ping for a majority.
@@ -101,11 +103,11 @@ export class Acquisition {
     return !hasClaimFailed && this.#areMostHoldersVerifyingUs;
   }
 
-  /** How long to wait for every holder to store the contact, before settling for half of them. */
+  /** How long to wait for every holder to store the contact. After that, half of them are enough. */
   get #waitForAllHoldersMs(): number {
     const replacesDeadOwner = this.win?.dead.owner !== undefined;
     const requestTimeoutMs = this.#deps.roundTrip.deadlineMs;
-    // The dead owner is often a holder itself, and would make us wait in vain.
+    // The dead owner is often a holder itself, and would make us wait in vain. So a takeover waits only briefly.
     return replacesDeadOwner ? requestTimeoutMs / 4 : 2 * requestTimeoutMs;
   }
 

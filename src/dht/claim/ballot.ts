@@ -103,14 +103,17 @@ export class Ballot {
       const { tally, silentVoters } = this.#tallyVotes(voters);
       if (tally === 'changing' || tally === 'undecided') return { type: tally };
       const isGranted = tally === 'granted' || (await this.#reachesMajorityWithout(silentVoters, signal));
+      // A slow voter may have refused while we were pinging for a majority.
       const lateRefusal = refusalAmong(this.#answers.values());
       if (lateRefusal !== undefined) return lateRefusal;
       if (isGranted) return { type: 'granted', holders };
+      // The majority check has failed. Counting again can help only if one of the missing answers has arrived.
       if (this.#areStillSilent(silentVoters)) break;
     }
     return { type: 'undecided' };
   }
 
+  /** Whether we may not know the id's closest nodes, and have not looked them up yet. */
   #needsLookup(): boolean {
     if (this.#hasLookedUp) return false;
     const furthestVoter = this.#closestCandidates()[this.#votesToCount - 1];
@@ -184,8 +187,8 @@ export class Ballot {
   #requestVote(voter: EncodedContact, rankByDistance: number, onAnswer: (answer: Answer) => void): void {
     const { id, deadStamp } = this.#claim;
     this.#answers.set(voter.id, 'silent');
-    // How many nodes we know that are closer to the id than the voter. The voter tells us if we have missed
-    // some.
+    // `closer` is how many nodes we know that are closer to the id than the voter. If the voter knows more, it
+    // says so, and we run a lookup.
     const closer = this.#isSelfCloserThan(voter) ? rankByDistance + 1 : rankByDistance;
     this.#voteRequests.enqueue(voter, {
       reserve: { id, deadStamp, closer },
@@ -253,8 +256,9 @@ export class Ballot {
   }
 
   /**
-   * Whether most of the id's closest nodes respond, while `silentVoters` ignore one more PING. A silent voter
-   * gets this second chance because it may be the only node that knows of an earlier owner.
+   * Whether most of the id's closest nodes respond, and `silentVoters` (the voters that have not answered) also
+   * fail to answer one more PING. Each gets this second chance because it may be the only node that knows of an
+   * earlier owner.
    */
   #reachesMajorityWithout(silentVoters: readonly EncodedContact[], signal: Abortable): Promise<boolean> {
     const { quorum } = this.#deps;

@@ -62,9 +62,10 @@ export class FormerOwners {
   }
 
   /**
-   * Called when `successor` has taken the id over. Pings the former owners, and drops the copies of those that
-   * do not respond.
-   * @param deadStamp The successor considers a host dead if its copy's `stamp` is at most this.
+   * Called when `successor` has taken the id over. Pings the former owners, and drops the copies of those that do
+   * not respond.
+   * @param deadStamp The successor considers a host dead if its copy's `stamp` (the time of its registration) is
+   *   at most this.
    * @param heldCopies The copies that this node had before the successor's contact arrived.
    */
   onTakeOver(id: ContactId, successor: EncodedContact, deadStamp: number, heldCopies: readonly Copy[]): void {
@@ -167,6 +168,7 @@ export class FormerOwners {
 
   /** Tells the host about one takeover, and updates our records from its response. */
   async #sendNotice(owner: FormerOwner, copy: HostCopy): Promise<'done' | 'unreachable'> {
+    // This flag is the notice: it tells the host that another contact may have superseded its own.
     const isOutranked = true;
     const confirmation = await this.#deps.hostChecks.ask(copy, isOutranked);
     if (isSilentButMayBeRunning(confirmation, copy)) return 'unreachable';
@@ -198,7 +200,10 @@ function isSilentButMayBeRunning(confirmation: Confirmation, copy: HostCopy): bo
   return !hasExited;
 }
 
-/** Whether the host still has the claim that was taken over. */
+/**
+ * Whether the host still has the claim that was taken over. A higher `stamp` marks a newer registration, to which
+ * the takeover does not apply.
+ */
 function isStillOwner(confirmation: Confirmation, takenOverCopy: HostCopy): boolean {
   return (
     confirmation.type === 'confirmed' &&

@@ -79,7 +79,7 @@ export class Leases {
     if (group !== undefined) {
       group.count++;
       if (wonAt >= group.earliestWonAt) return;
-      // This claim's ballot was slow, so its lease ends sooner than the timer expects.
+      // This claim's ballot was slow, so its lease may end sooner than the timer expects. Set the timer again.
       group.earliestWonAt = wonAt;
       this.renewOrExpire();
       return;
@@ -139,7 +139,8 @@ export class Leases {
   /** Pings the closest nodes if it is time to renew these leases. Returns when the next PINGs are due. */
   #pingIfDue(group: LeaseGroup, leaseMs: number, now: number): number {
     const leaseStart = this.#leaseStartOf(group);
-    // Successful PINGs move `leaseStart` up to when they were sent. So any later PINGs have not succeeded yet.
+    // Successful PINGs move `leaseStart` up to when they were sent. So if we have pinged since `leaseStart`,
+    // those PINGs have not succeeded yet, and the next ones are a retry.
     const isRetry = this.#lastPingedAt > leaseStart;
     const retryMs = Math.min(RETRY_FRACTION * leaseMs, MAX_RETRY_PAUSE_MS);
     const dueAt = isRetry ? this.#lastPingedAt + retryMs : leaseStart + RENEW_FRACTION * leaseMs;
@@ -149,8 +150,8 @@ export class Leases {
   }
 
   /**
-   * Just enough nodes to renew a lease, plus a spare. Prefers the most recently reached: their sessions are
-   * open.
+   * The nodes to ping first: just enough to renew a lease, plus a spare. The most recently reached are preferred,
+   * because their sessions are open.
    */
   #witnessesForFirstTry(): readonly EncodedContact[] {
     return this.#witnesses.slice(0, this.#witnessesNeeded + 1);
@@ -192,6 +193,7 @@ export class Leases {
     // A refused connection can mean an exit or a firewall. `isGone` assumes an exit at once, and `isSurelyGone`
     // only after some other node has responded.
     const hasExited = mayRunAlone ? liveness.isGone(node) : liveness.isSurelyGone(node);
+    // Measure the node's silence only up to our last renewal. Since then, we may be the one that is cut off.
     return hasExited || liveness.isSilentTooLong(node, this.#renewedAt);
   }
 
@@ -206,7 +208,7 @@ export class Leases {
     this.#renewedAt = Math.max(this.#renewedAt, reachedAt);
   }
 
-  /** When we last reached enough nodes to renew a lease. */
+  /** When we last reached enough nodes to renew a lease. NEVER if there are too few that have ever responded. */
   #enoughWitnessesReachedAt(): number {
     // If no response is needed, each attempt counts as a renewal. Returning the current time would be wrong: a
     // paused process must lose its lease, because new nodes may have joined and taken over meanwhile.

@@ -53,9 +53,12 @@ export function afterFind(status: OwnerStatus, timing: Timing): AfterFind {
     case 'living':
       return { type: 'lose', owner: status.contact };
     case 'listed':
+      // A claim cannot take an id from the cluster. So we repeat the find for `deadAfterMs`, in case the cluster
+      // lets the id go, and then lose.
       return hasSearchedLongEnough(timing) ? { type: 'lose', owner: status.contact } : { type: 'findAgain' };
     case 'none': {
-      // If voters have reported a registration that we still cannot find, tell them to ignore it.
+      // If voters have reported a registration that our finds have missed for `deadAfterMs`, its host counts as
+      // dead, so we tell the voters to ignore it.
       const stamp = hasSearchedLongEnough(timing) ? timing.newestRegistration.stamp : NO_STAMP;
       return { type: 'ballot', dead: { stamp } };
     }
@@ -70,6 +73,7 @@ function afterFindingSilentOwner(copy: HostCopy, silentSince: number, timing: Ti
   // Only a find that *started* after the wait shows that the owner was unresponsive for all of it.
   if (findStartedAt < waitEndsAt) return { type: 'awaitHost', copy, until: waitEndsAt };
   const ownerStamp = ballotStampOf(copy);
+  // If we have heard of a newer registration than this one, its host may be running, so search for it first.
   const hasMissedNewerOwner = newestRegistration.stamp > ownerStamp;
   if (hasMissedNewerOwner && !hasSearchedLongEnough(timing)) return { type: 'findAgain' };
   return { type: 'ballot', dead: { stamp: Math.max(ownerStamp, newestRegistration.stamp), owner: copy } };

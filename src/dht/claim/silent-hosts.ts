@@ -150,6 +150,7 @@ export class SilentHosts {
   /** Waits for the host to respond, at most until about the given time. Resolves to whether it responded. */
   async awaitResponse(copy: HostCopy, until: number, signal: Abortable): Promise<boolean> {
     const host = this.#hosts.get(hostKeyOfCopy(copy));
+    // A response deletes the host's record, so a missing record counts as a response.
     if (host === undefined) return true;
     const { promise: woken, resolve: wake } = withResolvers();
     const alarm = this.#deps.alarms.after(this.#waitMsFor(host, until), wake);
@@ -182,20 +183,22 @@ export class SilentHosts {
     host.finalCheck ??= this.#runFinalCheck(host, copy);
     const hasPassed = await host.finalCheck;
     if (!hasPassed) host.finalCheck = undefined;
-    // `#restartSilence` may also have cleared the check while we were waiting for it.
+    // The check counts only if it has passed, and `#restartSilence` has not cleared it while we were waiting.
     if (host.finalCheck === undefined) return false;
     return this.#isStillProbing(host) && this.#now >= host.silentSince + minSilenceMs;
   }
 
   /**
    * Probes the host one last time, over a new connection. Resolves to whether we reached a majority both before
-   * and after. The host's own response is not part of the result: it makes `#isStillProbing` false.
+   * and after. The result does not say whether the host responded: the caller learns that from `#isStillProbing`,
+   * which a response makes false.
    */
   async #runFinalCheck(host: SilentHost, copy: HostCopy): Promise<boolean> {
     const { quorum, alarms, liveness } = this.#deps;
     if (!(await this.#reachesMajority(copy))) return false;
     const hostAsVoter = liveness.recentlySilentNodes().filter(({ id }) => id === copy.host);
-    // Only saves time: if the host is also a voter, the coming ballot needs this check, and reuses its result.
+    // This call only saves time. If the host is also a voter, the coming ballot must confirm that it is
+    // unresponsive, and can then reuse the check that starts here.
     void this.#reachesMajority(copy, hostAsVoter);
     await Promise.race([this.#probe(host, copy, { overNewDial: true }), alarms.sleep(quorum.pingTimeoutMs)]);
     return this.#reachesMajority(copy);
@@ -215,7 +218,8 @@ export class SilentHosts {
       if (canReachOthers && this.#mayStillHaveLease(host)) this.#askWitnesses(host, copy, heardBy);
       // If another node hears from the host, `silentSince` is reset anyway, so skip the majority check.
       const hasMajority = !isHeardByOthers && (await this.#reachesMajority(copy));
-      // Unless both this check and the previous one reached a majority, we may have been cut off in between.
+      // Unless both this check and the previous one reached a majority, we may have been cut off in between. That
+      // time must not count against the host, so the wait starts again.
       if (!hasMajority || !hadMajority) this.#restartSilence(host);
       hadMajority = hasMajority;
       const isCutOff = !hasMajority && !isHeardByOthers;
@@ -336,8 +340,8 @@ export class SilentHosts {
   }
 
   /**
-   * Stops probing a host that has responded. A host that is still starting counts as `silent`, but gets more
-   * time.
+   * Stops probing a host that has responded. The exception is a host that reports that it is still starting: it
+   * may yet register its ids, so we keep probing it and start the wait again.
    */
   #onProbeResult(host: SilentHost, confirmation: Confirmation): void {
     if (confirmation.type !== 'silent') this.#forgetHostAndWakeClaims(host.key);
@@ -358,8 +362,8 @@ export class SilentHosts {
 /** Whether the copy shows that its host was running while it did not respond to us. */
 function wasRegisteredDuringSilence(copy: HostCopy, host: SilentHost): boolean {
   const wasConfirmedDuringSilence = (copy.seenAt ?? host.silentSince) > host.silentSince;
-  // `seenAt` alone is no proof: a node that forwards between two transports reports every copy as just
-  // confirmed.
+  // `seenAt` alone is no proof: a node that forwards between two transports reports every copy as just confirmed.
+  // So we also require a registration that is newer than any we have seen from this host.
   const isNewRegistration = copy.stamp > host.newestStamp;
   return wasConfirmedDuringSilence && isNewRegistration;
 }

@@ -1,4 +1,4 @@
-// One claim's place in the node's two queues, and its deadline.
+// A `Turn` is one claim's place in the node's two queues, together with the claim's deadline.
 //
 // Claiming a new name takes one ballot. Claiming a name that has a host takes finds, and can wait for
 // seconds. Such a claim gives up its slot in the `ballots` queue, and takes a slot in the `finds` queue only
@@ -79,7 +79,10 @@ export class Turn {
     this.#releaseSlot?.();
   }
 
-  /** Extends the default deadline to cover a wait of `ms` for the owner's lease or restart. */
+  /**
+   * Extends the default deadline to cover a wait of `ms` for the owner's lease or restart. A `timeoutMs` that the
+   * application has set is never extended.
+   */
   extendDeadline(ms: number): void {
     const isSetByApplication = this.#deadline.timeoutMs !== undefined;
     const neededMs = limits.lookupMs + ms;

@@ -60,6 +60,7 @@ async function claimUntilWon(
   const { runtime } = deps.options;
   let backoffMs = 0;
   for (;;) {
+    // `result` is `undefined` if this attempt has timed out. We then have no owner to watch, and just retry.
     const result = await deps.claims.claim(contact, { ...claimOptions, signal }).catch((error) => {
       if (signal.aborted || error?.code !== 'ERR_CLAIM_UNDECIDED') throw error;
     });

@@ -28,7 +28,10 @@ export interface ConfirmOptions extends Wanted {
   readonly dropsIfConnectionRefused?: boolean;
 }
 
-/** A host can refer us to a better contact than its own. One call follows at most this many referrals. */
+/**
+ * A host can refer us to another host's contact that the arbiter prefers to its own. One call follows at most
+ * this many such referrals.
+ */
 const MAX_REFERRALS = 3;
 /** How many referrals this node may follow in a burst, before its rate limit applies. */
 const REFERRAL_BURST = 100;
@@ -42,8 +45,8 @@ export class Confirmer {
   }
 
   /**
-   * The arbiter's result for the copies, after confirming stale ones with their hosts. Returns a promise only
-   * if a host must be asked. Never rejects.
+   * The arbiter's result for the copies, after confirming stale ones with their hosts. It is `undefined` if no
+   * usable copy remains. Returns a promise only if a host must be asked. Never rejects.
    */
   confirmedValueOf(
     copies: readonly Copy[],
@@ -65,7 +68,7 @@ class ConfirmationRound {
   readonly #referralLimit: RateLimit;
   readonly #deadline: number;
   readonly #initialCopies: readonly Copy[];
-  /** The contacts that hosts have named as better than their own. */
+  /** The contacts that, according to the hosts we asked, the arbiter prefers to their own. */
   readonly #referrals: Copy[] = [];
   /** The copies that are confirmed or trusted, or are still waiting for their hosts' responses. */
   readonly #candidates: Set<Copy>;
@@ -132,6 +135,7 @@ class ConfirmationRound {
   /** Handles a copy whose host did not respond (`silent`), or could not be asked (`trusted`). */
   #recordUnanswered(copy: Copy, confirmation: Extract<Confirmation, { type: 'silent' | 'trusted' }>): void {
     this.#unansweredCopies.push(copy);
+    // An unconfirmed copy may be used only if its host confirms it, so it plays no part in the value.
     if (copy.status === 'unconfirmed') return;
     if (confirmation.type === 'trusted') {
       this.#candidates.add(copy);
@@ -143,7 +147,10 @@ class ConfirmationRound {
     this.#copiesOfSilentHosts.push(copy);
   }
 
-  /** Starts to confirm a contact that a host has named as better than its own. */
+  /**
+   * Starts to confirm a contact that a host has named as the winner over its own, unless we already have that
+   * contact or have followed too many referrals.
+   */
   #followReferral(referral: HostCopy): void {
     const hasSameContact = ({ contact }: Copy) => contact.equals(referral.contact);
     if (this.#initialCopies.some(hasSameContact) || this.#referrals.some(hasSameContact)) return;
@@ -160,7 +167,8 @@ class ConfirmationRound {
     const usableCopies = [...this.#candidates].filter((copy) => !this.#pendingChecks.has(copy));
     if (usableCopies.some(isHostCopy)) {
       const value = values.arbitrateWithSilent(usableCopies, this.#copiesOfSilentHosts, alive) as Copy;
-      // Tell the caller if we could not reach the host of a better contact. Other nodes may be able to.
+      // If the arbiter prefers a contact whose host we could not reach, mark the value with `silent: 'winner'`.
+      // Other nodes may be able to reach that host.
       return this.#losesToUnansweredCopy(value) ? { ...value, silent: 'winner' } : value;
     }
     // Any usable copies are merged contacts, which have no host of their own. They are valid only together with

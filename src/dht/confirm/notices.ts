@@ -52,6 +52,7 @@ export class Notices {
     if (this.#noticesInFlight.has(key) || this.#noticesInFlight.size >= limits.noticesAtOnce) return;
     this.#noticesInFlight.add(key);
     if (delayMs > 0) await this.#deps.alarms.sleep(delayMs);
+    // This flag is the notice: it tells the host that another contact may have superseded its own.
     const isOutranked = true;
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const confirmation = await this.#deps.hostChecks.ask(loser, isOutranked);

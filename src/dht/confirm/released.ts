@@ -32,7 +32,10 @@ export function assumedFacts(contact: EncodedContact, peer: EncodedContact, arbi
   return { stamp: 0, ageMs, isMerge, silence: 'none' };
 }
 
-/** Chooses between the copy from a holder that runs an older version of disgover, and the host's own response. */
+/**
+ * Chooses between the copy from a holder that runs an older version of disgover, and the host's own response. The
+ * host's response counts, even if it has no copy (`undefined`), unless the holder's copy may be a merge.
+ */
 export function chooseLegacyCopy(
   holderCopy: Copy,
   hostCopy: Copy | undefined,
@@ -62,6 +65,8 @@ export function interpretLegacyAnswer(
   const isFromSameHost =
     haveSameAddresses(returnedContact, ourCopy.contact) && !isRelayedOnly(returnedContact);
   if (isFromSameHost) return { type: 'confirmed', copy: { ...refreshedCopy, contact: returnedContact } };
+  // The contact may be another host's, which has beaten ours. Pass it on as `better`, for its own host to
+  // confirm. The response says nothing about our copy, so we keep that only if its host has confirmed it before.
   const better = unconfirmedCopy(returnedContact, ourCopy.expiresAt);
   return wasConfirmedBefore ? { type: 'confirmed', copy: refreshedCopy, better } : { type: 'denied', better };
 }

@@ -251,7 +251,8 @@ export class Departure {
   }
 
   #recordResponse(neighbour: Neighbour, { deferred: isReceiverFull, unsure }: Nodes): void {
-    // `#patience` ends the handoff if it stalls for too long. A batch that was turned away is not progress.
+    // `#patience` ends the handoff if it makes no progress for too long. Any response counts as progress, unless
+    // the receiver was full and turned the batch away.
     if (!isReceiverFull) this.#patience.onProgress();
     if (unsure === 'closing') this.#setState(neighbour, 'leaving');
     else if (unsure === 'joining' && neighbour.wasFullyJoined) {
@@ -261,7 +262,10 @@ export class Departure {
     }
   }
 
-  /** `leaving` is final. A leaving or slow neighbour needs a substitute, so all ids are queued again. */
+  /**
+   * Sets the neighbour's state, unless it is already `leaving`, which is final. A leaving or slow neighbour needs
+   * a substitute, so all ids are queued again.
+   */
   #setState(neighbour: Neighbour, state: Neighbour['state']): void {
     if (neighbour.state === 'leaving') return;
     neighbour.state = state;

@@ -47,11 +47,11 @@ interface Host {
   maxSilenceMs: number;
   /** When the first unanswered request to the host was sent. */
   silentSince?: number | undefined;
-  /** Whether this host may be asked out of turn, because a find has needed one of its copies. */
+  /** Whether this host may be asked ahead of the queued hosts, because a find has needed one of its copies. */
   maySkipQueue?: boolean;
 }
 
-/** A silent host is asked at least this many times. The pauses double, and add up to 155 seconds. */
+/** An unresponsive host is asked at least this many times. The pauses double, and add up to 155 seconds. */
 const MIN_ATTEMPTS = 6;
 const FIRST_BACKOFF_MS = 5_000;
 const MAX_HOSTS_AT_ONCE = limits.claimsAtOnce;
@@ -141,7 +141,9 @@ export class HandoffReceiver {
     });
   }
 
-  /** Returns whether the host may be asked out of turn. Each host is charged to the rate limit only once. */
+  /**
+   * Returns whether the host may be asked ahead of the queue. Each host is charged to the rate limit only once.
+   */
   #tryToSkipQueue(host: Host): boolean {
     if (!host.maySkipQueue) host.maySkipQueue = this.#queueSkipLimit.take(this.#deps.now());
     return host.maySkipQueue;
@@ -212,7 +214,8 @@ export class HandoffReceiver {
     const hasRoom = () => this.#queuedBytes + bytes <= this.maxBytes;
     if (hasRoom()) return true;
     for (const host of this.#hosts.values()) {
-      // Not `host.maxSilenceMs`: a malicious sender could inflate that to keep its copies from being evicted.
+      // Use a fixed time here. `host.maxSilenceMs` depends on the `leaseMs` of the copies, which a malicious
+      // sender could inflate to keep them from being evicted.
       if (!this.#hasBeenSilentFor(host, times.silentNodeMs)) continue;
       for (const id of host.unconfirmedCopies.keys()) this.#forgetCopy(host, id);
     }
@@ -305,7 +308,10 @@ export class HandoffReceiver {
     return true;
   }
 
-  /** Asks the host about one copy, then stores or drops the copy. Resolves to false if the host is silent. */
+  /**
+   * Asks the host about one copy, then stores or drops the copy. If the host has not responded but may still be
+   * running, keeps the copy waiting and resolves to false.
+   */
   async #confirmCopy(host: Host, copy: HostCopy): Promise<boolean> {
     const { id } = copy.contact;
     const askedAt = this.#deps.now();

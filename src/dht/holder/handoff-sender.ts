@@ -115,6 +115,7 @@ export class HandoffSender {
   }
 
   #handleChangesSoon(): void {
+    // A running `#handleChanges` schedules the next run itself, if changes remain when it ends.
     if (this.#isClosed || this.#isRunning) return;
     this.#alarm ??= this.#deps.alarms.after(GATHER_MS, () => void this.#handleChanges());
   }
@@ -191,7 +192,10 @@ export class HandoffSender {
     await this.#flush(outbox);
   }
 
-  /** Adds the id's copies to the outbox for each new holder that this node must serve. Skips ageing copies. */
+  /**
+   * Adds the id's copies to the outbox for each new holder that this node must send them to. Skips copies with
+   * less than MIN_LIFETIME_LEFT of their lifetime left.
+   */
   #queueForNewHolders(id: ContactId, changes: Changes, outbox: Outbox): void {
     const { self, routing, contacts } = this.#deps;
     const { replicas, runtime } = this.#deps.options;

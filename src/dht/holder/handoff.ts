@@ -215,8 +215,8 @@ export class Handoff {
   }
 
   /**
-   * Called when a find has not found the id. Any copy that we keep as a former holder is then outdated, because
-   * withdrawals go only to the current holders.
+   * Called when a find has not found the id. If we are no longer one of its holders, we drop our copies: they are
+   * probably left over because withdrawals go only to the current holders.
    */
   dropIfFormerHolder(id: ContactId): void {
     const { routing, contacts } = this.#deps;
@@ -234,6 +234,7 @@ export class Handoff {
     const { routing, self } = this.#deps;
     const newcomers = () => this.shareSender.newcomers;
     const hasNeighbours = routing.size + newcomers().length > 0;
+    // A client-only node is not a holder, and a node without neighbours has nobody to hand off to.
     if (self.isClientOnly || !hasNeighbours) return restOfClose;
     if (this.#holdings.size === 0 && restOfClose === undefined) return undefined;
     this.#departure = new Departure(this.#deps, this.#holdings, newcomers, patience);
@@ -256,7 +257,7 @@ export class Handoff {
   /**
    * Connects to the neighbours before this node closes. Only connected nodes are told of the close, and so stop
    * counting this node as a holder. Never rejects.
-   * @param hasHosted Whether this node has had registrations. If so, they are all withdrawn too.
+   * @param hasHosted Whether this node has had registrations. If so, the requests also withdraw them all.
    * @returns `undefined` if there is nothing to send.
    */
   greetNeighbours(hasHosted: boolean): Promise<unknown> | undefined {

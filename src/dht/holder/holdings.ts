@@ -72,7 +72,11 @@ export class Holdings {
   }
 }
 
-/** The host to skip when choosing an id's holders. A host is skipped only if the id's sole copy is its own. */
+/**
+ * The node to leave out when choosing which nodes must get an id's copies. If the id has just one copy, that is
+ * its host, which has the contact already. With several copies, each host needs those of the others, so the
+ * result is `undefined`.
+ */
 export function hostExcludedFromHolding(copies: readonly Copy[]): ContactId | undefined {
   return copies.length === 1 ? copies[0]?.host : undefined;
 }

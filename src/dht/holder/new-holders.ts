@@ -35,6 +35,7 @@ export function newHoldersOf(
   const earlierHolders = holdersBeforeChanges(key, closestNodes, replicas, changes);
   const newHolders = closestNodes.filter((node, rank) => rank < replicas && !earlierHolders.includes(node));
   if (newHolders.length === 0) return [];
+  // The next closest node after the holders. If it was a holder before the changes, it has been displaced.
   const displacedNode = closestNodes[replicas];
   const possibleSenders = earlierHolders.filter((node) => {
     // The displaced node is no longer a holder, so do not count on it to send. If we are the displaced node, we
@@ -54,6 +55,7 @@ function mayHaveNewHolders(
 ): boolean {
   if (closestNodes.some(({ id }) => joinedIds.has(id))) return true;
   const furthestHolder = closestNodes[replicas - 1];
+  // With fewer than `replicas` other nodes, any departed node may have been a holder.
   if (furthestHolder === undefined) return departedKeys.length > 0;
   return departedKeys.some((departedKey) => compareDistance(key, departedKey, furthestHolder.key) < 0);
 }

@@ -174,7 +174,8 @@ export class ShareFetch {
 
   /**
    * Fetches the replicas of these ids without waiting for the rest of the transfer. Resolves to whether they have
-   * all arrived. Returns `undefined` if too few of their former holders have responded so far.
+   * all arrived. Returns `undefined` if it is too early: we are still searching for the nodes to ask, or too few
+   * of the ids' former holders have responded.
    */
   fetchAhead(ids: readonly ContactId[]): Promise<boolean> | undefined {
     if (!this.#isSearchFinished || this.#awaitsMostHoldersOfAny(ids)) return undefined;
@@ -182,7 +183,10 @@ export class ShareFetch {
     return Promise.all(fetches).then((results) => results.every(Boolean));
   }
 
-  /** Queues the id to be fetched ahead of the rest. Resolves to whether its replicas have arrived. */
+  /**
+   * Queues the id to be fetched ahead of the rest. Resolves to whether its replicas have arrived, and so to false
+   * at once if the queue is full.
+   */
   #queueUrgentId(id: ContactId): Promise<boolean> {
     if (this.#urgentIds.size >= MAX_URGENT_IDS) return Promise.resolve(false);
     // The first queued id schedules a batch, which later ids join. Batches run one at a time, because each costs
@@ -251,7 +255,7 @@ export class ShareFetch {
   /** Asks a peer for our replicas. Resolves to the other nodes that it recommends asking. Never rejects. */
   async #askForReplicas(node: EncodedContact): Promise<readonly EncodedContact[]> {
     const peer = this.#getOrAddPeer(node);
-    // The peer counts as silent until it answers.
+    // Mark the peer as `silent` until it answers, so that the search does not choose it again meanwhile.
     if (peer.state === 'unasked') peer.state = 'silent';
     try {
       const waitMs = 0;

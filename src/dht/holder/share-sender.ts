@@ -101,7 +101,7 @@ export class ShareSender {
     const newcomer = this.#continueOrBeginTransfer(request.number, session);
     newcomer.activeAt = this.#now;
     if (request.ids.length > 0) {
-      // The newcomer needs these ids urgently. Send them now if the handshake has finished.
+      // The newcomer needs these ids urgently. Send them now if the handshake has finished (`isProved`).
       if (session.isProved) return this.#send(newcomer, request.ids).then((hasArrived) => !hasArrived);
       // The ids cannot be sent yet, so report them as outstanding even if the transfer has ended.
       if (!isTransferPending(newcomer)) return true;
@@ -132,6 +132,7 @@ export class ShareSender {
 
   /** Sends the peer all replicas that it should hold, unasked, because hosts may have failed to reach it. */
   resendReplicas(session: Session): void {
+    // A peer without an address cannot be a holder.
     if ((session.peer as EncodedContact).addresses.length === 0) return;
     this.#beginTransfer(this.#newcomers.get(session)?.attemptNumber ?? 0, session);
   }
@@ -144,7 +145,8 @@ export class ShareSender {
   }
 
   /**
-   * Forwards a newly arrived copy if newcomers have replaced this node as a holder, unknown to the copy's sender.
+   * Forwards a newly arrived copy to the newcomers that should hold it, if they have displaced this node as a
+   * holder. The copy's sender chose this node, so it may not know of them yet.
    */
   forwardToNewcomers(id: ContactId): void {
     if (this.#newcomers.size === 0) return;
@@ -156,6 +158,7 @@ export class ShareSender {
     for (const newcomer of newcomers) if (isAmong(holders, newcomer)) this.#queue(newcomer, id);
   }
 
+  /** A cheap test of whether this node is still one of the id's holders. False means only that it may not be. */
   #isCertainlyStillHolder(id: ContactId, newcomers: readonly Newcomer[]): boolean {
     const { routing, options } = this.#deps;
     // Assume the worst: each newcomer that the routing table lacks is closer to the id than this node.

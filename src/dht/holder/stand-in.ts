@@ -78,6 +78,7 @@ export class StandIn {
       try {
         return await sendCopies(this.#holdings.copiesToSend(ids), { to, request }, alarms);
       } catch (error) {
+        // Retry only after an error that may pass, such as a timeout. After any other error, give up.
         if (!isSilence(error as DisgoverError)) return;
       }
       await alarms.sleep(times.probeMs);

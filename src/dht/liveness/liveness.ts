@@ -161,8 +161,8 @@ export class Liveness {
     if (!this.isGone(node)) return false;
     const refusedAt = this.#records.get(node.id)?.refusedAt;
     const hasOtherEvidence = refusedAt === undefined;
-    // A refused connection could be a firewall blocking everything. A later response from any node rules that
-    // out.
+    // A refused connection could be a firewall blocking everything. So we trust it only once some node has
+    // responded since, which rules that out.
     return hasOtherEvidence || refusedAt < this.#lastResponseAt;
   }
 

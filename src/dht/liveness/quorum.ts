@@ -87,6 +87,7 @@ export class Quorum {
   get isAlone(): boolean {
     const { options, bootstrap, routing, liveness } = this.#deps;
     if (options.expected !== 1 || !routing.knowsNobody) return false;
+    // Knowing nobody is not enough: a node that has yet to reach its seeds knows nobody either.
     const isFirstOrLastNode = bootstrap.state === 'alone' || bootstrap.wasJoined;
     // A node that has just stopped responding may still be running behind a partition.
     return isFirstOrLastNode && liveness.recentlySilentNodes().length === 0;
@@ -136,7 +137,10 @@ export class Quorum {
     return this.#deps.liveness.reachedAt(node) >= time;
   }
 
-  /** Does not reuse a connection attempt: one that began during a partition can fail after the partition heals. */
+  /**
+   * Pings the node without joining a connection attempt that is under way. An attempt that began during a
+   * partition can fail after the partition heals.
+   */
   async #pingOverNewConnection(node: EncodedContact): Promise<void> {
     const { client, alarms, liveness } = this.#deps;
     const timeout = { timers: alarms, ms: this.pingTimeoutMs, reason: () => 'late' };
@@ -156,7 +160,7 @@ export class Quorum {
     const voters = this.#votersFor(key, lookupNodes);
     const since = options.runtime.now() - RECENT_RESPONSE_MS;
     const isReached = (node: EncodedContact) => node === self.contact || this.#hasRespondedSince(node, since);
-    // The silent holders count towards the total, but are not pinged.
+    // The silent holders count towards the total, but are not pinged here: `#confirmSilence` pings them.
     const nodesToPing = voters.filter(
       (node) => !isReached(node) && !silentHolders.some(({ id }) => id === node.id),
     );

@@ -94,6 +94,7 @@ export class Watchers {
   /** Handles a watcher's long poll. Resolves when one of its ids has changed, or after times.pollMs. */
   async poll({ lease: token, number: pollNumber, ended: endedIds }: Poll, session: Session): Promise<News> {
     const watcher = this.#authenticate(session, token);
+    // `isLeased: false` tells the sender that we have no subscriptions for its token, so it must subscribe again.
     if (watcher === undefined) return { isLeased: false, changed: [] };
     watcher.lastRequestAt = this.#deps.options.runtime.now();
     this.#cancelSubscriptions(watcher, endedIds);
@@ -215,6 +216,7 @@ export class Watchers {
     const confirmOptions = { maxAgeMs, waitMs: HOST_WAIT_MS, alive: true };
     const confirmedValue = await confirmer.confirmedValueOf(contacts.copiesOf(id), confirmOptions);
     const value = contacts.orListedDuringRestart(id, confirmedValue);
+    // Our response to the subscribing find is not ready yet, so there is nothing to compare the value with.
     if (watchedId.responseFingerprint === undefined) return;
     const isHostSilent = value?.silent === 'host';
     this.#notifyIfValueChanged(id, watchedId, isHostSilent ? NO_CONTACT : fingerprintOf(value?.contact));

@@ -191,7 +191,8 @@ export class Watches {
     const { reports, contacts } = this.#deps;
     if (!(error instanceof DisgoverError)) reports.fault(error);
     watch.state = 'due';
-    // If the last value was our own registration and we have unregistered, we know without a find that it is gone.
+    // If the last value was our own registration and we have unregistered, we know without a find that it is
+    // gone. Other nodes may still have copies of the id, so we do not mark it as absent.
     if (watch.isOwnRegistration && !contacts.registrations.has(watch.id))
       this.#publishToReaders(watch, { contact: undefined, isAbsent: false });
   }
@@ -300,7 +301,8 @@ export class Watches {
   }
 
   #onChangeNotice(id: ContactId, listener: Listener): void {
-    // A holder can report a change while our find is still running, before the id is added to `listener.ids`.
+    // A holder can report a change while our find is still running, before the id is added to `listener.ids`. So
+    // during a find, we act on a notice from any listener.
     const isFindRunning = this.#watches.get(id)?.state === 'finding';
     if (listener.ids.has(id) || isFindRunning) this.#requestFind(id);
   }
@@ -335,7 +337,8 @@ function willReportNextChange({ peer, nodes: response }: AnsweredStep, resultFin
   if (!hasAcceptedSubscription) return false;
   const isHostSilent = response.copy?.silence === 'all';
   const holderFingerprint = isHostSilent ? NO_CONTACT : fingerprintOf(response.exact?.contact);
-  // A holder that lacks the winning contact might never see that contact change.
+  // A holder that lacks the winning contact might never see that contact change, so its response must match our
+  // result.
   return holderFingerprint === resultFingerprint;
 }
 
