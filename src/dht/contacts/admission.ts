@@ -69,7 +69,10 @@ export class Admission {
   }
 }
 
-/** Validates the result of the user's function. Returns a copy, because the result may have getters or change. */
+/**
+ * Validates the result of the user's function, and returns `undefined` if it is not a verdict. Otherwise returns a
+ * copy, because the result may have getters or change.
+ */
 function readVerdict(value: unknown): Verdict | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   const { isVouched, isEquivocal = false, isEcho = false } = value as Partial<Verdict>;

@@ -193,7 +193,8 @@ export class HeldContacts {
   /** Updates the store's size and byte count for one id's list of copies. */
   #updateTotals(head: PackedCopy | undefined, operation: 'add' | 'subtract'): void {
     const sign = operation === 'add' ? 1 : -1;
-    // `Values` may cache a merged contact that is as large as all the id's copies together, so count them twice.
+    // If an id has several copies, `Values` may cache their merge, which can be as large as all of them together.
+    // So their bytes count twice.
     const byteFactor = head?.next === undefined ? 1 : 2;
     for (let entry = head; entry !== undefined; entry = entry.next) {
       if (!entry.isMerge) this.#size += sign;

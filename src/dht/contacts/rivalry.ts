@@ -23,8 +23,8 @@ export interface Rivalry {
   /** The contact that the last `displaced` event named as the winner. `rival` may be newer, but unconfirmed. */
   readonly confirmedRival?: EncodedContact | undefined;
   /**
-   * Whether another host announced a better contact while ours was winning, and so registered after us. Stays true
-   * after the better contact is gone.
+   * Whether ours was winning when another host announced a contact that beat it. That host therefore registered
+   * after us. Stays true after its contact is gone.
    */
   readonly isOvertaken: boolean;
 }

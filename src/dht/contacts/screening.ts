@@ -55,7 +55,8 @@ export class Screening {
     });
     if (knownVersion === undefined) return verdict;
     this.#reportSignatureConflict(verdict, knownVersion, contact);
-    // Free the parsed JSON. Otherwise refused announces could make every stored contact take more memory.
+    // The admission check has parsed the stored version. Free that JSON, or announces that we refuse could still
+    // make every stored contact take more memory.
     knownVersion.forgetParsed();
     return verdict;
   }
@@ -72,6 +73,7 @@ export class Screening {
    */
   staleness(copy: Copy): Staleness | undefined {
     const { deadHosts, takenOver } = this.#stores;
+    // A merge of several contacts has no single host that could have died or lost the id.
     if (copy.isMerge) return undefined;
     if (deadHosts.hasHostOf(copy.contact) || takenOver.find(copy) !== undefined) return 'ended';
     return this.#stalenessFromExtensions(copy.contact);

@@ -38,6 +38,10 @@ export class TakenOver {
   }
 }
 
+/**
+ * Whether the copy is the taken-over registration, or an earlier one from the same host. A `stamp` orders the
+ * registrations of an id. If the copy has none, only an identical contact matches.
+ */
 function isVersionOf(copy: HostCopy, registration: HostCopy): boolean {
   if (copy.stamp === NO_STAMP) return copy.contact.equals(registration.contact);
   // Updating a claimed contact keeps its `stamp`, so a higher `stamp` means a new registration.

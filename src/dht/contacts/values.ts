@@ -68,14 +68,16 @@ export class Values {
     // In a set with leases, the members that an unresponsive host added stay until its registration expires.
     const keepsSilentMembers = !aliveOnly && this.#deps.arbitration.isLeasedSet(bestOfAll.contact);
     if (!keepsSilentMembers) return this.arbitrate(responsiveCopies);
-    // The unresponsive hosts' old confirmations would make the whole set look stale, so leave them out.
+    // The unresponsive hosts' old confirmations would make the whole set look stale. So the set takes its status
+    // and confirmation time from the responsive hosts alone.
     return { ...bestOfAll, ...weakestStatusOf(responsiveCopies), silent: 'parts' };
   }
 
   /** Keeps only each host's latest version. */
   latestPerHost(copies: readonly Copy[]): readonly Copy[] {
     if (copies.length <= 1) return copies;
-    // Signed contacts are ordered by their owner's sequence number, so their timestamps prove nothing.
+    // Signed contacts are ordered by their owner's sequence number, not by `stamp` (the time of registration). So
+    // we keep them all, and leave the choice to the arbiter.
     if (this.#deps.admission?.isSigned((copies[0] as Copy).contact.id)) return copies;
     return copies.filter(
       (copy) => !copies.some((other) => other.stamp > copy.stamp && isSameHost(other, copy)),

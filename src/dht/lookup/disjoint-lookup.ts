@@ -56,7 +56,10 @@ export class DisjointLookup implements LookupMachine {
     return closest.items;
   }
 
-  /** Offers each path a turn, and returns the first request. If no path can send one, waits or ends. */
+  /**
+   * Asks the paths for their next moves, round-robin, and returns the first request. If no path can send one,
+   * waits or ends.
+   */
   next(now: number): LookupMove {
     let until: number | undefined;
     let mustWait = false;
@@ -92,6 +95,7 @@ export class DisjointLookup implements LookupMachine {
     this.#pathByPendingRequest.get(peer)?.recordRequest(peer, lateAt);
   }
 
+  /** Passes the reply to the path that sent the request. Returns false if the peer has no request in flight. */
   recordResponse(
     peer: LookupPeer,
     contacts: Iterable<EncodedContact>,
@@ -103,6 +107,7 @@ export class DisjointLookup implements LookupMachine {
     return path?.recordResponse(peer, contacts, hasTarget, listedNodes) ?? false;
   }
 
+  /** Passes the failure to the path that sent the request. Returns false if the peer has no request in flight. */
   recordFailure(peer: LookupPeer, kind?: FailureKind): boolean {
     const path = this.#pathByPendingRequest.get(peer);
     this.#pathByPendingRequest.delete(peer);

@@ -58,8 +58,9 @@ export class LookupPeer {
   }
 
   /**
-   * Whether the peer may return just the target's contact, without listing the nodes near the target. We do need
-   * that list if another node had to tell us of this peer (`toldBy`): our routing table then has too few of them.
+   * Whether the peer may return just the target's contact, without listing the nodes near the target. It may if it
+   * is asked alone, and comes from our routing table. If another node had to tell us of it (`toldBy`), our table
+   * has too few nodes near the target, so we want the list.
    */
   get exactWillDo(): boolean {
     return this.isAskedAlone && this.toldBy === undefined;

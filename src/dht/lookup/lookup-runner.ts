@@ -115,7 +115,7 @@ export interface LookupRunnerDeps extends OnBehalfDeps {
 const DIAL_ROUND_TRIPS = 2;
 /** To confirm a copy, a holder dials the host and sends one PING. */
 const CONFIRM_ROUND_TRIPS = DIAL_ROUND_TRIPS + 1;
-/** The round trips allowed for the request to a peer that is asked alone: one, plus one as a margin. */
+/** The round trips allowed for a request while the lookup waits for that one peer: one, plus one as a margin. */
 const ALONE_ROUND_TRIPS = 2;
 /**
  * The routing table counts as nearly complete if it has this fraction of the estimated number of nodes. The
@@ -248,6 +248,7 @@ export class LookupRunner {
 
   /**
    * Runs a lookup that has its start nodes. Then, if needed, asks other nodes to search the transports we lack.
+   * Resolves to the reason why the lookup ended, or to `undefined` if `visit` ended it.
    */
   async #runAttempt(
     lookup: Lookup | DisjointLookup,
@@ -368,8 +369,8 @@ export class LookupRunner {
     const extraTrips = dialTrips + confirmTrips;
     const usualLimitMs = lateMs + extraTrips * roundTripMs;
     if (!isAskedAlone) return usualLimitMs;
-    // The whole lookup is waiting for this one peer, only to save requests. Keep that wait short: `fewMs` uses the
-    // fastest recent round trip to any peer.
+    // To save requests, the lookup asks no other node until this peer answers or is late. Keep that wait short, by
+    // basing it on the fastest recent round trip to any peer (`fewMs`).
     return Math.min(usualLimitMs, roundTrip.fewMs(ALONE_ROUND_TRIPS + extraTrips));
   }
 

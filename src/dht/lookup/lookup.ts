@@ -28,7 +28,7 @@ export interface LookupOptions {
    * closest nodes have answered. Asking the rest then takes 1 round trip instead of 6 or 7.
    */
   readonly burst?: boolean | undefined;
-  /** Whether the lookup may end while late nodes have not answered. */
+  /** Whether the lookup may end without waiting for late nodes: those whose responses take longer than usual. */
   readonly skipsLate?: boolean | undefined;
   /** How long to wait for a late node once half of the k closest have responded. Default: until it fails. */
   readonly patienceMs?: number | undefined;
@@ -249,7 +249,10 @@ export class Lookup {
     if (this.#peers.remove(peer.key)) this.#peers.add(peer);
   }
 
-  /** The next node to ask: one of the `k` closest that has not been asked, normally the closest of them. */
+  /**
+   * The next node to ask: one of the `k` closest that has not been asked, normally the closest of them.
+   * `undefined` if no further node needs asking for now.
+   */
   #nextCandidate(): LookupPeer | undefined {
     const isFinalPhase = this.#isFinalPhase();
     const notFoundsNeeded = this.#notFoundsNeeded;
@@ -339,7 +342,8 @@ export class Lookup {
     const places = ownKey !== undefined && isCloser(ownKey) ? k - 1 : k;
     // With several transports, closer nodes in the reply prove nothing: they may be another transport's holders.
     if (transportsOf === undefined) {
-      // Use the reply's full list, including the nodes that we know have left.
+      // The peer is no holder if it lists enough closer nodes to fill all the places. Every listed node counts
+      // here, even one that we know has left.
       const closerNodes = listedNodes.filter(({ key }) => isCloser(key));
       if (closerNodes.length >= places) return false;
     }
@@ -372,7 +376,8 @@ export class Lookup {
     const { k, patienceMs } = this.#options;
     const closest = this.#peers.items.slice(0, k);
     const latePeers = closest.filter(({ state }) => state === 'late');
-    // If most nodes are late, the delay may be on our side, so the lookup gives up on none of them.
+    // If most nodes are late, the delay may be on our side, so the lookup gives up on none of them. It then waits
+    // without a time limit (`until: undefined`), as it does if `patienceMs` is not set.
     const areMostLate = latePeers.length > closest.length / 2;
     if (patienceMs === undefined || areMostLate) return { type: 'wait', until: undefined };
     const oldest = this.#inFlight.values().next().value as LookupPeer;

@@ -80,7 +80,10 @@ export class OnBehalf {
     if (!this.#hasReachedBridge) this.#hasReachedBridge = this.#isBridge(step.peer.contact);
   }
 
-  /** Whether to search other transports after the lookup. `end` is `undefined` if the lookup found enough. */
+  /**
+   * Whether to search other transports after the lookup. `end` is `undefined` if the lookup found enough, and
+   * `needsBridge` then decides. Otherwise this is true, unless no node has answered at all.
+   */
   isNeededAfter(end: LookupEnd | undefined): boolean {
     const hasFoundEnough = end === undefined;
     return hasFoundEnough ? this.#find.need.needsBridge : end !== 'no-nodes';
@@ -88,7 +91,7 @@ export class OnBehalf {
 
   /**
    * Asks the bridges, one at a time, to search the transports that we lack. Retries after a pause if they are
-   * busy. Resolves to true as soon as `visit` returns true.
+   * busy. Resolves to true as soon as `visit` ends the search, and to false if it never does.
    * @throws the signal's reason.
    */
   async search(signal: Abortable, visit: Visit): Promise<boolean> {

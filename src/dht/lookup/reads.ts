@@ -32,10 +32,14 @@ export const reads = {
   /** The best contact that holders have. No host is asked. */
   held: { fresh: true, maxAgeMs: Number.POSITIVE_INFINITY },
   /**
-   * For a new holder, which may lack some elements of a set: merges its copy with those of three other holders.
+   * For a new holder, which may lack some elements of a set. It collects four copies: its own, and those of three
+   * other holders.
    */
   wholeSet: { agree: 4 },
-  /** Finds an id's owner for a claim. Asks two holders at once, so they wait for a silent host in parallel. */
+  /**
+   * Finds an id's owner for a claim. If the owner is unresponsive, each holder that we ask waits for it. So two
+   * holders are asked at once, and their waits overlap.
+   */
   owner: { fresh: true, agree: 2, includesAllSilent: true },
 } as const satisfies Record<string, ReadOptions>;
 

@@ -218,7 +218,7 @@ class Driver implements Waiter {
 
 /**
  * Whether the peer returned the target's contact without a list of nodes, as `exactWillDo` allows. A lookup that
- * continues needs that list.
+ * continues needs that list, so it asks the peer again.
  */
 function hasOmittedNeighbours(step: QueryStep): boolean {
   if (step.type !== 'answered' || !step.peer.exactWillDo) return false;

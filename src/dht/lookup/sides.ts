@@ -45,8 +45,9 @@ export class Sides implements BridgeNeed {
   }
 
   /**
-   * Whether to have other transports searched even if a contact was found. True if they have unsearched nodes, or
-   * if the holders cannot reach the host of a better contact, which may use another transport.
+   * Whether a bridge must search the transports that we lack, even if a contact was found. True if they have
+   * unsearched nodes. Also true if the holders know a contact that the arbiter prefers, but cannot reach its host:
+   * that host may use one of those transports.
    */
   get needsBridge(): boolean {
     return this.#hasUnsearchedNodes || this.#tally.isOutranked;
@@ -57,7 +58,10 @@ export class Sides implements BridgeNeed {
     return this.mayEndLookupEarly && !this.needsBridge;
   }
 
-  /** Records that a bridge knows nodes that this node cannot dial. */
+  /**
+   * Records that a bridge knows nodes that this node cannot dial. If this read may not ask a bridge, those nodes
+   * will stay unsearched, so a "not found" must not be cached.
+   */
   recordOtherSide(): void {
     if (this.#mayAskBridges) this.#hasUnsearchedNodes = true;
     else this.#mayCacheMiss = false;

@@ -59,8 +59,8 @@ export interface Findings {
   /** Nodes on another transport were not searched (`sides.ts`). Never true if all nodes use the same one. */
   readonly hasUnsearchedSide: boolean;
   /**
-   * Whether we had to discard a holder's copy because its registration has ended. A response carries only one
-   * copy, so that holder may still have a valid one from another host.
+   * Whether we had to discard a holder's copy because its registration has ended, or may have. A response carries
+   * only one copy, so that holder may still have a valid one from another host.
    */
   readonly hasSeenEndedCopy: boolean;
   /** A holder got a copy from another holder, and cannot confirm it because the host is unresponsive. */
@@ -148,8 +148,8 @@ function retryOrReportAbsent(findings: Findings, context: SearchContext): Verdic
 /** Whether so many holders are joining or closing that their "not found" cannot be trusted. */
 function areHoldersJoiningOrClosing(findings: Findings, { alive }: SearchContext): boolean {
   if (findings.isAlone) return false;
-  // A find returns an unresponsive host's copy if half of the holders have it. If too few have it now, a single
-  // joining holder that is about to receive it could tip the balance.
+  // A find returns an unresponsive host's copy if half of the holders have it. Too few have it now, but one
+  // joining holder that receives it could make up the half. So a single such holder is enough for doubt.
   if (findings.hasSilentCopy && !alive)
     return findings.holders().some(({ joiningOrClosing }) => joiningOrClosing > 0);
   return findings.holders().some((holders) => holders.joiningOrClosing > halfOfResponses(holders));
@@ -161,7 +161,8 @@ function areHoldersJoiningOrClosing(findings: Findings, { alive }: SearchContext
  */
 function mayReplacementsLackCopy(holders: HolderCounts): boolean {
   if (holders.replaced === 0) return false;
-  // A find returns an unresponsive host's copy if half of the holders have it, so one holder can tip the balance.
+  // A find returns an unresponsive host's copy if half of the holders have it. One holder that left may have made
+  // up that half, so its departure is enough for doubt.
   if (holders.withSilentCopy > 0) return true;
   return holders.replaced + holders.joiningOrClosing > halfOfResponses(holders);
 }
@@ -196,7 +197,10 @@ function hasStoppedTooEarly({ ending, isAlone, hasSeenEndedCopy }: Findings): bo
   return isCutShort(ending);
 }
 
-/** Whether the search has no contact to return, or timed out while responses were still arriving. */
+/**
+ * Whether the value may be at a node that has not responded: the search has no contact to return, or it timed out
+ * while responses were still arriving.
+ */
 function mayValueBeElsewhere({ value, ending }: Findings, { alive }: SearchContext): boolean {
   const isExcludedByAlive = alive && value?.silent === 'host';
   return value === undefined || isExcludedByAlive || ending === 'timedOut';
@@ -206,7 +210,7 @@ function mayValueBeElsewhere({ value, ending }: Findings, { alive }: SearchConte
 function dependsOnHolders(findings: Findings, context: SearchContext): boolean {
   const { value, ending, isSet } = findings;
   if (mayValueBeElsewhere(findings, context)) return true;
-  // Only the holders know whether an unresponsive host has withdrawn its contact, or still responds to others.
+  // We cannot ask an unresponsive host whether it has withdrawn its contact, so enough holders must tell us.
   if (value?.silent === 'host') return true;
   const mayBeIncomplete = isSet || value?.silent !== undefined;
   return mayBeIncomplete && isCutShort(ending);
@@ -225,7 +229,10 @@ function verdictIfHoldersMissing(findings: Findings, context: SearchContext): Ve
   return { type: 'unknown', why: 'most of the closest nodes do not answer' };
 }
 
-/** Whether most holders either did not respond or contradict a "not found". False if all have responded. */
+/**
+ * Whether more than half of the holders give no support to the result: they did not respond, or they have a copy
+ * although the result is "not found". Always false if every holder has responded.
+ */
 function hasTooFewResponses(holders: HolderCounts, findings: Findings, context: SearchContext): boolean {
   if (holders.unanswered === 0) return false;
   return holders.unanswered + countContradictingHolders(holders, findings, context) > holders.count / 2;

@@ -34,8 +34,8 @@ export class FindsForOthers<Found> {
   }
 
   /**
-   * Finds the id for `requester`. Gives a Refusal if too many finds are running, or if the find fails. Rejects only
-   * on internal errors.
+   * Finds the id for `requester`. Gives `undefined` if the id is not found, and a Refusal if too many finds are
+   * running or the find fails. Rejects only on internal errors.
    */
   run(id: ContactId, requester: Session, options: Wanted): Promise<Found | undefined | Refusal> | Refusal {
     const finds = this.#findsByRequester.get(requester) ?? { count: 0, abortScope: new AbortScope() };

@@ -55,8 +55,8 @@ export class RelayService {
 
   /**
    * Handles a contact that a host has published. If we are that host's relay, forwards the contact to its holders,
-   * and passes future PINGs for the id to the host. If another host has a better contact and still responds, the
-   * PINGs keep going there.
+   * and passes future PINGs for the id to the host. But if the PINGs now go to another host, whose contact the
+   * arbiter prefers, they keep going there provided that it still returns a contact.
    */
   handleAnnounce(contact: EncodedContact, session: Session): void {
     if (this.hosts.acceptHost(contact, session)) this.#forwarder.add('announced', contact, session);

@@ -41,8 +41,8 @@ export function askHost<Result>(
   for (const { type } of addresses) {
     if (!deps.self.hasTransport(type)) continue;
     return deps.client.ping(addresses, target.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
-      // A one-off connection (`isVisit`) normally leaves the routing table alone. If the peer is itself the
-      // target, have the table verify and add it.
+      // A one-off connection (`isVisit`) normally leaves the routing table alone. But if the target is the peer's
+      // own node contact, have the table verify and add that node.
       if (isVisit && peer?.id === target.id) deps.routing.verify(peer);
       return mapResult(checkedContactIn(pong, target), peer);
     });

@@ -53,7 +53,10 @@ export class OutOfReach {
     else if (this.#wouldHaveReportedUnreachable(response, responder)) this.#cacheAllReachable();
   }
 
-  /** Whether bridges know nodes that this node cannot dial. Asks a bridge if no report is cached. */
+  /**
+   * Whether bridges (nodes with a transport that we lack) know nodes that this node cannot dial. Asks a bridge if
+   * no report is cached, and guesses if it gets no answer within `waitMs`.
+   */
   async hasNodes(waitMs = 1_000): Promise<boolean> {
     const { options, alarms, bridges } = this.#deps;
     const now = options.runtime.now();
@@ -89,14 +92,15 @@ export class OutOfReach {
   async #askBridge(bridge: EncodedContact): Promise<boolean | undefined> {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
     const response = await this.#deps.findNode(bridge, query, {}).catch((error) => {
-      // An unresponsive bridge is soon forgotten, but the nodes that only it could reach may still exist. Remember
-      // them, or a find would treat "not found" as certain.
+      // An unresponsive bridge is soon forgotten, but the nodes that only it could reach may still exist. So we
+      // cache that there are such nodes, or a find would treat "not found" as certain.
       if (isSilence(error) && this.#presumesSomeUnreachable) this.#cacheSomeUnreachable();
       return undefined;
     });
     this.#pendingReport = undefined;
     if (response === undefined) return undefined;
-    // If the bridge did report unreachable nodes, `recordResponse` has cached that, which overrides this entry.
+    // Caching "all reachable" is safe even if the bridge reported the opposite: `recordResponse` has then cached
+    // that report, and it takes precedence.
     this.#cacheAllReachable();
     return response.beyond === true;
   }

@@ -201,7 +201,10 @@ export class Relays {
     });
   }
 
-  /** Pings a relay. If it responds over a new session, it has lost its routes and gets all announces again. */
+  /**
+   * Pings a relay, and drops it if it does not respond or keeps disconnecting. If it responds over a new session,
+   * it has lost its routes to us, so we announce all our registrations to it again.
+   */
   async #checkRelay(relay: Relay): Promise<void> {
     const { contact } = relay;
     const session = await this.#pingForSession(contact);
@@ -228,7 +231,8 @@ export class Relays {
     }
     if (this.#isClosed) return;
     this.#relays.set(contact.id, { contact, session, reconnectedAt: Number.NEGATIVE_INFINITY });
-    // If our addresses still name this relay, send it our registrations again, so that it routes their PINGs here.
+    // A relay that we dropped earlier may still be in our addresses, but may have lost its routes to us. So we
+    // send it our registrations again.
     const isReturningRelay = this.#addresses.some(({ via }) => via === contact.id);
     if (isReturningRelay) await this.#deps.announceAll(contact);
   }
