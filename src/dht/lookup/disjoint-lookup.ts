@@ -74,6 +74,7 @@ export class DisjointLookup implements LookupMachine {
           this.#pathByPendingRequest.set(move.peer, path);
           return move;
         }
+        // The lookup has used all its requests, but the responses that are still due may find the target.
         if (this.#pathByPendingRequest.size > 0) mustWait = true;
       }
     }

@@ -79,7 +79,7 @@ export interface SearchContext {
   readonly alive: boolean;
   /** Whether this search already required a fresh confirmation of every copy. */
   readonly confirmsEveryCopy: boolean;
-  /** Whether the k closest nodes have already been asked. */
+  /** Whether this search asks all k closest nodes, and not only the holders, which are fewer if `replicas` is low. */
   readonly asksBeyondHolders: boolean;
   /** Whether the search has already been retried because holders have left. */
   readonly hasRetriedForLostHolders: boolean;

@@ -108,6 +108,7 @@ export class RoutingTable {
     if (bucket === undefined) return { type: 'own' };
     const incumbent = this.getByKey(key)?.contact;
     const contactToStore = incumbent === undefined ? this.#arbitrateNewNode(contact) : contact;
+    // `k-bucket` reports the outcome of `add` through events, whose handlers set `#lastAddOutcome`.
     this.#lastAddOutcome = undefined;
     this.#buckets.add({
       key,

@@ -211,7 +211,8 @@ export class Watchers {
     const pingResults = await Promise.all(replicas.map((copy) => this.#pingHostOnce(copy, pings)));
     const haveAllHostsConfirmed = pingResults.every(Boolean);
     if (haveAllHostsConfirmed) this.#refreshStaleReplicas(replicas);
-    // Each host was pinged about one copy only. If any ping failed, ask about every copy of this id.
+    // To save requests, a host's ping may have been about another of its ids. So a failed ping does not show that
+    // this id has changed, and we ask the hosts about this id's copies, however fresh they are.
     const maxAgeMs = haveAllHostsConfirmed ? limits.republishMs : 0;
     const confirmOptions = { maxAgeMs, waitMs: HOST_WAIT_MS, alive: true };
     const confirmedValue = await confirmer.confirmedValueOf(contacts.copiesOf(id), confirmOptions);
