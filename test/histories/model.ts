@@ -99,14 +99,21 @@ export class Model {
     return entry;
   }
 
-  /** A delete without a handle. An agent that has a standby of the name deletes only that. `listed`: the value that the agent lists. */
+  /**
+   * A delete without a handle. An agent that has a standby of the name deletes only that. Another agent's standby
+   * is deleted only if no primary is left. `listed`: the value that the agent lists.
+   */
   delete(key: string, slot: number, isSure: boolean, listed?: number): void {
     const standbys = this.hosted(key, slot).filter(({ kind }) => kind === 'standby');
     const isOnlyOwn = standbys.some((entry) => this.exists(entry));
+    const knowsPrimary = this.#of(key).some(
+      (entry) => entry.kind === 'record' && this.exists(entry) && entry.seenAt.has(slot),
+    );
     for (const entry of this.#of(key)) {
       if (entry.slot === slot) this.#end(entry, slot, isSure);
       else if (isOnlyOwn || entry.kind === 'program') continue;
-      else if (entry.kind === 'standby') entry.mayBeGone ||= entry.value === listed || listed === undefined;
+      else if (entry.kind === 'standby')
+        entry.mayBeGone ||= !knowsPrimary && (entry.value === listed || listed === undefined);
       else this.#end(entry, slot, isSure && standbys.length === 0 && entry.seenAt.has(slot));
     }
   }

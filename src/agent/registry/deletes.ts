@@ -59,11 +59,12 @@ export class Deletes {
     const program = singles.find(
       (other) => !other.state && isListed(other) && !rivals.isOfEarlierRelease(other),
     );
-    // A standby is deleted if it is listed or only standbys are left, unless this agent has a record itself.
+    const primaries = singles.filter(({ state }) => state && !state.isStandby);
+    // Another agent's standby is deleted only if there is nothing else to delete. So removing a primary that has
+    // failed does not remove the standby that serves in its place.
     const isLast = listed === undefined && singles.every(({ state }) => state?.isStandby);
-    const ended = singles.filter(
-      (other) => other.state && (!other.state.isStandby || (!record && (isListed(other) || isLast))),
-    );
+    const standbys = singles.filter((other) => other.state?.isStandby && (isListed(other) || isLast));
+    const ended = record !== undefined || primaries.length > 0 ? primaries : standbys;
     const earlier = singles.filter((other) => rivals.isOfEarlierRelease(other));
     if (record === undefined) {
       if (program) throw hostedByProgram(rivals.hostOf(program));

@@ -392,6 +392,27 @@ describe('a delete of a name with two standbys', () => {
   );
 });
 
+describe('a delete at a third agent, after a standby has taken over', () => {
+  for (const cause of ['is in maintenance', 'has stopped'] as const)
+    it(
+      `removes the primary that ${cause}, and only a second delete removes the standby`,
+      story(async ({ a, b, c, sleep, agreed }) => {
+        await put(a, 'db', { data: 'primary' });
+        await put(b, 'db', { data: 'standby', standby: true });
+        await sleep(1_000);
+        await (cause === 'has stopped' ? a.stop() : a.ask('PUT', '/v1/names/db/maintenance'));
+        await sleep(5_000);
+        expect(outcome(await remove(c, 'db'))).to.equal(204);
+        await (cause === 'has stopped' ? a.start() : a.ask('DELETE', '/v1/names/db/maintenance'));
+        await sleep(5_000);
+        expect(await agreed('db')).to.equal('standby');
+        expect(outcome(await remove(c, 'db'))).to.equal(204);
+        await sleep(5_000);
+        expect(await agreed('db')).to.equal(undefined);
+      }),
+    );
+});
+
 describe('a primary that is drained and then deleted at its host', () => {
   it(
     'leaves its standby listed',
