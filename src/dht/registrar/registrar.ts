@@ -208,11 +208,21 @@ export class Registrar {
     else this.#publisher.announceToHostOf(otherCopy.contact);
   }
 
-  /** Pings with a FIND-NODE for the relay's own id, because its response says whether the relay is closing. */
+  /**
+   * Pings with a FIND-NODE, because its response says whether the relay is closing.
+   *
+   * While we know few nodes, the request also asks for the nodes near us. Nobody dials a client-only node, so we
+   * would otherwise not notice that the group has grown or merged with another, and that our ids have new holders.
+   */
   #pingRelay(relay: EncodedContact): Promise<Session> {
-    const query = { target: { id: relay.idBytes }, exactWillDo: true };
-    return this.#node.client.findNode(relay, query, {}, (response, session) => {
+    const { options, self, routing, client } = this.#node;
+    const knowsFewNodes = routing.size < options.k;
+    const query = knowsFewNodes
+      ? { target: { key: self.contact.key } }
+      : { target: { id: relay.idBytes }, exactWillDo: true };
+    return client.findNode(relay, query, {}, (response, session) => {
       if (response.unsure === 'closing') throw new DisgoverError('CLOSED', 'the relay is closing');
+      for (const node of routing.newNeighbours(response.contacts)) routing.verify(node);
       return session;
     });
   }

@@ -44,6 +44,7 @@ class Voter extends AskedHosts {
     self: { contact: this.own },
     contacts: this.contacts,
     routing: { isAmongClosest: () => true, hasAnsweredAt: () => false, checkAddress() {} },
+    bootstrap: { state: 'joined', wasJoined: true },
     claims: { isClaiming: () => this.isClaiming },
     extensions: { reservedForAbsentHost() {} },
     handoff: { receiver: { unconfirmedCopiesOf: () => this.handedOff } },

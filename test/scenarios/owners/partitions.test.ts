@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { joinCluster } from '../../../src/cluster/index.js';
 import { Identity } from '../../../src/index.js';
+import { expectCode } from '../../support/expect-code.js';
 import {
   amongOwners,
   areLost,
@@ -156,6 +157,38 @@ describe('a member that its cluster has declared dead', () => {
 });
 
 describe('an owner that only dials', () => {
+  it('is found by the larger group that its only relay has joined', () =>
+    amongOwners(
+      async (nodes) => {
+        const loner = await nodes.start('loner', [], { expect: 1 });
+        await nodes.start('client', ['loner'], { listen: false });
+        await nodes.claimAll('client', names, { leaseMs: 5_000 });
+        // By now the client has stopped polling its seed.
+        await nodes.runtime.sleep(90_000);
+        loner.add(nodes.get('node-0').contact);
+        await nodes.runtime.sleep(35_000);
+        expect(await nodes.ownersSeenBy('node-1', names)).to.deep.equal(['client']);
+        expect(areMine(await nodes.claimAll('node-2', names))).to.deep.equal([false]);
+      },
+      { k: 4, count: 30 },
+    ));
+
+  it('cannot claim through a relay that has yet to reach its own seeds', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.claimAll('node-1', names);
+        const heal = nodes.network.partition(['loner', 'client'], [...nodes.byName.keys()]);
+        expect((await nodes.start('loner')).state).to.equal('isolated');
+        await nodes.start('client', ['loner'], { listen: false });
+        await expectCode(nodes.claim('client'), 'ERR_CLAIM_UNDECIDED');
+        heal();
+        await nodes.runtime.sleep(30_000);
+        expect(areMine(await nodes.claimAll('client', names))).to.deep.equal([false]);
+        expect(areMine(await nodes.claimAll('client', ['order-1']))).to.deep.equal([true]);
+      },
+      { count: 4 },
+    ));
+
   it('keeps its names through a quick deploy that replaces all its relays', () =>
     amongOwners(
       async (nodes) => {
