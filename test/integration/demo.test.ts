@@ -46,11 +46,11 @@ async function nextPids(demo: Command, count: number): Promise<number[]> {
 
 function expectEveryStep(stdout: string): void {
   const lines = stdout.slice(0, stdout.indexOf('The agents run on.')).split('\n');
+  expect(lines.filter((line) => line.includes('✗'))).to.deep.equal([]);
   for (const [does = '', ...who] of steps) {
     const found = lines.flatMap((line) => (line.includes(` ${does} `) ? /✓ (\S+) /.exec(line)?.[1] : []));
     expect(found.filter(Boolean), does).to.deep.equal(who);
   }
-  expect(lines.filter((line) => line.includes('✗'))).to.deep.equal([]);
   for (const line of lines) {
     expect(line.length, line).to.be.at.most(100);
     // On a busy machine, the time of a step may need a further digit.

@@ -45,6 +45,12 @@ export class Tombstones {
     return tombstone !== undefined && tombstone.expiresAt > this.#now() ? tombstone.contact : undefined;
   }
 
+  /** Whether a general tombstone was added for the id at `time` or later. */
+  wasAddedSince(id: ContactId, time: number): boolean {
+    const tombstone = this.#tombstones.get(id);
+    return tombstone !== undefined && tombstone.expiresAt >= time + limits.registrationMs;
+  }
+
   forget(id: ContactId, sender?: ContactId): void {
     if (this.size === 0) return;
     this.#tombstones.delete(id);

@@ -171,12 +171,12 @@ export class Registrar {
 
   /**
    * Whether the application may be about to register the id. Just after a restart, that is true of any id that it
-   * has not explicitly unregistered.
+   * has not explicitly unregistered, unless the node is closing and withdraws all its registrations.
    */
   #mayRegisterSoon(id: ContactId): boolean {
     const { contacts, options } = this.#node;
     const hasJustStarted = options.runtime.now() - this.#startedAt < times.restartGraceMs;
-    return hasJustStarted && !contacts.registrations.hasEnded(id);
+    return hasJustStarted && !this.#publisher.isWithdrawingAll && !contacts.registrations.hasEnded(id);
   }
 
   onSessionClosed(session: Session): void {

@@ -44,6 +44,21 @@ describe('HostChecks', () => {
     expect([words.map(({ type }) => type), world.pings.length]).to.deep.equal([['confirmed', 'denied'], 2]);
   });
 
+  it('does not restore a copy whose withdrawal has overtaken its confirmation', async () => {
+    const world = new AskedHosts();
+    const { held } = world.contacts;
+    const [withdrawn, other] = [world.copy(thing), world.copy(hostedAt('other'))];
+    held.set(thing.id, [withdrawn, other]);
+    world.answers.set('host', answerAbout(thing));
+    const asking = world.hostChecks.ask(withdrawn);
+    await world.runtime.advance(1);
+    world.answers.set('host', answerAbout());
+    held.set(thing.id, [other]);
+    held.tombstones.add(thing);
+    expect((await world.runtime.run(asking)).type).to.equal('denied');
+    expect(held.copiesOf(thing.id).map(({ contact }) => contact)).to.deep.equal([other.contact]);
+  });
+
   context('when a host is silent', () => {
     const silent = async () => {
       const world = new AskedHosts();

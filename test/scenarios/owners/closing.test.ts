@@ -1,5 +1,7 @@
 import { expect } from 'chai';
+import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';
+import { overheard } from '../../support/overheard.js';
 import { amongOwners, areMine, namesOf } from '../../support/owner-nodes.js';
 import { sizeOf } from '../../support/size-of.js';
 
@@ -56,6 +58,31 @@ describe('nodes that close', () => {
       expect(await nodes.msOf(claims)).to.be.below(200);
       expect(areMine(await claims)).to.deep.equal([true]);
     }));
+
+  it('deny their names while they close, even if they have only just started', () =>
+    amongOwners(
+      async (nodes) => {
+        const confirmations: unknown[] = [];
+        const transport = overheard(
+          memory({ network: nodes.network, host: 'holder', port: 1 }),
+          (message) => {
+            if (message.type === 'pong' && message.confirmation)
+              confirmations.push([message.contact, message.confirmation.isStarting]);
+          },
+        );
+        await nodes.start('holder', ['node-0'], { transport });
+        await nodes.start('young');
+        await nodes.claim('young');
+        await nodes.runtime.sleep(100);
+        // An unresponsive neighbour keeps the host closing for a while.
+        nodes.network.freeze('node-0');
+        const found = nodes.ownersSeenBy('holder');
+        await nodes.take('young').close();
+        await found;
+        expect(confirmations).to.deep.equal([[undefined, false]]);
+      },
+      { count: 1 },
+    ));
 
   it('wait for all silent nodes together for 1.5 s', () =>
     amongOwners(async (nodes) => {
