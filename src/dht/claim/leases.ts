@@ -14,7 +14,9 @@
 // some other node responds, because a firewall may be refusing all our connections. Only an owner that may run
 // alone (`expect: 1`) drops such a node at once.
 //
-// A client-only owner must also reach one of its relays, because claimants can probe it only through them.
+// A client-only owner must also reach one of its relays, because claimants can probe it only through them. Joining
+// nodes cannot dial it, so it asks a relay for new nodes at each renewal. Otherwise its witnesses would be only
+// the older nodes, which may have become a minority.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
@@ -158,8 +160,12 @@ export class Leases {
   }
 
   #pingWitnessesAndRelays(witnesses: readonly EncodedContact[], now: number): void {
+    const { registrar, quorum, routing, options } = this.#deps;
+    const { relays } = registrar;
     this.#lastPingedAt = now;
-    for (const node of [...witnesses, ...this.#deps.registrar.relays]) void this.#deps.quorum.ping(node);
+    for (const node of [...witnesses, ...relays]) void quorum.ping(node);
+    // For a neighbour, `checkLiveness` asks for the nodes near us, and adds the new ones to the routing table.
+    if (relays[0] !== undefined && routing.size < options.k) routing.checkLiveness(relays[0]);
   }
 
   /** This node counts as one of its own k closest nodes, unless it is client-only. */

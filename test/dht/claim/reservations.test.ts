@@ -45,6 +45,7 @@ class Voter extends AskedHosts {
     contacts: this.contacts,
     routing: { isAmongClosest: () => true, hasAnsweredAt: () => false, checkAddress() {} },
     bootstrap: { state: 'joined', wasJoined: true },
+    quorum: { mayBeCutOff: () => false },
     claims: { isClaiming: () => this.isClaiming },
     extensions: { reservedForAbsentHost() {} },
     handoff: { receiver: { unconfirmedCopiesOf: () => this.handedOff } },

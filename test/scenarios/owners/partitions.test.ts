@@ -173,6 +173,41 @@ describe('an owner that only dials', () => {
       { k: 4, count: 30 },
     ));
 
+  it('stops before its successor starts, if it is cut off soon after the group has grown', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.start('client', ['node-0'], { listen: false });
+        const owned = await nodes.claimAll('client', names, { leaseMs: 5_000 });
+        await Promise.all(nodes.range(3, 7).map((host) => nodes.start(host)));
+        await nodes.runtime.sleep(2_000);
+        nodes.cutOff('client', ...nodes.range(0, 3));
+        await nodes.runtime.sleep(5_000);
+        expect(areLost(owned)).to.deep.equal([true]);
+      },
+      { count: 3 },
+    ));
+
+  for (const [before, after] of [
+    [1, 3],
+    [3, 7],
+  ] as const)
+    it(`wins nothing on the smaller side, although it knows only ${before} of the ${after} nodes`, () =>
+      amongOwners(
+        async (nodes) => {
+          await nodes.start('client', ['node-0'], { listen: false });
+          await nodes.runtime.sleep(90_000);
+          await Promise.all(nodes.range(before, after).map((host) => nodes.start(host)));
+          await nodes.claimAll(`node-${before}`, names, { leaseMs: 5_000 });
+          nodes.cutOff('client', ...nodes.range(0, before));
+          // Their own claims make the old nodes notice the partition, so they stop naming the new ones.
+          await Promise.all(nodes.range(0, before).map((host) => winsOf(nodes, host, 1_000)));
+          const claims = names.map((name) => nodes.claimAll('client', [name], { timeoutMs: 12_000 }));
+          for (const claim of await Promise.allSettled(claims))
+            expect(claim.status === 'fulfilled' && areMine(claim.value)[0]).to.equal(false);
+        },
+        { count: before, replicas: 20 },
+      ));
+
   it('cannot claim through a relay that has yet to reach its own seeds', () =>
     amongOwners(
       async (nodes) => {
