@@ -65,15 +65,22 @@ export function notFound(
   return new DisgoverError('CONTACT_NOT_FOUND', hints.join('; '));
 }
 
-/** Call it in the same event loop turn as the change. @throws DisgoverError `ERR_REVISION_CONFLICT`. */
-export function checkConditions(call: Pick<Call, 'header'>, current: Contact | undefined): void {
+/**
+ * The test for the request's `If-Match` and `If-None-Match`, or `undefined` if it has neither. The test throws
+ * `ERR_REVISION_CONFLICT` if the current contact does not meet them.
+ */
+export function conditionOf(
+  call: Pick<Call, 'header'>,
+): ((current: Contact | undefined) => void) | undefined {
   const [match, noneMatch] = [call.header('if-match'), call.header('if-none-match')];
-  if (match === undefined && noneMatch === undefined) return;
-  const have = current && etagOf(current);
-  const isMet =
-    (match === undefined || names(match, have)) && (noneMatch === undefined || !names(noneMatch, have));
-  if (!isMet)
-    throw new DisgoverError('REVISION_CONFLICT', `have ${have ?? 'none'}, sent ${match ?? noneMatch}`);
+  if (match === undefined && noneMatch === undefined) return undefined;
+  return (current) => {
+    const have = current && etagOf(current);
+    const isMet =
+      (match === undefined || names(match, have)) && (noneMatch === undefined || !names(noneMatch, have));
+    if (!isMet)
+      throw new DisgoverError('REVISION_CONFLICT', `have ${have ?? 'none'}, sent ${match ?? noneMatch}`);
+  };
 }
 
 /** `*` matches any version. `W/` is ignored, because compressing proxies turn strong ETags into weak ones. */

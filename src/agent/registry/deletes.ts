@@ -1,5 +1,6 @@
 // Deletes an entity at any agent: its own record, and the rows of other hosts by tombstones.
 
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
 import { addressOf } from '../../cluster/member.js';
@@ -39,6 +40,8 @@ export class Deletes {
       ended = await records.run(id, async () => (records.get(id) ? undefined : this.#delete(id, options)));
     if (ended === undefined || ended.length === 0) return ended !== undefined;
     await rivals.dropped(ended);
+    // A condition that was tested on a standby says nothing about the primaries, so they stay.
+    if (options.expect !== undefined && ended.every(({ state }) => state?.isStandby)) return true;
     // The host's answer may reveal changes and moves that were in flight when the delete began.
     await records.run(id, async () => {
       const late = rivals.all(id).some((one) => one.state && !one.state.isStandby && isLiving(one));
@@ -59,12 +62,10 @@ export class Deletes {
     const program = singles.find(
       (other) => !other.state && isListed(other) && !rivals.isOfEarlierRelease(other),
     );
-    const primaries = singles.filter(({ state }) => state && !state.isStandby);
-    // Another agent's standby is deleted only if there is nothing else to delete. So removing a primary that has
-    // failed does not remove the standby that serves in its place.
-    const isLast = listed === undefined && singles.every(({ state }) => state?.isStandby);
-    const standbys = singles.filter((other) => other.state?.isStandby && (isListed(other) || isLast));
-    const ended = record !== undefined || primaries.length > 0 ? primaries : standbys;
+    const ended = rowsToEnd(singles, listed, {
+      hasRecord: record !== undefined,
+      isConditional: options.expect !== undefined,
+    });
     const earlier = singles.filter((other) => rivals.isOfEarlierRelease(other));
     if (record === undefined) {
       if (program) throw hostedByProgram(rivals.hostOf(program));
@@ -93,6 +94,25 @@ export class Deletes {
     authorize?.(found);
     throw hostedByProgram(`the node at ${addressOf(found)}`);
   }
+}
+
+/**
+ * Chooses the rows of other agents that a delete ends. Normally these are the primaries, so removing one that has
+ * failed spares the standby that serves in its place. A standby ends if there is nothing else to delete, or if it
+ * is the listed contact on which a condition was tested.
+ */
+function rowsToEnd(
+  rows: readonly Listing[],
+  listed: EncodedContact | undefined,
+  { hasRecord, isConditional }: { readonly hasRecord: boolean; readonly isConditional: boolean },
+): readonly Listing[] {
+  const primaries = rows.filter(({ state }) => state && !state.isStandby);
+  if (hasRecord) return primaries;
+  const standbys = rows.filter(({ state }) => state?.isStandby);
+  if (listed === undefined) return standbys.length === rows.length ? standbys : primaries;
+  const listedStandbys = standbys.filter(({ contact }) => listed.equals(contact));
+  const endsStandby = listedStandbys.length > 0 && (isConditional || primaries.length === 0);
+  return endsStandby ? listedStandbys : primaries;
 }
 
 /**

@@ -184,8 +184,10 @@ export class Puts {
     const isOfConsul = hasConsulId(given, this.#deps.rows.host.contact.id) || undefined;
     const declared = declaredTerms(isDeclared, before, { ...checked, others });
     const terms = { contact, stamp, handle, digest, filled, isStandby, isOfConsul, ttl, ...declared };
+    // A contact that moves here brings its maintenance along. Promoting this agent's own standby is not a move.
+    const mayBeMove = before === undefined || (before.isStandby && before.digest !== digest);
     const maintenance =
-      options.maintenance ?? (before ? undefined : this.#rivals.maintenanceOf(given, ended));
+      options.maintenance ?? (mayBeMove ? this.#rivals.maintenanceOf(given, ended) : undefined);
     const answer = contact.contact;
     const record = (await this.#records.apply(
       id,

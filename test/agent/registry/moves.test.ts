@@ -411,6 +411,43 @@ describe('a delete at a third agent, after a standby has taken over', () => {
         expect(await agreed('db')).to.equal(undefined);
       }),
     );
+
+  it(
+    'removes only the standby if its condition names the standby',
+    story(async ({ a, b, c, sleep, agreed }) => {
+      await put(a, 'db', { data: 'primary' });
+      const { headers } = await put(b, 'db', { data: 'standby', standby: true });
+      await a.ask('PUT', '/v1/names/db/maintenance');
+      await sleep(5_000);
+      const condition = { 'if-match': headers.get('etag') ?? '' };
+      expect(outcome(await remove(c, 'db', condition))).to.equal(204);
+      await sleep(5_000);
+      expect(await agreed('db')).to.equal(undefined);
+      expect(outcome(await remove(c, 'db', condition))).to.equal('412 ERR_REVISION_CONFLICT');
+      await a.ask('DELETE', '/v1/names/db/maintenance');
+      await sleep(5_000);
+      expect(await agreed('db')).to.equal('primary');
+    }),
+  );
+});
+
+describe('a put at the agent of a standby, while the primary is in maintenance', () => {
+  for (const [fact, standbyData, expected] of [
+    ['keeps the maintenance if it moves the primary', 'standby', undefined],
+    ['ends the maintenance if it promotes the standby', 'primary', 'primary'],
+  ] as const)
+    it(
+      fact,
+      story(async ({ a, b, sleep, agreed }) => {
+        await put(a, 'db', { data: 'primary' });
+        await put(b, 'db', { data: standbyData, standby: true });
+        await a.ask('PUT', '/v1/names/db/maintenance');
+        await sleep(5_000);
+        await put(b, 'db', { data: 'primary' });
+        await sleep(5_000);
+        expect(await agreed('db')).to.equal(expected);
+      }),
+    );
 });
 
 describe('a primary that is drained and then deleted at its host', () => {

@@ -9,7 +9,7 @@ import { instanceOf } from '../../registry/instances.js';
 import type { WriteOptions } from '../../registry/preconditions.js';
 import { json, type Reply, reply } from '../answer.js';
 import type { Call } from '../call.js';
-import { checkConditions, contactAnswer, notFound } from '../contact-answer.js';
+import { conditionOf, contactAnswer, notFound } from '../contact-answer.js';
 import type { HttpDeps } from '../deps.js';
 import { type Entity, readEntity } from '../entity.js';
 import { pageOf } from '../page-of.js';
@@ -65,7 +65,7 @@ const isNew = {
 
 export function optionsOf(call: Call): WriteOptions {
   return {
-    expect: (current) => checkConditions(call, current),
+    expect: conditionOf(call),
     authorize: call.caller.may('write') ? undefined : (contact) => call.checkMayRegister(contact),
     handle: call.header('x-disgover-handle'),
   };
