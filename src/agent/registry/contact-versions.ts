@@ -21,6 +21,15 @@ export function nextVersion({ versions }: NodeExtensionHost, given: Given): Enco
   return versions.next(given, versions.latest(given.id)) as EncodedContact;
 }
 
+/**
+ * If the client has sent an edited copy of `current`, removes the version that it has copied, so that the arbiter
+ * fills in a new one. `nextVersion` does that by itself only if `current` is the latest known version.
+ */
+export function withoutCopiedVersion({ versions }: NodeExtensionHost, given: Given, current: Contact): Given {
+  const changed = filledFields(given, versions.next(given, current) as EncodedContact);
+  return Object.fromEntries(Object.entries(given).filter(([name]) => !changed.includes(name))) as Given;
+}
+
 /** The fields that the arbiter has added to the client's contact, or changed. */
 export function filledFields(given: Given, { contact }: EncodedContact): readonly string[] {
   const isFilled = (name: string) =>

@@ -44,7 +44,7 @@ export class Deletes {
     if (options.expect !== undefined && ended.every(({ state }) => state?.isStandby)) return true;
     // The host's answer may reveal changes and moves that were in flight when the delete began.
     await records.run(id, async () => {
-      const late = rivals.all(id).some((one) => one.state && !one.state.isStandby && isLiving(one));
+      const late = rivals.all(id).some((one) => isPrimary(one) && isLiving(one));
       if (late && !records.get(id) && !whyNotAdmitted()) await this.#delete(id, options);
     });
     return true;
@@ -62,10 +62,9 @@ export class Deletes {
     const program = singles.find(
       (other) => !other.state && isListed(other) && !rivals.isOfEarlierRelease(other),
     );
-    const ended = rowsToEnd(singles, listed, {
-      hasRecord: record !== undefined,
-      isConditional: options.expect !== undefined,
-    });
+    const tested = options.expect && rivals.current(id, record);
+    const standbys = record === undefined ? standbysToEnd(singles, listed, tested) : [];
+    const ended = standbys.length > 0 ? standbys : singles.filter(isPrimary);
     const earlier = singles.filter((other) => rivals.isOfEarlierRelease(other));
     if (record === undefined) {
       if (program) throw hostedByProgram(rivals.hostOf(program));
@@ -97,22 +96,23 @@ export class Deletes {
 }
 
 /**
- * Chooses the rows of other agents that a delete ends. Normally these are the primaries, so removing one that has
- * failed spares the standby that serves in its place. A standby ends if there is nothing else to delete, or if it
- * is the listed contact on which a condition was tested.
+ * Chooses the standbys of other agents that a delete ends. Normally it ends only primaries, so that removing one
+ * that has failed spares the standby that serves in its place.
+ * @param tested The contact on which the delete's condition was tested, if it has one.
  */
-function rowsToEnd(
+function standbysToEnd(
   rows: readonly Listing[],
   listed: EncodedContact | undefined,
-  { hasRecord, isConditional }: { readonly hasRecord: boolean; readonly isConditional: boolean },
+  tested: EncodedContact | undefined,
 ): readonly Listing[] {
-  const primaries = rows.filter(({ state }) => state && !state.isStandby);
-  if (hasRecord) return primaries;
   const standbys = rows.filter(({ state }) => state?.isStandby);
-  if (listed === undefined) return standbys.length === rows.length ? standbys : primaries;
-  const listedStandbys = standbys.filter(({ contact }) => listed.equals(contact));
-  const endsStandby = listedStandbys.length > 0 && (isConditional || primaries.length === 0);
-  return endsStandby ? listedStandbys : primaries;
+  if (tested !== undefined) return standbys.filter(({ contact }) => tested.equals(contact));
+  if (listed === undefined) return standbys.length === rows.length ? standbys : [];
+  return rows.some(isPrimary) ? [] : standbys.filter(({ contact }) => listed.equals(contact));
+}
+
+function isPrimary({ state }: Listing): boolean {
+  return state !== undefined && !state.isStandby;
 }
 
 /**

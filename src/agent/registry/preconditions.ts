@@ -54,7 +54,7 @@ export class Preconditions {
       if (place) throw new DisgoverError('SUPERSEDED', `${place} has another registration in its place`);
     }
     const isOwn = record && !isTakeOver && (record.isStandby || isFailing(records.healthOf(record)));
-    expect?.(isOwn ? record.contact.contact : rivals.current(id, record));
+    expect?.(isOwn ? record.contact.contact : rivals.current(id, record)?.contact);
     return record;
   }
 

@@ -15,7 +15,15 @@ import {
 } from '../../index.js';
 import { type Check, checkCount, checkTtl, readChecks } from './check.js';
 import { hasConsulId } from './consul-id.js';
-import { contains, digestOf, etagOf, filledFields, type Given, nextVersion } from './contact-versions.js';
+import {
+  contains,
+  digestOf,
+  etagOf,
+  filledFields,
+  type Given,
+  nextVersion,
+  withoutCopiedVersion,
+} from './contact-versions.js';
 import { readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
 import type { Preconditions, WriteOptions } from './preconditions.js';
@@ -223,7 +231,10 @@ export class Puts {
   /** The arbiter's choice between the client's contact and that of the record. */
   #versionOf(given: Given, before: RegistrationRecord | undefined): EncodedContact {
     const { host } = this.#deps.rows;
-    const next = nextVersion(host, given);
+    // A waiting standby may have a later version than the listed contact that the client has read.
+    const hasStandby = before?.isStandby || this.#rivals.all(given.id).some(({ state }) => state?.isStandby);
+    const listed = hasStandby ? this.#deps.rows.directory.find(given.id) : undefined;
+    const next = nextVersion(host, listed ? withoutCopiedVersion(host, given, listed.contact) : given);
     if (before === undefined) return next;
     // A put replaces this agent's part of a set, also if it has no set any more.
     if (host.isPart(next.contact) || host.isPart(before.contact.contact)) return next;

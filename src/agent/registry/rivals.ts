@@ -16,7 +16,7 @@ import { runOf } from '../../cluster/list/runs.js';
 import { addressOf, memberOf } from '../../cluster/member.js';
 import type { Member } from '../../cluster/members/member-list.js';
 import { hasEnded } from '../../cluster/members/state.js';
-import { type Contact, type ContactId, type ContactInput, DisgoverError } from '../../index.js';
+import { type ContactId, type ContactInput, DisgoverError } from '../../index.js';
 import { consulId, REPORTED_FAILURE } from './consul-id.js';
 import type { Handle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
@@ -67,10 +67,12 @@ export class Rivals {
     return rivals;
   }
 
-  /** The contact that conditions refer to: the listed one, or else one that fails. */
-  current(id: ContactId, record: RegistrationRecord | undefined): Contact | undefined {
-    return (this.#rows.directory.find(id) ?? record?.contact ?? this.all(id).find(isLiving)?.contact)
-      ?.contact;
+  /** The contact that conditions refer to: the listed one, or else the failing one that readers are shown. */
+  current(id: ContactId, record: RegistrationRecord | undefined): EncodedContact | undefined {
+    const known = this.#rows.directory.find(id) ?? record?.contact;
+    if (known !== undefined) return known;
+    const failing = this.all(id).filter(isLiving);
+    return (failing.find(({ state }) => !state?.isStandby) ?? failing[0])?.contact;
   }
 
   isDeleted({ contact, stamp, isOfConsul }: RegistrationRecord): boolean {

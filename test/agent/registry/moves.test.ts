@@ -431,6 +431,51 @@ describe('a delete at a third agent, after a standby has taken over', () => {
   );
 });
 
+describe('a conditional delete while the standby is in maintenance', () => {
+  for (const [cause, ended, left] of [
+    ['has stopped', 'standby', 'primary'],
+    ['is in maintenance', 'primary', 'standby'],
+  ] as const)
+    it(
+      `removes the ${ended}, which a read shows if the primary ${cause}`,
+      story(async ({ a, b, c, sleep, agreed }) => {
+        await put(a, 'db', { data: 'primary' });
+        await put(b, 'db', { data: 'standby', standby: true });
+        await b.ask('PUT', '/v1/names/db/maintenance');
+        await sleep(1_000);
+        await (cause === 'has stopped' ? a.stop() : a.ask('PUT', '/v1/names/db/maintenance'));
+        await sleep(5_000);
+        const { json, headers } = await c.ask('GET', '/v1/names/db?health=any');
+        expect(json.data).to.equal(ended);
+        expect(outcome(await remove(c, 'db', { 'if-match': headers.get('etag') ?? '' }))).to.equal(204);
+        await (cause === 'has stopped' ? a.start() : b.ask('DELETE', '/v1/names/db/maintenance'));
+        await sleep(5_000);
+        expect(await agreed('db')).to.equal(left);
+      }),
+    );
+});
+
+describe('a contact that is read, changed and sent back, while a standby waits', () => {
+  for (const at of ['a', 'b', 'c'] as const)
+    it(
+      `gets a new version at ${at}, so that a second writer with the same read is refused`,
+      story(async (agents) => {
+        const { a, b, sleep, agreed } = agents;
+        await put(a, 'db', { data: 5 });
+        await sleep(1_000);
+        await put(b, 'db', { data: 'standby', standby: true });
+        await sleep(3_000);
+        const { json: read } = await a.ask('GET', '/v1/names/db');
+        expect(outcome(await put(agents[at], 'db', { ...read, data: 4 }))).to.equal(200);
+        await sleep(3_000);
+        expect(outcome(await put(agents[at], 'db', { ...read, data: 7 }))).to.equal(
+          '412 ERR_REVISION_CONFLICT',
+        );
+        expect(await agreed('db')).to.equal(4);
+      }),
+    );
+});
+
 describe('a put at the agent of a standby, while the primary is in maintenance', () => {
   for (const [fact, standbyData, expected] of [
     ['keeps the maintenance if it moves the primary', 'standby', undefined],
