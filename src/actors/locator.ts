@@ -1,7 +1,8 @@
 // Finds out where a call must go: to an actor of this host, or to another host.
 //
 // The owner that this host remembers is only a hint, and so is the one that a holder names. A hint counts if its node
-// confirms the name. Otherwise a claim decides, which either meets the living owner or starts the actor here.
+// confirms the name, or if the caller can try it without harm. Otherwise a claim decides, which either meets the living
+// owner or starts the actor here.
 
 import type { Contact } from '../base/contracts/contact.js';
 import { DisgoverError, quote, shown } from '../base/errors.js';
@@ -21,6 +22,9 @@ export interface LocatorDeps {
   readonly otherHosts: OtherHosts;
 }
 
+/** Whether the caller accepts this hint without a confirmation, because it would notice a wrong one itself. */
+export type MayTry = (hint: Contact) => boolean;
+
 const REMEMBERED_OWNERS = 20_000;
 /**
  * Only a claim starts the wait for a dead owner, so a late hint is given up. But a claim costs several times as much,
@@ -33,7 +37,8 @@ const SLOW_HINT_MS = 3_000;
 export class Locator {
   /** The number of calls that wait. */
   waiting = 0;
-  readonly owners = new LatestMap<string, Contact>(REMEMBERED_OWNERS);
+  /** The last known owner of each name. It is `undefined` if that owner has turned out to be wrong. */
+  readonly owners = new LatestMap<string, Contact | undefined>(REMEMBERED_OWNERS);
   readonly #deps: LocatorDeps;
   #gaveUpAt = Number.NEGATIVE_INFINITY;
 
@@ -43,11 +48,13 @@ export class Locator {
 
   /**
    * One step of a call whose actor does not run here. Resolves to a host that has just confirmed that it has or takes
-   * the actor, or to `undefined` if the call must look at this host again. @throws as `Actors.locate`.
+   * the actor, to a hint that `mayTry` accepts, or to `undefined` if the call must look at this host again.
+   * @throws as `Actors.locate`.
    */
-  async step(name: string): Promise<Contact | undefined> {
+  async step(name: string, mayTry: MayTry = () => false): Promise<Contact | undefined> {
     const { activations, otherHosts } = this.#deps;
-    const hinted = activations.changeOf(name) === undefined ? await this.#confirmedHint(name) : undefined;
+    const hinted =
+      activations.changeOf(name) === undefined ? await this.#hintInTime(name, mayTry) : undefined;
     if (activations.isRunning(name)) return undefined;
     // If another call has begun to start the actor meanwhile, the hint may be this very host.
     const next = activations.changeOf(name) ?? hinted;
@@ -58,7 +65,7 @@ export class Locator {
   }
 
   forget(name: string, owner: Contact): void {
-    if (this.owners.get(name) === owner) this.owners.delete(name);
+    if (this.owners.get(name) === owner) this.owners.set(name, undefined);
   }
 
   /** Counts a call as waiting during `work`. `since`: when it has begun. @throws `ERR_BUSY`, `ERR_TIMEOUT`; as `work`. */
@@ -85,7 +92,7 @@ export class Locator {
   }
 
   /** @throws DisgoverError `ERR_BAD_ID`, `ERR_CLOSED`. */
-  async #confirmedHint(name: string): Promise<Contact | undefined> {
+  async #hintInTime(name: string, mayTry: MayTry): Promise<Contact | undefined> {
     const { runtime } = this.#deps.node;
     const { promise: givenUp, resolve: giveUp } = withResolvers<undefined>();
     let timer = runtime.setTimer(HINT_MS, () => {
@@ -94,7 +101,7 @@ export class Locator {
       timer = runtime.setTimer(isFirst ? 0 : SLOW_HINT_MS, () => giveUp(undefined));
     });
     try {
-      return await Promise.race([this.#tryHints(name), givenUp]);
+      return await Promise.race([this.#usableHint(name, mayTry), givenUp]);
     } catch (error) {
       if (['ERR_BAD_ID', 'ERR_CLOSED'].includes((error as DisgoverError).code)) throw error;
       return undefined;
@@ -103,14 +110,18 @@ export class Locator {
     }
   }
 
-  async #tryHints(name: string): Promise<Contact | undefined> {
-    const { node, settings } = this.#deps;
-    const confirms = async (hint: Contact) => isSameJson(await node.ping(hint).catch(() => undefined), hint);
+  async #usableHint(name: string, mayTry: MayTry): Promise<Contact | undefined> {
+    const { node, settings, activations } = this.#deps;
+    const isUsable = async (hint: Contact) =>
+      mayTry(hint) || isSameJson(await node.ping(hint).catch(() => undefined), hint);
     const known = this.owners.get(name);
-    if (known !== undefined && (await confirms(known))) return known;
+    if (known !== undefined && (await isUsable(known))) return known;
     if (known !== undefined) this.forget(name, known);
-    const held = await node.find({ name: settings.prefix + name }, { fresh: true, maxAgeMs: Infinity });
-    return held !== undefined && !isSameJson(held, known) && (await confirms(held)) ? held : undefined;
+    // The node's own replica or cache saves the requests, and a claim corrects a wrong answer. But the cache is
+    // likely to be wrong if the actor has moved, and a host that takes no actors makes no claim.
+    const fresh = this.owners.has(name) || !activations.takesActors;
+    const held = await node.find({ name: settings.prefix + name }, { fresh, maxAgeMs: Infinity });
+    return held !== undefined && !isSameJson(held, known) && (await isUsable(held)) ? held : undefined;
   }
 }
 

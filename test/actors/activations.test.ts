@@ -109,6 +109,29 @@ describe('an actor', () => {
     }),
   );
 
+  it('is located with a single PING by a host that holds its replica', () =>
+    amongOwners(
+      async (nodes) => {
+        const [one, two] = nodes.range(0, 2).map((host) => hostAt(nodes, host, []));
+        await one?.locate('a');
+        const { frames } = nodes.network.counts;
+        expect(await ownerAt(two as Host)).to.equal('node-0');
+        expect(nodes.network.counts.frames).to.equal(frames + 2);
+      },
+      { count: 3 },
+    ));
+
+  it(
+    'is located at its new host by one that has cached its old host',
+    withHosts(async ([one, two, three]) => {
+      await one.locate('a');
+      expect(await ownerAt(three)).to.equal('node-1');
+      await one.drain();
+      await two.locate('a');
+      expect(await ownerAt(three)).to.equal('node-2');
+    }),
+  );
+
   it(
     'that fails to start fails the waiting calls, and leaves its name free',
     withHosts(async ([one], log, nodes) => {

@@ -57,8 +57,9 @@ export class RemoteHost {
     Object.assign(this.#agent, { createConnection });
   }
 
-  get isFresh(): boolean {
-    return this.#deps.node.runtime.now() - this.#servedAt < FRESH_MS;
+  /** Whether a request may go to the host at this time, without asking it first. */
+  isFreshAt(time: number): boolean {
+    return time - this.#servedAt < FRESH_MS;
   }
 
   /** The host has answered, and had or took actors at that time or later. */

@@ -129,12 +129,18 @@ export class Router<Actor> {
     await undefined;
     for (let attempts = 0; !activations.isRunning(name); ) {
       const askedAt = node.runtime.now();
-      const fresh = attempts === 0 ? this.#freshOwnerOf(name) : undefined;
-      const owner = fresh ?? (await locator.wait(name, since, () => locator.step(name)));
+      // The first attempt may be a guess, since a host refuses a request for an actor that it does not have.
+      const mayTry = (hint: Contact) => attempts === 0 && this.#isAtFreshHost(hint);
+      const remembered = locator.owners.get(name);
+      const owner =
+        remembered !== undefined && mayTry(remembered)
+          ? remembered
+          : await locator.wait(name, since, () => locator.step(name, mayTry));
       if (incoming.request.socket.destroyed) return;
       if (owner === undefined) continue;
       const host = this.#hostOf(name, owner);
-      if (fresh === undefined) host.onServed(askedAt);
+      // If the host was not fresh, this is no guess, so the host has just confirmed that it has or takes the actor.
+      if (!host.isFreshAt(askedAt)) host.onServed(askedAt);
       const purpose = activations.takesActors ? 'call' : 'activate';
       let failure: unknown;
       try {
@@ -190,10 +196,8 @@ export class Router<Actor> {
     });
   }
 
-  /** The remembered owner, if its host needs no confirmation. */
-  #freshOwnerOf(name: string): Contact | undefined {
-    const owner = this.#deps.locator.owners.get(name);
-    return owner !== undefined && this.#hosts.get(urlOf(owner))?.isFresh ? owner : undefined;
+  #isAtFreshHost(owner: Contact): boolean {
+    return this.#hosts.get(urlOf(owner))?.isFreshAt(this.#deps.node.runtime.now()) === true;
   }
 
   /** @throws DisgoverError `ERR_BAD_URL`. */
@@ -209,7 +213,7 @@ export class Router<Actor> {
 
   async #isStillAt(name: string, owner: Contact): Promise<boolean> {
     const { activations, locator } = this.#deps;
-    locator.owners.delete(name);
+    locator.owners.set(name, undefined);
     const present = activations.isRunning(name) ? undefined : await locator.step(name).catch(() => undefined);
     return present !== undefined && urlOf(present) === urlOf(owner);
   }

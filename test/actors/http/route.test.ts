@@ -160,6 +160,20 @@ describe('actors over HTTP', () => {
       expect(await post(front, '/a')).to.deep.equal({ status: 200, host: '1', text: 'hello' });
     });
 
+    it('reaches the owner, once, if the replica names a host that serves only other actors', async () => {
+      const [owner, front] = await ownerAndFront();
+      const other = await hosts.start();
+      await other.rooms.locate('b');
+      const stale = await other.node.find({ name: 'room/b' });
+      const find = front.node.find.bind(front.node);
+      front.node.find = (async (id: { name: string }, options: { fresh: boolean }) =>
+        id.name === 'room/a' && !options.fresh ? stale : find(id, options)) as typeof find;
+      await post(front, '/b');
+      expect(await post(front, '/a')).to.deep.equal({ status: 200, host: '0', text: 'hello' });
+      expect(hosts.seen).to.deep.equal(['/b', '/a']);
+      expect(owner.rooms.counters.active).to.equal(1);
+    });
+
     it('that another host has forwarded is never forwarded again', async () => {
       const [, front] = await ownerAndFront();
       for (const purpose of ['call', 'activate'])
