@@ -2,10 +2,10 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { renameSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../test/support/free-port.js';
+import { until } from '../../test/support/until.js';
 
 export type Nginx = Awaited<ReturnType<typeof startNginx>>;
 
@@ -38,7 +38,8 @@ export async function startNginx(folder: string, first: readonly string[]) {
   configure(first);
   const child = spawn('nginx', ['-p', folder, '-e', 'error.log', '-c', file], { stdio: 'inherit' });
   await once(child, 'spawn');
-  await sleep(1_000);
+  // nginx writes this file once it listens and handles signals.
+  await until(() => existsSync(join(folder, 'nginx.pid')));
   return {
     url: `http://127.0.0.1:${port}`,
     /** Takes effect a moment later. Open connections stay. */
