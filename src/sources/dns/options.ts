@@ -1,4 +1,4 @@
-import { getServers, Resolver } from 'node:dns';
+import dns from 'node:dns';
 import { checkHost, isLiteral } from '../../base/address/host.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { checkInteger, checkScheme, numbersOf, textsOf } from '../source-url.js';
@@ -57,15 +57,17 @@ export function serversOf({ servers }: ResolvedDnsOptions): readonly Server[] {
   return servers.length > 0 ? servers : systemServers().map(parseServer);
 }
 
-const readSystem = () => new Resolver().getServers();
+const readSystem = () => new dns.Resolver().getServers();
 const systemAtStart = readSystem();
+// `setServers` replaces this function of the module, which a named import would not notice.
+const readProcess = () => dns.getServers();
 
 /**
  * Returns the system's current resolvers: a laptop changes them with its network. `getServers` returns those
  * from the start of the process, unless the application has called `setServers`, which takes precedence.
  */
 export function systemServers(
-  ofProcess: () => string[] = getServers,
+  ofProcess = readProcess,
   ofSystem = readSystem,
   atStart = systemAtStart,
 ): string[] {

@@ -1,3 +1,4 @@
+import dns from 'node:dns';
 import { expect } from 'chai';
 import { TRUNCATED_RESPONSE } from 'dns-packet';
 import { dnsNames, dnsSrv } from '../../../src/sources/dns/index.js';
@@ -380,6 +381,16 @@ describe('systemServers', () => {
         atStart,
       ),
     ).to.equal(chosen);
+  });
+
+  it('are those of `dns.setServers`, also if it is called after the import', () => {
+    const before = dns.getServers();
+    try {
+      dns.setServers(['127.0.0.1:5353']);
+      expect(systemServers()).to.deep.equal(['127.0.0.1:5353']);
+    } finally {
+      dns.setServers(before);
+    }
   });
 });
 
