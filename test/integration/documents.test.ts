@@ -126,7 +126,7 @@ describe('the documents', () => {
       await Promise.all([node.close(), host.close()]);`;
     const printed = await linesOf(inline(sample('prom-client') + using));
     expect(printed).to.include('disgover_duration_seconds_count{name="find"} 1');
-    expect(printed.join()).to.include('disgover_events_total{name="signatureMade"}');
+    expect(printed.join()).to.include('disgover_events_total{event="signatureMade"}');
   });
 
   it('have a receptionist that finds the mailbox of an actor @slow', async () => {
