@@ -190,7 +190,10 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     const overlap = this.#overlap as Overlap;
     const { id } = overlap;
     this.claimSettings?.assertMayChange?.();
-    const firstVersion = builder.nextOf(this.#predecessor(id), this.input);
+    const predecessor = this.#predecessor(id);
+    // An update replaces only the data. The other fields are read now, since the call may have waited behind another.
+    if (this.#isUpdateOfClaim) this.#input = { ...predecessor?.contact, data: this.input.contact.data };
+    const firstVersion = builder.nextOf(predecessor, this.input);
     const isOverruledByLaterCall = overlap.lastCallApplied > this.#sequenceNumber;
     if (isOverruledByLaterCall) return this.#currentContact(firstVersion);
     this.#replacedVersion = contacts.registrations.get(id);
