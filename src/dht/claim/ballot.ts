@@ -2,6 +2,9 @@
 //
 // If the routing table has nodes close enough to the id, they are asked directly. A lookup follows only if a
 // voter reports that it knows closer nodes than the claimant does.
+//
+// Reservations are not handed to new holders. So a ballot is granted only if its voters are still the closest nodes
+// that the claimant knows when it ends. Otherwise a rival could win at nodes that have joined meanwhile.
 
 import { type ClosestList, closestOf } from '../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
@@ -41,7 +44,7 @@ export type BallotOutcome =
 
 /** With fewer voters, one dead owner among them would leave no majority. */
 const MIN_VOTERS = 3;
-/** A ballot needs another round whenever a lookup finds new voters, or a voter has left and is replaced. */
+/** A ballot needs another round whenever new voters turn up, or a voter has left and is replaced. */
 const MAX_ROUNDS = 8;
 /** A single one of these votes decides the ballot. */
 const REFUSALS_BY_PRECEDENCE = ['taken', 'yield', 'retry'] as const;
@@ -106,6 +109,7 @@ export class Ballot {
       // A slow voter may have refused while we were pinging for a majority.
       const lateRefusal = refusalAmong(this.#answers.values());
       if (lateRefusal !== undefined) return lateRefusal;
+      if (isGranted && this.#addNewVotersFromTable()) continue;
       if (isGranted) return { type: 'granted', holders };
       // The majority check has failed. Counting again can help only if one of the missing answers has arrived.
       if (this.#areStillSilent(silentVoters)) break;
@@ -128,6 +132,18 @@ export class Ballot {
       signal,
       onNodesListed: (nodes) => this.#nodesFromLookups.push(...nodes),
     });
+  }
+
+  /** Returns whether the routing table has gained nodes that must vote too. They may know still closer ones. */
+  #addNewVotersFromTable(): boolean {
+    const isCandidate = (node: EncodedContact) => this.#candidates.some(({ id }) => id === node.id);
+    const { items } = this.#deps.lookupRunner.nearest(this.#key, this.#votersToAsk);
+    const nodes = [...this.#candidates, ...items.filter((node) => !isCandidate(node))];
+    if (nodes.length === this.#candidates.length) return false;
+    this.#candidates = closestOf(this.#key, nodes, nodes.length);
+    if (this.#hasAskedAll(this.#votersAmong(this.#closestCandidates()))) return false;
+    this.#hasLookedUp = false;
+    return true;
   }
 
   #closestCandidates(): readonly EncodedContact[] {
