@@ -12,13 +12,15 @@ const SLOW_ANNOUNCE = 33;
 const UNVERIFIED_HOST = 133;
 /** In this one, all other nodes are replaced while an owner with a lease is paused. */
 const REPLACED_DURING_PAUSE = 459;
+/** In this one, the holders of a name change while a ballot waits for a voter that is cut off. */
+const GROWTH_DURING_BALLOT = 798;
 
 describe('owners through deploys, scaling and stalls', function () {
   this.timeout(600_000);
 
   const seeds = new Set([
     ...Array.from({ length: HISTORIES }, (_, i) => first + i),
-    ...sized([], [SLOW_ANNOUNCE, UNVERIFIED_HOST, REPLACED_DURING_PAUSE]),
+    ...sized([], [SLOW_ANNOUNCE, UNVERIFIED_HOST, REPLACED_DURING_PAUSE, GROWTH_DURING_BALLOT]),
   ]);
   for (const history of Array.from(seeds, (seed) => historyOf(seed))) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {

@@ -13,6 +13,14 @@ describe('the result of a claim', () => {
       expect(lost.aborted).to.equal(false);
     }));
 
+  it('ends with the last of overlapping updates at a client-only node', () =>
+    amongOwners(async (nodes) => {
+      await nodes.start('client', ['node-0'], { listen: false });
+      const { update } = await nodes.claim('client');
+      await Promise.all([update('busy'), update('idle')]);
+      expect(await nodes.ownersSeenBy('node-2')).to.deep.equal(['idle']);
+    }));
+
   it('keeps `ttlMs` through an update', () =>
     amongOwners(async (nodes) => {
       await (await nodes.claim('node-1', { ttlMs: 20_000 })).update('updated');
