@@ -65,6 +65,24 @@ describe('the result of a claim', () => {
       expect([(await nodes.msOf(next)) < 100, (await next).isMine]).to.deep.equal([true, true]);
     }));
 
+  it('does not remove a registration that follows its release at once', () =>
+    amongOwners(async (nodes) => {
+      const { release } = await nodes.claim('node-1');
+      await Promise.all([release(), nodes.get('node-1').register({ name: 'cart-0', data: 'next' })]);
+      expect(await nodes.ownersSeenBy('node-2')).to.deep.equal(['next']);
+    }));
+
+  it('does not remove a registration that a listener of `lost` makes', () =>
+    amongOwners(async (nodes) => {
+      const { lost } = await nodes.claim('node-1', { leaseMs: 5_000 });
+      lost.onabort = () => nodes.get('node-1').register({ name: 'cart-0', data: 'next' });
+      const heal = nodes.cutOff('node-1');
+      await nodes.runtime.sleep(6_000);
+      heal();
+      await nodes.runtime.sleep(30_000);
+      expect(await nodes.ownersSeenBy('node-2')).to.deep.equal(['next']);
+    }));
+
   it('does not touch a later claim of the same node', () =>
     amongOwners(async (nodes) => {
       const first = await nodes.claim('node-1');
