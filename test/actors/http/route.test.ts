@@ -35,6 +35,12 @@ describe('actors over HTTP', () => {
     return { status: response.status, host: response.headers.get('actor-host'), text: await response.text() };
   }
 
+  /** A host counts as fresh for only half a second after a response, which a busy machine could miss. */
+  function stopClock({ node: { runtime } }: ActorHost): void {
+    const now = runtime.now();
+    runtime.now = () => now;
+  }
+
   const connectTo = ({ url }: ActorHost) => connect(Number(new URL(url).port), '127.0.0.1');
 
   async function join({ url }: ActorHost, path = '/a') {
@@ -168,10 +174,31 @@ describe('actors over HTTP', () => {
       const find = front.node.find.bind(front.node);
       front.node.find = (async (id: { name: string }, options: { fresh: boolean }) =>
         id.name === 'room/a' && !options.fresh ? stale : find(id, options)) as typeof find;
+      const triedAtOther: unknown[] = [];
+      other.server.on('request', ({ url }) => triedAtOther.push(url));
+      stopClock(front);
       await post(front, '/b');
       expect(await post(front, '/a')).to.deep.equal({ status: 200, host: '0', text: 'hello' });
-      expect(hosts.seen).to.deep.equal(['/b', '/a']);
+      expect([triedAtOther, hosts.seen]).to.deep.equal([
+        ['/b', '/a'],
+        ['/b', '/a'],
+      ]);
       expect(owner.rooms.counters.active).to.equal(1);
+    });
+
+    it('is forwarded without a PING to a host that has just served another actor', async () => {
+      const [owner, front] = await ownerAndFront();
+      await owner.rooms.locate('b');
+      stopClock(front);
+      await post(front, '/a');
+      const pinged: unknown[] = [];
+      const ping = front.node.ping.bind(front.node);
+      front.node.ping = ((contact: never) => {
+        pinged.push(contact);
+        return ping(contact);
+      }) as typeof ping;
+      expect(await post(front, '/b')).to.include({ status: 200, host: '0' });
+      expect(pinged).to.deep.equal([]);
     });
 
     it('that another host has forwarded is never forwarded again', async () => {
