@@ -208,6 +208,13 @@ describe('backups', () => {
       ]);
     });
 
+    it('warns if the file of the secret has been emptied', async () => {
+      await stopped();
+      writeFileSync(at('group'), '');
+      const { code, stderr } = await backup('--secret-file', at('group'));
+      expect([code, stderr]).to.deep.equal([0, `"${at('group')}" is empty: an agent cannot start with it\n`]);
+    });
+
     it('refuses a folder that exists', async () => {
       await stopped();
       mkdirSync(at('monday'));

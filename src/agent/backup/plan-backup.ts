@@ -1,7 +1,7 @@
 // Finds the files that restore an agent, from its configuration.
 
 import { existsSync } from 'node:fs';
-import { access, constants, realpath } from 'node:fs/promises';
+import { access, constants, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { reasonOf } from '../../io/files/read-file.js';
@@ -60,6 +60,9 @@ export async function planBackup(given: Sources): Promise<BackupPlan> {
   const notes: string[] = [];
   if (control.startsWith('etcd'))
     notes.push('the control log is in etcd: save it with "etcdctl snapshot save"');
+  for (const path of [originals.secret, originals.tokens])
+    if (path !== undefined && (await stat(path)).size === 0)
+      notes.push(`${quote(path, 256)} is empty: an agent cannot start with it`);
   if (given.environment.DISGOVER_SECRET) notes.push('DISGOVER_SECRET is not in the backup');
   return { files, notes };
 }

@@ -91,7 +91,7 @@ export class Deletes {
     const found = await this.#deps.find(id, { fresh: true, timeoutMs: HOST_MS });
     if (!found || hasRow() || records.get(id)) return hasRow();
     authorize?.(found);
-    throw hostedByProgram(`the node at ${addressOf(found)}`);
+    throw hostedByProgram(`another node (${addressOf(found)})`);
   }
 }
 
