@@ -97,7 +97,7 @@ export class SilentHosts {
     return this.#hosts.size;
   }
 
-  /** Starts or continues probing the host of a copy that a find returned. Returns when its silence began. */
+  /** Starts or continues probing the host of a copy. Returns when its silence began. */
   startProbing(copy: HostCopy): number {
     const key = hostKeyOfCopy(copy);
     const existingHost = this.#hosts.get(key);

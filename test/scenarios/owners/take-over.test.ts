@@ -33,6 +33,20 @@ describe('a silent host', () => {
       }
     }));
 
+  for (const name of names.slice(0, 4))
+    it(`is awaited from the start of the claim, if the claimant has found ${name} before`, () =>
+      amongOwners(
+        async (nodes) => {
+          const [owned] = await nodes.claimAll('node-1', [name], { leaseMs: 5_000 });
+          await nodes.get('node-2').find({ name });
+          nodes.cutOff('node-1');
+          const claims = nodes.claimAll('node-2', [name]);
+          expect(await nodes.msOf(claims)).to.be.within(5_000, 6_600);
+          expect([areMine(await claims), owned.lost.aborted]).to.deep.equal([[true], true]);
+        },
+        { count: 5 },
+      ));
+
   it('is judged once for all its ids, and delays no other claim', () =>
     amongOwners(async (nodes) => {
       const many = namesOf(600);
