@@ -82,6 +82,8 @@ export function faults(parameters: Parameters): Promise<Figure[]> {
     };
     const [{ posts }, figures] = await site.play(parameters, async () => {
       for (let i = 0; i < parameters.kills; i++) outages.push(await outage(kill));
+      // Otherwise the last POSTs of the last kill could wait at the host that is cut off.
+      await sleep(PAUSE_MS);
       outages.push(await outage(cut));
       await sleep(CUT_MS);
     });
