@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Firewall } from '../faults/firewall.js';
+import { median } from '../lib/stats.js';
 import { runningIn } from '../owners/journal.js';
 import { machineTime } from '../owners/machine-time.js';
 import type { Figure } from '../processes/figures.js';
@@ -50,6 +51,8 @@ export function deploy(parameters: Parameters): Promise<Figure[]> {
         unit: 's',
       },
       { name: 'reconnects of sockets', value: gapsMs.length, unit: '' },
+      { name: 'reconnects that took over 1 s', value: gapsMs.filter((ms) => ms > 1_000).length, unit: '' },
+      { name: 'median reconnect', value: median(gapsMs) / 1_000, unit: 's' },
       { name: 'slowest reconnect', value: secondsOf(gapsMs), unit: 's', most: 1 },
     ];
   });
