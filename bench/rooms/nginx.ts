@@ -1,4 +1,5 @@
-// A real nginx in front of the hosts. It never sends a POST again that a host may have got.
+// A real nginx in front of the hosts, set up as docs/GUIDE-ACTORS.md advises. It never sends a POST again that a host
+// may have got.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,8 +22,11 @@ export async function startNginx(folder: string, first: readonly string[]) {
       `daemon off; pid nginx.pid; error_log error.log; events { worker_connections 16000; }
       http {
         access_log off; ${paths.join(' ')}
-        upstream hosts { ${urls.map((url) => `server ${new URL(url).host};`).join(' ')} }
-        map $http_upgrade $connection_upgrade { default upgrade; '' close; }
+        upstream hosts {
+          ${urls.map((url) => `server ${new URL(url).host};`).join(' ')}
+          keepalive 256; keepalive_timeout 2s;
+        }
+        map $http_upgrade $connection_upgrade { default upgrade; '' ''; }
         server {
           listen 127.0.0.1:${port};
           location / {
