@@ -5,7 +5,7 @@ import { expectCode } from '../support/expect-code.js';
 import { until } from '../support/until.js';
 
 describe('agents with replica groups', () => {
-  it('agree on the groups, and on the group of a name', () =>
+  it('agree on the groups, and on the group of a name @slow', () =>
     withAgents(1, { control: 'sqlite::memory:' }, ([leader]) =>
       withAgents(2, { node: { seeds: [leader.node.contact] } }, async (others) => {
         const agents = [leader, ...others];

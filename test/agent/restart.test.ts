@@ -32,7 +32,7 @@ describe('an agent that restarts in a cluster', () => {
       }),
     ));
 
-  it('does not take back a name that has moved to another agent meanwhile', () =>
+  it('does not take back a name that has moved to another agent meanwhile @slow', () =>
     withDataFolder((dataDir) =>
       withAgents(2, {}, async ([one, other]) => {
         const before = await startBeside(one, { dataDir });

@@ -103,7 +103,7 @@ describe('the guide to securing a cluster', () => {
     return state === 'joined';
   }
 
-  it('turns on a secret, and each step accepts new sessions from the step before', async () => {
+  it('turns on a secret, and each step accepts new sessions from the step before @slow', async () => {
     const [host, peer] = [hostAt('tcp://127.0.0.1:0'), hostAt('tcp://127.0.0.1:0')] as const;
     const agent = await host.restart();
     const env = { secret: randomBytes(32).toString('base64') };

@@ -77,7 +77,7 @@ describe('an agent as a service', () => {
     ['its database', '--data "$1"'],
     ['its key', '--key-file "$1/node.key"'],
   ]) {
-    it(`exits with 71 if the disk has no room for ${what}`, async function () {
+    it(`exits with 71 if the disk has no room for ${what} @slow`, async function () {
       needs(this, 'namespaces', 'mount', 'head');
       const fill = 'mount -t tmpfs -o size=4k tmpfs "$1" && head -c 4096 /dev/zero > "$1/full"';
       const script = `${fill} && exec "$2" "$3" agent --http 127.0.0.1:0 ${flags}`;

@@ -99,7 +99,7 @@ describe('byPrefix', () => {
   });
 
   it(
-    'gives each name its rule at agents, also after a restart',
+    'gives each name its rule at agents, also after a restart @slow',
     story(
       async ({ a, b, c, sleep, agreed }) => {
         await put(a, 'dns-www', { data: 'a' });

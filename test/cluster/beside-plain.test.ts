@@ -41,7 +41,7 @@ describe("a member's registration that a plain node has outranked", () => {
 });
 
 describe('a killed member whose id and address come back at once as a plain node', () => {
-  it('is declared dead, and its registrations end', () =>
+  it('is declared dead, and its registrations end @slow', () =>
     mixed(async (world) => {
       const killed = world.get('node-1');
       world.network.crash('node-1');

@@ -23,7 +23,7 @@ class NotingStore extends StoreInMemory {
 }
 
 describe('a dns node that missed 100 updates of a host, and returns when the host is dead', () => {
-  it('gets exactly these 100 from another dns node', async () => {
+  it('gets exactly these 100 from another dns node @slow', async () => {
     const world = new SimulatedClusters(1);
     await world.run(async () => {
       await world.join('dns-1', [], { performs: ['dns'] });

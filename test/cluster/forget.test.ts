@@ -47,7 +47,7 @@ describe('cluster.forget', () => {
     );
 
   it(
-    'reaches a member that was cut off meanwhile',
+    'reaches a member that was cut off meanwhile @slow',
     inCluster(async (world, first) => {
       world.network.crash('node-3');
       await world.runtime.sleep(15_000);
@@ -74,7 +74,7 @@ describe('cluster.forget', () => {
   );
 
   it(
-    'keeps the records of a forgotten agent open to deletes',
+    'keeps the records of a forgotten agent open to deletes @slow',
     story(async ({ a, b, sleep, agreed }) => {
       await put(b, 'deleted', { data: 1 });
       await put(b, 'kept', { data: 2 });

@@ -70,7 +70,7 @@ describe('a cluster', () => {
     );
 
   it(
-    'lists a member that cannot be dialled as alive until it crashes',
+    'lists a member that cannot be dialled as alive until it crashes @slow',
     run(async (world) => {
       await world.joinMany(5);
       await joinCluster(await world.start('page', ['node-0'], { listen: false }));
@@ -128,7 +128,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'of 20 has a registration in all lists within 2 seconds',
+    'of 20 has a registration in all lists within 2 seconds @slow',
     run(async (world) => {
       await world.joinMany(20);
       await world.runtime.sleep(10_000);

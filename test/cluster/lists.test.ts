@@ -138,7 +138,7 @@ describe('the lists of a cluster', () => {
       }),
     );
 
-  it('have a set with the members of all hosts, and without those of a host that has died', async () => {
+  it('have a set with the members of all hosts, and without those of a host that has died @slow', async () => {
     const nodes = new SimulatedNodes(1, gSet({ path: 'workers', leases: true }));
     await nodes.run(async () => {
       const clusters: Cluster[] = [];

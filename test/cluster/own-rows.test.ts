@@ -91,7 +91,7 @@ describe('OwnRows', () => {
       expect(directory.positions('', 9)).to.have.length(1);
     });
 
-  it('keeps new registrations back while there is no room, and lists them as soon as there is', () => {
+  it('keeps new registrations back while there is no room, and lists them as soon as there is @slow', () => {
     const { registrations, directory, register, data } = started();
     const contact = encodedOf('any');
     const rows = Array.from({ length: limits.rows - 1 }, (_, i) => ({

@@ -26,7 +26,7 @@ describe('a program that is killed and started again at its address', () => {
   }
 
   it(
-    'replaces its rows although its clock was set back',
+    'replaces its rows although its clock was set back @slow',
     story(async ({ world, sleep, agreed }) => {
       const program = await world.add('program');
       await program.node.register({ id: idOf('old'), data: 1 });

@@ -21,7 +21,7 @@ const end = (world: SimulatedClusters, name: string) => world.get(name).close({ 
 
 describe('a member with a store', () => {
   it(
-    'has the whole list as soon as a member answers, and receives only the new rows',
+    'has the whole list as soon as a member answers, and receives only the new rows @slow',
     run(async (world) => {
       const store = new StoreInMemory();
       await world.join('a');

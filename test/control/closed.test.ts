@@ -10,7 +10,7 @@ import { MANUAL, recovering } from '../support/recovering-clusters.js';
 
 describe('a member with requireControl', () => {
   it(
-    'admits no removed node after a restart without a store, and becomes a member again',
+    'admits no removed node after a restart without a store, and becomes a member again @slow',
     recovering(async (world) => {
       const control = await world.begin('abx', {}, (name) => [name === 'b' ? 'a' : 'b']);
       world.get('a').setSeeds(['memory://b:1']);
@@ -32,7 +32,7 @@ describe('a member with requireControl', () => {
   );
 
   it(
-    'waits for a control plane that begins later',
+    'waits for a control plane that begins later @slow',
     recovering(async (world) => {
       await world.join('b', ['a'], { requireControl: true });
       await world.join('c', ['a', 'b'], { requireControl: true });

@@ -68,7 +68,7 @@ describe('claim', () => {
       expect(await nodes.any().ping(winner as Contact)).to.deep.equal(winner);
     }));
 
-  it('has one winner among the members of a cluster, and is free again after an unregister', () =>
+  it('has one winner among the members of a cluster, and is free again after an unregister @slow', () =>
     world({}, async (nodes) => {
       await Promise.all(nodes.all.map((node) => joinCluster(node)));
       await nodes.runtime.sleep(5_000);

@@ -49,7 +49,7 @@ describe('watch', () => {
       await followsEachChange(nodes, (await Promise.all(pages)) as Three);
     }));
 
-  it('does so among the members of a cluster', () =>
+  it('does so among the members of a cluster @slow', () =>
     world({}, async (nodes) => {
       await Promise.all(nodes.all.map((node) => joinCluster(node)));
       await nodes.runtime.sleep(5_000);
@@ -139,7 +139,7 @@ describe('watch', () => {
       12,
     ));
 
-  it('stays with a host that only dials, although round trips take 300 ms', () => {
+  it('stays with a host that only dials, although round trips take 300 ms @slow', () => {
     const nodes = new ActorNodes(1, {}, { latencyMs: { min: 135, max: 165 } });
     return nodes.run(async () => {
       await nodes.startMany(24);

@@ -280,7 +280,7 @@ describe('actors over HTTP', () => {
       expect(await Promise.all(outcomes)).to.deep.equal([200, 'closed']);
     });
 
-    it('gets its whole response if the client reads on after the owner has left', async () => {
+    it('gets its whole response if the client reads on after the owner has left @slow', async () => {
       const [owner, front] = await ownerAndFront({}, { leaseMs: 2_000 });
       hosts.handle = async (_request, response) => response.end(Buffer.alloc(100_000));
       const arrived = once(front.server, 'request');

@@ -26,7 +26,7 @@ describe('/registry', () => {
       });
     }));
 
-  it('makes the lists of five agents equal by five steps of gossip each', () =>
+  it('makes the lists of five agents equal by five steps of gossip each @slow', () =>
     withAgents(5, { automatic: false }, async (agents) => {
       for (const [i, agent] of agents.entries()) await register(agent, `10.0.0.${i}:80`, 100 + i);
       for (let step = 0; step < 5; step++) for (const agent of agents) await update(agent);
@@ -73,7 +73,7 @@ describe('/registry', () => {
         expect(one).to.deep.equal({ 'a:1': { app_name: 'web', last_update: 7 } });
     }));
 
-  it('keeps the newest entry, whatever the order, the agent and the arbiter of the group', () => {
+  it('keeps the newest entry, whatever the order, the agent and the arbiter of the group @slow', () => {
     const first = { arbiter: (incumbent: object | undefined, candidate: object) => incumbent ?? candidate };
     return withAgents(3, { automatic: false, node: first as object }, async (agents) => {
       const orders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]]; // biome-ignore format: a table

@@ -174,7 +174,7 @@ describe('an agent in maintenance', () => {
     reader.cluster.members().find((member) => member.id === node.id)?.maintenance;
 
   it(
-    'hides its present and later entries, also after a power cut, and spares their own maintenance',
+    'hides its present and later entries, also after a power cut, and spares their own maintenance @slow',
     story(async ({ a, b, sleep, agreed }) => {
       const all = async () => [await agreed('db'), await agreed('api'), await agreed('job')];
       await put(a, 'db', { data: 1 });

@@ -72,7 +72,7 @@ describe('FileStore', () => {
         expect(readdirSync(folder).filter((file) => file.includes('damaged'))).to.have.length(1);
       }));
 
-  it('finds a damaged row behind 10,000 sound ones', () =>
+  it('finds a damaged row behind 10,000 sound ones @slow', () =>
     withDataFolder(async (folder) => {
       const before = await openStore(folder);
       const lamps = Array.from({ length: 10_000 }, (_, i) => recordOf(`lamp ${i}`));

@@ -32,7 +32,7 @@ describe('a backup of commit 28ddf97', () => {
       }),
     ));
 
-  it('serves, and says why it cannot decide, if a text of its control log is damaged', () =>
+  it('serves, and says why it cannot decide, if a text of its control log is damaged @slow', () =>
     restored((options) => {
       const bytes = fixture('control.db');
       const text = bytes.toString('latin1').replaceAll('"join"', '"j\xffin"');

@@ -78,7 +78,7 @@ describe('Directory', () => {
     expect(read(to)).to.deep.equal({ x: 1, y: 1, moved: 2 });
   });
 
-  it('drops an unfinished table when other origins need the room', () => {
+  it('drops an unfinished table when other origins need the room @slow', () => {
     const directory = directoryOf();
     const id = idOf('x');
     const half = Array.from({ length: limits.rowsMost / 2 }, (_, i) => ({ number: i + 1, id }));
@@ -180,7 +180,7 @@ describe('Directory', () => {
     expect([...store.load()].map(({ origin }) => origin)).to.deep.equal([host]);
   });
 
-  it('is incomplete at its row limit, and accepts at most twice that many rows', () => {
+  it('is incomplete at its row limit, and accepts at most twice that many rows @slow', () => {
     const directory = directoryOf();
     const contact = encodedOf('x');
     const rows = (count: number): Row[] =>

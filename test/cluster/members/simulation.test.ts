@@ -42,7 +42,7 @@ describe('members of a cluster', () => {
     }
   });
 
-  it('and a newcomer list each other within a second', () => {
+  it('and a newcomer list each other within a second @slow', () => {
     for (const members of [1, 5, 100]) {
       const { joinedMs, listed, bytes } = measureJoin(deps, { members, seed: 1 });
       expect(listed).to.equal(members + 1);
@@ -65,7 +65,7 @@ describe('members of a cluster', () => {
     });
   }
 
-  it('converge soon after a partition of 5 minutes', () => {
+  it('converge soon after a partition of 5 minutes @slow', () => {
     const half = sized(10, 25);
     const { doubts, healedMs } = measurePartition(deps, { members: 2 * half, seed: 1 }, 5);
     expect(doubts).to.equal(2 * half * half);

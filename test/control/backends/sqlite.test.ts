@@ -164,7 +164,7 @@ describe('sqlite', () => {
     reader.end();
   });
 
-  it('names a full disk, and writes again once there is room', async function () {
+  it('names a full disk, and writes again once there is room @slow', async function () {
     needs(this, 'namespaces', 'mount');
     const mounted = ['-rm', 'sh', '-c', 'mount -t tmpfs -o size=1m none "$0" && exec "$@"', folder];
     const program = fileURLToPath(new URL('fill-disk.ts', import.meta.url));
@@ -245,7 +245,7 @@ describe('sqlite', () => {
     expect(await runtime.run(valuesIn(backend))).to.deep.equal([]);
   });
 
-  it('restarts the watch of a reader that is too far behind', async () => {
+  it('restarts the watch of a reader that is too far behind @slow', async () => {
     const runtime = new VirtualRuntime();
     const memory = sqlite(':memory:', { runtime });
     const first = await memory.commit({ puts: [{ key: 'a', value: '0' }] });

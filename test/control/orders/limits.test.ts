@@ -54,7 +54,7 @@ describe('orders', () => {
   });
 
   it(
-    'get a higher term when they lose a shard, so that an outdated herald is refused',
+    'get a higher term when they lose a shard, so that an outdated herald is refused @slow',
     recovering(async (world) => {
       await world.begin('abc');
       const { office } = world.member('a');
