@@ -6,11 +6,13 @@
 // only while the host is being probed, and any response deletes it, however late. So a host whose event loop
 // keeps blocking, but that responds in between, keeps its ids.
 //
-// The silence restarts from zero in four cases:
+// The silence restarts from zero in five cases:
 // - This node cannot reach a majority. It may be on the smaller side of a partition, while the host renews
 //   its leases on the other side.
 // - A witness, one of the nodes that renew the host's leases, has heard from the host. If only some links are
 //   broken, both the host and this node reach a majority, so we ask the witnesses while a lease may be running.
+// - A claim meets a longer lease of the host after we have stopped asking the witnesses. The host may have been
+//   renewing that lease all along.
 // - A holder has received a new registration from the host. A host can come back and win a name while all our
 //   probes are still dialling.
 // - A new process at the host's address reports that it is starting, and so may still register the ids.
@@ -86,7 +88,7 @@ const WAKE_JITTER_MS = 200;
 
 export class SilentHosts {
   readonly #deps: SilentHostsDeps;
-  // Holds only the hosts that a claim has needed within the last LINGER_MS.
+  // Holds only the hosts that a claim is waiting for, or has needed within the last LINGER_MS.
   readonly #hosts = new LazyMap<string, SilentHost>();
 
   constructor(deps: SilentHostsDeps) {
@@ -97,8 +99,25 @@ export class SilentHosts {
     return this.#hosts.size;
   }
 
-  /** Starts or continues probing the host of a copy. Returns when its silence began. */
+  /** Starts or continues probing the host of a copy that a find returned. Returns when its silence began. */
   startProbing(copy: HostCopy): number {
+    const host = this.#probedHostOf(copy);
+    host.lastNeededAt = this.#now;
+    return host.silentSince;
+  }
+
+  /**
+   * Probes the host of a copy that may be outdated, for as long as the find runs. The record outlasts the find
+   * only if `startProbing` follows: our probes alone do not show that the host is silent towards other nodes.
+   */
+  probeDuring(copy: HostCopy, find: Promise<unknown>): void {
+    const { waitingClaims } = this.#probedHostOf(copy);
+    const stopWaiting = () => void waitingClaims.delete(stopWaiting);
+    waitingClaims.add(stopWaiting);
+    find.then(stopWaiting, stopWaiting);
+  }
+
+  #probedHostOf(copy: HostCopy): SilentHost {
     const key = hostKeyOfCopy(copy);
     const existingHost = this.#hosts.get(key);
     const host = existingHost ?? this.#addHost(key);
@@ -107,7 +126,7 @@ export class SilentHosts {
       void this.#keepProbing(host, copy);
       void this.#watchForPartition(host, copy);
     }
-    return host.silentSince;
+    return host;
   }
 
   #addHost(key: string): SilentHost {
@@ -116,7 +135,7 @@ export class SilentHosts {
       silentSince: this.#now,
       longestLeaseMs: 0,
       newestStamp: 0,
-      lastNeededAt: 0,
+      lastNeededAt: Number.NEGATIVE_INFINITY,
       canProbe: true,
       waitingClaims: new Set(),
     };
@@ -125,9 +144,10 @@ export class SilentHosts {
   }
 
   #updateFromCopy(host: SilentHost, copy: HostCopy): void {
-    host.lastNeededAt = this.#now;
-    host.longestLeaseMs = Math.max(host.longestLeaseMs, copy.leaseMs ?? 0);
-    if (wasRegisteredDuringSilence(copy, host)) this.#restartSilence(host);
+    const { leaseMs = 0 } = copy;
+    const hasUnwatchedLease = leaseMs > host.longestLeaseMs && !this.#mayStillHaveLease(host);
+    if (hasUnwatchedLease || wasRegisteredDuringSilence(copy, host)) this.#restartSilence(host);
+    host.longestLeaseMs = Math.max(host.longestLeaseMs, leaseMs);
     host.newestStamp = Math.max(host.newestStamp, copy.stamp);
   }
 

@@ -42,10 +42,41 @@ describe('a silent host', () => {
           nodes.cutOff('node-1');
           const claims = nodes.claimAll('node-2', [name]);
           expect(await nodes.msOf(claims)).to.be.within(5_000, 6_600);
-          expect([areMine(await claims), owned.lost.aborted]).to.deep.equal([[true], true]);
+          expect([areMine(await claims), owned?.lost.aborted]).to.deep.equal([[true], true]);
         },
         { count: 5 },
       ));
+
+  it('keeps its names through a short pause, after a claimant that cannot reach it has had an old copy', () =>
+    amongOwners(async (nodes) => {
+      const [claimant, host, successor] = nodes.byDistance().reverse() as [string, string, string];
+      const [first] = await nodes.claimAll(host, namesOf(2));
+      await nodes.get(claimant).find({ name: 'cart-0' });
+      await first?.release();
+      await nodes.claim(successor);
+      nodes.network.partition([claimant], [host]);
+      // The pause makes the claimant's find late, so it probes the host that it remembers.
+      nodes.runtime.setTimer(600, nodes.network.startProcess(successor).pause());
+      expect((await nodes.claim(claimant)).isMine).to.equal(false);
+      await nodes.runtime.sleep(10_000);
+      nodes.runtime.setTimer(4_500, nodes.network.startProcess(host).pause());
+      expect(areMine(await nodes.claimAll(claimant, ['cart-1']))).to.deep.equal([false]);
+    }));
+
+  it('outlives no lease, although a claimant has long been probing it for a name without one', () =>
+    amongOwners(
+      async (nodes) => {
+        const leased = await nodes.claim('node-1', { leaseMs: 20_000 });
+        await nodes.claimAll('node-1', ['plain']);
+        nodes.network.partition(['node-2'], ['node-1']);
+        nodes.runtime.setTimer(4_000, nodes.network.startProcess('node-1').pause());
+        await nodes.claimAll('node-2', ['plain'], { timeoutMs: 3_500 }).catch(() => {});
+        await nodes.runtime.sleep(22_000);
+        nodes.cutOff('node-1');
+        expect([(await nodes.claim('node-2')).isMine, leased.lost.aborted]).to.deep.equal([true, true]);
+      },
+      { count: 5 },
+    ));
 
   it('is judged once for all its ids, and delays no other claim', () =>
     amongOwners(async (nodes) => {
