@@ -47,7 +47,7 @@ export class Reports {
   readonly #hasLogger: boolean;
   #hasWarnedOfIsolation = false;
 
-  /** If `hasLogger` is false, `logger` is a silent stub and warnings go to the process. */
+  /** If `hasLogger` is false, `logger` is a silent stub, and warnings are emitted with `process.emitWarning`. */
   constructor(logger: Logger, metrics: Metrics, hasLogger = true) {
     this.#logger = logger;
     this.#metrics = metrics;

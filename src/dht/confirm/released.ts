@@ -112,11 +112,14 @@ function reconcileConflicts(
   holder: EncodedContact,
   deps: LiftWithdrawalsDeps,
 ): EncodedContact[] {
-  const acceptedContacts = new Map(announcedContacts.map((contact) => [contact.id, contact]));
   const conflicts = [...secondResponse.conflicts];
-  for (const { id } of conflicts) acceptedContacts.delete(id);
+  const stillConflicting = new Set(conflicts.map(({ id }) => id));
+  const acceptedOnRetry = new Map(
+    announcedContacts.filter(({ id }) => !stillConflicting.has(id)).map((contact) => [contact.id, contact]),
+  );
   for (const conflict of firstResponse.conflicts) {
-    const contact = acceptedContacts.get(conflict.id);
+    const contact = acceptedOnRetry.get(conflict.id);
+    // Skip what the second response has too, what we did not resend, and our own contact.
     if (contact === undefined || conflict.equals(contact)) continue;
     const isParsable = !(conflict.parse() instanceof Refusal);
     const isTombstone = isParsable && deps.contacts.isBlockedByTombstone(conflict, contact);

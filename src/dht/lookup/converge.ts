@@ -90,6 +90,7 @@ export async function findClosestNodes(
   onNodesListed(nearest.items);
   const timeoutMs = approachMs ?? limits.lookupMs;
   const options = { signal, count: lookupRunner.alpha, timeoutMs, skipsLate: true };
+  // The callback fills `nearest`. It always returns false, because true would end the lookup early.
   const lookup = lookupRunner.run({ target, wanted: ANY_COPY }, options, (step) => {
     if (step.type === 'failed') return false;
     onNodesListed(step.nodes.contacts);

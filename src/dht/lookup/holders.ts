@@ -20,8 +20,8 @@ export interface LikelyHolders {
  * Returns a test for whether a node is probably one of the target's `k` holders. The holders cover about `k /
  * networkSize` of the key space, and a node passes if it is in the closer half of that range.
  *
- * Few nodes pass without being holders. With 20 holders, that is 1 in 300 of the nodes that barely pass. It rises to
- * 1 in 8 if the network is 50 % larger than `networkSize`.
+ * False positives are rare. With 20 holders, a node right at the cutoff has a chance of 1 in 300 of not being a
+ * holder, or 1 in 8 if the network is 50 % larger than `networkSize`.
  */
 export function likelyHolders(target: Key, k: number, networkSize: number): LikelyHolders['isLikely'] {
   const maxShareOfKeySpace = k / 2 / networkSize;

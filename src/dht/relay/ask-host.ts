@@ -81,10 +81,12 @@ export async function askRelays(
     if (pingRelay === undefined) continue;
     const attempt = tryRelay(pingRelay);
     attempts.push(attempt);
-    // Move on to the next relay when this one is late, or finishes without an answer from the host.
+    // Move on to the next relay when this one is late, or finishes without an answer from the host. Only
+    // `hostAnswer` resolves to a value. Earlier attempts keep running.
     const answer = await Promise.race([hostAnswer.promise, attempt, deps.alarms.sleep(RELAY_LATE_MS)]);
     if (answer) return answer;
   }
+  // All relays have been tried. Wait for the host's answer, or until every attempt has ended.
   const answer = await Promise.race([hostAnswer.promise, Promise.all(attempts).then(() => undefined)]);
   if (answer) return answer;
   if (!hasRelayAnswered) throw lastError;

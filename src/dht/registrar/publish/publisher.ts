@@ -289,7 +289,7 @@ export class Publisher {
     return this.#winners.readFromHolders(id);
   }
 
-  /** Tells our claim of the id that holders have rejected its contact, unless the rejection no longer applies. */
+  /** Holders have rejected this version. Reports that to our claim, unless the rejection no longer applies. */
   #onRejected(rejectedVersion: EncodedContact, code: FaultCode): void {
     const { contacts, claims } = this.#deps;
     const currentVersion = contacts.registrations.get(rejectedVersion.id);
