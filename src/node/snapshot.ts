@@ -56,7 +56,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'searches', size: engine.finder.size, cap: limits.searches + limits.searchesQueued },
       { name: 'errands', size: finds, cap: limits.findsForOthers },
       { name: 'cache', size: contacts.cache.size, cap: limits.cacheEntries },
-      { name: 'misses', size: contacts.cache.misses, cap: limits.misses },
+      { name: 'misses', size: contacts.cache.notFoundCount, cap: limits.misses },
       { name: 'held', size: contacts.held.size, cap: contacts.held.maxSize },
       { name: 'silentHosts', size: engine.hostChecks.silentHostCount, cap: limits.silentHosts },
       { name: 'silentNodes', size: engine.liveness.size, cap: limits.silentHosts },

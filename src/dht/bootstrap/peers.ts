@@ -156,7 +156,7 @@ export class Peers {
     this.#restoreBridge(target);
   }
 
-  /** Whether to try to add a peer that has just answered to the routing table. */
+  /** Called when a peer has answered. Returns whether to offer that peer to the routing table. */
   #shouldOfferAfterAnswer(session: Session): boolean {
     const isAcceptedPeer = session.isProved && !session.isGuest;
     if (!isAcceptedPeer) return false;

@@ -23,7 +23,7 @@ export class ContactCache {
     return this.#found?.size ?? 0;
   }
 
-  get misses(): number {
+  get notFoundCount(): number {
     return this.#notFound?.size ?? 0;
   }
 

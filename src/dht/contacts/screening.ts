@@ -129,8 +129,8 @@ export class Screening {
   }
 
   /**
-   * Whether the cluster's list makes this copy of a set with leases redundant. It does if the copy's host is in
-   * the cluster, and gossip has had time to spread what the host added.
+   * Whether the copy is redundant, because the cluster's list covers it. That is so if it belongs to a set with
+   * leases, its host is in the cluster, and gossip has had time to spread what the host added.
    */
   #isCoveredByClusterList({ contact, host, expiresAt }: Copy, now: number): boolean {
     const { extensions, arbitration } = this.#deps;

@@ -200,11 +200,12 @@ export class ShareFetch {
 
   /** Requests the queued ids from each peer that is still sending. Resolves to whether all replicas arrived. */
   async #fetchUrgentIds(): Promise<boolean> {
+    // Copy the ids, because `#requestUrgentIds` empties the queue.
     const ids = [...this.#urgentIds];
     // Check again that enough former holders respond, because some may have failed while the ids were queued.
-    const hasEnoughHolders = !this.#isCancelled && !this.#awaitsMostHoldersOfAny(ids);
+    const canTrustResults = !this.#isCancelled && !this.#awaitsMostHoldersOfAny(ids);
     const results = await Promise.allSettled(this.#requestUrgentIds());
-    const hasAllReplicas = hasEnoughHolders && results.every(hasSentEverything);
+    const hasAllReplicas = canTrustResults && results.every(hasSentEverything);
     // Do not cache a failure, so that the next request for these ids fetches them again.
     if (!hasAllReplicas) for (const id of ids) this.#urgentFetches.delete(id);
     return hasAllReplicas;

@@ -72,7 +72,7 @@ describe('ContactCache', () => {
     it('remembers a thousand of them, the ones asked for last', () => {
       const { cache } = setUp();
       for (let i = 0; i <= limits.misses; i++) cache.setNotFound(idOf(`n${i}`));
-      expect(cache.misses).to.equal(limits.misses);
+      expect(cache.notFoundCount).to.equal(limits.misses);
       expect([cache.hasNotFound(idOf('n0')), cache.hasNotFound(idOf('n1'))]).to.deep.equal([false, true]);
     });
   });

@@ -206,7 +206,7 @@ describe('Finder', () => {
         const finding = new Finding({ start: [1] });
         finding.dead.add(1);
         await expectCode(finding.find(), 'ERR_NO_NODES');
-        expect(finding.contacts.cache.misses).to.equal(0);
+        expect(finding.contacts.cache.notFoundCount).to.equal(0);
       });
     });
 

@@ -37,7 +37,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       for (const distance of [1, 2, 3, 4, 5]) finding.beyond.add(distance);
       expect(await finding.find()).to.equal(undefined);
       expect(finding.askedOnBehalf).to.deep.equal([1, 2, 3].slice(0, limits.onBehalfAsked));
-      expect(finding.contacts.cache.misses).to.equal(1);
+      expect(finding.contacts.cache.notFoundCount).to.equal(1);
     });
 
     it('remembers what was found for as long as its holder does', async () => {
@@ -70,7 +70,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       finding.lostFor.add(1);
       expect(await finding.find()).to.equal(undefined);
       expect(finding.askedOnBehalf).to.deep.equal([1, 2]);
-      expect(finding.contacts.cache.misses).to.equal(0);
+      expect(finding.contacts.cache.notFoundCount).to.equal(0);
       finding.findsFor.set(2, finding.thing());
       expect(await finding.find()).to.deep.equal(finding.thing());
     });
@@ -135,7 +135,11 @@ describe('a find among nodes of which some cannot be dialled', () => {
     it('does not delegate it again, and caches no miss', async () => {
       const world = finding();
       const found = await world.runtime.run(findFor(world));
-      expect([found, world.askedOnBehalf, world.contacts.cache.misses]).to.deep.equal([undefined, [], 0]);
+      expect([found, world.askedOnBehalf, world.contacts.cache.notFoundCount]).to.deep.equal([
+        undefined,
+        [],
+        0,
+      ]);
       expect(await world.find()).to.deep.equal(world.thing());
     });
 

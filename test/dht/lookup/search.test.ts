@@ -111,7 +111,7 @@ describe('Search', () => {
       const finding = new Finding({ start: [1, 2, 3] });
       finding.dead.add(1).add(2);
       await expectCode(finding.find(), 'ERR_LOOKUP_TIMEOUT');
-      expect(finding.contacts.cache.misses).to.equal(0);
+      expect(finding.contacts.cache.notFoundCount).to.equal(0);
     });
 
     it('counts the silent nodes that lookups skip for 30 seconds, but not those that refuse', async () => {
