@@ -142,7 +142,7 @@ export class Activations<Actor> {
         if (!signal.aborted) throw error;
       });
     if (!claim?.isMine) return claim?.contact;
-    return claim.lost.aborted ? undefined : this.#activate(name, claim);
+    return claim.stillOwns() ? this.#activate(name, claim) : undefined;
   }
 
   /** Once the name is lost, nothing waits for `activate`. An actor that it still returns is stopped at once. */
