@@ -23,7 +23,7 @@ export async function startNginx(folder: string, first: readonly string[]) {
       http {
         access_log off; ${paths.join(' ')}
         upstream hosts {
-          ${urls.map((url) => `server ${new URL(url).host};`).join(' ')}
+          ${urls.map((url) => `server ${new URL(url).host} max_fails=0;`).join(' ')}
           keepalive 256; keepalive_timeout 2s;
         }
         map $http_upgrade $connection_upgrade { default upgrade; '' ''; }

@@ -42,7 +42,12 @@ export function forward(incoming: Incoming, { name, owner, host, purpose }: Targ
       if (!answer?.complete || !outgoing.writableEnded) outgoing.destroy();
     };
     host.add(exchange);
-    void incoming.closed.then(end);
+    void incoming.closed.then(() => {
+      // An actor may respond first, and read the body afterwards.
+      const isStillUploading = answer?.complete && !outgoing.writableEnded && !outgoing.destroyed;
+      if (isStillUploading) afterUpload(incoming.request, outgoing, end);
+      else end();
+    });
     outgoing.on('error', (cause) => {
       host.remove(exchange);
       reject(
@@ -64,6 +69,17 @@ export function forward(incoming: Incoming, { name, owner, host, purpose }: Targ
       resolve(true);
     });
   });
+}
+
+/** Calls `done` when the body is sent, or when either connection has closed. */
+function afterUpload({ socket }: IncomingMessage, outgoing: ClientRequest, done: () => void): void {
+  const abort = () => outgoing.destroy();
+  socket.once('close', abort);
+  outgoing.once('close', () => {
+    socket.off('close', abort);
+    done();
+  });
+  if (socket.destroyed) abort();
 }
 
 /** A host may have exited while the rest of its response waits in buffers for a slow client. That is still delivered. */
@@ -90,10 +106,22 @@ function send(incoming: Incoming, host: RemoteHost, purpose: Purpose): ClientReq
   headers.push(EXPECT, '102');
   const outgoing = open();
   const onInformation = ({ statusCode }: { statusCode: number }) => {
-    if (statusCode === 102) request.pipe(outgoing.off('information', onInformation));
+    if (statusCode === 102) pipeBody(request, outgoing.off('information', onInformation));
   };
   flushHeaders(outgoing.on('information', onInformation));
   return outgoing;
+}
+
+function pipeBody(request: IncomingMessage, outgoing: ClientRequest): void {
+  const socket = outgoing.socket as Socket;
+  // Node.js stops passing this event on when the response is complete, which may be before the body is.
+  const onDrain = () => request.resume();
+  socket.on('drain', onDrain);
+  request.pipe(outgoing).once('close', () => {
+    socket.off('drain', onDrain);
+    // If the host has stopped reading, the rest of the body would block the client's next request.
+    request.unpipe().resume();
+  });
 }
 
 /** The method of this name would encode the headers as UTF-8, and so change their bytes. */
@@ -111,8 +139,6 @@ function peek(request: IncomingMessage): Buffer | undefined {
 
 function relay(answer: IncomingMessage, incoming: Incoming): void {
   const { request, response } = incoming;
-  // The actor may have answered without reading the whole body. The rest would block the client's next request.
-  response.once('finish', () => request.unpipe().resume());
   try {
     response.writeHead(answer.statusCode as number, answer.statusMessage, responseHeaders(answer));
   } catch {

@@ -22,6 +22,15 @@ export function isEventSource({ method, headers }: IncomingMessage): boolean {
   return method === 'GET' && headers.accept === 'text/event-stream';
 }
 
+/** After the response, Node.js no longer tells a request that its client has left. A reader would wait for ever. */
+function failWithSocket(request: IncomingMessage): void {
+  const { socket } = request;
+  const fail = () => request.complete || request.destroy();
+  if (socket.destroyed) return void fail();
+  socket.once('close', fail);
+  request.once('close', () => socket.off('close', fail));
+}
+
 export class IncomingRequest implements Incoming {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -32,7 +41,10 @@ export class IncomingRequest implements Incoming {
     this.response = response;
     this.closed = new Promise((resolve) => {
       if (response.destroyed) return resolve(undefined);
-      response.once('close', resolve);
+      response.once('close', () => {
+        if (!request.complete) failWithSocket(request);
+        resolve(undefined);
+      });
       // A pipelined response has no socket yet, and gets no event if the connection closes before its turn.
       if (response.socket !== null) return;
       const close = () => response.destroy().emit('close');

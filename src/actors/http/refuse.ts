@@ -1,6 +1,6 @@
 // The response to a request that has failed. Its text has no details, since the client may be a stranger.
 
-import { STATUS_CODES } from 'node:http';
+import { type ServerResponse, STATUS_CODES } from 'node:http';
 import { type Incoming, isEventSource } from './incoming.js';
 
 /** A failed handler may have set these for its own body. Other headers stay, such as those for CORS. */
@@ -10,16 +10,29 @@ const ABOUT_BODY =
 export function refuse(incoming: Incoming, status: number, text: string): void {
   const { request, response } = incoming;
   if (response.writableEnded) return;
-  if (status > 500 && isEventSource(request)) return incoming.destroy();
   try {
     for (const name of response.getHeaderNames()) if (ABOUT_BODY.test(name)) response.removeHeader(name);
-    const body = `${text}\n`;
-    const retry = status === 503 && { 'retry-after': '1' };
-    const headers = { 'content-type': 'text/plain', 'content-length': body.length, ...retry };
-    response.writeHead(status, STATUS_CODES[status], headers).end(body);
+    if (status > 500 && isEventSource(request)) endEventStream(response, text);
+    else sendError(response, status, text);
     request.unpipe().resume();
   } catch {
     // Another response has begun.
     incoming.destroy();
   }
+}
+
+function sendError(response: ServerResponse, status: number, text: string): void {
+  const body = `${text}\n`;
+  const retry = status === 503 && { 'retry-after': '1' };
+  const headers = { 'content-type': 'text/plain', 'content-length': body.length, ...retry };
+  response.writeHead(status, STATUS_CODES[status], headers).end(body);
+}
+
+/**
+ * Makes an `EventSource` try again, with a stream that has only a comment. An error status would stop it for good. So
+ * would a closed connection, which a proxy turns into an error status, and counts as a failure of this host.
+ */
+function endEventStream(response: ServerResponse, text: string): void {
+  const headers = { 'content-type': 'text/event-stream', 'cache-control': 'no-store' };
+  response.writeHead(200, STATUS_CODES[200], headers).end(`: ${text}\n\n`);
 }

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, request } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { connect } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import express from 'express';
@@ -277,7 +278,47 @@ describe('actors over HTTP', () => {
       );
       await until(() => hosts.seen.length === 2);
       await owner.rooms.drain();
-      expect(await Promise.all(outcomes)).to.deep.equal([200, 'closed']);
+      expect(await Promise.all(outcomes)).to.deep.equal([200, 200]);
+    });
+
+    it('of an `EventSource` gets an empty stream if no host has room, so that it tries again', async () => {
+      const { url } = await hosts.start({ maxActors: 0 });
+      const response = await fetch(`${url}/a`, { headers: { accept: 'text/event-stream' } });
+      expect([response.status, response.headers.get('content-type'), await response.text()]).to.deep.equal([
+        200,
+        'text/event-stream',
+        ': ERR_NO_ENDPOINT\n\n',
+      ]);
+    });
+
+    describe('whose actor responds before it reads the body', () => {
+      async function beginUpload(host: ActorHost, bytes: number) {
+        const read = withResolvers<unknown>();
+        hosts.handle = async (request, response) => {
+          response.writeHead(202).end();
+          read.resolve(await buffer(request).then(({ length }) => length, String));
+        };
+        const socket = connectTo(host);
+        socket.write(`POST /a HTTP/1.1\r\nhost: a\r\ncontent-length: ${bytes}\r\n\r\n.`);
+        expect(String((await once(socket, 'data'))[0])).to.include('202');
+        return { socket, read: read.promise };
+      }
+
+      it('is still forwarded in full', async () => {
+        const [, front] = await ownerAndFront();
+        const { socket, read } = await beginUpload(front, 1_000_001);
+        socket.write(Buffer.alloc(1_000_000));
+        expect(await read).to.equal(1_000_001);
+        socket.destroy();
+      });
+
+      it('fails at the actor if its client leaves', async () => {
+        for (const host of await ownerAndFront()) {
+          const { socket, read } = await beginUpload(host, 2);
+          socket.destroy();
+          expect(await read).to.include('Error');
+        }
+      });
     });
 
     it('gets its whole response if the client reads on after the owner has left @slow', async () => {
