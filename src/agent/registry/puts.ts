@@ -10,6 +10,7 @@ import {
   type ContactInput,
   contactIdOfBytes,
   DisgoverError,
+  type FindOptions,
   parseContactId,
   type Runtime,
 } from '../../index.js';
@@ -31,7 +32,7 @@ import type { CheckPolicy } from './probes/policy.js';
 import type { Prober } from './probes/prober.js';
 import { type CheckChange, checksWithout, keptState, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
-import { isLiving, type Rivals } from './rivals.js';
+import { HOST_MS, isLiving, type Rivals } from './rivals.js';
 import type { WriteOrder } from './write-order.js';
 
 export interface PutOptions extends WriteOptions {
@@ -83,6 +84,7 @@ export interface PutsDeps {
   readonly order: WriteOrder;
   readonly rivals: Rivals;
   readonly preconditions: Preconditions;
+  readonly find: (id: ContactId, options: FindOptions) => Promise<Contact | undefined>;
 }
 
 export class Puts {
@@ -111,14 +113,20 @@ export class Puts {
     const probe = () => {
       known = this.#otherWrites(id);
       const isListedLater = options.isDeclared && this.#records.get(id) === undefined;
-      return isListedLater ? Promise.resolve() : this.#probe(id, checked, options);
+      if (isListedLater) return Promise.resolve();
+      return Promise.all([this.#probe(id, checked, options), this.#learnOwningKey(id)]);
     };
-    const { ended, ...registered } = await this.#deps.order.runProbed(id, checked.checks, probe, () => {
+    const write = () => {
       // A client that has given up may have sent its next write to another agent.
       if (known && options.isAbandoned?.() && this.#otherWrites(id).some((stamp) => !known?.includes(stamp)))
         throw new DisgoverError('SUPERSEDED', 'another agent took a write of this id during the first probe');
       return this.#put({ ...contact, id }, checked, options);
-    });
+    };
+    const { order, rows } = this.#deps;
+    const mayWait = checked.checks.length > 0 || rows.rules.isSigned(id);
+    const { ended, ...registered } = await (mayWait
+      ? order.runProbed(id, checked.checks, probe, write)
+      : order.run(id, write));
     if (ended.length > 0) await this.#rivals.dropped(ended);
     return registered;
   }
@@ -137,6 +145,13 @@ export class Puts {
         await this.#records.apply(id, { type: 'checks', ...checked, others: othersOf(record, checked) });
       return record !== undefined;
     });
+  }
+
+  /** Asks the holders of a signed name that no member has, so that `checkOwner` can see an owner elsewhere. */
+  async #learnOwningKey(id: ContactId): Promise<void> {
+    const { rules, directory } = this.#deps.rows;
+    if (!rules.isSigned(id) || directory.listings(id).length > 0) return;
+    await this.#deps.find(id, { fresh: true, maxAgeMs: Infinity, timeoutMs: HOST_MS }).catch(() => {});
   }
 
   /** The stamps of the id's tombstones, and of its rows at other agents. */

@@ -83,8 +83,9 @@ export class Registry implements RowListener {
     const shared = { ...deps, records: this.#records, order: this.#order, rivals: this.#rivals };
     const preconditions = new Preconditions(shared);
     this.#preconditions = preconditions;
-    this.#puts = new Puts({ ...shared, preconditions, policy, prober });
-    this.#deletes = new Deletes({ ...shared, preconditions, find: (id, options) => this.find(id, options) });
+    const find = this.find.bind(this);
+    this.#puts = new Puts({ ...shared, preconditions, policy, prober, find });
+    this.#deletes = new Deletes({ ...shared, preconditions, find });
     this.#maintenance = new AgentMaintenance(shared);
     this.#reconciler = new Reconciler(shared);
     this.#storedTombstones = new StoredTombstones({ ...deps, save: (id) => this.onTombstone(id) });

@@ -168,9 +168,16 @@ export class Rivals {
 
   /** @throws DisgoverError `ERR_HOSTED_ELSEWHERE` if the id belongs to another key than the contact's. */
   checkOwner(contact: EncodedContact): void {
-    const { rules } = this.#rows;
-    for (const other of rules.isSigned(contact.id) ? this.all(contact.id) : [])
-      if (rules.ownerOf(other.contact) !== rules.ownerOf(contact)) this.#refuseOtherKey(other);
+    const { rules, directory, host } = this.#rows;
+    const { id } = contact;
+    if (!rules.isSigned(id)) return;
+    const isOfOtherKey = (other: EncodedContact) => rules.ownerOf(other) !== rules.ownerOf(contact);
+    for (const other of this.all(id)) if (isOfOtherKey(other.contact)) this.#refuseOtherKey(other);
+    if (directory.listings(id).length > 0) return;
+    // The list lacks the names of nodes outside the cluster, and withdrawn names. This node may know them all the same.
+    const known = host.versions.latest(id);
+    if (known !== undefined && isOfOtherKey(EncodedContact.from(known)))
+      throw new DisgoverError('HOSTED_ELSEWHERE', 'another key has signed it within the last hour');
   }
 
   /** The key of a stopped agent keeps its names for as long as holders remember them. */

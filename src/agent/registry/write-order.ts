@@ -44,7 +44,6 @@ export class WriteOrder {
     probe: () => Promise<unknown>,
     task: () => Promise<Result>,
   ): Promise<Result> {
-    if (checks.length === 0) return this.run(id, task);
     const { runtime, records } = this.#deps;
     const hurried = withResolvers();
     let timer: Timer | undefined;

@@ -2,9 +2,10 @@
 
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
+import { signed } from '../../../arbiters/signed.js';
 import { Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { put, remove, type Story, story } from '../../support/simulated-agents.js';
+import { outcome, put, remove, type Story, story } from '../../support/simulated-agents.js';
 
 async function outsider({ world, b, sleep }: Story, options: Partial<DisgoverOptions> = {}) {
   const transport = memory({ network: world.network, host: '127.1.0.99', port: 1 });
@@ -37,6 +38,37 @@ describe('a find at an agent, of an entity outside the cluster', () => {
       expect(await statusOf('maxAge=1s')).to.equal(200);
       expect(await statusOf('alive=true&maxAge=0s')).to.equal(404);
     }),
+  );
+});
+
+describe('a put of a signed name that the list lacks', () => {
+  it(
+    'is refused if a node outside the cluster has the name',
+    story(
+      async ({ world, a, b }) => {
+        const transport = memory({ network: world.network, host: '127.1.0.99', port: 1 });
+        const seeds = [a.node.contact];
+        const owner = await Disgover.start({ transport, runtime: world.runtime, seeds, ...signed() });
+        await owner.register({ name: 'db', data: 1 });
+        expect(outcome(await put(b, 'db', { data: 2 }))).to.equal('409 ERR_HOSTED_ELSEWHERE');
+      },
+      { node: () => signed() },
+    ),
+  );
+
+  it(
+    'is refused if another key has just deleted the name',
+    story(
+      async ({ a, b, sleep }) => {
+        await put(a, 'db', { data: 1 });
+        await sleep(1_000);
+        await remove(a, 'db');
+        await sleep(1_000);
+        expect(outcome(await put(b, 'db', { data: 2 }))).to.equal('409 ERR_HOSTED_ELSEWHERE');
+        expect((await put(a, 'db', { data: 3 })).status).to.equal(201);
+      },
+      { node: () => signed() },
+    ),
   );
 });
 
