@@ -274,9 +274,11 @@ export class SilentHosts {
    */
   #askWitnesses(host: SilentHost, { contact, host: id }: HostCopy, soleWitness?: EncodedContact): void {
     const { routing, options, client } = this.#deps;
-    // Skip a host without an address of its own. Its lease depends on its relays, which our probes already ask.
-    if (id === undefined || !hasOwnAddress(contact)) return;
-    const hostContact = EncodedContact.from({ id, transport: addressesOf(contact) });
+    if (id === undefined) return;
+    // A client-only host is named by its id alone. Only its relays then say when they have heard from it.
+    const hostContact = EncodedContact.from(
+      hasOwnAddress(contact) ? { id, transport: addressesOf(contact) } : { id },
+    );
     const askedAt = this.#now;
     const { silentSince } = host;
     const ask = async (witness: EncodedContact) => {

@@ -79,6 +79,10 @@ export class RelayedHosts {
     return this.#routes.get(id);
   }
 
+  sessionOf(host: ContactId): Session | undefined {
+    return this.#sessionOfHost.get(host);
+  }
+
   /** Removes the route of a withdrawn id. Returns false if the id is not routed to this session. */
   remove(id: ContactId, session: Session): boolean {
     if (this.#routes.get(id)?.session !== session) return false;

@@ -1,10 +1,51 @@
 import { expect } from 'chai';
 import type { Contact } from '../../../src/index.js';
-import { amongOwners, areLost, areMine, namesOf } from '../../support/owner-nodes.js';
+import { memory } from '../../../transports/memory/index.js';
+import { amongOwners, areLost, areMine, namesOf, withKey } from '../../support/owner-nodes.js';
 
 const names = namesOf(40);
 /** It prefers the former owner, `node-1`. */
 const arbiter = (a: Contact | undefined, b: Contact) => (a && String(a.data) <= String(b.data) ? a : b);
+
+describe('a client-only host with a lease', () => {
+  it('keeps its names if it responds later than its relays wait', () =>
+    amongOwners(
+      async (nodes) => {
+        const transport = memory({ network: nodes.network, host: 'far', listen: false });
+        await nodes.start('far', ['node-0'], { transport });
+        const { lost } = await nodes.claim('far', { leaseMs: 20_000 });
+        nodes.network.latencyMs = (_random, from, to) => (from === 'far' || to === 'far' ? 1_200 : 10);
+        const outcome = await nodes.claim('node-1').then(
+          ({ isMine }) => isMine,
+          () => false,
+        );
+        expect([outcome, lost.aborted]).to.deep.equal([false, false]);
+        nodes.network.latencyMs = 10;
+        await nodes.runtime.sleep(5_000);
+      },
+      { count: 4 },
+    ));
+
+  it('loses its names after a restart, although its key is still in use', () =>
+    amongOwners(
+      async (nodes) => {
+        const start = (host: string) =>
+          nodes.start(host, ['node-0'], {
+            ...withKey(7),
+            transport: memory({ network: nodes.network, host, listen: false }),
+          } as never);
+        await start('old');
+        await nodes.claim('old', { leaseMs: 5_000 });
+        nodes.kill('old');
+        await start('new');
+        const claim = nodes.claim('node-1');
+        for (let i = 0; i < 40; i++)
+          await Promise.all([nodes.ownersSeenBy('new', [`${i}`]), nodes.runtime.sleep(500)]);
+        expect((await claim).isMine).to.equal(true);
+      },
+      { count: 8 },
+    ));
+});
 
 describe('a silent host', () => {
   it('keeps its actors while its event loop blocks for 4 s at a time', () =>

@@ -21,9 +21,11 @@ export interface PingDeps {
     readonly hosts: {
       /** Forwards the PING if we relay for the id's host and the asker is not that host. Never rejects. */
       ping(id: ContactId, asker: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined;
+      /** The session over which we forward PINGs to this client-only node. */
+      sessionOf(host: ContactId): Session | undefined;
     };
   };
-  readonly pool: { msSinceFrameOf(node: EncodedContact): number | undefined };
+  readonly pool: { now(): number; msSinceFrameOf(node: EncodedContact): number | undefined };
   readonly handoff: { confirmsDigest(digest: Digest): boolean };
   readonly watchers: { poll(poll: Poll, watcher: Session): Promise<News> };
 }
@@ -37,7 +39,8 @@ export function answerPing(
     return { type: 'pong', requestId, confirmed: digests.map((digest) => handoff.confirmsDigest(digest)) };
   if (poll !== undefined)
     return watchers.poll(poll, asker).then((news) => ({ type: 'pong', requestId, news }));
-  if (suspect !== undefined) return { type: 'pong', requestId, heardMs: pool.msSinceFrameOf(suspect) };
+  if (suspect !== undefined)
+    return { type: 'pong', requestId, heardMs: msSinceHeard(suspect, { pool, relayService }) };
   const node = self.contact;
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
   const pong = (answer?: HostAnswer): Pong => ({ type: 'pong', requestId, ...answer });
@@ -50,4 +53,14 @@ export function answerPing(
   const passed = own?.contact === undefined ? relayService.hosts.ping(asked, asker, question) : undefined;
   if (passed instanceof Promise) return passed.then(pong);
   return passed instanceof Refusal ? passed : pong(own);
+}
+
+/** A client-only process has no address to tell it from another with the same key. So only its relays answer for it. */
+function msSinceHeard(
+  suspect: EncodedContact,
+  { pool, relayService }: Pick<PingDeps, 'pool' | 'relayService'>,
+): number | undefined {
+  if (suspect.addresses.length > 0) return pool.msSinceFrameOf(suspect);
+  const session = relayService.hosts.sessionOf(suspect.id);
+  return session && Math.floor(pool.now() - session.lastUsedAt);
 }
