@@ -71,9 +71,10 @@ export function forward(incoming: Incoming, { name, owner, host, purpose }: Targ
   });
 }
 
-/** Calls `done` when the body is sent, or when either connection has closed. */
-function afterUpload({ socket }: IncomingMessage, outgoing: ClientRequest, done: () => void): void {
-  const abort = () => outgoing.destroy();
+/** Calls `done` when the body is sent, or cannot be. A client may leave once its whole body has arrived here. */
+function afterUpload(request: IncomingMessage, outgoing: ClientRequest, done: () => void): void {
+  const { socket } = request;
+  const abort = () => request.complete || outgoing.destroy();
   socket.once('close', abort);
   outgoing.once('close', () => {
     socket.off('close', abort);

@@ -23,8 +23,12 @@ const NOT_FORWARDED: ReadonlySet<string> = new Set([
 const LENGTH = 'content-length';
 const isCopied = (name: string) => !NOT_FORWARDED.has(name) && name !== LENGTH;
 
+/** For any other method, Node.js sends a request without a length as chunked, which suggests a body. */
+const USUALLY_WITHOUT_BODY: ReadonlySet<string> = new Set(['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE']);
+
 /** The headers as the client has sent them, since the owner runs the application's middleware again. */
-export function requestHeaders({ rawHeaders, headers, socket }: IncomingMessage, purpose: Purpose): string[] {
+export function requestHeaders(request: IncomingMessage, purpose: Purpose): string[] {
+  const { method = '', rawHeaders, headers, socket } = request;
   const list: string[] = [FORWARDED, purpose];
   for (let i = 0; i < rawHeaders.length; i += 2) {
     const name = rawHeaders[i] as string;
@@ -34,6 +38,7 @@ export function requestHeaders({ rawHeaders, headers, socket }: IncomingMessage,
   if (headers.host === undefined) list.push('host', '');
   if (socket.remoteAddress !== undefined) list.push('x-forwarded-for', socket.remoteAddress);
   if (headers[LENGTH] !== undefined) list.push(LENGTH, headers[LENGTH]);
+  else if (bodyBytes(request) === 0 && !USUALLY_WITHOUT_BODY.has(method)) list.push(LENGTH, '0');
   return list;
 }
 

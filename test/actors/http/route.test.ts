@@ -312,6 +312,18 @@ describe('actors over HTTP', () => {
         socket.destroy();
       });
 
+      it('is forwarded in full if its client leaves while the end of the body waits in a buffer', async () => {
+        const [, front] = await ownerAndFront();
+        const arrived = once(front.server, 'request');
+        const { socket, read } = await beginUpload(front, 1_001);
+        const [request] = await arrived;
+        request.pause();
+        socket.end(Buffer.alloc(1_000));
+        await once(request.socket, 'close');
+        request.resume();
+        expect(await read).to.equal(1_001);
+      });
+
       it('fails at the actor if its client leaves', async () => {
         for (const host of await ownerAndFront()) {
           const { socket, read } = await beginUpload(host, 2);
@@ -332,6 +344,15 @@ describe('actors over HTTP', () => {
       await sleep(4_000);
       (await arrived)[0].socket.uncork();
       expect((await answer).text).to.have.length(100_000);
+    });
+
+    it('without a body is not forwarded as chunked', async () => {
+      const [, front] = await ownerAndFront();
+      hosts.handle = async ({ headers }, response) =>
+        response.end(`encoding: ${headers['transfer-encoding']}`);
+      const socket = connectTo(front);
+      socket.write('POST /a HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n');
+      expect(String(await buffer(socket))).to.include('encoding: undefined');
     });
 
     it('is not routed to a second actor', async () => {
