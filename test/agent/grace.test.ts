@@ -215,7 +215,8 @@ describe('an agent with a grace period', () => {
         await a.stop('close');
         await a.start();
         await sleep(2_000);
-        expect(ends()).to.be.at.most(500);
+        // A member checks 1,000 signatures at once, and other messages may use up a few of those checks.
+        expect(ends()).to.be.at.most(510);
         expect(b.cluster.size).to.equal(1_501);
       },
       { node: () => signed({ identity: owner }) },
