@@ -27,12 +27,17 @@ export interface Target {
   readonly purpose: Purpose;
 }
 
+/** A server of Node.js buffers this much of a body, even if nobody reads it. */
+const SMALL_BODY_BYTES = 16 * 1_024;
+
 /**
  * Resolves to true when the host's response has begun, and to false if the host does not have the actor.
  * @throws DisgoverError `ERR_LINK_LOST` if an actor may have seen the request; otherwise as `connect`.
  */
 export function forward(incoming: Incoming, { name, owner, host, purpose }: Target): Promise<boolean> {
   const outgoing = send(incoming, host, purpose);
+  // An actor that stops reading a large body blocks the connection, so no other request may use it.
+  if (bodyBytes(incoming.request) > SMALL_BODY_BYTES) outgoing.once('close', () => outgoing.socket?.end());
   return new Promise((resolve, reject) => {
     let answer: IncomingMessage | undefined;
     let abandon: () => unknown = () => outgoing.destroy(new Error('it is unresponsive'));

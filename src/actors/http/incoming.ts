@@ -23,8 +23,7 @@ export function isEventSource({ method, headers }: IncomingMessage): boolean {
 }
 
 /** After the response, Node.js no longer tells a request that its client has left. A reader would wait for ever. */
-function failWithSocket(request: IncomingMessage): void {
-  const { socket } = request;
+function failWithSocket(request: IncomingMessage, socket: Socket): void {
   const fail = () => request.complete || request.destroy();
   if (socket.destroyed) return void fail();
   socket.once('close', fail);
@@ -35,21 +34,25 @@ export class IncomingRequest implements Incoming {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly closed: Promise<unknown>;
+  /** Kept here, because `request.socket` becomes null if a handler leaves a `for await` over the body. */
+  readonly #socket: Socket;
 
   constructor(request: IncomingMessage, response: ServerResponse) {
     this.request = request;
     this.response = response;
+    const { socket } = request;
+    this.#socket = socket;
     this.closed = new Promise((resolve) => {
       if (response.destroyed) return resolve(undefined);
       response.once('close', () => {
-        if (!request.complete) failWithSocket(request);
+        if (!request.complete && !request.destroyed) failWithSocket(request, socket);
         resolve(undefined);
       });
       // A pipelined response has no socket yet, and gets no event if the connection closes before its turn.
       if (response.socket !== null) return;
       const close = () => response.destroy().emit('close');
-      request.socket.once('close', close);
-      response.once('socket', () => request.socket.off('close', close));
+      socket.once('close', close);
+      response.once('socket', () => socket.off('close', close));
     });
   }
 
@@ -57,7 +60,7 @@ export class IncomingRequest implements Incoming {
   end(): void {
     if (!isEventSource(this.request)) return;
     if (this.response.headersSent) this.response.write('', 'latin1');
-    this.request.socket.destroySoon();
+    this.#socket.destroySoon();
   }
 
   destroy(): void {

@@ -346,6 +346,22 @@ describe('actors over HTTP', () => {
       expect((await answer).text).to.have.length(100_000);
     });
 
+    it('ends normally if its handler stops reading the body, and delays no other request', async () => {
+      for (const host of await ownerAndFront()) {
+        hosts.handle = async (request, response) => {
+          for await (const _chunk of request) break;
+          response.writeHead(request.url === '/a/large' ? 413 : 200).end();
+        };
+        const socket = connectTo(host).on('error', () => {});
+        socket.write(
+          `POST /a/large HTTP/1.1\r\nhost: a\r\ncontent-length: 300000\r\n\r\n${'.'.repeat(300_000)}`,
+        );
+        expect(String((await once(socket, 'data'))[0])).to.include('413');
+        expect(await post(host, '/a')).to.include({ status: 200 });
+        socket.destroy();
+      }
+    });
+
     it('without a body is not forwarded as chunked', async () => {
       const [, front] = await ownerAndFront();
       hosts.handle = async ({ headers }, response) =>
