@@ -147,7 +147,7 @@ export class Puts {
     });
   }
 
-  /** Asks the holders of a signed name that no member has, so that `checkOwner` can see an owner elsewhere. */
+  /** Asks the holders of a signed name that no member has, and caches the result for `checkOwner`. */
   async #learnOwningKey(id: ContactId): Promise<void> {
     const { rules, directory } = this.#deps.rows;
     if (!rules.isSigned(id) || directory.listings(id).length > 0) return;

@@ -174,7 +174,7 @@ export class Rivals {
     const isOfOtherKey = (other: EncodedContact) => rules.ownerOf(other) !== rules.ownerOf(contact);
     for (const other of this.all(id)) if (isOfOtherKey(other.contact)) this.#refuseOtherKey(other);
     if (directory.listings(id).length > 0) return;
-    // The list lacks the names of nodes outside the cluster, and withdrawn names. This node may know them all the same.
+    // The list lacks withdrawn names, and those of nodes outside the cluster. So check this node's replicas and cache.
     const known = host.versions.latest(id);
     if (known !== undefined && isOfOtherKey(EncodedContact.from(known)))
       throw new DisgoverError('HOSTED_ELSEWHERE', 'another key has signed it within the last hour');
