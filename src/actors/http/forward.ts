@@ -9,6 +9,7 @@ import type { Socket } from 'node:net';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
 import { microtask } from '../../base/microtask.js';
+import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import {
   bodyBytes,
   EXPECT,
@@ -27,14 +28,21 @@ export interface Target {
   readonly purpose: Purpose;
 }
 
+/** A request that the other host has accepted. */
+export interface Accepted {
+  /** Resolves when both the request and its response have been passed on, or cannot be. */
+  readonly ended: Promise<void>;
+}
+
 /** A server of Node.js buffers this much of a body, even if nobody reads it. */
 const SMALL_BODY_BYTES = 16 * 1_024;
 
 /**
- * Resolves to true when the host's response has begun, and to false if the host does not have the actor.
+ * Resolves when the host's response has begun. The result is `undefined` if the host does not have the actor.
  * @throws DisgoverError `ERR_LINK_LOST` if an actor may have seen the request; otherwise as `connect`.
  */
-export function forward(incoming: Incoming, { name, owner, host, purpose }: Target): Promise<boolean> {
+export function forward(incoming: Incoming, target: Target): Promise<Accepted | undefined> {
+  const { name, owner, host, purpose } = target;
   const outgoing = send(incoming, host, purpose);
   // An actor that stops reading a large body blocks the connection, so no other request may use it.
   if (bodyBytes(incoming.request) > SMALL_BODY_BYTES) outgoing.once('close', () => outgoing.socket?.end());
@@ -42,9 +50,11 @@ export function forward(incoming: Incoming, { name, owner, host, purpose }: Targ
     let answer: IncomingMessage | undefined;
     let abandon: () => unknown = () => outgoing.destroy(new Error('it is unresponsive'));
     const exchange: Exchange = { name, owner, abandon: () => abandon() };
+    const { promise: ended, resolve: onEnded } = withResolvers<void>();
     const end = () => {
       host.remove(exchange);
       if (!answer?.complete || !outgoing.writableEnded) outgoing.destroy();
+      onEnded();
     };
     host.add(exchange);
     void incoming.closed.then(() => {
@@ -64,14 +74,14 @@ export function forward(incoming: Incoming, { name, owner, host, purpose }: Targ
       abandon = whenStalled(response, incoming);
       if (isMisdirected(response)) response.once('close', end).resume();
       else relay(response, incoming);
-      resolve(!isMisdirected(response));
+      resolve(isMisdirected(response) ? undefined : { ended });
     });
     outgoing.once('upgrade', (response, socket, head) => {
       answer = response;
       abandon = () => incoming.destroy();
       if (incoming instanceof IncomingUpgrade) tunnel(incoming, response, socket, head);
       else for (const connection of [socket, incoming]) connection.destroy();
-      resolve(true);
+      resolve({ ended });
     });
   });
 }
@@ -80,8 +90,13 @@ export function forward(incoming: Incoming, { name, owner, host, purpose }: Targ
 function afterUpload(request: IncomingMessage, outgoing: ClientRequest, done: () => void): void {
   const { socket } = request;
   const abort = () => request.complete || outgoing.destroy();
+  // The server's `keepAliveTimeout` now applies, but a slow actor makes the connection look idle. Node.js keeps it
+  // open if the request has this listener. The actor's own server still times out a client that stops sending.
+  const restartTimeout = () => socket.setTimeout(socket.timeout ?? 0);
+  request.on('timeout', restartTimeout);
   socket.once('close', abort);
   outgoing.once('close', () => {
+    request.off('timeout', restartTimeout);
     socket.off('close', abort);
     done();
   });

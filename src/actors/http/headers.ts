@@ -1,6 +1,6 @@
 // The headers between hosts. docs/PROTOCOL.md specifies them.
 
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 
 /** On a request: another host has forwarded it, with a `Purpose`. */
 export const FORWARDED = 'disgover-forwarded';
@@ -19,6 +19,7 @@ const NOT_FORWARDED: ReadonlySet<string> = new Set([
   EXPECT,
 ]);
 
+const CODINGS = 'transfer-encoding';
 /** It is sent last, since Node.js garbles a `content-disposition` that follows it. */
 const LENGTH = 'content-length';
 const isCopied = (name: string) => !NOT_FORWARDED.has(name) && name !== LENGTH;
@@ -42,9 +43,19 @@ export function requestHeaders(request: IncomingMessage, purpose: Purpose): stri
   return list;
 }
 
-export function responseHeaders({ headers }: IncomingMessage): IncomingHttpHeaders {
-  const kept: IncomingHttpHeaders = {};
-  for (const name in headers) if (isCopied(name) && name !== 'transfer-encoding') kept[name] = headers[name];
+export function responseHeaders({ statusCode, headers, rawHeaders }: IncomingMessage): OutgoingHttpHeaders {
+  const kept: Record<string, string | string[]> = Object.create(null);
+  for (let i = 0; i < rawHeaders.length; i += 2) {
+    const name = (rawHeaders[i] as string).toLowerCase();
+    const value = rawHeaders[i + 1] as string;
+    const earlier = kept[name];
+    // The status 426 must name the protocol that the client should upgrade to.
+    const isKept = (isCopied(name) && name !== CODINGS) || (name === 'upgrade' && statusCode === 426);
+    if (isKept) kept[name] = earlier === undefined ? value : [earlier, value].flat();
+  }
+  // Node.js decodes and adds only `chunked`. Any other coding, such as `gzip`, still applies to the body.
+  const otherCodings = headers[CODINGS]?.replace(/,?\s*chunked$/i, '');
+  if (otherCodings) kept[CODINGS] = `${otherCodings}, chunked`;
   if (headers[LENGTH] !== undefined) kept[LENGTH] = headers[LENGTH];
   return kept;
 }
@@ -55,5 +66,5 @@ export function isMisdirected({ statusCode, headers }: IncomingMessage): boolean
 
 /** The length of a request's body. A chunked one may have any length. */
 export function bodyBytes({ headers }: IncomingMessage): number {
-  return headers['transfer-encoding'] ? Number.POSITIVE_INFINITY : Number(headers[LENGTH] ?? 0);
+  return headers[CODINGS] ? Number.POSITIVE_INFINITY : Number(headers[LENGTH] ?? 0);
 }

@@ -65,6 +65,8 @@ export class IncomingRequest implements Incoming {
 
   destroy(): void {
     this.response.destroy();
+    // A response that has ended no longer has the socket, but the body may still be arriving.
+    if (this.response.writableEnded && !this.request.complete) this.request.destroy();
   }
 }
 
@@ -88,6 +90,10 @@ export class IncomingUpgrade implements Incoming {
     this.closed = new Promise((resolve) =>
       socket.destroyed ? resolve(undefined) : socket.once('close', resolve),
     );
+    // If the client leaves before the handshake, the server keeps its own side of the socket open.
+    const closeIfUnanswered = () => this.isAnswered || this.destroy();
+    if (socket.readableEnded) this.destroy();
+    else socket.once('end', closeIfUnanswered);
   }
 
   /** Whether the handshake has begun, so that no other response can follow. */

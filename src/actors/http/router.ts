@@ -144,10 +144,11 @@ export class Router<Actor> {
       const purpose = activations.takesActors ? 'call' : 'activate';
       let failure: unknown;
       try {
-        if (await forward(incoming, { name, owner, host, purpose })) {
+        const accepted = await forward(incoming, { name, owner, host, purpose });
+        if (accepted !== undefined) {
           host.onServed(askedAt);
           reports.counts.forwarded++;
-          return incoming.closed;
+          return accepted.ended;
         }
         failure = new DisgoverError(
           'TIMEOUT',
@@ -178,8 +179,6 @@ export class Router<Actor> {
     return this.#deps.activations.call(name, incoming, async (actor) => {
       // The socket of an injected request, as in tests of Fastify, lacks this property.
       if (socket.writable === false) return;
-      // The client has left during the activation. `ws` would drop its socket without calling back.
-      if (incoming instanceof IncomingUpgrade && !socket.readable) return incoming.destroy();
       if (FORWARDED in headers) {
         if (EXPECT in headers) incoming.response.writeProcessing();
         // The actor may pass its headers on to another actor.

@@ -324,6 +324,36 @@ describe('actors over HTTP', () => {
         expect(await read).to.equal(1_001);
       });
 
+      it('is not ended by the `keepAliveTimeout` of the host that forwards it', async () => {
+        const [, front] = await ownerAndFront();
+        const connected = once(front.server, 'connection');
+        const { socket, read } = await beginUpload(front, 2);
+        const [accepted] = await connected;
+        await until(() => accepted.timeout > 0);
+        accepted.emit('timeout');
+        socket.write('.');
+        expect(await read).to.equal(2);
+        socket.destroy();
+      });
+
+      it('delays the drain of the host that forwards it @slow', async () => {
+        const [, front] = await ownerAndFront();
+        const { socket, read } = await beginUpload(front, 2);
+        const drained = front.rooms.drain().then(() => front.server.closeAllConnections());
+        await sleep(2_000);
+        socket.write('.');
+        expect(await read).to.equal(2);
+        await drained;
+      });
+
+      it('fails at the actor when that loses its name', async () => {
+        const [owner] = await ownerAndFront();
+        const { read } = await beginUpload(owner, 2);
+        owner.server.on('timeout', () => {});
+        await owner.node.close();
+        expect(await read).to.include('Error');
+      });
+
       it('fails at the actor if its client leaves', async () => {
         for (const host of await ownerAndFront()) {
           const { socket, read } = await beginUpload(host, 2);
@@ -360,6 +390,18 @@ describe('actors over HTTP', () => {
         expect(await post(host, '/a')).to.include({ status: 200 });
         socket.destroy();
       }
+    });
+
+    it('gets the repeated headers of its response, its transfer coding, and the `Upgrade` of a 426', async () => {
+      const [, front] = await ownerAndFront();
+      const headers = { link: ['<a>', '<b>'], upgrade: 'websocket', 'transfer-encoding': 'gzip, chunked' };
+      hosts.handle = async (_request, response) => response.writeHead(426, headers).end();
+      const [{ headersDistinct }] = await once(request(`${front.url}/a`).end(), 'response');
+      expect(headersDistinct).to.deep.include({
+        link: ['<a>', '<b>'],
+        upgrade: ['websocket'],
+        'transfer-encoding': ['gzip, chunked'],
+      });
     });
 
     it('without a body is not forwarded as chunked', async () => {
@@ -416,6 +458,14 @@ describe('actors over HTTP', () => {
           host.rooms.upgrade('a', request, socket, head, () => Promise.reject(new Error('no'))),
         );
       expect(await join(host).catch(String)).to.include('500');
+    });
+
+    it('closes at its actor if the client leaves before the handshake', async () => {
+      const [owner, front] = await ownerAndFront();
+      const client = new WebSocket(`${front.url}/a`).on('error', () => {});
+      const [request, socket, head] = await once(owner.server.removeAllListeners('upgrade'), 'upgrade');
+      await owner.rooms.upgrade('a', request, socket, head, () => client.terminate());
+      expect(socket.destroyed).to.equal(true);
     });
 
     it('keeps its actor from being idle', async () => {
