@@ -1,26 +1,40 @@
 import { expect } from 'chai';
-import { actors } from '../../src/actors/index.js';
+import { type Actors, actors } from '../../src/actors/index.js';
 import { Disgover } from '../../src/index.js';
 import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
 import { memory } from '../../transports/memory/index.js';
 
-describe('a host that pauses in the middle of a claim, and loses the name meanwhile', () => {
+interface Host {
+  readonly process: ReturnType<SimulatedNetwork['startProcess']>;
+  readonly node: Disgover;
+  readonly rooms: Actors<string>;
+}
+
+/** Runs `story` with three hosts of actors, in virtual time. */
+function withThreeHosts(
+  seed: number,
+  story: (hosts: [Host, Host, Host], runtime: VirtualRuntime) => Promise<void>,
+) {
+  const runtime = new VirtualRuntime({ seed });
+  const network = new SimulatedNetwork(runtime, { latencyMs: 5 });
+  const hosts: Host[] = [];
+  return runtime.run(async () => {
+    for (const host of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) {
+      const process = network.startProcess(host);
+      const seeds = hosts.map(({ node }) => node.contact);
+      const node = await Disgover.start({ transport: memory({ network, host }), runtime: process, seeds });
+      hosts.push({ process, node, rooms: actors(node, { prefix: 'r/', activate: () => host }) });
+    }
+    await runtime.sleep(5_000);
+    await story(hosts as [Host, Host, Host], runtime);
+    await Promise.all(hosts.map(({ node }) => node.close({ timeoutMs: 0 })));
+  });
+}
+
+describe('a host that pauses in the middle of a claim', () => {
   for (const pauseAtMs of [32, 42, 52])
-    it(`leaves the name free for the next activation (paused after ${pauseAtMs} ms)`, () => {
-      const runtime = new VirtualRuntime({ seed: 43 });
-      const network = new SimulatedNetwork(runtime, { latencyMs: 5 });
-      const nodes: Disgover[] = [];
-      const start = async (host: string) => {
-        const process = network.startProcess(host);
-        const seeds = nodes.map(({ contact }) => contact);
-        const node = await Disgover.start({ transport: memory({ network, host }), runtime: process, seeds });
-        nodes.push(node);
-        return { process, rooms: actors(node, { prefix: 'r/', activate: () => host }) };
-      };
-      return runtime.run(async () => {
-        const [paused, successor] = [await start('10.0.0.1'), await start('10.0.0.2')];
-        await start('10.0.0.3');
-        await runtime.sleep(5_000);
+    it(`and loses the name leaves it free for the next activation (paused after ${pauseAtMs} ms)`, () =>
+      withThreeHosts(43, async ([paused, successor], runtime) => {
         const first = paused.rooms.locate('x');
         await runtime.sleep(pauseAtMs);
         runtime.setTimer(8_000, paused.process.pause());
@@ -28,9 +42,22 @@ describe('a host that pauses in the middle of a claim, and loses the name meanwh
         await Promise.all([first, successor.rooms.locate('x')]);
         // The successor's actor stops when it is idle.
         await runtime.sleep(120_000);
-        const { isMine } = await successor.rooms.locate('x');
-        await Promise.all(nodes.map((node) => node.close({ timeoutMs: 0 })));
-        expect(isMine).to.equal(true);
+        expect(await successor.rooms.locate('x')).to.include({ isMine: true });
+      }));
+
+  it('does not make the claims of other hosts time out', async () => {
+    for (const seed of [1, 2, 3])
+      await withThreeHosts(seed, async (hosts, runtime) => {
+        for (let round = 0; round < 12; round++) {
+          const calls = hosts.map(async ({ rooms }, i) => {
+            await runtime.sleep(i === 0 ? 0 : 250 * ((i * round) % 12));
+            return (await rooms.locate(`x${round}`)).isMine;
+          });
+          await runtime.sleep(5 * round);
+          runtime.setTimer(4_000, hosts[0].process.pause());
+          expect(await Promise.all(calls)).to.include(true);
+          await runtime.sleep(15_000);
+        }
       });
-    });
+  });
 });
