@@ -40,6 +40,62 @@ async function everybodyFinds(nodes: SimulatedNodes, data: unknown): Promise<voi
   }
 }
 
+describe('a new registration of a name that belongs to another key', () => {
+  async function ownerAndLatecomer(nodes: SimulatedNodes, waitMs: number) {
+    await start(nodes, 4);
+    const host = nodes.get('other-0');
+    await host.register({ id, data: 'owner' }, { ttlMs: 60_000 });
+    await nodes.runtime.sleep(5_000);
+    const latecomer = await startNode(nodes, 'latecomer', signed());
+    await nodes.runtime.sleep(waitMs);
+    await latecomer.register({ id, data: 'latecomer' }, { ttlMs: 60_000 });
+    return host;
+  }
+
+  for (const [when, waitMs] of Object.entries({ 'before it has heard': 0, 'after it has heard': 10_000 })) {
+    it(`does not reach nodes that join later, if a node makes it ${when} of the owner`, async () => {
+      for (const seed of [1, 2, 3]) {
+        const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 2, max: 30 } });
+        await nodes.run(async () => {
+          await ownerAndLatecomer(nodes, waitMs);
+          for (let i = 0; i < 3; i++) {
+            await startNode(nodes, `newcomer-${i}`, signed());
+            await nodes.runtime.sleep(40_000);
+          }
+          await everybodyFinds(nodes, 'owner');
+        });
+      }
+    });
+
+    it(`does not take over when the owner withdraws, if a node makes it ${when} of the owner`, async () => {
+      const nodes = new SimulatedNodes(1, {}, { latencyMs: { min: 2, max: 30 } });
+      await nodes.run(async () => {
+        const host = await ownerAndLatecomer(nodes, waitMs);
+        await host.unregister(id);
+        await everybodyFinds(nodes, undefined);
+        await host.register({ id, data: 'again' });
+        await everybodyFinds(nodes, 'again');
+      });
+    });
+  }
+
+  for (const [title, act, data] of [
+    ['gets the name when that has expired', () => {}, 'latecomer'],
+    ['gets it with its latest data', (node) => node.register({ id, data: 2 }, { ttlMs: 60_000 }), 2],
+    ['does not get it after `unregister`', (node) => node.unregister(id), undefined],
+  ] as [string, (node: Disgover) => unknown, unknown][])
+    it(title, async () => {
+      const nodes = new SimulatedNodes(1);
+      await nodes.run(async () => {
+        const host = await ownerAndLatecomer(nodes, 0);
+        await act(nodes.get('latecomer'));
+        await host.close({ withdraw: false, timeoutMs: 0 });
+        await nodes.runtime.sleep(120_000);
+        expect((await nodes.get('other-1').find(id, { fresh: true }))?.data).to.equal(data);
+      });
+    });
+});
+
 describe('a signed contact', () => {
   for (const [clocks, aheadMs] of Object.entries({ 'are right': 0, 'differ by a year': YEAR })) {
     it(`follows its entity between live nodes of one owner whose clocks ${clocks}`, async () => {

@@ -43,6 +43,7 @@ import { Overlaps } from './calls/overlaps.js';
 import { type ClaimSettings, RegisterCall } from './calls/register-call.js';
 import { UnregisterCall } from './calls/unregister-call.js';
 import { ContactBuilder } from './contact-builder.js';
+import { DeferredRegistrations } from './deferred-registrations.js';
 import type { RegistrarDeps } from './deps.js';
 import { Publisher } from './publish/publisher.js';
 import { RelayedEntities } from './relayed-entities.js';
@@ -77,10 +78,12 @@ export class Registrar {
       },
       onUnresponsiveWinner: (winner) => this.#notifyHostOf(winner),
     });
-    const publisher = new Publisher(node, relays, relayed, winners);
+    const publisher = new Publisher(node, { relays, relayed, winners, overlaps });
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
     const calls = new CallQueue(runtime);
-    this.#deps = { self, contacts, reports, relays, builder, relayed, announcer, overlaps, winners, calls };
+    const deferred = new DeferredRegistrations(node);
+    const parts = { relays, builder, relayed, announcer, overlaps, winners, calls, deferred };
+    this.#deps = { self, contacts, reports, ...parts };
     this.winners = winners;
     this.#publisher = publisher;
     this.#startedAt = runtime.now();

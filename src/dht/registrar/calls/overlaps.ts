@@ -16,6 +16,8 @@ export interface Overlap {
    * registration is rolled back.
    */
   isTentative: boolean;
+  /** Whether most holders have refused the contact, because its signed name belongs to another key pair. */
+  belongsToOtherKey: boolean;
 }
 
 export class Overlaps {
@@ -35,6 +37,7 @@ export class Overlaps {
       lastCallBegun: 0,
       lastCallApplied: 0,
       isTentative: false,
+      belongsToOtherKey: false,
     };
     if (overlap.runningCalls === 0) this.#byId.set(id, overlap);
     overlap.runningCalls++;
@@ -49,6 +52,12 @@ export class Overlaps {
 
   has(id: ContactId): boolean {
     return this.#byId.has(id);
+  }
+
+  /** Tells the running calls for the id, if any, that most holders know another key pair as its owner. */
+  onBelongsToOtherKey(id: ContactId): void {
+    const overlap = this.#byId.get(id);
+    if (overlap !== undefined) overlap.belongsToOtherKey = true;
   }
 
   /** Called when the id is unregistered. Stops earlier `register` calls from registering it again. */

@@ -1,6 +1,6 @@
 // One call of `register`. It announces the contact. If the holders report a contact that the arbiter prefers, it
 // tries again with a newer version. A failed call rolls back a new registration, but keeps a contact that has
-// replaced an earlier one.
+// replaced an earlier one. A new registration is deferred if its signed name belongs to another key pair.
 
 import type { RegisterOptions } from '../../../base/call-options.js';
 import type { Contact } from '../../../base/contracts/contact.js';
@@ -94,6 +94,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
 
   /** Like every step, returns the call's result, or `undefined` if the call now has to wait. */
   protected firstStep(): Contact | undefined {
+    this.deps.deferred.cancel(this.input.id);
     this.#overlap = this.deps.overlaps.begin(this.input.id);
     this.#sequenceNumber = this.#overlap.lastCallBegun;
     if (!this.deps.self.isClientOnly) return this.#announceFirstVersion();
@@ -155,18 +156,29 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   }
 
   /**
-   * Rolls back a new registration that has failed, and checks whether another host's contact has displaced
-   * ours.
+   * Rolls back a new registration that has failed, or defers one that was refused. Also checks whether another
+   * host's contact has displaced ours.
    */
   protected override cleanUp(outcome: Outcome): void {
     const overlap = this.#overlap;
     if (overlap === undefined) return;
-    if (outcome === 'succeeded') overlap.isTentative = false;
-    else if (this.#failureNeedsRollback(overlap)) this.#rollBack(overlap.id);
-    this.deps.overlaps.end(overlap);
-    const isWinnerConfirmed =
-      outcome === 'succeeded' && this.#hasStartedWinnerCheck && this.#isWinnerConfirmed;
-    this.deps.winners.checkDisplacement(overlap.id, isWinnerConfirmed);
+    const { contacts, overlaps, winners } = this.deps;
+    const { id } = overlap;
+    const hasResolved = outcome === 'succeeded';
+    const isRefused = this.#isRefusedForOtherKey(overlap);
+    if (hasResolved && !isRefused) overlap.isTentative = false;
+    if (!hasResolved && this.#failureNeedsRollback(overlap)) this.#rollBack(id);
+    overlaps.end(overlap);
+    const registration = contacts.registrations.get(id);
+    winners.checkDisplacement(id, hasResolved && this.#hasStartedWinnerCheck && this.#isWinnerConfirmed);
+    // A later call, or a listener of `displaced`, may have replaced or ended our registration.
+    const isStillOurs = this.#hasMadeLatestChange && contacts.registrations.get(id) === registration;
+    if (hasResolved && isRefused && isStillOurs) this.#defer(id);
+  }
+
+  /** Whether the registration is new, and its name belongs to another key pair. A claim handles that case itself. */
+  #isRefusedForOtherKey(overlap: Overlap): boolean {
+    return overlap.isTentative && overlap.belongsToOtherKey && this.claimSettings === undefined;
   }
 
   #failureNeedsRollback(overlap: Overlap): boolean {
@@ -223,7 +235,23 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   }
 
   #rollBack(id: ContactId): void {
-    const call = new UnregisterCall(this.deps, id, undefined);
+    this.#runInBackground(new UnregisterCall(this.deps, id, undefined));
+  }
+
+  /** Ends the registration, and repeats this call when the name is free. */
+  #defer(id: ContactId): void {
+    const { deps, input, lifetimeSeconds } = this;
+    const ttlMs = lifetimeSeconds === undefined ? limits.registrationMs : 1_000 * lifetimeSeconds;
+    // We send no withdrawal: it would also reach nodes beyond the holders, which would take our key for the owner's.
+    const withdrawal = undefined;
+    deps.contacts.release(id, withdrawal);
+    deps.relayed.forget(id);
+    deps.announcer.withdraw(id, withdrawal, this);
+    deps.deferred.add(id, ttlMs, () => this.#runInBackground(new RegisterCall(deps, input, { ttlMs })));
+  }
+
+  /** Begins the call at once, and so before any of the application's calls that are still queued. */
+  #runInBackground(call: UnregisterCall | RegisterCall): void {
     call.begin();
     call.result.catch((error) => {
       if (error?.code !== 'ERR_CLOSED') this.deps.reports.fault(error);

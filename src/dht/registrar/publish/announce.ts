@@ -57,6 +57,7 @@ export async function announce(
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => {
     refusedBy.set(fault, holder);
     if (fault === 'STALE_SEQ' && !isResend) answers.handleOutdated(ourContact, fault);
+    if (fault === 'ID_KEY_MISMATCH') answers.handleOtherKey(ourContact);
   };
   const onResponse = (response: Nodes, holder: EncodedContact) =>
     answers.handleSingle(response, holder, ourContact);

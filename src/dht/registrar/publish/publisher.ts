@@ -19,6 +19,7 @@ import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import { lifetimeMsOf } from '../../contacts/copy.js';
 import type { Relays } from '../../relay/relays.js';
 import { times } from '../../times.js';
+import type { Overlaps } from '../calls/overlaps.js';
 import type { RegistrarDeps } from '../deps.js';
 import type { RelayedEntities } from '../relayed-entities.js';
 import { LastSweep } from '../sweep/last-sweep.js';
@@ -34,6 +35,13 @@ const MIN_IDS_PER_HOLDER = 2;
 /** A sweep does not wait for slow nodes if it includes a contact whose lifetime is this short. */
 const SHORT_LIFETIME_MS = 120_000;
 
+interface RegistrarParts {
+  readonly relays: Relays;
+  readonly relayed: RelayedEntities;
+  readonly winners: Winners;
+  readonly overlaps: Overlaps;
+}
+
 export class Publisher {
   /** Set when the node closes, and all its registrations end. */
   isWithdrawingAll = false;
@@ -42,13 +50,14 @@ export class Publisher {
   readonly #relayed: RelayedEntities;
   readonly #reportedRefusals = new WeakMap<EncodedContact, Set<FaultCode>>();
   readonly #winners: Winners;
+  readonly #overlaps: Overlaps;
   readonly #redelivery: Redelivery;
   readonly #sendDeps: SweepDeps & AnnounceDeps;
   /** Reports one batch of sent ids per turn of the event loop, since each may resume a thousand waiting calls. */
   readonly #batchBudget: TickBudget;
   readonly #lastSweep: LastSweep;
 
-  constructor(deps: RegistrarDeps, relays: Relays, relayed: RelayedEntities, winners: Winners) {
+  constructor(deps: RegistrarDeps, { relays, relayed, winners, overlaps }: RegistrarParts) {
     const { contacts, alarms } = deps;
     const { runtime } = deps.options;
     this.#deps = deps;
@@ -56,6 +65,7 @@ export class Publisher {
     this.#relayed = relayed;
     this.#batchBudget = new TickBudget(runtime, 1);
     this.#winners = winners;
+    this.#overlaps = overlaps;
     const now = () => runtime.now();
     this.#redelivery = new Redelivery({
       now,
@@ -289,8 +299,9 @@ export class Publisher {
     return this.#winners.readFromHolders(id);
   }
 
-  /** Holders have rejected this version. Reports that to our claim, unless the rejection no longer applies. */
+  /** Holders have rejected this version. Tells our `register` calls or our claim, if that still applies. */
   #onRejected(rejectedVersion: EncodedContact, code: FaultCode): void {
+    if (code === 'ID_KEY_MISMATCH') return this.#overlaps.onBelongsToOtherKey(rejectedVersion.id);
     const { contacts, claims } = this.#deps;
     const currentVersion = contacts.registrations.get(rejectedVersion.id);
     const isSameVersion = currentVersion === rejectedVersion;
