@@ -1,0 +1,94 @@
+// Random histories in which two hosts with different keys register one signed name. The reference model: the name
+// belongs to the key that had it first, until an hour after its withdrawal. Then the other key gets it, if its host
+// still wants it.
+
+import { expect } from 'chai';
+import { signed } from '../../arbiters/signed.js';
+import { Identity } from '../../src/base/identity/identity.js';
+import { limits } from '../../src/base/limits.js';
+import type { Disgover } from '../../src/index.js';
+import { idOf } from '../support/ids.js';
+import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
+
+const id = idOf('dns/www');
+const STEPS = 16;
+
+class History {
+  readonly nodes: SimulatedNodes;
+  readonly steps: string[] = [];
+  /** The data that each host has registered last, unless it has unregistered the name since. */
+  readonly wanted: { owner?: string | undefined; rival?: string | undefined } = {};
+  #started = 0;
+
+  constructor(seed: number, replicas: number) {
+    this.nodes = new SimulatedNodes(seed, { replicas }, { latencyMs: { min: 2, max: 30 } });
+  }
+
+  start(name = `node-${this.#started++}`): Promise<Disgover> {
+    const identity = new Identity(this.nodes.runtime.randomBytes(32));
+    const seeds = name === 'owner' ? [] : ['owner'];
+    return this.nodes.start(name, seeds, { id: identity.id, identity, ...signed() });
+  }
+
+  async register(host: 'owner' | 'rival'): Promise<void> {
+    const data = `${host} ${this.steps.length}`;
+    this.wanted[host] = data;
+    await this.nodes.get(host).register({ id, data });
+  }
+
+  async unregister(host: 'owner' | 'rival'): Promise<void> {
+    this.wanted[host] = undefined;
+    await this.nodes.get(host).unregister(id);
+  }
+
+  async step(): Promise<void> {
+    const { runtime } = this.nodes;
+    const actions = {
+      'the owner registers': () => this.register('owner'),
+      'the owner unregisters': () => this.unregister('owner'),
+      'the rival registers': () => this.register('rival'),
+      'the rival registers twice at once': () =>
+        Promise.all([this.register('rival'), this.register('rival')]),
+      'the rival unregisters': () => this.unregister('rival'),
+      'time passes': () => runtime.sleep(runtime.integer(180_000)),
+      // Withdrawals are not handed to new holders, so nodes join only while the name has a contact.
+      'a node joins': () => this.wanted.owner && this.start().then(() => runtime.sleep(40_000)),
+    };
+    const [title, act] = Object.entries(actions)[runtime.integer(7)] as [string, () => unknown];
+    this.steps.push(title);
+    await act();
+  }
+
+  async expectEverywhere(data: string | undefined): Promise<void> {
+    for (const [name, node] of this.nodes.byName) {
+      const found = await node.find(id, { fresh: true });
+      expect(found?.data, `at ${name}, after: ${this.steps.join(', ')}`).to.equal(data);
+    }
+  }
+}
+
+describe('a signed name that two keys register', () => {
+  const seeds = Array.from({ length: sized(1, 8) }, (_, i) => i + 1);
+  for (const seed of seeds)
+    it(`stays with the first key, and passes to the other when it is free (seed ${seed})`, () => {
+      const [size, replicas] = seed % 4 === 0 ? [22, 3] : [3, 20];
+      const history = new History(seed, replicas);
+      const { nodes, wanted } = history;
+      const story = async () => {
+        await history.start('owner');
+        for (let i = 0; i < size; i++) await history.start();
+        await nodes.runtime.sleep(40_000);
+        await history.register('owner');
+        await history.start('rival');
+        for (let i = 0; i < STEPS; i++) {
+          await history.step();
+          await history.expectEverywhere(wanted.owner);
+        }
+        await history.unregister('owner');
+        await nodes.runtime.sleep(limits.registrationMs + 2 * limits.republishMs);
+        await history.expectEverywhere(wanted.rival);
+      };
+      return nodes.run(story, { maxMs: 4 * limits.registrationMs });
+    });
+});
