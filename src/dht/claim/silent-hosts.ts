@@ -156,15 +156,9 @@ export class SilentHosts {
     if (this.size > 0) this.#forgetHostAndWakeClaims(hostKeyOfCopy(copy));
   }
 
-  /** Whether a new process at the host's address has reported that it is starting. */
-  hasRestarted(copy: HostCopy): boolean {
-    return this.#hosts.get(hostKeyOfCopy(copy))?.restartedAt !== undefined;
-  }
-
-  /** Whether a restarted host's grace period for registering its ids is over. A crash loop does not extend it. */
-  isRestartGraceOver(copy: HostCopy): boolean {
-    const restartedAt = this.#hosts.get(hostKeyOfCopy(copy))?.restartedAt;
-    return restartedAt !== undefined && this.#now >= restartedAt + times.restartGraceMs;
+  /** When a new process at the host's address first reported that it is starting, if one has. */
+  restartedAt(copy: HostCopy): number | undefined {
+    return this.#hosts.get(hostKeyOfCopy(copy))?.restartedAt;
   }
 
   /** Waits for the host to respond, at most until about the given time. Resolves to whether it responded. */
