@@ -25,10 +25,10 @@ class History {
     this.nodes = new SimulatedNodes(seed, { replicas }, { latencyMs: { min: 2, max: 30 } });
   }
 
-  start(name = `node-${this.#started++}`): Promise<Disgover> {
+  start(name = `node-${this.#started++}`, listen = true): Promise<Disgover> {
     const identity = new Identity(this.nodes.runtime.randomBytes(32));
     const seeds = name === 'owner' ? [] : ['owner'];
-    return this.nodes.start(name, seeds, { id: identity.id, identity, ...signed() });
+    return this.nodes.start(name, seeds, { id: identity.id, identity, listen, ...signed() });
   }
 
   async register(host: 'owner' | 'rival'): Promise<void> {
@@ -53,9 +53,13 @@ class History {
       'the rival unregisters': () => this.unregister('rival'),
       'time passes': () => runtime.sleep(runtime.integer(180_000)),
       // Withdrawals are not handed to new holders, so nodes join only while the name has a contact.
+      'a node joins, and the rival registers at once': () =>
+        this.wanted.owner &&
+        this.start().then(() => this.register('rival').then(() => runtime.sleep(40_000))),
       'a node joins': () => this.wanted.owner && this.start().then(() => runtime.sleep(40_000)),
     };
-    const [title, act] = Object.entries(actions)[runtime.integer(7)] as [string, () => unknown];
+    const choices = Object.entries(actions);
+    const [title, act] = choices[runtime.integer(choices.length)] as [string, () => unknown];
     this.steps.push(title);
     await act();
   }
@@ -72,7 +76,12 @@ describe('a signed name that two keys register', () => {
   const seeds = Array.from({ length: sized(1, 8) }, (_, i) => i + 1);
   for (const seed of seeds)
     it(`stays with the first key, and passes to the other when it is free (seed ${seed})`, () => {
-      const [size, replicas] = seed % 4 === 0 ? [22, 3] : [3, 20];
+      const [size, replicas] = [
+        [22, 3],
+        [3, 20],
+        [5, 3],
+        [3, 20],
+      ][seed % 4] as [number, number];
       const history = new History(seed, replicas);
       const { nodes, wanted } = history;
       const story = async () => {
@@ -80,7 +89,7 @@ describe('a signed name that two keys register', () => {
         for (let i = 0; i < size; i++) await history.start();
         await nodes.runtime.sleep(40_000);
         await history.register('owner');
-        await history.start('rival');
+        await history.start('rival', seed % 3 !== 0);
         for (let i = 0; i < STEPS; i++) {
           await history.step();
           await history.expectEverywhere(wanted.owner);

@@ -68,6 +68,18 @@ export class Screening {
   }
 
   /**
+   * The refusal that holders would give our next version of a signed id, given the id's current version. We may never
+   * publish that version, but the admission function remembers one that passes. So it is called only if the arbiter
+   * prefers the current version.
+   */
+  refusalOfOwn(nextVersion: EncodedContact, currentVersion: EncodedContact): Refusal | undefined {
+    const { admission, arbitration } = this.#deps;
+    const isRefusalLikely =
+      admission?.isSigned(nextVersion.id) && arbitration.prefersStored(currentVersion, nextVersion);
+    return isRefusalLikely ? this.refusalOf(nextVersion, { known: currentVersion }) : undefined;
+  }
+
+  /**
    * Returns `ended` if the copy's host is dead or has lost the id to a claim. Otherwise the cluster, or another
    * plugin, may report the copy as `ended` or `doubtful`. `undefined` means that the copy seems current.
    */

@@ -51,6 +51,11 @@ export class ContactBuilder {
     return encoded;
   }
 
+  /** Whether the id looks like one that `read` picks in a group with signed contacts. */
+  hasRandomSignedId(input: EncodedContact): boolean {
+    return input.idBytes.length === SIGNED_RANDOM_ID_BYTES && nameIn(input.contact) === undefined;
+  }
+
   #warnOfMisplacedOptions(input: GivenContact): void {
     for (const { field, advice } of MISPLACED_OPTIONS) {
       if (!Object.hasOwn(input, field) || input[field] === undefined) continue;

@@ -43,11 +43,11 @@ import { Overlaps } from './calls/overlaps.js';
 import { type ClaimSettings, RegisterCall } from './calls/register-call.js';
 import { UnregisterCall } from './calls/unregister-call.js';
 import { ContactBuilder } from './contact-builder.js';
-import { DeferredRegistrations } from './deferred-registrations.js';
 import type { RegistrarDeps } from './deps.js';
 import { Publisher } from './publish/publisher.js';
 import { RelayedEntities } from './relayed-entities.js';
 import { RepublishTriggers } from './republish-triggers.js';
+import { SignedNames } from './signed-names.js';
 import { ExactVersions } from './versions.js';
 import { Winners } from './winners.js';
 
@@ -81,8 +81,8 @@ export class Registrar {
     const publisher = new Publisher(node, { relays, relayed, winners, overlaps });
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
     const calls = new CallQueue(runtime);
-    const deferred = new DeferredRegistrations(node);
-    const parts = { relays, builder, relayed, announcer, overlaps, winners, calls, deferred };
+    const signedNames = new SignedNames(node, builder);
+    const parts = { relays, builder, relayed, announcer, overlaps, winners, calls, signedNames };
     this.#deps = { self, contacts, reports, ...parts };
     this.winners = winners;
     this.#publisher = publisher;

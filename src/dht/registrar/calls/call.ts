@@ -10,16 +10,16 @@ import type { Relays } from '../../relay/relays.js';
 import type { Caller } from '../announce-queue.js';
 import type { Announcer } from '../announcer.js';
 import type { ContactBuilder } from '../contact-builder.js';
-import type { DeferredRegistrations } from '../deferred-registrations.js';
 import type { RegistrarDeps } from '../deps.js';
 import type { RelayedEntities } from '../relayed-entities.js';
+import type { SignedNames } from '../signed-names.js';
 import type { Winners } from '../winners.js';
 import type { Overlaps } from './overlaps.js';
 
 export interface CallDeps extends Pick<RegistrarDeps, 'self' | 'contacts' | 'reports'> {
   readonly calls: CallQueue;
   readonly overlaps: Overlaps;
-  readonly deferred: DeferredRegistrations;
+  readonly signedNames: SignedNames;
   readonly winners: Winners;
   readonly builder: ContactBuilder;
   readonly announcer: Announcer;

@@ -1,6 +1,6 @@
 // One call of `register`. It announces the contact. If the holders report a contact that the arbiter prefers, it
 // tries again with a newer version. A failed call rolls back a new registration, but keeps a contact that has
-// replaced an earlier one. A new registration is deferred if its signed name belongs to another key pair.
+// replaced an earlier one. If a signed name belongs to another key pair, see `signed-names.ts`.
 
 import type { RegisterOptions } from '../../../base/call-options.js';
 import type { Contact } from '../../../base/contracts/contact.js';
@@ -94,19 +94,23 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
 
   /** Like every step, returns the call's result, or `undefined` if the call now has to wait. */
   protected firstStep(): Contact | undefined {
-    this.deps.deferred.cancel(this.input.id);
+    const { self, relays, signedNames } = this.deps;
+    signedNames.stopWaiting(this.input.id);
     this.#overlap = this.deps.overlaps.begin(this.input.id);
     this.#sequenceNumber = this.#overlap.lastCallBegun;
-    if (!this.deps.self.isClientOnly) return this.#announceFirstVersion();
+    const ownerLookup = this.#isClaim ? undefined : signedNames.lookUpOwner(this.input);
     // A client-only node needs relays first, because the contact contains their addresses.
-    this.deps.relays.ensureRelays().then(
+    const relaysReady = self.isClientOnly ? relays.ensureRelays() : undefined;
+    const preparation = ownerLookup === undefined ? relaysReady : Promise.all([ownerLookup, relaysReady]);
+    if (preparation === undefined) return this.#announceFirstVersion();
+    preparation.then(
       () => this.onDone(),
       (error) => this.onAbort(error),
     );
     return undefined;
   }
 
-  /** Runs each time a wait ends: for relays, for an announce, or for the find that checks a conflict. */
+  /** Runs each time a wait ends: for the preparation, for an announce, or for the find that checks a conflict. */
   protected nextStep(): Contact | undefined {
     const announcedVersion = this.#lastAnnouncedVersion;
     if (announcedVersion === undefined) return this.#announceFirstVersion();
@@ -117,6 +121,11 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     }
     const mustWait = this.#startWinnerCheck(announcedVersion.id);
     return mustWait ? undefined : this.#currentContact(announcedVersion);
+  }
+
+  /** A claim finds the id's owner itself, and also handles a refusal itself. */
+  get #isClaim(): boolean {
+    return this.claimSettings !== undefined;
   }
 
   get #isUpdateOfClaim(): boolean {
@@ -156,7 +165,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   }
 
   /**
-   * Rolls back a new registration that has failed, or defers one that was refused. Also checks whether another
+   * Rolls back a new registration that has failed, or ends one that holders have refused. Also checks whether another
    * host's contact has displaced ours.
    */
   protected override cleanUp(outcome: Outcome): void {
@@ -165,7 +174,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     const { contacts, overlaps, winners } = this.deps;
     const { id } = overlap;
     const hasResolved = outcome === 'succeeded';
-    const isRefused = this.#isRefusedForOtherKey(overlap);
+    const isRefused = overlap.isTentative && overlap.belongsToOtherKey && !this.#isClaim;
     if (hasResolved && !isRefused) overlap.isTentative = false;
     if (!hasResolved && this.#failureNeedsRollback(overlap)) this.#rollBack(id);
     overlaps.end(overlap);
@@ -173,12 +182,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     winners.checkDisplacement(id, hasResolved && this.#hasStartedWinnerCheck && this.#isWinnerConfirmed);
     // A later call, or a listener of `displaced`, may have replaced or ended our registration.
     const isStillOurs = this.#hasMadeLatestChange && contacts.registrations.get(id) === registration;
-    if (hasResolved && isRefused && isStillOurs) this.#defer(id);
-  }
-
-  /** Whether the registration is new, and its name belongs to another key pair. A claim handles that case itself. */
-  #isRefusedForOtherKey(overlap: Overlap): boolean {
-    return overlap.isTentative && overlap.belongsToOtherKey && this.claimSettings === undefined;
+    if (hasResolved && isRefused && isStillOurs) this.#endAndWaitForName(id);
   }
 
   #failureNeedsRollback(overlap: Overlap): boolean {
@@ -209,9 +213,20 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     const isOverruledByLaterCall = overlap.lastCallApplied > this.#sequenceNumber;
     if (isOverruledByLaterCall) return this.#currentContact(firstVersion);
     this.#replacedVersion = contacts.registrations.get(id);
-    if (this.#replacedVersion === undefined) overlap.isTentative = true;
     overlap.lastCallApplied = this.#sequenceNumber;
+    if (this.#replacedVersion !== undefined) return this.#announce(firstVersion);
+    if (predecessor !== undefined && this.#isOfOtherKey(predecessor, firstVersion)) {
+      const isLatestCall = overlap.lastCallBegun === this.#sequenceNumber;
+      if (isLatestCall) this.#waitForName();
+      return this.deps.signedNames.reportRefusal(firstVersion, predecessor);
+    }
+    overlap.isTentative = true;
     return this.#announce(firstVersion);
+  }
+
+  #isOfOtherKey(knownVersion: EncodedContact, ourVersion: EncodedContact): boolean {
+    if (this.#isClaim) return false;
+    return this.deps.contacts.screening.refusalOfOwn(ourVersion, knownVersion)?.code === 'ID_KEY_MISMATCH';
   }
 
   /** The known contact that the new version must supersede. */
@@ -238,16 +253,22 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     this.#runInBackground(new UnregisterCall(this.deps, id, undefined));
   }
 
-  /** Ends the registration, and repeats this call when the name is free. */
-  #defer(id: ContactId): void {
+  /** Sends no withdrawal. It would also reach nodes beyond the holders, which would take our key for the owner's. */
+  #endAndWaitForName(id: ContactId): void {
+    const { contacts, relayed, announcer } = this.deps;
+    const withdrawal = undefined;
+    contacts.release(id, withdrawal);
+    relayed.forget(id);
+    announcer.withdraw(id, withdrawal, this);
+    this.#waitForName();
+  }
+
+  /** Repeats this call when the signed name is free. */
+  #waitForName(): void {
     const { deps, input, lifetimeSeconds } = this;
     const ttlMs = lifetimeSeconds === undefined ? limits.registrationMs : 1_000 * lifetimeSeconds;
-    // We send no withdrawal: it would also reach nodes beyond the holders, which would take our key for the owner's.
-    const withdrawal = undefined;
-    deps.contacts.release(id, withdrawal);
-    deps.relayed.forget(id);
-    deps.announcer.withdraw(id, withdrawal, this);
-    deps.deferred.add(id, ttlMs, () => this.#runInBackground(new RegisterCall(deps, input, { ttlMs })));
+    const register = () => this.#runInBackground(new RegisterCall(deps, input, { ttlMs }));
+    deps.signedNames.waitUntilFree(input.id, ttlMs, register);
   }
 
   /** Begins the call at once, and so before any of the application's calls that are still queued. */

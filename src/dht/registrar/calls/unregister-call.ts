@@ -52,7 +52,7 @@ export class UnregisterCall extends Call<boolean> {
    * Returns true if there is nothing to withdraw, or `undefined` to wait until the withdrawal is sent.
    */
   protected firstStep(): boolean | undefined {
-    const { contacts, builder, overlaps, deferred } = this.deps;
+    const { contacts, builder, overlaps, signedNames } = this.deps;
     const idOrContact = this.#idOrContact;
     if (idOrContact instanceof EncodedContact) return this.#withdraw(idOrContact, 'unlessOutdated');
     if (!isIdAlone(idOrContact)) return this.#withdraw(builder.readWithdrawal(idOrContact), 'unlessOutdated');
@@ -61,7 +61,7 @@ export class UnregisterCall extends Call<boolean> {
     if (ourContact !== undefined) return this.#withdraw(ourContact, 'always');
     // Nothing is registered yet, but an earlier call may be about to register the id, so prevent that.
     overlaps.overrule(id);
-    deferred.cancel(id);
+    signedNames.stopWaiting(id);
     return true;
   }
 
@@ -74,7 +74,7 @@ export class UnregisterCall extends Call<boolean> {
 
   /** Returns false if the registration stays, or `undefined` to wait until the withdrawal is sent. */
   #withdraw(contact: EncodedContact, condition: EndCondition): false | undefined {
-    this.deps.deferred.cancel(contact.id);
+    this.deps.signedNames.stopWaiting(contact.id);
     if (!endRegistration(this.deps, contact, condition, this)) return false;
     this.deps.overlaps.overrule(contact.id);
     return undefined;

@@ -1,0 +1,87 @@
+// Keeps this node from publishing a contact for a signed name that belongs to another key pair.
+//
+// A node accepts the first key that it sees for a name, and then refuses all others. So if our contact reached a node
+// that does not know the owner, such as a relay or a new holder, that node could no longer find the name. To avoid that:
+// 1. Before it first registers a name, `register` looks up the owner. If that has another key, nothing is published.
+// 2. A find does not show a name that was withdrawn, but is still reserved. If most holders then refuse our contact,
+//    `register` ends the registration at once.
+// 3. In both cases, the call is repeated when a find shows that the name has no contact. That find runs whenever a
+//    republish would have been due.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { AbortScope } from '../../base/runtime/abort.js';
+import type { Alarm } from '../../base/runtime/alarms.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { Semaphore } from '../../base/runtime/semaphore.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { reads } from '../lookup/reads.js';
+import type { ContactBuilder } from './contact-builder.js';
+import type { RegistrarDeps } from './deps.js';
+
+const REPUBLISHES_PER_LIFETIME = limits.registrationMs / limits.republishMs;
+
+export class SignedNames {
+  readonly #deps: RegistrarDeps;
+  readonly #builder: ContactBuilder;
+  // For each name that we wait for, the timer of the next find. Only the application limits their number.
+  readonly #waits = new LazyMap<ContactId, Alarm>();
+  readonly #findSlots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'signed names');
+
+  constructor(deps: RegistrarDeps, builder: ContactBuilder) {
+    this.#deps = deps;
+    this.#builder = builder;
+  }
+
+  /**
+   * Runs a find, which caches the owner's contact, unless the id cannot have an owner that we do not know of. Never
+   * rejects.
+   */
+  lookUpOwner(input: EncodedContact): Promise<unknown> | undefined {
+    const { admission, contacts, routing } = this.#deps;
+    const mayBeSigned = admission?.appliesTo(input.id);
+    if (!mayBeSigned || routing.size === 0 || this.#builder.hasRandomSignedId(input)) return undefined;
+    return contacts.latestVersion(input.id) === undefined ? this.#isFree(input.id) : undefined;
+  }
+
+  /** Tells the application that we have not published its contact. Returns the result of its `register` call. */
+  reportRefusal(ourVersion: EncodedContact, ownersVersion: EncodedContact): Contact {
+    const { self, contacts, reports } = this.#deps;
+    const { id } = ourVersion;
+    const isWithdrawn = contacts.held.tombstones.get(id) === ownersVersion;
+    reports.registrationRefused({ id, holder: self.contact.id, code: 'ID_KEY_MISMATCH' });
+    if (isWithdrawn) return ourVersion.contact;
+    reports.emitAndCount('displaced', { own: ourVersion.contact, standing: ownersVersion.contact });
+    return ownersVersion.contact;
+  }
+
+  /** Calls `register` once, when the name seems free. `ttlMs` is the lifetime of the refused registration. */
+  waitUntilFree(id: ContactId, ttlMs: number, register: () => void): void {
+    this.stopWaiting(id);
+    const wait = this.#deps.alarms.after(ttlMs / REPUBLISHES_PER_LIFETIME, async () => {
+      const isFree = await this.#isFree(id);
+      const hasStoppedWaiting = this.#waits.get(id) !== wait;
+      if (hasStoppedWaiting) return;
+      if (isFree) register();
+      else this.waitUntilFree(id, ttlMs, register);
+    });
+    this.#waits.set(id, wait);
+  }
+
+  /** Called when the id is registered or unregistered. */
+  stopWaiting(id: ContactId): void {
+    this.#waits.get(id)?.cancel();
+    this.#waits.delete(id);
+  }
+
+  /** Asks the holders. Resolves to false if the find fails. */
+  async #isFree(id: ContactId): Promise<boolean> {
+    const release = await this.#findSlots.acquire(new AbortScope());
+    return this.#deps.finder
+      .findCopy(id, reads.held)
+      .then((copy) => copy === undefined)
+      .catch(() => false)
+      .finally(release);
+  }
+}
