@@ -360,11 +360,13 @@ export class SilentHosts {
    * may yet register its ids, so we keep probing it and start the wait again.
    */
   #onProbeResult(host: SilentHost, confirmation: Confirmation): void {
-    if (confirmation.type !== 'silent') this.#forgetHostAndWakeClaims(host.key);
-    else if (confirmation.isStarting) {
-      host.silentSince = this.#now;
-      host.restartedAt ??= this.#now;
-    }
+    if (confirmation.type !== 'silent') return this.#forgetHostAndWakeClaims(host.key);
+    if (!confirmation.isStarting) return;
+    host.silentSince = this.#now;
+    host.restartedAt ??= this.#now;
+    // In a crash loop, the host is neither silent for long, nor up for long. So the claims must ask it right now.
+    const isInCrashLoop = this.#now >= host.restartedAt + times.restartGraceMs;
+    if (isInCrashLoop) for (const wake of host.waitingClaims) wake();
   }
 
   /** Wakes the waiting claims, which from now on have to check on the host with finds. */

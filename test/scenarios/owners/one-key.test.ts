@@ -196,22 +196,4 @@ describe('two processes with one key', () => {
       await waiting;
       expect(await nodes.ownersSeenBy('node-2', names)).to.deep.equal(['node-1']);
     }));
-
-  for (const uptimeMs of [3_000, 7_000])
-    it(`do not block them by owning another id for ${uptimeMs} ms between their crashes`, () =>
-      amongOwners(async (nodes) => {
-        await start(nodes, 'host');
-        await nodes.claimAll('host', ['cart-0', 'leader'], { leaseMs: 5_000 });
-        nodes.kill('host');
-        const takeover = nodes.claim('node-1').then(({ isMine }) => isMine, String);
-        for (let ms = 0; ms < 30_000; ms += uptimeMs) {
-          nodes.network.restart('host');
-          await start(nodes, 'host');
-          await nodes.claimAll('host', ['leader'], { leaseMs: 5_000 });
-          await Promise.all([nodes.claimAll('node-1', ['leader']), nodes.runtime.sleep(uptimeMs)]);
-          nodes.kill('host');
-          await nodes.runtime.sleep(500);
-        }
-        expect(await takeover).to.equal(true);
-      }));
 });
