@@ -93,6 +93,15 @@ export class Peers {
   }
 
   /**
+   * Offers a peer that we have dialled to the routing table, if we have dropped the request that we dialled it for. The
+   * peer's own request shows that it has accepted us, and it will not dial us while this session is open.
+   */
+  onFindNode(session: Session): void {
+    const isUnused = session.isDialled && !session.hasAnswered && session.pending.size === 0;
+    if (isUnused) this.#offerAfterAnswer(session);
+  }
+
+  /**
    * Remembers the peer if it says that it is joining. Returns a promise if our reply must wait until it can list
    * the peers that began to join earlier, or `undefined` if we may reply at once.
    */
@@ -147,13 +156,16 @@ export class Peers {
 
   /** Records that a peer has answered us. If the routing table may lack the peer, tries to add it. */
   onAnswered(target: DialTarget, session: Session): void {
-    if (this.#shouldOfferAfterAnswer(session)) {
-      session.hasAnswered = true;
-      this.#offerToTable(session);
-    }
+    this.#offerAfterAnswer(session);
     if (!(target instanceof EncodedContact)) return;
     this.#deps.routing.recordResponse(target);
     this.#restoreBridge(target);
+  }
+
+  #offerAfterAnswer(session: Session): void {
+    if (!this.#shouldOfferAfterAnswer(session)) return;
+    session.hasAnswered = true;
+    this.#offerToTable(session);
   }
 
   /** Called when a peer has answered. Returns whether to offer that peer to the routing table. */
