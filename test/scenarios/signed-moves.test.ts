@@ -97,6 +97,21 @@ describe('a new registration of a name that belongs to another key', () => {
 });
 
 describe('a signed contact', () => {
+  it('moves right after a burst of updates has pushed its `seq` ahead of the clock', async () => {
+    const nodes = new SimulatedNodes(1, { replicas: 3 }, { latencyMs: 5 });
+    await nodes.run(async () => {
+      await start(nodes, 8);
+      const hosts = [await startNode(nodes, 'left', ofOwner()), await startNode(nodes, 'right', ofOwner())];
+      for (let move = 0; move < 2; move++) {
+        const [from, to] = [hosts[move], hosts[1 - move]] as [Disgover, Disgover];
+        await Promise.all(Array.from({ length: 300 }, (_, data) => from.register({ id, data })));
+        await from.unregister(id);
+        await to.register({ id, data: 'moved' });
+        await everybodyFinds(nodes, 'moved');
+      }
+    });
+  });
+
   for (const [clocks, aheadMs] of Object.entries({ 'are right': 0, 'differ by a year': YEAR })) {
     it(`follows its entity between live nodes of one owner whose clocks ${clocks}`, async () => {
       const nodes = new SimulatedNodes(31);

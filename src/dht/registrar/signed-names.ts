@@ -15,12 +15,14 @@ import { AbortScope } from '../../base/runtime/abort.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { reads } from '../lookup/reads.js';
 import type { ContactBuilder } from './contact-builder.js';
 import type { RegistrarDeps } from './deps.js';
 
 const REPUBLISHES_PER_LIFETIME = limits.registrationMs / limits.republishMs;
+const CLOCK_CATCH_UP_MS = 1_000;
 
 export class SignedNames {
   readonly #deps: RegistrarDeps;
@@ -67,6 +69,14 @@ export class SignedNames {
       else this.waitUntilFree(id, ttlMs, register);
     });
     this.#waits.set(id, wait);
+  }
+
+  /**
+   * Waits for the clock to catch up. A signed version is numbered by the time in milliseconds, but always above the
+   * last one, so a burst of updates runs ahead of the clock. The name's next host may not know those versions.
+   */
+  awaitClock(): Promise<void> {
+    return sleep(this.#deps.options.runtime, CLOCK_CATCH_UP_MS);
   }
 
   /** Called when the id is registered or unregistered. */

@@ -1,7 +1,9 @@
 // Orders concurrent calls for one id: the last call wins.
 
+import type { FaultCode } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 
 /** The concurrent calls of `register` for one id. */
 export interface Overlap {
@@ -16,8 +18,8 @@ export interface Overlap {
    * registration is rolled back.
    */
   isTentative: boolean;
-  /** Whether most holders have refused the contact, because its signed name belongs to another key pair. */
-  belongsToOtherKey: boolean;
+  /** The last version that most holders have refused, and why. */
+  refusal: { readonly version: EncodedContact; readonly code: FaultCode } | undefined;
 }
 
 export class Overlaps {
@@ -37,7 +39,7 @@ export class Overlaps {
       lastCallBegun: 0,
       lastCallApplied: 0,
       isTentative: false,
-      belongsToOtherKey: false,
+      refusal: undefined,
     };
     if (overlap.runningCalls === 0) this.#byId.set(id, overlap);
     overlap.runningCalls++;
@@ -54,10 +56,10 @@ export class Overlaps {
     return this.#byId.has(id);
   }
 
-  /** Tells the running calls for the id, if any, that most holders know another key pair as its owner. */
-  onBelongsToOtherKey(id: ContactId): void {
-    const overlap = this.#byId.get(id);
-    if (overlap !== undefined) overlap.belongsToOtherKey = true;
+  /** Tells the running calls for the id, if any, that most holders have refused this version. */
+  onRefused(version: EncodedContact, code: FaultCode): void {
+    const overlap = this.#byId.get(version.id);
+    if (overlap !== undefined) overlap.refusal = { version, code };
   }
 
   /** Called when the id is unregistered. Stops earlier `register` calls from registering it again. */

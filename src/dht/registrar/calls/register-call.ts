@@ -119,6 +119,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
       this.claimSettings?.assertMayChange?.();
       return this.#announce(newerVersion);
     }
+    if (this.#isBehindWithdrawnVersion(announcedVersion)) return this.#signAgainLater();
     const mustWait = this.#startWinnerCheck(announcedVersion.id);
     return mustWait ? undefined : this.#currentContact(announcedVersion);
   }
@@ -134,6 +135,20 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
 
   #mayRetry(): boolean {
     return this.#hasMadeLatestChange && this.#attempts < MAX_ATTEMPTS && !this.#isUpdateOfClaim;
+  }
+
+  /** Whether holders have seen a later signed version, which they cannot show us because it has been withdrawn. */
+  #isBehindWithdrawnVersion(announcedVersion: EncodedContact): boolean {
+    const { refusal } = this.#overlap as Overlap;
+    const isStale = refusal?.version === announcedVersion && refusal.code === 'STALE_SEQ';
+    if (!isStale || this.#isClaim || !this.#mayRetry()) return false;
+    return this.deps.contacts.registrations.rival(announcedVersion.id) === undefined;
+  }
+
+  /** Starts over when the clock may have passed the withdrawn version. */
+  #signAgainLater(): undefined {
+    this.#lastAnnouncedVersion = undefined;
+    void this.deps.signedNames.awaitClock().then(() => this.onDone());
   }
 
   /** Starts a find to check that a conflicting contact is still registered. Returns false if none is needed. */
@@ -174,7 +189,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     const { contacts, overlaps, winners } = this.deps;
     const { id } = overlap;
     const hasResolved = outcome === 'succeeded';
-    const isRefused = overlap.isTentative && overlap.belongsToOtherKey && !this.#isClaim;
+    const isRefused = overlap.isTentative && overlap.refusal?.code === 'ID_KEY_MISMATCH' && !this.#isClaim;
     if (hasResolved && !isRefused) overlap.isTentative = false;
     if (!hasResolved && this.#failureNeedsRollback(overlap)) this.#rollBack(id);
     overlaps.end(overlap);

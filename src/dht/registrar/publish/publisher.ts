@@ -301,7 +301,9 @@ export class Publisher {
 
   /** Holders have rejected this version. Tells our `register` calls or our claim, if that still applies. */
   #onRejected(rejectedVersion: EncodedContact, code: FaultCode): void {
-    if (code === 'ID_KEY_MISMATCH') return this.#overlaps.onBelongsToOtherKey(rejectedVersion.id);
+    this.#overlaps.onRefused(rejectedVersion, code);
+    // A claim gets this code from `#reportRefusal`, which does not end an established claim.
+    if (code === 'ID_KEY_MISMATCH') return;
     const { contacts, claims } = this.#deps;
     const currentVersion = contacts.registrations.get(rejectedVersion.id);
     const isSameVersion = currentVersion === rejectedVersion;
