@@ -26,6 +26,7 @@ export interface LocatorDeps {
 export type MayTry = (hint: Contact) => boolean;
 
 const REMEMBERED_OWNERS = 20_000;
+const REMEMBERED_CLAIMS = 1_000;
 /**
  * Only a claim starts the wait for a dead owner, so a late hint is given up. But a claim costs several times as much,
  * and in a busy group all hints are late. One claim starts that wait for all actors of the owner. So only one hint is
@@ -40,6 +41,8 @@ export class Locator {
   /** The last known owner of each name. It is `undefined` if that owner has turned out to be wrong. */
   readonly owners = new LatestMap<string, Contact | undefined>(REMEMBERED_OWNERS);
   readonly #deps: LocatorDeps;
+  /** The last claim of each name that has timed out. */
+  readonly #undecided = new LatestMap<string, { error: DisgoverError; at: number }>(REMEMBERED_CLAIMS);
   #gaveUpAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: LocatorDeps) {
@@ -59,9 +62,25 @@ export class Locator {
     // If another call has begun to start the actor meanwhile, the hint may be this very host.
     const next = activations.changeOf(name) ?? hinted;
     if (next === undefined && !activations.takesActors) return otherHosts.pick();
-    const owner = await (next ?? activations.start(name));
+    const owner = await Promise.resolve(next ?? activations.start(name)).catch((error) =>
+      this.#noteIfUndecided(name, error),
+    );
     if (owner !== undefined) this.owners.set(name, owner);
     return owner;
+  }
+
+  /** Calls share a claim, but not its deadline. Those that still have time claim again. @throws any other error. */
+  #noteIfUndecided(name: string, error: unknown): undefined {
+    if (!(error instanceof DisgoverError) || error.code !== 'ERR_CLAIM_UNDECIDED') throw error;
+    this.#undecided.set(name, { error, at: this.#deps.node.runtime.now() });
+  }
+
+  /** An undecided claim says more about the cause than a plain timeout does. */
+  #timeoutError(name: string, since: number): DisgoverError {
+    const undecided = this.#undecided.get(name);
+    if (undecided !== undefined && undecided.at > since) return undecided.error;
+    const { timeoutMs } = this.#deps.settings;
+    return new DisgoverError('TIMEOUT', `the actor ${quote(name)} was not reached in ${timeoutMs} ms`);
   }
 
   forget(name: string, owner: Contact): void {
@@ -79,8 +98,7 @@ export class Locator {
     const { maxWaiting, timeoutMs } = this.#deps.settings;
     if (this.waiting >= maxWaiting)
       throw new DisgoverError('BUSY', `${maxWaiting} calls wait for their actors`);
-    const reason = () =>
-      new DisgoverError('TIMEOUT', `the actor ${quote(name)} was not reached in ${timeoutMs} ms`);
+    const reason = () => this.#timeoutError(name, since);
     const ms = since + timeoutMs - runtime.now();
     if (ms <= 0) throw reason();
     this.waiting++;

@@ -31,6 +31,25 @@ function withThreeHosts(
   });
 }
 
+describe('a call whose claim stays undecided', () => {
+  function afterPauseOfOthers(pauseMs: number, check: (outcome: unknown) => void) {
+    return withThreeHosts(1, async ([caller, ...others], runtime) => {
+      for (const { process } of others) runtime.setTimer(pauseMs, process.pause());
+      const first = caller.rooms.locate('x').catch(() => {});
+      await runtime.sleep(8_000);
+      const second = caller.rooms.locate('x');
+      check(await second.catch(({ code }) => code));
+      await Promise.all([first, runtime.sleep(pauseMs)]);
+    });
+  }
+
+  it('claims again while it has time', () =>
+    afterPauseOfOthers(17_000, (outcome) => expect(outcome).to.have.property('isMine', true)));
+
+  it("fails with the claim's error when its time is up", () =>
+    afterPauseOfOthers(29_000, (outcome) => expect(outcome).to.equal('ERR_CLAIM_UNDECIDED')));
+});
+
 describe('a host that pauses in the middle of a claim', () => {
   for (const pauseAtMs of [32, 42, 52])
     it(`and loses the name leaves it free for the next activation (paused after ${pauseAtMs} ms)`, () =>
