@@ -79,6 +79,20 @@ describe('a new registration of a name that belongs to another key', () => {
     });
   }
 
+  it('takes a round trip each time that a listener of `displaced` repeats it', async () => {
+    const nodes = new SimulatedNodes(1, {}, { latencyMs: 10 });
+    await nodes.run(async () => {
+      await ownerAndLatecomer(nodes, 0);
+      const latecomer = nodes.get('latecomer');
+      let attempts = 0;
+      const register = () => void (++attempts < 100 && latecomer.register({ id }).catch(() => {}));
+      latecomer.on('displaced', register);
+      register();
+      await nodes.runtime.sleep(1_000);
+      expect(attempts).to.be.within(2, 51);
+    });
+  });
+
   for (const [title, act, data] of [
     ['gets the name when that has expired', () => {}, 'latecomer'],
     ['gets it with its latest data', (node) => node.register({ id, data: 2 }, { ttlMs: 60_000 }), 2],

@@ -44,7 +44,7 @@ export class SignedNames {
     const { admission, contacts, routing } = this.#deps;
     const mayBeSigned = admission?.appliesTo(input.id);
     if (!mayBeSigned || routing.size === 0 || this.#builder.hasRandomSignedId(input)) return undefined;
-    return contacts.latestVersion(input.id) === undefined ? this.#isFree(input.id) : undefined;
+    return contacts.latestVersion(input.id) === undefined ? this.isFree(input.id) : undefined;
   }
 
   /** Tells the application that we have not published its contact. Returns the result of its `register` call. */
@@ -62,7 +62,7 @@ export class SignedNames {
   waitUntilFree(id: ContactId, ttlMs: number, register: () => void): void {
     this.stopWaiting(id);
     const wait = this.#deps.alarms.after(ttlMs / REPUBLISHES_PER_LIFETIME, async () => {
-      const isFree = await this.#isFree(id);
+      const isFree = await this.isFree(id);
       const hasStoppedWaiting = this.#waits.get(id) !== wait;
       if (hasStoppedWaiting) return;
       if (isFree) register();
@@ -85,8 +85,8 @@ export class SignedNames {
     this.#waits.delete(id);
   }
 
-  /** Asks the holders. Resolves to false if the find fails. */
-  async #isFree(id: ContactId): Promise<boolean> {
+  /** Asks the holders, and caches their answer. Resolves to false if the find fails. */
+  async isFree(id: ContactId): Promise<boolean> {
     const release = await this.#findSlots.acquire(new AbortScope());
     return this.#deps.finder
       .findCopy(id, reads.held)

@@ -66,6 +66,8 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   /** Set once the call has started a find to check whether a conflicting contact is still registered. */
   #hasStartedWinnerCheck = false;
   #isWinnerConfirmed = false;
+  /** The find for the owner of a signed name, once it has started. */
+  #ownerLookup: Promise<unknown> | undefined;
 
   constructor(
     deps: CallDeps,
@@ -99,6 +101,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     this.#overlap = this.deps.overlaps.begin(this.input.id);
     this.#sequenceNumber = this.#overlap.lastCallBegun;
     const ownerLookup = this.#isClaim ? undefined : signedNames.lookUpOwner(this.input);
+    this.#ownerLookup = ownerLookup;
     // A client-only node needs relays first, because the contact contains their addresses.
     const relaysReady = self.isClientOnly ? relays.ensureRelays() : undefined;
     const preparation = ownerLookup === undefined ? relaysReady : Promise.all([ownerLookup, relaysReady]);
@@ -230,13 +233,22 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     this.#replacedVersion = contacts.registrations.get(id);
     overlap.lastCallApplied = this.#sequenceNumber;
     if (this.#replacedVersion !== undefined) return this.#announce(firstVersion);
-    if (predecessor !== undefined && this.#isOfOtherKey(predecessor, firstVersion)) {
-      const isLatestCall = overlap.lastCallBegun === this.#sequenceNumber;
-      if (isLatestCall) this.#waitForName();
-      return this.deps.signedNames.reportRefusal(firstVersion, predecessor);
-    }
+    if (predecessor !== undefined && this.#isOfOtherKey(predecessor, firstVersion))
+      return this.#giveWayToOwner(firstVersion, predecessor);
     overlap.isTentative = true;
     return this.#announce(firstVersion);
+  }
+
+  /** Ends the call without publishing, unless the holders must first confirm what we know of the name's owner. */
+  #giveWayToOwner(ourVersion: EncodedContact, ownersVersion: EncodedContact): Contact | undefined {
+    const { signedNames } = this.deps;
+    if (this.#ownerLookup === undefined) {
+      this.#ownerLookup = signedNames.isFree(ourVersion.id).then(() => this.onDone());
+      return undefined;
+    }
+    const isLatestCall = this.#overlap?.lastCallBegun === this.#sequenceNumber;
+    if (isLatestCall) this.#waitForName();
+    return signedNames.reportRefusal(ourVersion, ownersVersion);
   }
 
   #isOfOtherKey(knownVersion: EncodedContact, ourVersion: EncodedContact): boolean {
