@@ -81,7 +81,7 @@ export class Registrar {
     const publisher = new Publisher(node, { relays, relayed, winners, overlaps });
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
     const calls = new CallQueue(runtime);
-    const signedNames = new SignedNames(node, builder);
+    const signedNames = new SignedNames(node, builder, winners);
     const parts = { relays, builder, relayed, announcer, overlaps, winners, calls, signedNames };
     this.#deps = { self, contacts, reports, ...parts };
     this.winners = winners;

@@ -11,15 +11,13 @@
 import type { Contact } from '../../base/contracts/contact.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
-import { AbortScope } from '../../base/runtime/abort.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import { Semaphore } from '../../base/runtime/semaphore.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { reads } from '../lookup/reads.js';
 import type { ContactBuilder } from './contact-builder.js';
 import type { RegistrarDeps } from './deps.js';
+import type { Winners } from './winners.js';
 
 const REPUBLISHES_PER_LIFETIME = limits.registrationMs / limits.republishMs;
 const CLOCK_CATCH_UP_MS = 1_000;
@@ -27,13 +25,14 @@ const CLOCK_CATCH_UP_MS = 1_000;
 export class SignedNames {
   readonly #deps: RegistrarDeps;
   readonly #builder: ContactBuilder;
+  readonly #winners: Winners;
   // For each name that we wait for, the timer of the next find. Only the application limits their number.
   readonly #waits = new LazyMap<ContactId, Alarm>();
-  readonly #findSlots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'signed names');
 
-  constructor(deps: RegistrarDeps, builder: ContactBuilder) {
+  constructor(deps: RegistrarDeps, builder: ContactBuilder, winners: Winners) {
     this.#deps = deps;
     this.#builder = builder;
+    this.#winners = winners;
   }
 
   /**
@@ -44,7 +43,9 @@ export class SignedNames {
     const { admission, contacts, routing } = this.#deps;
     const mayBeSigned = admission?.appliesTo(input.id);
     if (!mayBeSigned || routing.size === 0 || this.#builder.hasRandomSignedId(input)) return undefined;
-    return contacts.latestVersion(input.id) === undefined ? this.isFree(input.id) : undefined;
+    return contacts.latestVersion(input.id) === undefined
+      ? this.#winners.readFromHolders(input.id)
+      : undefined;
   }
 
   /** Tells the application that we have not published its contact. Returns the result of its `register` call. */
@@ -62,7 +63,7 @@ export class SignedNames {
   waitUntilFree(id: ContactId, ttlMs: number, register: () => void): void {
     this.stopWaiting(id);
     const wait = this.#deps.alarms.after(ttlMs / REPUBLISHES_PER_LIFETIME, async () => {
-      const isFree = await this.isFree(id);
+      const isFree = (await this.#winners.readFromHolders(id)) === undefined;
       const hasStoppedWaiting = this.#waits.get(id) !== wait;
       if (hasStoppedWaiting) return;
       if (isFree) register();
@@ -83,15 +84,5 @@ export class SignedNames {
   stopWaiting(id: ContactId): void {
     this.#waits.get(id)?.cancel();
     this.#waits.delete(id);
-  }
-
-  /** Asks the holders, and caches their answer. Resolves to false if the find fails. */
-  async isFree(id: ContactId): Promise<boolean> {
-    const release = await this.#findSlots.acquire(new AbortScope());
-    return this.#deps.finder
-      .findCopy(id, reads.held)
-      .then((copy) => copy === undefined)
-      .catch(() => false)
-      .finally(release);
   }
 }

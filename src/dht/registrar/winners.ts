@@ -151,11 +151,15 @@ export class Winners {
     return set !== undefined && this.#deps.arbitration.decide(set, subset) === set;
   }
 
-  /** Learns the holders' best contact for the id, without asking its host to confirm it. Never rejects. */
-  async readFromHolders(id: ContactId): Promise<void> {
+  /**
+   * Learns the holders' best contact for the id, without asking its host to confirm it. Resolves to 'failed' instead
+   * of rejecting.
+   */
+  async readFromHolders(id: ContactId): Promise<Copy | undefined | 'failed'> {
     const release = await this.#findSlots.acquire(new AbortScope());
-    await this.#deps.finder.findCopy(id, reads.held).catch(() => {});
+    const result = await this.#deps.finder.findCopy(id, reads.held).catch(() => 'failed' as const);
     release();
+    return result;
   }
 
   /** Runs a find for the id. Resolves to whether it has confirmed a contact that supersedes ours. */

@@ -241,9 +241,9 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
 
   /** Ends the call without publishing, unless the holders must first confirm what we know of the name's owner. */
   #giveWayToOwner(ourVersion: EncodedContact, ownersVersion: EncodedContact): Contact | undefined {
-    const { signedNames } = this.deps;
+    const { signedNames, winners } = this.deps;
     if (this.#ownerLookup === undefined) {
-      this.#ownerLookup = signedNames.isFree(ourVersion.id).then(() => this.onDone());
+      this.#ownerLookup = winners.readFromHolders(ourVersion.id).then(() => this.onDone());
       return undefined;
     }
     const isLatestCall = this.#overlap?.lastCallBegun === this.#sequenceNumber;

@@ -56,8 +56,9 @@ export async function announce(
   const refusedBy = new Map<FaultCode, EncodedContact>();
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => {
     refusedBy.set(fault, holder);
-    if (fault === 'STALE_SEQ' && !isResend) answers.handleOutdated(ourContact, fault);
-    if (fault === 'ID_KEY_MISMATCH') answers.handleOtherKey(ourContact);
+    const isOutdated = fault === 'STALE_SEQ' && !isResend;
+    const isOfOtherKey = fault === 'ID_KEY_MISMATCH' && deps.admission?.appliesTo(ourContact.id);
+    if (isOutdated || isOfOtherKey) answers.handleRejection(ourContact, fault);
   };
   const onResponse = (response: Nodes, holder: EncodedContact) =>
     answers.handleSingle(response, holder, ourContact);
