@@ -69,7 +69,10 @@ export class Locator {
     return owner;
   }
 
-  /** Calls share a claim, but not its deadline. Those that still have time claim again. @throws any other error. */
+  /**
+   * All calls for a name wait for one claim. If that times out, the calls that still have time start another, so its
+   * error is only remembered. @throws any other error.
+   */
   #noteIfUndecided(name: string, error: unknown): undefined {
     if (!(error instanceof DisgoverError) || error.code !== 'ERR_CLAIM_UNDECIDED') throw error;
     this.#undecided.set(name, { error, at: this.#deps.node.runtime.now() });

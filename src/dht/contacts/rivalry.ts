@@ -11,7 +11,8 @@
 // since, so the application hears nothing while the registration is only challenged. A rival that is a merge
 // includes our contact, and never displaces it.
 //
-// Invariant: the `displaced` event fires exactly when a confirmation moves a registration to `displaced`.
+// Invariant: a registration gets the `displaced` event exactly when a confirmation moves it to `displaced`. The event
+// also fires for a contact that is never registered because another key has its name (`registrar/signed-names.ts`).
 
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Copy } from './copy.js';

@@ -7,6 +7,9 @@
 //    `register` ends the registration at once.
 // 3. In both cases, the call is repeated when a find shows that the name has no contact. That find runs whenever a
 //    republish would have been due.
+//
+// Invariant: a new registration is never published while this node knows a contact or a withdrawal by another key. If
+// it knows neither, because the find was cut off or two keys register at once, the contact can still spread.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -36,8 +39,8 @@ export class SignedNames {
   }
 
   /**
-   * Runs a find, which caches the owner's contact, unless the id cannot have an owner that we do not know of. Never
-   * rejects.
+   * Runs a find, which caches the owner's contact. Returns `undefined` if no find is needed: the id is unsigned or
+   * random, we know a version of it already, or we have no node to ask. Never rejects.
    */
   lookUpOwner(input: EncodedContact): Promise<unknown> | undefined {
     const { admission, contacts, routing } = this.#deps;

@@ -126,6 +126,7 @@ export class Session implements RequestChannel {
   hasProvedKey = false;
   /** Whether the peer ended the session because its node is closing. */
   isGoodbye = false;
+  /** Whether the peer has shown that it accepts us, by a response or by a request of its own. */
   hasAnswered = false;
   /** The nonce of an incoming HELLO that claims our own id. If we sent it, we have dialled ourselves. */
   selfDialNonce: Uint8Array | undefined;
