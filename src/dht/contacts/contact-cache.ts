@@ -1,72 +1,71 @@
 // Caches the results of finds. An entry never outlives the replica that it came from.
 
-import { LRUCache } from 'lru-cache';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Copy } from './copy.js';
 
 export class ContactCache {
-  readonly #clockOptions: { readonly perf: { readonly now: () => number }; readonly ttlResolution: 0 };
-  // Holds at most limits.cacheEntries results. Created on first use, to save memory (bench: `memory`).
-  #found: LRUCache<ContactId, Copy> | undefined;
-  // The negative cache: ids that were not found, at most limits.misses. Created on first use.
-  #notFound: LRUCache<ContactId, true> | undefined;
+  readonly #now: () => number;
+  // The least recently used entry makes room for a new one.
+  readonly #found = new LatestMap<ContactId, { readonly copy: Copy; readonly until: number }>(
+    limits.cacheEntries,
+  );
+  // The negative cache: when each id was not found.
+  readonly #notFound = new LatestMap<ContactId, number>(limits.misses);
 
   constructor(now: () => number) {
-    // With a `ttlResolution` above 0, LRUCache would start real timers, which bypass the runtime's clock.
-    this.#clockOptions = { perf: { now }, ttlResolution: 0 };
+    this.#now = now;
   }
 
   get size(): number {
-    return this.#found?.size ?? 0;
+    return this.#found.size;
   }
 
   get notFoundCount(): number {
-    return this.#notFound?.size ?? 0;
+    return this.#notFound.size;
   }
 
   get(id: ContactId): Copy | undefined {
-    return this.#found?.get(id);
+    const entry = this.#found.get(id);
+    if (entry === undefined) return undefined;
+    if (entry.until < this.#now()) return void this.#found.delete(id);
+    this.#found.set(id, entry);
+    return entry.copy;
   }
 
   /** Replaces the id's entry. The new one lasts for `maxMs`, or until the copy expires if that is sooner. */
   set(copy: Copy, maxMs: number): void {
     const { id } = copy.contact;
+    const now = this.#now();
+    const until = Math.min(copy.expiresAt, now + maxMs);
     this.delete(id);
-    const ttl = Math.ceil(Math.min(copy.expiresAt - this.#clockOptions.perf.now(), maxMs));
-    if (ttl <= 0) return;
-    // Limit the entries with `maxSize`, because the option `max` would allocate room for all of them at once.
-    this.#found ??= new LRUCache({
-      ...this.#clockOptions,
-      maxSize: limits.cacheEntries,
-      sizeCalculation: () => 1,
-    });
-    this.#found.set(id, copy, { ttl });
+    if (until > now) this.#found.set(id, { copy, until });
   }
 
   delete(id: ContactId): void {
-    this.#found?.delete(id);
-    this.#notFound?.delete(id);
+    this.#found.delete(id);
+    this.#notFound.delete(id);
   }
 
   /** Drops the contacts of a host that is gone, because other hosts may have registered its ids since. */
   forgetHost(host: EncodedContact): void {
-    for (const [id, { contact }] of [...(this.#found?.entries() ?? [])])
-      if (haveSameAddresses(contact, host)) this.#found?.delete(id);
+    for (const [id, { copy }] of this.#found)
+      if (haveSameAddresses(copy.contact, host)) this.#found.delete(id);
   }
 
   /** Caches a "not found" for the id. */
   setNotFound(id: ContactId): void {
-    this.#notFound ??= new LRUCache({ ...this.#clockOptions, max: limits.misses, ttl: limits.missMs });
-    this.#notFound.set(id, true);
+    this.#notFound.set(id, this.#now());
   }
 
   /** Whether the cache has a "not found" for the id that is younger than `maxAgeMs`. */
   hasNotFound(id: ContactId, maxAgeMs = Number.POSITIVE_INFINITY): boolean {
-    if (!this.#notFound?.has(id)) return false;
-    const ageMs = limits.missMs - this.#notFound.getRemainingTTL(id);
-    return ageMs < maxAgeMs;
+    const missedAt = this.#notFound.get(id);
+    if (missedAt === undefined) return false;
+    const ageMs = this.#now() - missedAt;
+    return ageMs <= limits.missMs && ageMs < maxAgeMs;
   }
 }

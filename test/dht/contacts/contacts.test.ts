@@ -15,7 +15,6 @@ import { idOf } from '../../support/ids.js';
 import { type Observation, observe, served } from '../../support/observe.js';
 
 const HOUR = limits.registrationMs;
-// Not 0, which lru-cache takes for no time at all.
 const START = 1_000_000;
 const own = encodedNodeOf('own');
 const host = encodedNodeOf('host');

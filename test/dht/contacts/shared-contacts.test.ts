@@ -25,7 +25,6 @@ const part = ({ contact: { transport } }: EncodedContact, ...workers: readonly s
   EncodedContact.from({ id, transport, vectorClock: 0, data: { workers } });
 
 class Node {
-  // Not 0, which lru-cache takes for no time at all.
   now = 1_000_000;
   readonly contacts: Contacts;
 
