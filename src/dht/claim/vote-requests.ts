@@ -1,18 +1,16 @@
-// Asks voters to reserve ids. Concurrent claims share one FIND-NODE request to each voter.
+// Asks voters to reserve ids. The ballots of one group (`pacer.ts`) share one FIND-NODE request to each voter.
 
 import { type DisgoverError, isConnectionRefused } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import { microtask } from '../../base/microtask.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import { sleep } from '../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { batchesOf } from '../../base/wire/frames.js';
 import type { Nodes, Reserve, Vote } from '../../base/wire/messages.js';
 import type { NodeDeps } from '../deps.js';
 
-export interface VoteRequestsDeps extends Pick<NodeDeps, 'options' | 'findNode'> {
-  readonly claims: { readonly size: number };
-}
+export type VoteRequestsDeps = Pick<NodeDeps, 'findNode'>;
 
 /** A node's vote, or why there is none. `gone`: the node refuses connections, or another node has its address. */
 export type Answer = (Vote & Pick<Nodes, 'isNew' | 'unsure'>) | 'gone' | 'silent';
@@ -35,7 +33,7 @@ const NO_VOTE: Vote = Object.freeze({ verdict: 'abstains', knowsCloser: false, s
 
 export class VoteRequests {
   readonly #deps: VoteRequestsDeps;
-  // Only running claims add to these queues, which are emptied within a turn of the event loop.
+  // Only running claims add to these queues, which are emptied in the next microtask.
   readonly #queuesByVoter = new LazyMap<ContactId, VoterQueue>();
 
   constructor(deps: VoteRequestsDeps) {
@@ -44,17 +42,10 @@ export class VoteRequests {
 
   /** Adds the request to the next batch for this voter. */
   enqueue(voter: EncodedContact, request: VoteRequest): void {
-    if (this.#queuesByVoter.size === 0) this.#scheduleFlush();
+    if (this.#queuesByVoter.size === 0) microtask(() => this.#flush());
     const queue = this.#queuesByVoter.get(voter.id);
     if (queue === undefined) this.#queuesByVoter.set(voter.id, { voter, requests: [request] });
     else queue.requests.push(request);
-  }
-
-  #scheduleFlush(): void {
-    const { options, claims } = this.#deps;
-    // If other claims are running, wait a turn of the event loop so that their requests can join the batch.
-    const delay = claims.size > 1 ? sleep(options.runtime, 0) : Promise.resolve();
-    void delay.then(() => this.#flush());
   }
 
   #flush(): void {

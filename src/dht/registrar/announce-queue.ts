@@ -18,7 +18,7 @@ import { KeyOrder } from './sweep/key-order.js';
 export interface AnnounceQueueDeps {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
-  readonly publisher: Pick<Publisher, 'isWorthSweeping' | 'hasNodes'>;
+  readonly publisher: Pick<Publisher, 'isWorthSweeping' | 'hasNodes' | 'isShareable'>;
   /** Sends one id to its holders. If it rejects, the id counts as unacknowledged. */
   readonly send: (id: ContactId, signal: Abortable) => Promise<AckLevel>;
   /** Sends many ids, and may reject. Ids that it does not report to `onSwept` count as unacknowledged. */
@@ -53,13 +53,16 @@ const SWEEP_DELAY_MS = 50;
 /** If the queue grows by this many ids within SWEEP_DELAY_MS, sending is delayed again to collect more. */
 const FAST_GROWTH_IDS = 1_000;
 
+/** Claimed ids share their requests, so more of them may be sent at once. Beyond this many, a sweep takes them. */
+const SHARED_AT_ONCE = 256;
+
 export class AnnounceQueue {
   readonly #deps: AnnounceQueueDeps;
   /** Aborts the work on many ids: running sweeps, and ids that are still being enqueued. */
   #bulkWorkScope = new AbortScope();
   /** Ids whose send has not started. At most one entry per registration or withdrawal. */
   #queuedIds: CallersById = new LazyMap();
-  // Ids that are being sent one by one. At most limits.announcesAtOnce entries.
+  // Ids that are being sent one by one. At most SHARED_AT_ONCE entries.
   readonly #singleSends = new LazyMap<ContactId, SingleSend>();
   // Ids of the running sweep. At most KeyOrder.maxItems entries.
   #idsInSweep: CallersById = new LazyMap();
@@ -118,14 +121,22 @@ export class AnnounceQueue {
   /** Starts as many queued ids as the limits allow. */
   startSends(): void {
     if (this.#isClosed || !this.#deps.publisher.hasNodes()) return;
-    if (this.#deps.publisher.isWorthSweeping(this.#queuedIds.size)) return this.#scheduleSweep();
-    for (const [id, callers] of this.#queuedIds) {
+    const { publisher } = this.#deps;
+    if (this.#queuedIds.size + this.#singleSends.size <= SHARED_AT_ONCE)
+      for (const id of this.#queuedIds.keys()) if (publisher.isShareable(id)) this.#startSingle(id);
+    if (publisher.isWorthSweeping(this.#queuedIds.size)) return this.#scheduleSweep();
+    for (const id of this.#queuedIds.keys()) {
       if (this.#singleSends.size >= limits.announcesAtOnce) return;
-      // An id has only one send at a time, so it stays queued until its running send has ended.
-      if (this.#singleSends.has(id) || this.#idsInSweep.has(id)) continue;
-      this.#queuedIds.delete(id);
-      void this.#sendSingle(id, callers);
+      this.#startSingle(id);
     }
+  }
+
+  #startSingle(id: ContactId): void {
+    // An id has only one send at a time, so it stays queued until its running send has ended.
+    if (this.#singleSends.has(id) || this.#idsInSweep.has(id)) return;
+    const callers = this.#queuedIds.get(id);
+    this.#queuedIds.delete(id);
+    void this.#sendSingle(id, callers);
   }
 
   /** Waits for a microtask first, so that ids enqueued in one synchronous loop can be sent together. */

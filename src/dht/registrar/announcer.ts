@@ -22,7 +22,7 @@ export interface AnnouncerDeps {
   readonly alarms: Alarms;
   readonly publisher: Pick<
     Publisher,
-    'announce' | 'announceMany' | 'withdraw' | 'withdrawMany' | 'isWorthSweeping' | 'hasNodes'
+    'isShareable' | 'announce' | 'announceMany' | 'withdraw' | 'withdrawMany' | 'isWorthSweeping' | 'hasNodes'
   >;
   readonly registrations: Pick<LocalRegistrations, 'has' | 'lifetimeMs'>;
 }

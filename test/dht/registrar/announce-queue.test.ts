@@ -41,7 +41,11 @@ class Fixture {
       if (this.isGivenUp) throw new Error('given up');
       onSwept(ids.slice(2), 'enough');
     },
-    publisher: { isWorthSweeping: (count) => count > limits.announcesAtOnce, hasNodes: () => this.hasNodes },
+    publisher: {
+      isShareable: () => false,
+      isWorthSweeping: (count) => count > limits.announcesAtOnce,
+      hasNodes: () => this.hasNodes,
+    },
     onDone: (id, ackLevel) => {
       this.done.push([id, ackLevel]);
       const { events } = this.runtime;
@@ -114,7 +118,7 @@ describe('AnnounceQueue', () => {
           return abortable(new Promise(() => {}), signal);
         },
         sweep: async () => {},
-        publisher: { isWorthSweeping: () => false, hasNodes: () => true },
+        publisher: { isShareable: () => false, isWorthSweeping: () => false, hasNodes: () => true },
         onDone: () => {},
       });
       const outdated = addAndWait(queue, idOf('a'));

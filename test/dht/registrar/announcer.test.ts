@@ -52,6 +52,7 @@ class Announcing {
         return this.ackLevel;
       },
       hasNodes: () => this.hasNodes,
+      isShareable: () => false,
       isWorthSweeping: (count) => count >= this.sweptFrom,
       announceMany: async (ids, onSwept) => {
         this.sweeps.push(ids.length);
