@@ -1,14 +1,15 @@
 // `disgover/actors` and waiting claims in real processes: deploys and faults behind nginx, and the cost of forwarding.
 
 import { enterNamespace } from './faults/namespace.js';
-import { choices, file, type Given, integer, seed } from './lib/parameters.js';
+import { choices, file, type Given, integer, seed, text } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { isReached, printFigures, type Run } from './processes/figures.js';
+import { differential } from './rooms/differential.js';
 import { forwarding } from './rooms/forwarding.js';
 import { standbys } from './rooms/standbys.js';
 import { deploy, faults } from './rooms/stories.js';
 
-const parts = { deploy, faults, forwarding, standbys };
+const parts = { deploy, faults, forwarding, standbys, differential };
 const names = Object.keys(parts) as (keyof typeof parts)[];
 
 export const flags = {
@@ -17,6 +18,8 @@ export const flags = {
   sockets: integer(0, 5_000, 'deploy, faults: WebSockets', 200),
   rate: integer(1, 5_000, 'deploy, faults: POSTs a second', 200),
   kills: integer(0, 20, 'faults: hosts that are killed', 10),
+  conversations: integer(1, 1_000_000, 'differential: conversations', 20_000),
+  released: text('a built clone of release 0.5.0, which differential tests in place of this one'),
   seed: seed(1),
   json: file('where the results are written'),
 };

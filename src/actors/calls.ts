@@ -11,6 +11,15 @@ export interface Connection {
   destroy(): void;
 }
 
+export interface FinishOptions {
+  readonly graceMs: number;
+  /** The time before the connections are asked to close. Default 0. */
+  readonly noticeMs?: number;
+  readonly signal?: Abortable;
+  /** Calls that are left alone. */
+  readonly except?: ReadonlySet<Connection>;
+}
+
 export class Calls {
   // Bounded by the connections of the application's server.
   readonly #running = new LazyMap<Connection, Promise<unknown>>();
@@ -29,16 +38,23 @@ export class Calls {
     }
   }
 
+  connections(): ReadonlySet<Connection> {
+    return new Set(this.#running.keys());
+  }
+
   /** Waits for the calls that run now. After `graceMs`, or when the signal aborts, it destroys their connections. */
-  async finish(runtime: Runtime, graceMs: number, signal?: Abortable): Promise<void> {
-    if (this.size === 0) return;
-    const connections = [...this.#running.keys()];
-    const ended = Promise.allSettled([...this.#running.values()]);
-    for (const connection of connections) connection.end?.();
-    await withTimeout({ timers: runtime, ms: graceMs, signal }, (late) => abortable(ended, late)).catch(
-      () => {
-        for (const connection of connections) if (this.#running.delete(connection)) connection.destroy();
-      },
-    );
+  async finish(runtime: Runtime, { graceMs, noticeMs = 0, signal, except }: FinishOptions): Promise<void> {
+    const connections = [...this.#running.keys()].filter((connection) => !except?.has(connection));
+    if (connections.length === 0) return;
+    const ended = Promise.allSettled(connections.map((connection) => this.#running.get(connection)));
+    const endWithin = (ms: number) =>
+      withTimeout({ timers: runtime, ms, signal }, (late) => abortable(ended, late)).then(
+        () => true,
+        () => false,
+      );
+    if (noticeMs > 0 && (await endWithin(noticeMs))) return;
+    for (const connection of connections) if (this.#running.has(connection)) connection.end?.();
+    if (await endWithin(graceMs)) return;
+    for (const connection of connections) if (this.#running.delete(connection)) connection.destroy();
   }
 }

@@ -1,16 +1,24 @@
-// The package path `disgover/actors`: one actor for each name across all processes, on the public calls of a node.
+// The package path `disgover/actors`: one actor for each name across all processes, built on a node's `claim`.
 //
-// `activations.ts` starts and stops the local actors, `locator.ts` says where a call must go, and `http/router.ts`
-// brings requests and sockets there.
+// `activations.ts` starts and stops the local actors, `locator.ts` says where a call must go, and `http/` brings
+// requests and sockets there.
 
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { type CallOptions, checkCall, NO_OPTIONS } from '../base/call-options.js';
 import { DisgoverError, detailOf, quote } from '../base/errors.js';
+import { localViewOf } from '../base/local-view.js';
 import type { Disgover } from '../node/disgover.js';
 import { ActivationFailed, Activations } from './activations.js';
+import { Deactivations } from './deactivations.js';
+import { newHostKey, withoutHostKey } from './host-key.js';
+import { type Attachment, attach } from './http/attach.js';
 import { checkOrigin, originOf } from './http/connect.js';
-import { IncomingRequest, IncomingUpgrade } from './http/incoming.js';
+import { Delivery } from './http/delivery.js';
+import { fetchActor } from './http/fetch.js';
+import { IncomingRequest } from './http/incoming.js';
+import { IncomingUpgrade } from './http/incoming-upgrade.js';
+import { rememberUrls } from './http/original-url.js';
 import { Router } from './http/router.js';
 import { Locator, normalName } from './locator.js';
 import { badOption, type Settings, settingsOf } from './options.js';
@@ -32,15 +40,20 @@ export function actors<Actor, Data extends object = object>(
   options: ActorsOptions<Actor, Data>,
 ): Actors<Actor, Data> {
   if (typeof node?.claim !== 'function') throw badOption('the first argument', 'a started node', node);
-  const settings = settingsOf(options);
+  const settings = settingsOf(options, newHostKey(node.runtime));
   const inUse = prefixes.get(node) ?? new Set();
   checkPrefix(settings, inUse);
   checkUrl(settings, node);
   const reports = new Reports();
   const otherHosts = new OtherHosts(node, settings, reports);
-  const activations = new Activations({ node, settings, hooks: options, reports, otherHosts });
-  const locator = new Locator({ node, settings, activations, otherHosts });
-  const router = new Router({ node, settings, reports, activations, locator });
+  const view = localViewOf(node);
+  const deactivations = new Deactivations(node.runtime);
+  const shared = { node, view, settings, reports, otherHosts, deactivations };
+  const activations = new Activations({ ...shared, hooks: options });
+  const locator = new Locator({ ...shared, activations });
+  const delivery = new Delivery({ ...shared, activations, locator });
+  const router = new Router({ ...shared, activations, locator, delivery });
+  if (settings.url !== undefined) rememberUrls();
   prefixes.set(node, inUse.add(settings.prefix));
   let drained: Promise<void> | undefined;
 
@@ -49,13 +62,12 @@ export function actors<Actor, Data extends object = object>(
     const { signal } = checkCall('actors', call);
     const since = node.runtime.now();
     signal?.throwIfAborted();
-    while (!activations.takesLocalCalls(name)) {
-      const contact = await locator
-        .wait(name, since, () => locator.step(name), signal)
-        .catch((error) => {
-          throw error instanceof ActivationFailed ? error.cause : error;
-        });
-      if (contact !== undefined) return { isMine: false, contact } as Elsewhere<Data>;
+    while (!activations.takesCall(name)) {
+      const contact = await deactivations
+        .guardLocalCall(name, signal, (stop) => locator.wait(name, since, () => locator.step(name), stop))
+        .catch(throwCause);
+      if (contact !== undefined)
+        return { isMine: false, contact: withoutHostKey(contact) } as Elsewhere<Data>;
     }
     return new Promise<Result>((resolve, reject) => {
       const destroy = () =>
@@ -71,24 +83,40 @@ export function actors<Actor, Data extends object = object>(
   }
 
   return {
+    attach: (server, nameOf) =>
+      attach(server as Server, {
+        ...shared,
+        runtime: node.runtime,
+        router,
+        nameOf: nameOf as unknown as Attachment['nameOf'],
+      }),
+    actorOf: (request) => router.actorOf(request),
+    fetch: async (name, path = '/', init = undefined) =>
+      fetchActor({ ...shared, activations, delivery }, normalName(name), path, init).catch(throwCause),
     route: (name, request, response, handle) =>
       router.route(name, new IncomingRequest(request as IncomingMessage, response as ServerResponse), handle),
     upgrade: (name, request, socket, head, handle) =>
       router.route(
         name,
-        new IncomingUpgrade(request as IncomingMessage, socket as Socket, head, node.runtime),
+        new IncomingUpgrade(request as IncomingMessage, socket as Duplex, head, node.runtime),
         handle,
       ),
     locate: (name, call = NO_OPTIONS) =>
       reach(name, call, async (actor) => ({ isMine: true as const, actor })),
     call: (name, handle, call = NO_OPTIONS) =>
       reach(name, call, async (actor) => ({ isMine: true as const, result: await handle(actor) })),
+    stop: (name) => activations.stop(normalName(name)),
     drain: () => (drained ??= drain()),
     on: (name, listener) => reports.on(name, listener),
     get counters() {
-      return { active: activations.size, waiting: locator.waiting, ...reports.counts };
+      return { active: activations.size, waiting: locator.waiting + router.waiting, ...reports.counts };
     },
   };
+}
+
+/** A caller in this process gets the very error of `activate`. */
+function throwCause(error: unknown): never {
+  throw error instanceof ActivationFailed ? error.cause : error;
 }
 
 function checkPrefix({ prefix }: Settings, inUse: ReadonlySet<string>): void {

@@ -4,22 +4,26 @@ import { checkDuration, checkInteger, checkLease, checkType } from '../base/call
 import { DisgoverError, shown, typeName } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { checkOptionNames } from '../base/option-names.js';
+import { HOST_KEY } from './host-key.js';
 import type { ActorsOptions } from './types.js';
 
 const NAMES = [
-  ...(['prefix', 'url', 'activate', 'deactivate', 'data', 'tls'] as const),
+  ...(['prefix', 'url', 'activate', 'deactivate', 'data', 'tls', 'trustProxy'] as const),
   ...(['idleMs', 'leaseMs', 'timeoutMs', 'graceMs', 'maxWaiting', 'maxActors'] as const),
 ] satisfies (keyof ActorsOptions<unknown>)[];
 
 /** Longer than a claim's own deadline, so that a call fails with the claim's more telling error. */
 const TIMEOUT_BEYOND_LEASE_MS = limits.lookupMs + 5_000;
 
+/** A queue of requests counts as an overload when its first one has waited for this fraction of `timeoutMs`. */
+const OVERLOAD_FRACTION = 0.15;
+
 export type Settings = ReturnType<typeof settingsOf>;
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
-export function settingsOf<Actor>(options: ActorsOptions<Actor>) {
+export function settingsOf<Actor>(options: ActorsOptions<Actor>, key: string) {
   checkOptionNames('actors', options, NAMES);
-  const { prefix, url, activate, deactivate, data = {}, tls = {} } = options;
+  const { prefix, url, activate, deactivate, data = {}, tls = {}, trustProxy = true } = options;
   const { idleMs = 60_000, leaseMs = limits.claimDeadMs, graceMs = 10_000 } = options;
   const { timeoutMs = leaseMs + TIMEOUT_BEYOND_LEASE_MS, maxWaiting = 10_000, maxActors = 100_000 } = options;
   if (typeof prefix !== 'string' || prefix === '')
@@ -28,6 +32,8 @@ export function settingsOf<Actor>(options: ActorsOptions<Actor>) {
   checkType('deactivate', deactivate, 'function');
   if (typeName(data) !== 'object' || 'url' in data) throw badOption('data', 'an object without "url"', data);
   if (typeName(tls) !== 'object') throw badOption('tls', 'an object', tls);
+  if (typeof trustProxy !== 'boolean' && typeof trustProxy !== 'function')
+    throw badOption('trustProxy', 'a boolean or a function', trustProxy);
   if (idleMs !== Number.POSITIVE_INFINITY) checkDuration('idleMs', idleMs);
   checkLease(leaseMs);
   checkDuration('timeoutMs', timeoutMs);
@@ -37,11 +43,15 @@ export function settingsOf<Actor>(options: ActorsOptions<Actor>) {
   return {
     prefix,
     url,
-    data: { ...data, url },
+    key,
+    /** What all contacts of this host have in common. */
+    contactFields: { data: { ...data, url }, [HOST_KEY]: key },
     tls,
+    trustProxy: typeof trustProxy === 'function' ? trustProxy : () => trustProxy,
     idleMs,
     leaseMs,
     timeoutMs,
+    overloadMs: OVERLOAD_FRACTION * timeoutMs,
     graceMs,
     maxWaiting,
     maxActors,

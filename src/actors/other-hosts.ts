@@ -34,11 +34,11 @@ export class OtherHosts {
   #survey: Survey | undefined;
 
   /** @throws DisgoverError if the prefix or the data fit into no contact. */
-  constructor(node: Disgover, { prefix, data }: Settings, reports: Reports) {
+  constructor(node: Disgover, { prefix, contactFields }: Settings, reports: Reports) {
     this.#node = node;
     this.#prefix = prefix;
     this.#reports = reports;
-    this.#offer = EncodedContact.from({ id: this.#offerOf(node), data }).contact;
+    this.#offer = EncodedContact.from({ id: this.#offerOf(node), ...contactFields }).contact;
   }
 
   /** Offers this host to the others, or ends the offer. Hosts are asked directly, so nothing waits for the holders. */

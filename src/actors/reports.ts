@@ -42,7 +42,7 @@ export class Reports {
 
   fail(name: string, during: ActorEvents['failed']['during'], error: unknown): void {
     if (this.#listeners.failed.size === 0)
-      warn(`${during} has failed for the actor ${quoteThrown(name)}`, error);
+      warn(`${during} has failed${name === '' ? '' : ` for the actor ${quoteThrown(name)}`}`, error);
     this.emit('failed', { name, during, error });
   }
 }

@@ -4,15 +4,22 @@ import type { CallOptions } from '../base/call-options.js';
 import type { Contact } from '../base/contracts/contact.js';
 
 /** Why an actor stops. After `lost`, another host may soon run it, or already does. */
-export type StopReason = 'idle' | 'drain' | 'lost';
+export type StopReason = 'idle' | 'drain' | 'stop' | 'lost';
+
+export interface ActivateContext {
+  /** Aborts when this host no longer owns the name: normally after `deactivate`. */
+  readonly signal: AbortSignal;
+  /** Aborts when the actor's stop begins. End its long polls and streams then, and close its sockets. */
+  readonly stopping: AbortSignal;
+}
 
 export interface ActorsOptions<Actor, Data extends object = object> {
   /** Comes before each actor's name in the network, such as `room/`. All hosts of these actors use the same. */
   readonly prefix: string;
-  /** Where other hosts reach this process's HTTP server, such as `http://10.0.0.7:8080`. `route` and `upgrade` need it. */
+  /** Where other hosts reach this process's HTTP server, such as `http://10.0.0.7:8080`. Only `call` and `locate` work without it. */
   readonly url?: string | undefined;
-  /** Starts an actor. `signal` aborts when this host no longer owns the name. */
-  activate(name: string, context: { readonly signal: AbortSignal }): Actor | PromiseLike<Actor>;
+  /** Starts an actor. */
+  activate(name: string, context: ActivateContext): Actor | PromiseLike<Actor>;
   /** Stops an actor. Unless the name is lost, no host can start the actor again until this has ended. */
   deactivate?(actor: Actor, context: { readonly name: string; readonly reason: StopReason }): unknown;
   /** An actor stops after this time without a running call or an open socket. Default 60000. `Infinity`: never. */
@@ -21,7 +28,7 @@ export interface ActorsOptions<Actor, Data extends object = object> {
   readonly leaseMs?: number | undefined;
   /** How long a call may wait for its actor. Default: 15000 more than `leaseMs`. */
   readonly timeoutMs?: number | undefined;
-  /** How long `drain` lets running calls go on before it closes their connections. Default 10000. */
+  /** How long a stop lets running calls go on before it closes their connections. Default 10000. */
   readonly graceMs?: number | undefined;
   /** How many calls may wait for their actors. Further ones fail with `ERR_BUSY`. Default 10000. */
   readonly maxWaiting?: number | undefined;
@@ -31,6 +38,11 @@ export interface ActorsOptions<Actor, Data extends object = object> {
   readonly data?: Data | undefined;
   /** Options of `tls.connect` for hosts with an `https:` URL, such as `ca`. */
   readonly tls?: object | undefined;
+  /**
+   * Whether the peer at this IP address may set `X-Forwarded-*` headers. If not, this host replaces them when it
+   * forwards the request. Default true.
+   */
+  readonly trustProxy?: boolean | ((address: string) => boolean) | undefined;
 }
 
 /** Another host has the actor, or will start it when it is asked. */
@@ -45,7 +57,7 @@ export interface ActorEvents {
   /** One of your functions has thrown, or a request could not be brought to its actor (`route`). */
   failed: {
     readonly name: string;
-    readonly during: 'activate' | 'deactivate' | 'handle' | 'route';
+    readonly during: 'activate' | 'deactivate' | 'handle' | 'nameOf' | 'route';
     readonly error: unknown;
   };
 }
@@ -73,6 +85,30 @@ export interface HttpResponse {
   writeProcessing(): void;
 }
 
+/** A `Server` of `node:http` or `node:https`. */
+export interface HttpServer {
+  closeAllConnections(): void;
+}
+
+/** What `nameOf` sees of a request, unless you give its parameter the type `IncomingMessage`. */
+export interface RequestHead extends HttpRequest {
+  readonly method?: string | undefined;
+  readonly url?: string | undefined;
+  readonly headers: { readonly [name: string]: string | string[] | undefined };
+}
+
+/** Where a request goes. */
+export type Destination =
+  /** To this actor, which is started if it runs nowhere. */
+  | string
+  /** With `start: false`, a request for an actor that runs nowhere gets the status 404. */
+  | { readonly name: string; readonly start?: boolean | undefined }
+  /** Nowhere: the client gets this status, from 300 to 599. */
+  | { readonly status: number; readonly headers?: Readonly<Record<string, string | string[]>> | undefined }
+  /** To the application at this host, without an actor. */
+  | undefined
+  | null;
+
 /** The socket of a server's `upgrade` event. */
 export interface UpgradeSocket {
   readonly destroyed: boolean;
@@ -80,6 +116,24 @@ export interface UpgradeSocket {
 
 /** The actors of one kind, as one of their hosts sees them. Its functions need no `this`. */
 export interface Actors<Actor, Data extends object = object> {
+  /**
+   * Takes the server's requests and upgrades before any of its listeners, and forwards each to the host of its actor.
+   * The listeners run only there, and get the actor from `actorOf`. `nameOf` runs at each host that a request reaches.
+   * Returns a function that undoes this.
+   * @throws DisgoverError `ERR_BAD_OPTION`.
+   */
+  attach<Request extends HttpRequest = RequestHead>(
+    server: HttpServer,
+    nameOf: (request: Request) => Destination | PromiseLike<Destination>,
+  ): () => void;
+  /** The actor that has got this request of `node:http`. @throws DisgoverError `ERR_BAD_OPTION` if none has. */
+  actorOf(request: HttpRequest): Actor;
+  /**
+   * Sends an HTTP request to an actor, wherever it runs, and starts the actor if it runs nowhere. The path, by default
+   * `/`, has no say in which actor gets it, and `nameOf` is not asked. Redirects are not followed.
+   * @throws DisgoverError `ERR_LINK_LOST` if the actor may have seen the request; `ERR_UNSUPPORTED`; as `locate`.
+   */
+  fetch(name: string, path?: string, init?: RequestInit): Promise<Response>;
   /**
    * Calls `handle` if the actor runs here, and starts the actor first if it runs nowhere. Otherwise it forwards the
    * request to the owner. Call it before anything reads the body. It never rejects: a failure gets an HTTP status.
@@ -116,6 +170,12 @@ export interface Actors<Actor, Data extends object = object> {
     handle: (actor: Actor) => Result | PromiseLike<Result>,
     options?: CallOptions,
   ): Promise<{ readonly isMine: true; readonly result: Result } | Elsewhere<Data>>;
+  /**
+   * Begins to stop an actor of this host, and returns whether there is one. The stop waits for running calls, so the
+   * actor's own handler may ask for it. The event `deactivated` follows.
+   * @throws DisgoverError `ERR_BAD_ID`.
+   */
+  stop(name: string): boolean;
   /** Takes no new actors, and stops those of this host. Requests that still arrive go to other hosts. Idempotent. */
   drain(): Promise<void>;
   /** Adds a listener, and returns a function that removes it. Without one, `failed` becomes a process warning. */

@@ -19,6 +19,7 @@ export class SimulatedHost implements HostTraffic {
   readonly name: string;
   isFrozen = false;
   isCrashed = false;
+  crashes = 0;
   /** Absent unless the simulation has started one. */
   process: PausableProcess | undefined;
   /** The open wire ends at this host. */

@@ -128,12 +128,13 @@ export class SimulatedNetwork implements MemoryNetwork {
 
   /**
    * Ends the host's links with `LINK_LOST` and drops its listeners. Dials fail until `restart`. If the host has
-   * a process, its timers never run again.
+   * a process, its timers never run again. Its actors are never deactivated.
    */
   crash(host: string): void {
     const gone = this.#host(host);
     gone.isFrozen = false;
     gone.isCrashed = true;
+    gone.crashes++;
     gone.process?.end();
     gone.process = undefined;
     for (const address of this.listeners.keys()) {
@@ -146,6 +147,11 @@ export class SimulatedNetwork implements MemoryNetwork {
   /** Lets new transports listen and dial at a crashed host. */
   restart(host: string): void {
     this.#host(host).isCrashed = false;
+  }
+
+  /** Called by the memory transport. */
+  crashesOf(host: string): number {
+    return this.#hosts.get(host)?.crashes ?? 0;
   }
 
   /** Called by the memory transport. A dial is accepted after one trip and resolves after two. */

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { WebSocketServer } from 'ws';
 import { type ActorEvents, type ActorsOptions, actors } from '../../src/actors/index.js';
+import { LOCAL_VIEW, localViewOf } from '../../src/base/local-view.js';
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 
@@ -43,6 +44,9 @@ export class ActorHosts {
     this.#started.push({ node, server });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const url = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    // A test may change what the actors believe the node to know.
+    const view = localViewOf(node);
+    Object.defineProperty(node, LOCAL_VIEW, { value: view });
     // A busy machine must not end a lease.
     const rooms = actors(node, { prefix: 'room/', url, leaseMs: 60_000, activate: () => number, ...options });
     rooms.on('failed', (failure) => this.failures.push(failure));
@@ -64,7 +68,7 @@ export class ActorHosts {
         ),
       ),
     );
-    return { node, server, url, rooms };
+    return { node, view, server, url, rooms };
   }
 
   async close(): Promise<void> {

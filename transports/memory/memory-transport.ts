@@ -29,6 +29,8 @@ export class MemoryTransport implements Transport {
   /** The open links. Bounded by the engine's limit on sessions. */
   readonly #links = new Set<MemoryLink>();
   readonly #dials = new Dials();
+  /** The crashes of the host before this transport's node has started. */
+  #earlierCrashes: number | undefined;
   #wasListened = false;
   #isClosed = false;
 
@@ -36,6 +38,10 @@ export class MemoryTransport implements Transport {
     this.#network = network;
     this.#address = addressOf(at, 0);
     this.#doesListen = doesListen;
+  }
+
+  get hasCrashed(): boolean {
+    return this.#network.crashesOf?.(this.#address.host) !== this.#earlierCrashes;
   }
 
   async listen(onLink: (link: Link) => void): Promise<TransportInfo | undefined> {
@@ -46,6 +52,7 @@ export class MemoryTransport implements Transport {
         'memory: one instance serves one node, so create a new one for each node',
       );
     this.#wasListened = true;
+    this.#earlierCrashes = this.#network.crashesOf?.(this.#address.host);
     if (!this.#doesListen) return undefined;
     const address = free(this.#network, this.#address);
     this.#address = address;

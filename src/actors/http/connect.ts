@@ -13,7 +13,8 @@ export interface Origin {
   readonly isSecure: boolean;
 }
 
-const CONNECT_MS = 2_000;
+/** A machine that has restarted has lost its connections without a word. It answers a probe of TCP with a reset. */
+const PROBE_MS = 5_000;
 
 /** `whose` names the URL in the message. @throws DisgoverError `ERR_BAD_URL`. */
 export function originOf(url: unknown, whose: string): Origin {
@@ -31,17 +32,24 @@ export function checkOrigin({ host, port }: Origin, guard: DialGuard): void {
   else guard.checkAddress(host, port);
 }
 
+export interface ConnectOptions {
+  /** Absent for this host's own URL, which the application has given. */
+  readonly guard: DialGuard | undefined;
+  readonly tls: object;
+  readonly timeoutMs: number;
+}
+
 /** @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`; the guard's error. */
-export function connect(origin: Origin, guard: DialGuard, tls: object): Promise<Socket> {
+export function connect(origin: Origin, { guard, tls, timeoutMs }: ConnectOptions): Promise<Socket> {
   return new Promise((resolve, reject) => {
-    checkOrigin(origin, guard);
+    if (guard !== undefined) checkOrigin(origin, guard);
     const { url, host, port, isSecure } = origin;
-    const options = { host, port, lookup: guardedLookup(guard, port), timeout: CONNECT_MS };
+    const options = { host, port, timeout: timeoutMs, ...(guard && { lookup: guardedLookup(guard, port) }) };
     const socket = isSecure
       ? connectTls({ ...(isIP(host) === 0 && { servername: host }), ...tls, ...options })
       : connectTcp(options);
     const onTimeout = () =>
-      socket.destroy(new DisgoverError('DIAL_FAILED', `${url}: no connection in ${CONNECT_MS} ms`));
+      socket.destroy(new DisgoverError('DIAL_FAILED', `${url}: no connection in ${timeoutMs} ms`));
     const onError = (cause: NodeJS.ErrnoException) => {
       // The codes of the system have the form ECONNRESET, and those of OpenSSL have underscores.
       const code = isSecure && !/^E[A-Z]+$/.test(cause.code ?? '') ? 'TLS_FAILED' : 'DIAL_FAILED';
@@ -50,8 +58,25 @@ export function connect(origin: Origin, guard: DialGuard, tls: object): Promise<
       );
     };
     socket.on('timeout', onTimeout).on('error', onError);
-    socket.once(isSecure ? 'secureConnect' : 'connect', () =>
-      resolve(socket.off('timeout', onTimeout).setTimeout(0).setNoDelay(true)),
-    );
+    socket.once(isSecure ? 'secureConnect' : 'connect', () => {
+      socket.off('timeout', onTimeout).setTimeout(0).setNoDelay(true).setKeepAlive(true, PROBE_MS);
+      readOnAfterReset(socket);
+      resolve(socket);
+    });
   });
+}
+
+/**
+ * A server may answer an upload early and close. The next write then fails, and Node.js would destroy the socket with
+ * that answer unread. So such a write is dropped, and the socket closes when reading reaches the end.
+ */
+function readOnAfterReset(socket: Socket): void {
+  type Done = (error?: NodeJS.ErrnoException | null) => void;
+  const unlessReset =
+    (done: Done): Done =>
+    (error) =>
+      done(error?.code === 'EPIPE' || error?.code === 'ECONNRESET' ? null : error);
+  const { _write, _writev } = socket;
+  socket._write = (chunk, encoding, done) => _write.call(socket, chunk, encoding, unlessReset(done));
+  socket._writev = (chunks, done) => _writev?.call(socket, chunks, unlessReset(done));
 }

@@ -1,182 +1,157 @@
-// One attempt to forward a request or an upgrade to another host.
-//
-// Invariant: the client's stream stays unread until that host has accepted the request. So after a refusal, another
-// host or a local actor gets the whole request. A body that has already arrived in full is sent as a copy. Any other
-// waits until the host has answered with the status 102.
+// A client's request or upgrade as an errand, and the way back for what the actor sends.
 
-import type { ClientRequest, IncomingMessage, OutgoingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Contact } from '../../base/contracts/contact.js';
-import { DisgoverError } from '../../base/errors.js';
 import { microtask } from '../../base/microtask.js';
+import { AbortScope } from '../../base/runtime/abort.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
-import {
-  bodyBytes,
-  EXPECT,
-  isMisdirected,
-  type Purpose,
-  requestHeaders,
-  responseHeaders,
-} from './headers.js';
-import { type Incoming, IncomingUpgrade } from './incoming.js';
-import type { Exchange, RemoteHost } from './remote-host.js';
+import { flushHeaders } from './body.js';
+import type { Errand } from './delivery.js';
+import type { Exchange, Message } from './exchange.js';
+import { pairsOf, requestHeaders, responseHeaders } from './headers.js';
+import type { Incoming } from './incoming.js';
+import { destroySoon, IncomingUpgrade } from './incoming-upgrade.js';
+import { originalUrlOf } from './original-url.js';
+import { writeHead } from './write-head.js';
 
-export interface Target {
+export interface ForwardingOptions {
   readonly name: string;
-  readonly owner: Contact;
-  readonly host: RemoteHost;
-  readonly purpose: Purpose;
+  readonly mayStart: boolean;
+  readonly trustProxy: (address: string) => boolean;
+  readonly isLocal: () => boolean;
+  readonly serve: () => Promise<void>;
 }
 
-/** A request that the other host has accepted. */
+/** The promise is wrapped, so that the delivery can end when the response begins. */
 export interface Accepted {
   /** Resolves when both the request and its response have been passed on, or cannot be. */
   readonly ended: Promise<void>;
 }
 
-/** A server of Node.js buffers this much of a body, even if nobody reads it. */
-const SMALL_BODY_BYTES = 16 * 1_024;
+export class Forwarding implements Errand<Accepted> {
+  readonly name: string;
+  readonly mayStart: boolean;
+  readonly isLocal: () => boolean;
+  readonly signal = new AbortScope();
+  readonly #incoming: Incoming;
+  readonly #options: ForwardingOptions;
+  readonly #end = withResolvers<void>();
+  #exchange: Exchange | undefined;
 
-/**
- * Resolves when the host's response has begun. The result is `undefined` if the host does not have the actor.
- * @throws DisgoverError `ERR_LINK_LOST` if an actor may have seen the request; otherwise as `connect`.
- */
-export function forward(incoming: Incoming, target: Target): Promise<Accepted | undefined> {
-  const { name, owner, host, purpose } = target;
-  const outgoing = send(incoming, host, purpose);
-  // An actor that stops reading a large body blocks the connection, so no other request may use it.
-  if (bodyBytes(incoming.request) > SMALL_BODY_BYTES) outgoing.once('close', () => outgoing.socket?.end());
-  return new Promise((resolve, reject) => {
-    let answer: IncomingMessage | undefined;
-    let abandon: () => unknown = () => outgoing.destroy(new Error('it is unresponsive'));
-    const exchange: Exchange = { name, owner, abandon: () => abandon() };
-    const { promise: ended, resolve: onEnded } = withResolvers<void>();
+  constructor(incoming: Incoming, options: ForwardingOptions) {
+    this.name = options.name;
+    this.mayStart = options.mayStart;
+    this.isLocal = options.isLocal;
+    this.#incoming = incoming;
+    this.#options = options;
+    void incoming.closed.then(() => this.#onClosed());
+  }
+
+  serve(): Accepted {
+    return { ended: this.#options.serve() };
+  }
+
+  messageTo(): Message {
+    const incoming = this.#incoming;
+    const { request, head, connection } = incoming;
+    const method = request.method as string;
+    const headers = requestHeaders(head, connection, this.#options.trustProxy);
+    const isUpgrade = incoming instanceof IncomingUpgrade;
+    if (isUpgrade) headers.push('connection', 'upgrade', 'upgrade', head.get('upgrade') ?? '');
+    if (incoming.hasOpenExpectation) headers.push('expect', head.get('expect') ?? '');
+    head.addFraming(headers, method);
+    const body = isUpgrade ? incoming.body && incoming.copyOfBody() : incoming.body;
+    return { method, path: originalUrlOf(request), headers, body, isUpgrade };
+  }
+
+  onExchange(exchange: Exchange): void {
+    this.#exchange = exchange;
+  }
+
+  onInformation({ statusCode, headers }: Pick<IncomingMessage, 'statusCode' | 'headers'>): void {
+    const incoming = this.#incoming;
+    if (incoming instanceof IncomingUpgrade || incoming.request.httpVersionMinor === 0) return;
+    const { response } = incoming;
+    // For a pipelined response, Node.js would send the status after the final one.
+    if (response.socket === null && statusCode !== 100) return;
+    try {
+      if (statusCode === 100) response.writeContinue();
+      if (statusCode === 102) response.writeProcessing();
+      if (statusCode === 103) response.writeEarlyHints({ ...headers, link: linksOf(headers.link) } as never);
+    } catch {
+      // Node.js is stricter with hints than HTTP is, and a client can do without them.
+    }
+  }
+
+  onResponse(answer: IncomingMessage, exchange: Exchange): Accepted {
+    const incoming = this.#incoming;
+    const { request, response } = incoming;
+    const mayHaveBody = request.method !== 'HEAD' && answer.statusCode !== 204 && answer.statusCode !== 304;
+    // The actor wants no more of the body, so the client must not go on sending it.
+    if (!exchange.outgoing.shouldKeepAlive && !request.complete) response.shouldKeepAlive = false;
+    // A body that ends with the actor's connection also ends with the client's.
+    const hasFraming = 'content-length' in answer.headers || 'transfer-encoding' in answer.headers;
+    if (mayHaveBody && !hasFraming) response.useChunkedEncodingByDefault = false;
+    writeHead(response, answer, responseHeaders(answer, mayHaveBody && request.httpVersionMinor > 0));
+    answer.on('error', () => incoming.destroy());
+    // A short body is parsed just after its headers, and then needs no pipe (bench: `rooms`).
+    microtask(() => {
+      const bytes = answer.readableLength;
+      if (bytes > 0 && bytes === Number(answer.headers['content-length'])) response.end(answer.read());
+      else answer.once('end', () => passTrailers(answer, incoming)).pipe(response);
+      answer.resume();
+      // A stream of events may send its headers long before its first event.
+      if (bytes === 0 && mayHaveBody && !response.writableEnded) flushHeaders(response);
+    });
+    return { ended: this.#end.promise };
+  }
+
+  onUpgrade(answer: IncomingMessage, remote: Socket, remoteHead: Buffer): Accepted {
+    const incoming = this.#incoming;
+    if (incoming instanceof IncomingUpgrade) tunnel(incoming, answer, remote, remoteHead);
+    else for (const connection of [remote, incoming]) connection.destroy();
+    return { ended: this.#end.promise };
+  }
+
+  #onClosed(): void {
+    const exchange = this.#exchange;
     const end = () => {
-      host.remove(exchange);
-      if (!answer?.complete || !outgoing.writableEnded) outgoing.destroy();
-      onEnded();
+      exchange?.abort();
+      this.#end.resolve();
     };
-    host.add(exchange);
-    void incoming.closed.then(() => {
-      // An actor may respond first, and read the body afterwards.
-      const isStillUploading = answer?.complete && !outgoing.writableEnded && !outgoing.destroyed;
-      if (isStillUploading) afterUpload(incoming.request, outgoing, end);
-      else end();
-    });
-    outgoing.on('error', (cause) => {
-      host.remove(exchange);
-      reject(
-        outgoing.socket ? new DisgoverError('LINK_LOST', `${host.url}: ${cause.message}`, { cause }) : cause,
-      );
-    });
-    outgoing.once('response', (response) => {
-      answer = response;
-      abandon = whenStalled(response, incoming);
-      if (isMisdirected(response)) response.once('close', end).resume();
-      else relay(response, incoming);
-      resolve(isMisdirected(response) ? undefined : { ended });
-    });
-    outgoing.once('upgrade', (response, socket, head) => {
-      answer = response;
-      abandon = () => incoming.destroy();
-      if (incoming instanceof IncomingUpgrade) tunnel(incoming, response, socket, head);
-      else for (const connection of [socket, incoming]) connection.destroy();
-      resolve({ ended });
-    });
-  });
+    this.signal.abort(CLIENT_LEFT);
+    // An actor may respond first, and read the body afterwards.
+    if (exchange?.isStillUploading) afterUpload(this.#incoming, exchange, end);
+    else end();
+  }
+}
+
+/** It never reaches the application, so one instance is enough. */
+export const CLIENT_LEFT = new Error('the client has left');
+
+/** `writeEarlyHints` takes one link in each string. */
+function linksOf(header: unknown): string[] {
+  return String(header).split(/,\s*(?=<)/);
+}
+
+function passTrailers({ rawTrailers }: IncomingMessage, { response }: Incoming): void {
+  if (rawTrailers.length > 0) response.addTrailers(pairsOf(rawTrailers));
 }
 
 /** Calls `done` when the body is sent, or cannot be. A client may leave once its whole body has arrived here. */
-function afterUpload(request: IncomingMessage, outgoing: ClientRequest, done: () => void): void {
-  const { socket } = request;
+function afterUpload({ request, connection }: Incoming, { outgoing }: Exchange, done: () => void): void {
   const abort = () => request.complete || outgoing.destroy();
   // The server's `keepAliveTimeout` now applies, but a slow actor makes the connection look idle. Node.js keeps it
   // open if the request has this listener. The actor's own server still times out a client that stops sending.
-  const restartTimeout = () => socket.setTimeout(socket.timeout ?? 0);
+  const restartTimeout = () => connection.setTimeout(connection.timeout ?? 0);
   request.on('timeout', restartTimeout);
-  socket.once('close', abort);
+  connection.once('close', abort);
   outgoing.once('close', () => {
     request.off('timeout', restartTimeout);
-    socket.off('close', abort);
+    connection.off('close', abort);
     done();
   });
-  if (socket.destroyed) abort();
-}
-
-/** A host may have exited while the rest of its response waits in buffers for a slow client. That is still delivered. */
-function whenStalled(answer: IncomingMessage, incoming: Incoming): () => void {
-  let bytesRead = 0;
-  return () => {
-    if (answer.complete || answer.readableLength > 0) return;
-    if (answer.socket.bytesRead === bytesRead) incoming.destroy();
-    bytesRead = answer.socket.bytesRead;
-  };
-}
-
-function send(incoming: Incoming, host: RemoteHost, purpose: Purpose): ClientRequest {
-  const { request } = incoming;
-  const headers = requestHeaders(request, purpose);
-  // Express and Fastify may have rewritten `url`.
-  const open = () =>
-    host.request(request.method, (request as { originalUrl?: string }).originalUrl ?? request.url, headers);
-  if (incoming instanceof IncomingUpgrade) {
-    headers.push('connection', 'upgrade', 'upgrade', request.headers.upgrade ?? '');
-    return open().end();
-  }
-  if (request.readableLength === bodyBytes(request)) return open().end(peek(request));
-  headers.push(EXPECT, '102');
-  const outgoing = open();
-  const onInformation = ({ statusCode }: { statusCode: number }) => {
-    if (statusCode === 102) pipeBody(request, outgoing.off('information', onInformation));
-  };
-  flushHeaders(outgoing.on('information', onInformation));
-  return outgoing;
-}
-
-function pipeBody(request: IncomingMessage, outgoing: ClientRequest): void {
-  const socket = outgoing.socket as Socket;
-  // Node.js stops passing this event on when the response is complete, which may be before the body is.
-  const onDrain = () => request.resume();
-  socket.on('drain', onDrain);
-  request.pipe(outgoing).once('close', () => {
-    socket.off('drain', onDrain);
-    // If the host has stopped reading, the rest of the body would block the client's next request.
-    request.unpipe().resume();
-  });
-}
-
-/** The method of this name would encode the headers as UTF-8, and so change their bytes. */
-function flushHeaders(message: OutgoingMessage): void {
-  message.write('', 'latin1');
-}
-
-/** The buffered bytes of the stream, which stay in it. */
-function peek(request: IncomingMessage): Buffer | undefined {
-  if (request.readableLength === 0) return undefined;
-  const bytes: Buffer = request.read(request.readableLength);
-  request.unshift(bytes);
-  return bytes;
-}
-
-function relay(answer: IncomingMessage, incoming: Incoming): void {
-  const { request, response } = incoming;
-  try {
-    response.writeHead(answer.statusCode as number, answer.statusMessage, responseHeaders(answer));
-  } catch {
-    // The status line is invalid, or the application has answered meanwhile.
-    return incoming.destroy();
-  }
-  answer.on('error', () => incoming.destroy());
-  const mayHaveBody = request.method !== 'HEAD' && answer.statusCode !== 204 && answer.statusCode !== 304;
-  // A short body is parsed just after its headers, and then needs no pipe (bench: `rooms`).
-  microtask(() => {
-    const bytes = answer.readableLength;
-    if (bytes > 0 && bytes === Number(answer.headers['content-length'])) response.end(answer.read());
-    else answer.pipe(response);
-    answer.resume();
-    // A stream of events may send its headers long before its first event.
-    if (bytes === 0 && mayHaveBody) flushHeaders(response);
-  });
+  if (connection.destroyed) abort();
 }
 
 function tunnel(incoming: IncomingUpgrade, answer: IncomingMessage, remote: Socket, head: Buffer): void {
@@ -184,8 +159,8 @@ function tunnel(incoming: IncomingUpgrade, answer: IncomingMessage, remote: Sock
   const lines = answer.rawHeaders.map((text, i) => (i % 2 === 0 ? `${text}: ` : `${text}\r\n`));
   socket.write(`HTTP/1.1 101 ${answer.statusMessage}\r\n${lines.join('')}\r\n`, 'latin1');
   socket.write(head);
-  remote.setTimeout(0).write(incoming.head);
-  remote.on('error', () => {}).once('close', () => socket.destroySoon());
+  remote.once('close', () => destroySoon(socket));
   void incoming.closed.then(() => remote.destroySoon());
-  socket.pipe(remote).pipe(socket);
+  remote.pipe(socket);
+  incoming.pipeTo(remote);
 }

@@ -1,21 +1,30 @@
-// A request or an upgrade that the application has passed in, behind one interface.
+// A request that the application has passed in, behind the interface that it shares with an upgrade.
 
-import { type IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Runtime } from '../../base/contracts/runtime.js';
+import { Duplex } from 'node:stream';
 import type { Connection } from '../calls.js';
+import { Body } from './body.js';
+import { Head, pairsOf } from './headers.js';
 
 export interface Incoming extends Connection {
   readonly request: IncomingMessage;
-  /** For an upgrade, it is the refusal, and closes the socket. */
+  /** The socket of the request. `request.socket` becomes null if a handler leaves a `for await` over the body. */
+  readonly connection: Socket;
+  readonly head: Head;
+  /** `undefined` if the request has none. */
+  readonly body: Body | undefined;
+  /** Whether it would keep its actor busy for ever, like a socket or a stream of events. */
+  readonly isEndless: boolean;
+  /** Whether the server has left it to the application to answer the header `Expect`. */
+  readonly hasOpenExpectation: boolean;
+  /** For an upgrade, it is the refusal, and closes the socket. @throws if another response has the socket. */
   readonly response: ServerResponse;
   /** Resolves when the response has ended, or the connection has closed. */
   readonly closed: Promise<unknown>;
+  /** Leaves the body to the application, or to the server, which discards it. */
+  releaseBody(): void;
 }
-
-/** How long a client gets to close its side of a socket. What it has sent until then still reaches the actor. */
-const CLOSE_MS = 250;
-const UNAVAILABLE = 'HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n';
 
 /** An `EventSource` reconnects after a closed connection, but never after an error status. */
 export function isEventSource({ method, headers }: IncomingMessage): boolean {
@@ -30,20 +39,57 @@ function failWithSocket(request: IncomingMessage, socket: Socket): void {
   request.once('close', () => socket.off('close', fail));
 }
 
-export class IncomingRequest implements Incoming {
+/** The headers are sorted and the body is watched only if the request has to wait or to be forwarded. */
+export abstract class RequestParts {
   readonly request: IncomingMessage;
-  readonly response: ServerResponse;
-  readonly closed: Promise<unknown>;
-  /** Kept here, because `request.socket` becomes null if a handler leaves a `for await` over the body. */
-  readonly #socket: Socket;
+  readonly connection: Socket;
+  #head: Head | undefined;
+  #body: Body | undefined;
 
-  constructor(request: IncomingMessage, response: ServerResponse) {
+  constructor(request: IncomingMessage) {
     this.request = request;
+    this.connection = request.socket;
+  }
+
+  get head(): Head {
+    this.#head ??= new Head(this.request.rawHeaders);
+    return this.#head;
+  }
+
+  get body(): Body | undefined {
+    if (this.head.bodyBytes > 0) this.#body ??= this.createBody();
+    return this.#body;
+  }
+
+  releaseBody(): void {
+    this.#body?.rewind();
+  }
+
+  protected createBody(): Body {
+    const { request, connection, head } = this;
+    return new Body({
+      stream: request,
+      // The parser reports the end of a body only after the microtasks that follow its last byte.
+      isComplete: () => request.complete || request.readableLength === head.bodyBytes,
+      // A request that a test has injected has no real socket.
+      pull: () => void (connection instanceof Duplex ? connection.resume() : request.read(0)),
+      trailers: () => pairsOf(request.rawTrailers ?? []),
+    });
+  }
+}
+
+export class IncomingRequest extends RequestParts implements Incoming {
+  readonly response: ServerResponse;
+  readonly hasOpenExpectation: boolean;
+  readonly closed: Promise<unknown>;
+
+  constructor(request: IncomingMessage, response: ServerResponse, hasOpenExpectation = false) {
+    super(request);
     this.response = response;
+    this.hasOpenExpectation = hasOpenExpectation;
     const { socket } = request;
-    this.#socket = socket;
     this.closed = new Promise((resolve) => {
-      if (response.destroyed) return resolve(undefined);
+      if (response.destroyed || socket.destroyed) return resolve(undefined);
       response.once('close', () => {
         if (!request.complete && !request.destroyed) failWithSocket(request, socket);
         resolve(undefined);
@@ -56,69 +102,20 @@ export class IncomingRequest implements Incoming {
     });
   }
 
+  get isEndless(): boolean {
+    return isEventSource(this.request);
+  }
+
   /** The stream of an `EventSource` has no end. Without its headers, a proxy would turn the close into an error. */
   end(): void {
-    if (!isEventSource(this.request)) return;
+    if (!this.isEndless || this.response.writableEnded) return;
     if (this.response.headersSent) this.response.write('', 'latin1');
-    this.#socket.destroySoon();
+    this.connection.destroySoon();
   }
 
   destroy(): void {
     this.response.destroy();
     // A response that has ended no longer has the socket, but the body may still be arriving.
     if (this.response.writableEnded && !this.request.complete) this.request.destroy();
-  }
-}
-
-export class IncomingUpgrade implements Incoming {
-  readonly request: IncomingMessage;
-  readonly socket: Socket;
-  readonly head: Uint8Array;
-  readonly closed: Promise<unknown>;
-  readonly #runtime: Runtime;
-  readonly #writtenBefore: number;
-  #response: ServerResponse | undefined;
-
-  constructor(request: IncomingMessage, socket: Socket, head: Uint8Array, runtime: Runtime) {
-    this.request = request;
-    this.socket = socket;
-    this.head = head;
-    this.#runtime = runtime;
-    this.#writtenBefore = socket.bytesWritten;
-    // The server has removed its listener. Without one, a reset would end the process.
-    socket.on('error', () => {});
-    this.closed = new Promise((resolve) =>
-      socket.destroyed ? resolve(undefined) : socket.once('close', resolve),
-    );
-    // If the client leaves before the handshake, the server keeps its own side of the socket open.
-    const closeIfUnanswered = () => this.isAnswered || this.destroy();
-    if (socket.readableEnded) this.destroy();
-    else socket.once('end', closeIfUnanswered);
-  }
-
-  /** Whether the handshake has begun, so that no other response can follow. */
-  get isAnswered(): boolean {
-    return this.socket.bytesWritten > this.#writtenBefore;
-  }
-
-  get response(): ServerResponse {
-    if (this.#response !== undefined) return this.#response;
-    const response = new ServerResponse(this.request);
-    response.shouldKeepAlive = false;
-    response.assignSocket(this.socket);
-    this.socket.on('drain', () => response.emit('drain'));
-    this.#response = response.once('finish', () => this.socket.destroySoon());
-    return response;
-  }
-
-  /** An upgrade that still waits gets a status, so that a proxy or the client tries another host. */
-  end(): void {
-    if (!this.isAnswered && this.socket.writable) this.socket.write(UNAVAILABLE);
-    this.socket.end();
-    this.#runtime.setTimer(CLOSE_MS, () => this.destroy());
-  }
-
-  destroy(): void {
-    this.socket.destroy();
   }
 }

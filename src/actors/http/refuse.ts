@@ -1,30 +1,37 @@
 // The response to a request that has failed. Its text has no details, since the client may be a stranger.
 
-import { type ServerResponse, STATUS_CODES } from 'node:http';
+import { type OutgoingHttpHeaders, type ServerResponse, STATUS_CODES } from 'node:http';
 import { type Incoming, isEventSource } from './incoming.js';
 
 /** A failed handler may have set these for its own body. Other headers stay, such as those for CORS. */
 const ABOUT_BODY =
   /^(content-(?!security).*|transfer-encoding|trailer|cache-control|expires|etag|last-modified)$/;
 
-export function refuse(incoming: Incoming, status: number, text: string): void {
-  const { request, response } = incoming;
-  if (response.writableEnded) return;
+/** Never throws. */
+export function refuse(
+  incoming: Incoming,
+  status: number,
+  text: string,
+  headers: OutgoingHttpHeaders = {},
+): void {
   try {
+    const { request, response } = incoming;
+    if (response.writableEnded) return;
+    incoming.releaseBody();
     for (const name of response.getHeaderNames()) if (ABOUT_BODY.test(name)) response.removeHeader(name);
-    if (status > 500 && isEventSource(request)) endEventStream(response, text);
-    else sendError(response, status, text);
+    if ((status === 502 || status === 503) && isEventSource(request)) endEventStream(response, text);
+    else sendError(response, status, text, headers);
     request.unpipe().resume();
   } catch {
-    // Another response has begun.
+    // Another response has begun, or an earlier one on the same connection has not ended.
     incoming.destroy();
   }
 }
 
-function sendError(response: ServerResponse, status: number, text: string): void {
+function sendError(response: ServerResponse, status: number, text: string, more: OutgoingHttpHeaders): void {
   const body = `${text}\n`;
   const retry = status === 503 && { 'retry-after': '1' };
-  const headers = { 'content-type': 'text/plain', 'content-length': body.length, ...retry };
+  const headers = { 'content-type': 'text/plain', 'content-length': body.length, ...retry, ...more };
   response.writeHead(status, STATUS_CODES[status], headers).end(body);
 }
 

@@ -42,4 +42,6 @@ export interface MemoryNetwork {
    * already attached gets `onEnd`.
    */
   connect(from: MemoryAddress, to: MemoryAddress, attach: Attach, onRefused: () => void): () => void;
+  /** How often the host has crashed, in a network that simulates that. */
+  crashesOf?(host: string): number;
 }

@@ -44,6 +44,9 @@ export interface Transport {
   /** Matches `TransportInfo.type`: `tcp`, `ws`, `memory`. */
   readonly name: string;
 
+  /** Only for simulated networks: true once the node's host has crashed. */
+  readonly hasCrashed?: boolean;
+
   /**
    * Starts accepting links and resolves to the address that peers dial. Resolves to `undefined` if the
    * transport only dials, as in a browser. The node calls it once, before any `dial`. Call `onLink` once for

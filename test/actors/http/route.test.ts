@@ -172,9 +172,8 @@ describe('actors over HTTP', () => {
       const other = await hosts.start();
       await other.rooms.locate('b');
       const stale = await other.node.find({ name: 'room/b' });
-      const find = front.node.find.bind(front.node);
-      front.node.find = (async (id: { name: string }, options: { fresh: boolean }) =>
-        id.name === 'room/a' && !options.fresh ? stale : find(id, options)) as typeof find;
+      const hints = [stale, stale];
+      front.view.knownContact = () => hints.pop();
       const triedAtOther: unknown[] = [];
       other.server.on('request', ({ url }) => triedAtOther.push(url));
       stopClock(front);

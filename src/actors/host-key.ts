@@ -1,0 +1,30 @@
+// A request of `fetch` names its actor, and so bypasses the application's `nameOf`, which may be all that keeps
+// strangers out. Such a request must therefore prove that it comes from the group. It does so with the key of the
+// receiving host: a random string in that host's contacts, which only nodes of the group can read.
+
+import { timingSafeEqual } from 'node:crypto';
+import type { Contact } from '../base/contracts/contact.js';
+import type { Runtime } from '../base/contracts/runtime.js';
+
+/** The field of a contact. It is outside `data`, which applications show to their clients. */
+export const HOST_KEY = 'actorKey';
+const KEY_BYTES = 12;
+
+export function newHostKey(runtime: Runtime): string {
+  return Buffer.from(runtime.randomBytes(KEY_BYTES)).toString('base64url');
+}
+
+/** `undefined` for a host of release 0.5.0. */
+export function hostKeyOf(contact: Contact): string | undefined {
+  const key = contact[HOST_KEY];
+  return typeof key === 'string' ? key : undefined;
+}
+
+export function withoutHostKey({ [HOST_KEY]: _key, ...contact }: Contact): Contact {
+  return Object.freeze(contact);
+}
+
+export function isSameKey(given: string, own: string): boolean {
+  const [a, b] = [Buffer.from(given), Buffer.from(own)];
+  return a.length === b.length && timingSafeEqual(a, b);
+}

@@ -1,0 +1,137 @@
+// Takes the requests and upgrades of a server before any of its listeners.
+//
+// Wrapping the listener for requests would not do. Socket.IO and others replace the listeners with their own, and would
+// then run at whichever host the client has reached. So the server's `emit` is replaced, once for all kinds of actor.
+
+import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
+import type { Duplex } from 'node:stream';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError, shown } from '../../base/errors.js';
+import { badOption, type Settings } from '../options.js';
+import type { Reports } from '../reports.js';
+import type { Destination } from '../types.js';
+import { isForKey, namesActor } from './called-actor.js';
+import { type Incoming, IncomingRequest } from './incoming.js';
+import { IncomingUpgrade } from './incoming-upgrade.js';
+import { refuse } from './refuse.js';
+import { closeAfter, misdirect, type Router } from './router.js';
+
+export interface Attachment {
+  readonly runtime: Runtime;
+  readonly settings: Settings;
+  readonly reports: Reports;
+  readonly router: Pick<Router<unknown>, 'route' | 'isLeaving'>;
+  readonly nameOf: (request: IncomingMessage) => Destination | PromiseLike<Destination>;
+}
+
+/** One event of the server. */
+interface Arrival {
+  readonly request: IncomingMessage;
+  /** Creates the `Incoming` on first use, so that a request without an actor costs nothing. */
+  incoming(runtime: Runtime): Incoming;
+  /** Runs the server's listeners. */
+  emit(): unknown;
+}
+
+const EVENTS: ReadonlySet<unknown> = new Set(['request', 'upgrade', 'checkContinue', 'checkExpectation']);
+/** The attachments of each server, in the order in which they are asked. */
+const attachmentsOf = new WeakMap<Server, Attachment[]>();
+
+/** Returns a function that ends the attachment. @throws DisgoverError `ERR_BAD_OPTION`. */
+export function attach(server: Server, attachment: Attachment): () => void {
+  const { settings, nameOf } = attachment;
+  if (typeof server?.closeAllConnections !== 'function')
+    throw badOption('the server', 'a server of node:http or node:https', server);
+  if (typeof nameOf !== 'function') throw badOption('nameOf', 'a function', nameOf);
+  if (settings.url === undefined)
+    throw new DisgoverError('BAD_OPTION', 'actors: attach needs the option url');
+  if (!attachmentsOf.has(server)) intercept(server);
+  const keep = (isKept: (other: Attachment) => boolean) => attachmentsOf.get(server)?.filter(isKept) ?? [];
+  // New actors take the place of drained ones with the same prefix.
+  const others = keep((other) => !other.router.isLeaving || other.settings.prefix !== settings.prefix);
+  attachmentsOf.set(server, [...others, attachment]);
+  return () =>
+    void attachmentsOf.set(
+      server,
+      keep((other) => other !== attachment),
+    );
+}
+
+function intercept(server: Server): void {
+  const emit = server.emit.bind(server) as (event: string, ...given: unknown[]) => boolean;
+  server.emit = (event: string, ...given: unknown[]) => {
+    const attachments = attachmentsOf.get(server) as Attachment[];
+    if (!EVENTS.has(event) || attachments.length === 0) return emit(event, ...given);
+    const [request, response, firstBytes] = given as [IncomingMessage, ServerResponse & Duplex, Uint8Array];
+    // A listener may pass its request on to another event, as from `checkContinue` to `request`.
+    if (seen.has(request)) return emit(event, ...given);
+    if (event !== 'request') seen.add(request);
+    if (event !== 'upgrade' && attachments.every(({ router }) => router.isLeaving)) closeAfter(response);
+    let incoming: Incoming | undefined;
+    dispatch(attachments, {
+      request,
+      incoming: (runtime) =>
+        (incoming ??=
+          event === 'upgrade'
+            ? new IncomingUpgrade(request, response, firstBytes, runtime)
+            : new IncomingRequest(request, response, event !== 'request')),
+      emit: () => emit(event, ...given),
+    });
+    return true;
+  };
+}
+
+const seen = new WeakSet<IncomingMessage>();
+
+function dispatch(attachments: readonly Attachment[], arrival: Arrival): void {
+  if (!namesActor(arrival.request)) return askInTurn(attachments, arrival);
+  const called = attachments.find(({ settings }) => isForKey(arrival.request, settings.key));
+  if (called !== undefined) follow('', called, arrival);
+  else misdirect(arrival.incoming((attachments[0] as Attachment).runtime));
+}
+
+/** The first attachment that has a destination for the request gets it. */
+function askInTurn([attachment, ...later]: readonly Attachment[], arrival: Arrival): void {
+  if (attachment === undefined) return void arrival.emit();
+  const goOn = (destination: Destination) =>
+    destination === undefined || destination === null
+      ? askInTurn(later, arrival)
+      : follow(destination, attachment, arrival);
+  let destination: ReturnType<Attachment['nameOf']>;
+  try {
+    destination = attachment.nameOf(arrival.request);
+  } catch (error) {
+    return onThrown(error, attachment, arrival);
+  }
+  if (!isPromiseLike(destination)) return goOn(destination);
+  // From now on, something must notice if the client leaves.
+  arrival.incoming(attachment.runtime);
+  Promise.resolve(destination)
+    .then(goOn)
+    .catch((error) => onThrown(error, attachment, arrival));
+}
+
+function follow(destination: NonNullable<Destination>, attachment: Attachment, arrival: Arrival): void {
+  const { router, runtime } = attachment;
+  const incoming = arrival.incoming(runtime);
+  if (typeof destination === 'string') return void router.route(destination, incoming, arrival.emit);
+  const { name, start, status, headers } = destination as Record<string, unknown>;
+  if (typeof status === 'number' && status >= 300 && status < 600)
+    return refuse(incoming, status, STATUS_CODES[status] ?? '', headers as Record<string, string>);
+  if (typeof name === 'string') return void router.route(name, incoming, arrival.emit, start !== false);
+  const detail = `actors: nameOf must return a name, { name }, { status } or nothing, got ${shown(destination)}`;
+  onThrown(new DisgoverError('BAD_OPTION', detail), attachment, arrival);
+}
+
+function onThrown(error: unknown, { reports, runtime }: Attachment, arrival: Arrival): void {
+  const incoming = arrival.incoming(runtime);
+  // `decodeURIComponent` and `new URL` throw these for what a client has sent.
+  const isBadPath = error instanceof URIError || (error as { code?: unknown })?.code === 'ERR_INVALID_URL';
+  if (isBadPath) return refuse(incoming, 400, 'ERR_BAD_ID');
+  reports.fail('', 'nameOf', error);
+  refuse(incoming, 500, 'the request could not be routed');
+}
+
+function isPromiseLike(value: unknown): value is PromiseLike<Destination> {
+  return typeof (value as PromiseLike<unknown> | undefined)?.then === 'function';
+}

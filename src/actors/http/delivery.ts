@@ -1,0 +1,212 @@
+// Brings a request of a client or of `fetch` to the host of its actor.
+//
+// Invariant: a request is sent again only if no connection could be had, or if a host has refused it. So no actor sees
+// it twice. Only the first host sends: any other serves the request or refuses it, so none travels in a circle.
+
+import type { Socket } from 'node:net';
+import type { Contact } from '../../base/contracts/contact.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { idOf } from '../../base/id/contact-id.js';
+import type { Abortable } from '../../base/runtime/abort.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import type { Disgover } from '../../node/disgover.js';
+import type { Activations } from '../activations.js';
+import { hostKeyOf } from '../host-key.js';
+import type { Locator } from '../locator.js';
+import type { Settings } from '../options.js';
+import type { Reports } from '../reports.js';
+import { connect, originOf } from './connect.js';
+import { Exchange, type Message, REFUSED, type Receiver } from './exchange.js';
+import { FORWARDED } from './headers.js';
+import { RemoteHost, type Target } from './remote-host.js';
+
+export interface DeliveryDeps {
+  readonly node: Disgover;
+  readonly settings: Settings;
+  readonly reports: Reports;
+  readonly activations: Pick<Activations<unknown>, 'isRunning' | 'takesActors'>;
+  readonly locator: Locator;
+}
+
+export interface Errand<Result> extends Receiver<Result> {
+  readonly name: string;
+  readonly mayStart: boolean;
+  /** Aborts when nobody waits for the result any more. */
+  readonly signal: Abortable;
+  /** Whether the actor at this host takes the request now. */
+  isLocal(): boolean;
+  /** Hands the request to that actor. Without this function, it is sent to this host's own server. */
+  serve?(): Result;
+  messageTo(owner: Contact): Message;
+  /** The request is about to be sent. */
+  onExchange(exchange: Exchange): void;
+}
+
+const REMEMBERED_HOSTS = 1_024;
+/** The pause before each attempt. A location is often stale once, so the second attempt follows at once. */
+const PAUSES_MS = [0, 0, 10, 50, 100, 250];
+
+export class Delivery {
+  readonly #deps: DeliveryDeps;
+  readonly #hosts = new LatestMap<unknown, RemoteHost>(REMEMBERED_HOSTS);
+
+  constructor(deps: DeliveryDeps) {
+    this.#deps = deps;
+  }
+
+  /** @throws DisgoverError `ERR_LINK_LOST` if an actor may have seen the request; as `Locator.step` and `connect`. */
+  async deliver<Result>(errand: Errand<Result>): Promise<Result> {
+    const { node, locator } = this.#deps;
+    const { name, signal } = errand;
+    const since = node.runtime.now();
+    for (let attempts = 0; ; ) {
+      signal.throwIfAborted();
+      const isLocal = errand.isLocal();
+      if (isLocal && errand.serve) return errand.serve();
+      const owner = isLocal
+        ? this.#ownContact()
+        : (this.#guess(name, attempts) ?? (await this.#locate(errand, since, attempts)));
+      if (owner === undefined) continue;
+      const target = { name, owner };
+      const host = this.#hostOf(target);
+      const socket = host.connections.takeIdle() ?? (await this.#connectionTo(host, target, since, signal));
+      if (!(socket instanceof Error)) {
+        // While the request has waited, the host may have drained.
+        const maySend = isLocal || host.isFresh || (await host.confirm(target));
+        if (!maySend || signal.aborted) host.connections.release(socket);
+        const result = maySend && !signal.aborted ? await this.#send(errand, host, socket, target) : REFUSED;
+        if (result !== REFUSED) return result;
+      }
+      signal.throwIfAborted();
+      locator.forget(name, owner);
+      await this.#pause(errand, since, ++attempts, () =>
+        socket instanceof Error ? socket : keepsRefusing(host, name),
+      );
+    }
+  }
+
+  /** The first attempt may be a guess, since a host refuses a request for an actor that it does not have. */
+  #guess(name: string, attempts: number): Contact | undefined {
+    const remembered = this.#deps.locator.owners.get(name);
+    return attempts === 0 && remembered !== undefined && this.#isAtFreshHost(remembered)
+      ? remembered
+      : undefined;
+  }
+
+  async #locate({ name, mayStart, signal }: Errand<unknown>, since: number, attempts: number) {
+    const { locator } = this.#deps;
+    let checked: Contact | undefined;
+    const check = async (hint: Contact, ping: () => Promise<boolean>) => {
+      const host = this.#hosts.get(urlOf(hint));
+      const isUsable =
+        (attempts === 0 && (await host?.mayTry())) || (await (host?.confirmWith(ping) ?? ping()));
+      if (isUsable && host !== undefined) checked = hint;
+      return isUsable;
+    };
+    const owner = await locator.wait(name, since, () => locator.step(name, { check, mayStart }), signal);
+    // Any other host has just confirmed that it has or takes the actor.
+    if (owner !== undefined && owner !== checked) this.#hostOf({ name, owner }).onServed();
+    return owner;
+  }
+
+  /** Resolves to the error if the host cannot be reached, since the actor may then move. */
+  #connectionTo(host: RemoteHost, target: Target, since: number, signal: Abortable): Promise<Socket | Error> {
+    return this.#deps.locator
+      .wait(target.name, since, (stop) => host.waitForConnection(target, stop), signal)
+      .catch((error) => (error?.code === 'ERR_DIAL_FAILED' ? error : Promise.reject(error)));
+  }
+
+  async #send<Result>(errand: Errand<Result>, host: RemoteHost, socket: Socket, target: Target) {
+    const { activations, reports, settings } = this.#deps;
+    let exchange: Exchange;
+    try {
+      const message = errand.messageTo(target.owner);
+      const purpose = errand.mayStart && !activations.takesActors ? 'activate' : 'call';
+      exchange = new Exchange(host, socket, target, {
+        ...message,
+        headers: [FORWARDED, purpose, ...message.headers],
+      });
+    } catch (error) {
+      host.connections.release(socket);
+      throw error;
+    }
+    errand.onExchange(exchange);
+    const result = await exchange.send(errand);
+    if (result !== REFUSED && host.url !== settings.url) reports.counts.forwarded++;
+    if (result === REFUSED && !exchange.isRepeatable)
+      throw new DisgoverError(
+        'BUSY',
+        `${quote(target.name)} has moved, and the body is too large to be sent again`,
+      );
+    return result;
+  }
+
+  /** @throws if the request may not wait any longer. `failure` then tells more than a timeout would. */
+  async #pause({ name, signal }: Errand<unknown>, since: number, attempts: number, failure: () => unknown) {
+    const { node, locator } = this.#deps;
+    const ms = PAUSES_MS[Math.min(attempts, PAUSES_MS.length - 1)] as number;
+    if (ms > 0)
+      await locator
+        .wait(name, since, () => sleep(node.runtime, ms), signal)
+        .catch((error) => Promise.reject(signal.aborted ? error : failure()));
+  }
+
+  #ownContact(): Contact {
+    const { node, settings } = this.#deps;
+    return { ...node.contact, ...settings.contactFields };
+  }
+
+  #isAtFreshHost(owner: Contact): boolean {
+    return this.#hosts.get(urlOf(owner))?.isFresh === true;
+  }
+
+  /** @throws DisgoverError `ERR_BAD_URL`. */
+  #hostOf({ name, owner }: Target): RemoteHost {
+    const url = urlOf(owner);
+    const known = this.#hosts.get(url);
+    if (known !== undefined) return known;
+    const { node, settings, locator } = this.#deps;
+    const { tls, timeoutMs, leaseMs, overloadMs } = settings;
+    const origin = originOf(url, `the url of the owner of ${quote(name)}`);
+    const guard = url === settings.url ? undefined : node.dialGuard;
+    const host = new RemoteHost({
+      url: url as string,
+      runtime: node.runtime,
+      leaseMs,
+      overloadMs,
+      connect: () => connect(origin, { guard, tls, timeoutMs }),
+      lateMs: () => locator.lateMs,
+      hasName: (target) => this.#hasName(target),
+      isStillAt: (target) => this.#isStillAt(target),
+    });
+    this.#hosts.set(url, host);
+    return host;
+  }
+
+  /** `owner` may be a host's offer, or this node's own contact, so the PING names the actor itself. */
+  async #hasName({ name, owner }: Target): Promise<boolean> {
+    const { node, settings } = this.#deps;
+    const id = idOf(settings.prefix + name);
+    const held = await node.ping(owner.id === id ? owner : { id, transport: owner.transport ?? [] });
+    return held !== undefined && isSameProcess(held, owner);
+  }
+
+  async #isStillAt({ name, owner }: Target): Promise<boolean> {
+    const { activations, locator } = this.#deps;
+    const present = activations.isRunning(name) ? undefined : await locator.step(name).catch(() => undefined);
+    return present !== undefined && isSameProcess(present, owner);
+  }
+}
+
+function urlOf({ data }: Contact): unknown {
+  return (data as { readonly url?: unknown } | null | undefined)?.url;
+}
+
+function isSameProcess(a: Contact, b: Contact): boolean {
+  return urlOf(a) === urlOf(b) && hostKeyOf(a) === hostKeyOf(b);
+}
+
+function keepsRefusing(host: RemoteHost, name: string): DisgoverError {
+  return new DisgoverError('TIMEOUT', `${host.url} keeps refusing ${quote(name)}: is it its owner's url?`);
+}

@@ -1,0 +1,167 @@
+// `fetch` of an actor. The global function knows neither the dial policy nor `tls`, and cannot send a body again.
+
+import type { IncomingMessage } from 'node:http';
+import { PassThrough, pipeline, Readable } from 'node:stream';
+import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib';
+import type { Contact } from '../../base/contracts/contact.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { microtask } from '../../base/microtask.js';
+import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
+import type { Activations } from '../activations.js';
+import { type Deactivations, isCalledFromDeactivate } from '../deactivations.js';
+import { hostKeyOf } from '../host-key.js';
+import { badOption, type Settings } from '../options.js';
+import { Body } from './body.js';
+import { actorHeader } from './called-actor.js';
+import type { Delivery, Errand } from './delivery.js';
+import type { Message } from './exchange.js';
+import { ACTOR, Head, pairsOf, responseHeaders } from './headers.js';
+
+export interface FetchDeps {
+  readonly settings: Settings;
+  readonly activations: Pick<Activations<unknown>, 'takesCall'>;
+  readonly deactivations: Deactivations;
+  readonly delivery: Delivery;
+}
+
+const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
+const DECODERS = { gzip: createGunzip, deflate: createInflate, br: createBrotliDecompress };
+
+/** @throws as `Delivery.deliver`; what `new Request` throws; the reason of the signal. */
+export async function fetchActor(
+  deps: FetchDeps,
+  name: string,
+  path: string,
+  init?: RequestInit,
+): Promise<Response> {
+  const { settings, activations, deactivations, delivery } = deps;
+  if (settings.url === undefined) throw new DisgoverError('BAD_OPTION', 'actors: fetch needs the option url');
+  if (typeof path !== 'string' || !path.startsWith('/'))
+    throw badOption('a path', 'a string that begins with "/"', path);
+  const isFromDeactivate = isCalledFromDeactivate();
+  const signal = init?.signal ?? undefined;
+  const request = new Request(new URL(settings.url).origin + path, { ...init, signal: null });
+  const upload =
+    request.body && Symbol.asyncIterator in Object(init?.body) ? uploadOf(request.body) : undefined;
+  const body = upload?.body ?? (request.body ? Buffer.from(await request.arrayBuffer()) : undefined);
+  // The caller's signal, or a failure of the stream that it has given as the body.
+  const aborted = upload === undefined ? (signal ?? new AbortScope()) : failureOf(upload.stream, signal);
+  const errand = (stop: Abortable): Errand<Response> => ({
+    name,
+    mayStart: true,
+    signal: stop,
+    isLocal: () => activations.takesCall(name),
+    messageTo: (owner) =>
+      messageOf(request, body, actorHeader(keyOf(owner, name), { name, isFromDeactivate })),
+    onExchange({ outgoing }) {
+      outgoing.once(
+        'close',
+        onAbort(aborted, () => outgoing.destroy()),
+      );
+    },
+    onResponse: (answer) => responseOf(request, answer, aborted),
+  });
+  try {
+    return await deactivations.guardLocalCall(name, aborted, (stop) =>
+      delivery.deliver(errand(stop ?? aborted)),
+    );
+  } catch (error) {
+    upload?.body.rewind();
+    upload?.stream.destroy();
+    throw aborted.aborted ? aborted.reason : error;
+  }
+}
+
+function failureOf(stream: Readable, signal: AbortSignal | undefined): AbortSignal {
+  const failure = new AbortController();
+  stream.on('error', (error) => failure.abort(error));
+  return signal === undefined ? failure.signal : AbortSignal.any([signal, failure.signal]);
+}
+
+function keyOf(owner: Contact, name: string): string {
+  const key = hostKeyOf(owner);
+  if (key !== undefined) return key;
+  throw new DisgoverError('UNSUPPORTED', `fetch needs release 0.6.0 at the host of the actor ${quote(name)}`);
+}
+
+function messageOf(
+  { method, url, headers }: Request,
+  body: Body | Buffer | undefined,
+  actor: string,
+): Message {
+  const { host, pathname, search } = new URL(url);
+  const framing =
+    body instanceof Body
+      ? ['transfer-encoding', 'chunked']
+      : body
+        ? ['content-length', `${body.length}`]
+        : [];
+  const given = [...headers]
+    .filter(([name]) => name !== 'content-length' && name !== 'transfer-encoding')
+    .flat();
+  const head = new Head([...given, ...framing]);
+  const list = [ACTOR, actor, ...(headers.has('host') ? [] : ['host', host]), ...head.copy()];
+  head.addFraming(list, method);
+  return { method, path: pathname + search, headers: list, body, isUpgrade: false };
+}
+
+function uploadOf(source: ReadableStream<Uint8Array>): { stream: Readable; body: Body } {
+  const reader = source.getReader();
+  let isReading = false;
+  let isComplete = false;
+  const pull = async () => {
+    if (isReading) return;
+    isReading = true;
+    try {
+      for (let wantsMore = true; wantsMore && !isComplete && !stream.destroyed; ) {
+        const { done, value } = await reader.read();
+        isComplete = done;
+        wantsMore = stream.push(done ? null : Buffer.from(value));
+      }
+    } catch (error) {
+      stream.destroy(error as Error);
+    }
+    isReading = false;
+  };
+  const stream = new Readable({
+    read: () => microtask(pull),
+    destroy: (error, done) =>
+      void reader.cancel(error).then(
+        () => done(error),
+        () => done(error),
+      ),
+  });
+  return { stream, body: new Body({ stream, isComplete: () => isComplete, pull }) };
+}
+
+function responseOf(request: Request, answer: IncomingMessage, aborted: Abortable): Response {
+  const status = answer.statusCode as number;
+  const headers = pairsOf(responseHeaders(answer, false));
+  const hasBody = request.method !== 'HEAD' && !WITHOUT_BODY.has(status);
+  const init = { status, statusText: answer.statusMessage ?? '', headers };
+  if (!hasBody) answer.resume();
+  return new Response(hasBody ? streamOf(answer, aborted) : null, init);
+}
+
+/** Like the global `fetch`, it decodes a compressed body. */
+function streamOf(answer: IncomingMessage, aborted: Abortable): ReadableStream<Uint8Array> {
+  const coding = answer.headers['content-encoding'] ?? '';
+  const decoder = Object.hasOwn(DECODERS, coding)
+    ? DECODERS[coding as keyof typeof DECODERS]()
+    : new PassThrough();
+  // The stream between takes a short body at once. That frees the connection, even if the caller never reads it.
+  pipeline(answer, decoder, () => {});
+  const chunks = decoder[Symbol.asyncIterator]();
+  return new ReadableStream({
+    async pull(controller) {
+      const { done, value } = await chunks.next().catch((cause) => {
+        throw aborted.aborted
+          ? aborted.reason
+          : new DisgoverError('LINK_LOST', 'the response is cut off', { cause });
+      });
+      if (done) controller.close();
+      else controller.enqueue(value);
+    },
+    cancel: () => void decoder.destroy(),
+  });
+}

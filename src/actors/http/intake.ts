@@ -1,0 +1,115 @@
+// Lets the requests of one server in, at a pace that keeps an overload visible.
+//
+// A server of Node.js accepts one connection in each turn of its event loop, but reads all open ones. The busier it is,
+// the longer its turns get, and the fewer connections it accepts. They then queue in the kernel, where nothing can see
+// or refuse them. Their clients hang and open still more, and the connections of other hosts queue behind them all.
+//
+// So accepting comes first: requests wait here while connections keep arriving, and a turn starts only a few of them.
+// That moves the backlog into this queue. Once a request has waited here for `overloadMs`, the host is overloaded. It
+// then keeps the queue short by refusing new requests at once, which is cheap and frees their connections (as in CoDel).
+//
+// Invariant: requests start in the order of their arrival, and none is refused while the queue is empty.
+
+import type { Server } from 'node:net';
+import { setImmediate } from 'node:timers';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { Settings } from '../options.js';
+
+export type IntakeLimits = Pick<Settings, 'overloadMs' | 'timeoutMs' | 'maxWaiting'>;
+
+/** How long one turn may start requests. */
+const SLICE_MS = 10;
+/** An overloaded host refuses requests when the wait exceeds this fraction of `overloadMs`. */
+const SHORT_QUEUE_FRACTION = 0.2;
+/** An overload is over when no request has been refused for this long. */
+const CALM_MS = 10_000;
+
+interface Waiter {
+  readonly since: number;
+  readonly until: number;
+  readonly resolve: (mayStart: boolean) => void;
+}
+
+const intakes = new WeakMap<Server, Intake>();
+
+export class Intake {
+  readonly #runtime: Runtime;
+  // Bounded by `maxWaiting`.
+  readonly #queue = new Set<Waiter>();
+  #refusedAt = Number.NEGATIVE_INFINITY;
+  #sliceStartedAt: number | undefined;
+  #hasAcceptedInThisTurn = false;
+  #hasAcceptedInLastTurn = false;
+  #isWatchingTurn = false;
+
+  /** All kinds of actor at a server share its intake. */
+  static of(server: Server, runtime: Runtime): Intake {
+    let intake = intakes.get(server);
+    if (intake === undefined) {
+      intake = new Intake(server, runtime);
+      intakes.set(server, intake);
+    }
+    return intake;
+  }
+
+  private constructor(server: Server, runtime: Runtime) {
+    this.#runtime = runtime;
+    server.on('connection', () => {
+      this.#hasAcceptedInThisTurn = true;
+      this.#watchTurn();
+    });
+  }
+
+  /** Whether a request may start now. */
+  tryEnter(): boolean {
+    return this.#queue.size === 0 && this.#hasTime();
+  }
+
+  /** Resolves to true when the request may start, or to false if it is refused. */
+  wait(limits: IntakeLimits): Promise<boolean> | false {
+    const since = this.#runtime.now();
+    if (this.#isTooLong(limits, since)) {
+      this.#refusedAt = since;
+      return false;
+    }
+    this.#watchTurn();
+    return new Promise((resolve) => this.#queue.add({ since, until: since + limits.timeoutMs, resolve }));
+  }
+
+  #isTooLong({ overloadMs, maxWaiting }: IntakeLimits, now: number): boolean {
+    const [first] = this.#queue;
+    const isOverloaded = now - this.#refusedAt < CALM_MS;
+    const maxDelayMs = isOverloaded ? SHORT_QUEUE_FRACTION * overloadMs : overloadMs;
+    return first !== undefined && (now - first.since >= maxDelayMs || this.#queue.size >= maxWaiting);
+  }
+
+  #hasTime(): boolean {
+    this.#watchTurn();
+    if (this.#hasAcceptedInLastTurn) return false;
+    const now = this.#runtime.now();
+    this.#sliceStartedAt ??= now;
+    return now - this.#sliceStartedAt < SLICE_MS;
+  }
+
+  #watchTurn(): void {
+    if (this.#isWatchingTurn) return;
+    this.#isWatchingTurn = true;
+    setImmediate(() => void this.#onTurnEnded());
+  }
+
+  async #onTurnEnded(): Promise<void> {
+    this.#isWatchingTurn = false;
+    this.#sliceStartedAt = undefined;
+    this.#hasAcceptedInLastTurn = this.#hasAcceptedInThisTurn;
+    this.#hasAcceptedInThisTurn = false;
+    if (this.#hasAcceptedInLastTurn) this.#watchTurn();
+    for (const waiter of this.#queue) {
+      const isInTime = this.#runtime.now() < waiter.until;
+      if (isInTime && !this.#hasTime()) return;
+      this.#queue.delete(waiter);
+      waiter.resolve(isInTime);
+      // The request starts in microtasks. This follows them all, so that their time counts.
+      await new Promise((resolve) => process.nextTick(resolve));
+    }
+  }
+}

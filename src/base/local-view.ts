@@ -1,0 +1,24 @@
+// What a node knows without asking, for the modules of this package that load no code of a node. It is not public.
+
+import type { Contact } from './contracts/contact.js';
+import type { ContactId } from './id/contact-id.js';
+
+/** The key of a node's `LocalView`. */
+export const LOCAL_VIEW = Symbol.for('disgover.localView');
+
+export interface LocalView {
+  /** The best contact that the node holds or has cached. Its host may have ended it. */
+  knownContact(id: ContactId): Contact | undefined;
+  /** Whether hosts announce the id to this node, so that a search is unlikely to find more than `knownContact`. */
+  isHolder(id: ContactId): boolean;
+  /** Whether claims are already waiting for the contact's host, because it has stopped responding. */
+  isHostSilent(contact: Contact): boolean;
+  /** The timeout of a request, learned from the round trips to all peers. */
+  readonly requestTimeoutMs: number;
+  /** Whether a simulated network has crashed the node's host. */
+  readonly hasCrashed: boolean;
+}
+
+export function localViewOf(node: object): LocalView {
+  return (node as { readonly [LOCAL_VIEW]: LocalView })[LOCAL_VIEW];
+}

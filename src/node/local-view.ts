@@ -1,0 +1,24 @@
+// The `LocalView` of a node.
+
+import { keyOfId } from '../base/id/key.js';
+import type { LocalView } from '../base/local-view.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
+import type { Engine } from './engine.js';
+
+export function localViewOfEngine(engine: Engine): LocalView {
+  const { contacts, self, handoff, routing, claims, roundTrip, options } = engine;
+  return {
+    knownContact: (id) => contacts.bestKnown(id)?.contact,
+    isHolder: (id) =>
+      !self.isClientOnly && handoff.whyUnsure === undefined && !routing.isTooFarToHold(keyOfId(id)),
+    isHostSilent: (contact) =>
+      claims.silentHosts.size > 0 &&
+      claims.silentHosts.isKnownSilent({ contact: EncodedContact.from(contact) }),
+    get requestTimeoutMs() {
+      return roundTrip.pauseMs;
+    },
+    get hasCrashed() {
+      return options.transports.some(({ hasCrashed }) => hasCrashed);
+    },
+  };
+}

@@ -1,0 +1,14 @@
+import { expect } from 'chai';
+import { actors } from '../../../src/actors/index.js';
+import { Disgover } from '../../../src/index.js';
+import { tcp } from '../../../transports/tcp/index.js';
+import { seed } from '../../support/seed.js';
+import { sized } from '../../support/size.js';
+import { compareWays, explain } from './run.js';
+
+describe('random conversations between a client and an actor', () => {
+  it('look the same to both when they are forwarded, also during a drain', async () => {
+    const { differences } = await compareWays({ Disgover, actors, tcp }, seed, sized(200, 1_000));
+    expect(differences.map(explain)).to.deep.equal([]);
+  });
+});
