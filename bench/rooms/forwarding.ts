@@ -29,7 +29,7 @@ async function measure(url: string, { pid }: RoomProcess, count = REQUESTS) {
 export function forwarding(): Promise<Figure[]> {
   return withProcesses(3, async (processes) => {
     const [owner, front, proxy] = processes as [RoomProcess, RoomProcess, RoomProcess];
-    await front.call('join', [await owner.call('join', [])]);
+    await front.call('join', { seeds: [await owner.call('join', { seeds: [] })] });
     const [ownerUrl, frontUrl] = [await owner.call('host'), await front.call('host')];
     const proxyUrl = await proxy.call('proxy', ownerUrl);
     await measure(ownerUrl, owner, ROOMS);

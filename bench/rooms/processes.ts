@@ -7,7 +7,10 @@ import { Child } from '../lib/child.js';
 import type { Calls } from './program.js';
 
 const CALL_MS = 300_000;
-const root = fileURLToPath(new URL('../..', import.meta.url));
+export const root = fileURLToPath(new URL('../..', import.meta.url));
+
+/** How a firewall knows a process, and the folder of its package. */
+type Place = Partial<Side> & { readonly folder?: string };
 
 export class RoomProcess extends Child {
   call<Name extends keyof Calls>(call: Name, given?: Parameters<Calls[Name]>[0]) {
@@ -15,14 +18,16 @@ export class RoomProcess extends Child {
   }
 }
 
-/** Loads all processes first, since each would need seconds beside busy nodes. `sides`: how a firewall knows them. */
+/** Loads all processes first, since each would need seconds beside busy nodes. */
 export async function withProcesses<Result>(
-  sides: number | readonly Side[],
+  sides: number | readonly Place[],
   use: (processes: readonly RoomProcess[]) => Promise<Result>,
 ): Promise<Result> {
   const program = pathToFileURL(await bundled(fileURLToPath(new URL('program.ts', import.meta.url))));
-  const places: readonly Partial<Side>[] = typeof sides === 'number' ? Array(sides).fill({}) : sides;
-  const processes = places.map(({ host = '127.0.0.1', gid }) => new RoomProcess(program, [root, host], gid));
+  const places: readonly Place[] = typeof sides === 'number' ? Array(sides).fill({}) : sides;
+  const processes = places.map(
+    ({ host = '127.0.0.1', gid, folder = root }) => new RoomProcess(program, [folder, host], gid),
+  );
   try {
     await Promise.all(processes.map((process) => process.call('load')));
     return await use(processes);

@@ -1,9 +1,10 @@
-// The process of one host of rooms, of a standby, or of a bare proxy.
+// The process of one host of rooms, of a standby, or of a bare proxy. It may run release 0.5.0, which has no `attach`.
 
 import { once } from 'node:events';
 import { openSync, writeSync } from 'node:fs';
-import { Agent, createServer, type IncomingMessage, request as send } from 'node:http';
+import { Agent, createServer, type IncomingMessage, type ServerResponse, request as send } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { WebSocketServer } from 'ws';
 import type { Actors } from '../../src/actors/index.js';
@@ -11,6 +12,8 @@ import type { Contact, Disgover } from '../../src/index.js';
 import { serve } from '../lib/child.js';
 import { machineTime } from '../owners/machine-time.js';
 import { exportsOf } from '../upgrade/released.js';
+import { roomsOnRedis } from './on-redis.js';
+import { limitProcessor, usedMs } from './quota.js';
 
 type Package = typeof import('../../src/index.js') &
   typeof import('../../src/actors/index.js') &
@@ -32,11 +35,11 @@ async function listen(): Promise<string> {
 const calls = {
   load: async (_: undefined) => void (await loading),
 
-  async join(seeds: readonly Contact[]) {
+  async join({ seeds, replicas = 3 }: { seeds: readonly Contact[]; replicas?: number }) {
     const { Disgover, tcp } = await loading;
     node = await Disgover.start({
       transport: tcp({ host }),
-      replicas: 3,
+      replicas,
       ...(seeds.length > 0 ? { seeds } : { expect: 1 }),
     });
     return node.contact;
@@ -54,21 +57,34 @@ const calls = {
       activate: (name) => write({ type: 'started', name }),
       deactivate: (_room, { name, reason }) => write({ type: reason === 'lost' ? 'lost' : 'stopped', name }),
     });
-    const { route, upgrade } = rooms;
+    rooms.on('failed', () => {});
     const sockets = new WebSocketServer({ noServer: true });
-    server.on('request', (request, response) =>
-      route(nameOf(request), request, response, async () => {
-        write({ type: 'posted', name: nameOf(request), number: await text(request) });
-        response.end('ok');
-      }),
-    );
-    server.on('upgrade', (request, socket, head) =>
-      upgrade(nameOf(request), request, socket, head, () =>
-        sockets.handleUpgrade(request, socket, head, (ws) => ws.on('error', () => {})),
-      ),
-    );
+    const onRequest = async (request: IncomingMessage, response: ServerResponse) => {
+      const body = await text(request).catch(() => undefined);
+      if (body === undefined) return;
+      write({ type: 'posted', name: nameOf(request), number: body.trim() });
+      response.setHeader('bytes', body.length).end('ok');
+    };
+    const onUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) =>
+      sockets.handleUpgrade(request, socket, head, (ws) => ws.on('error', () => {}));
+    const { attach, route, upgrade } = rooms;
+    if (attach !== undefined) attach(server.on('request', onRequest).on('upgrade', onUpgrade), nameOf);
+    else {
+      server.on('request', (...given) => route(nameOf(given[0]), ...given, () => onRequest(...given)));
+      server.on('upgrade', (...given) => upgrade(nameOf(given[0]), ...given, () => onUpgrade(...given)));
+    }
     return url;
   },
+
+  /** Rooms whose owners are in the Redis at this port. Resolves to its URL. */
+  async hostOnRedis(port: number) {
+    const url = await listen();
+    server.on('request', await roomsOnRedis(port, url));
+    return url;
+  },
+
+  usedMs: (_: undefined) => usedMs(),
+  limit: limitProcessor,
 
   /** The least that a proxy in Node.js does. Resolves to its URL. */
   proxy(target: string) {
@@ -97,4 +113,4 @@ const calls = {
 
 export type Calls = typeof calls;
 
-serve(({ call, given }: { call: keyof Calls; given: never }) => calls[call](given));
+serve(async ({ call, given }: { call: keyof Calls; given: never }) => calls[call](given));

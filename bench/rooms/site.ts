@@ -69,10 +69,8 @@ export class Site {
   async add(count: number): Promise<void> {
     const start = async (process: RoomProcess): Promise<Host> => {
       const journal = join(this.#folder, `${process.pid}.journal`);
-      const contact = await process.call(
-        'join',
-        this.serving.slice(-3).map((host) => host.contact),
-      );
+      const seeds = this.serving.slice(-3).map((host) => host.contact);
+      const contact = await process.call('join', { seeds });
       return { process, contact, journal, url: await process.call('host', journal) };
     };
     const added = await Promise.all(this.#spare.splice(0, count).map(start));

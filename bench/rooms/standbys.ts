@@ -15,7 +15,7 @@ export function standbys(): Promise<Figure[]> {
   return withProcesses(WAITING + ENDINGS.length, async (processes) => {
     const contacts: Contact[] = [];
     const winners: { process: RoomProcess; at: number }[] = [];
-    for (const process of processes) contacts.push(await process.call('join', contacts.slice(-3)));
+    for (const process of processes) contacts.push(await process.call('join', { seeds: contacts.slice(-3) }));
     for (const process of processes)
       process.call('standBy').then(
         (at) => winners.push({ process, at }),

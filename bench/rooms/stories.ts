@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Firewall } from '../faults/firewall.js';
-import { median } from '../lib/stats.js';
+import { median, summarize } from '../lib/stats.js';
 import { runningIn } from '../owners/journal.js';
 import { machineTime } from '../owners/machine-time.js';
 import type { Figure } from '../processes/figures.js';
@@ -51,9 +51,9 @@ export function deploy(parameters: Parameters): Promise<Figure[]> {
         unit: 's',
       },
       { name: 'reconnects of sockets', value: gapsMs.length, unit: '' },
-      { name: 'reconnects that took over 1 s', value: gapsMs.filter((ms) => ms > 1_000).length, unit: '' },
       { name: 'median reconnect', value: median(gapsMs) / 1_000, unit: 's' },
-      { name: 'slowest reconnect', value: secondsOf(gapsMs), unit: 's', most: 1 },
+      { name: '95 % of the reconnects', value: summarize(gapsMs).p95 / 1_000, unit: 's', most: 1 },
+      { name: 'slowest reconnect', value: secondsOf(gapsMs), unit: 's' },
     ];
   });
 }

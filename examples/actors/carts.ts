@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Disgover } from 'disgover';
-import { actors } from 'disgover/actors';
+import { actors, type RequestHead } from 'disgover/actors';
 import { tcp } from 'disgover/transports/tcp';
 
 const seeds = process.argv.slice(2);
@@ -17,11 +17,12 @@ const carts = actors(node, { prefix: 'cart/', url, activate: (): string[] => [] 
 carts.on('activated', ({ name }) => console.log(`${name} starts`));
 carts.on('deactivated', ({ name }) => console.log(`${name} stops`));
 
+// `/cart-42/apples` goes to the host of `cart-42`, and only there does the listener run.
+const nameOf = ({ url = '' }: RequestHead) => url.split('/')[1] ?? '';
+carts.attach(server, nameOf);
 server.on('request', (request, response) => {
-  const [, name = '', item = ''] = request.url?.split('/') ?? [];
-  carts.route(name, request, response, (items) =>
-    response.end(`item ${items.push(item)} of ${name}, at process ${process.pid}\n`),
-  );
+  const count = carts.actorOf(request).push(request.url?.split('/')[2] ?? '');
+  response.end(`item ${count} of ${nameOf(request)}, at process ${process.pid}\n`);
 });
 
 process.once('SIGTERM', async () => {

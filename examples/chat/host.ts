@@ -19,24 +19,12 @@ const server = createServer((_request, response) =>
 await once(server.listen(0, '127.0.0.1'), 'listening');
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
-const rooms = actors(node, {
-  prefix: 'room/',
-  url,
-  activate: openRoom,
-  // After a loss, the file may already belong to the room's next host.
-  deactivate: (room, { reason }) => reason !== 'lost' && room.save(),
-});
+const rooms = actors(node, { prefix: 'room/', url, activate: openRoom, deactivate: (room) => room.saved() });
+// Each host serves the page itself. Only the sockets go to their rooms.
+rooms.attach(server, (request) => (request.headers.upgrade ? request.url?.slice(1) : undefined));
 
-const sockets = new WebSocketServer({ noServer: true, maxPayload: 4_096 });
-server.on('upgrade', (request, socket, head) =>
-  rooms.upgrade(request.url?.slice(1) ?? '', request, socket, head, (room) => {
-    let visit: Promise<unknown> | undefined;
-    sockets.handleUpgrade(request, socket, head, (member) => {
-      visit = room.join(member);
-    });
-    return visit;
-  }),
-);
+const sockets = new WebSocketServer({ server, maxPayload: 4_096 });
+sockets.on('connection', (member, request) => rooms.actorOf(request).join(member));
 
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, async () => {

@@ -4,12 +4,15 @@ import { createHash } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { ActivateContext } from 'disgover/actors';
 import type { WebSocket } from 'ws';
 
 const folder = process.env.CHAT_FOLDER ?? join(tmpdir(), 'disgover-chat');
 const KEPT_MESSAGES = 100;
+/** The close code that asks a client to reconnect. */
+const SERVICE_RESTART = 1012;
 
-export async function openRoom(name: string) {
+export async function openRoom(name: string, { signal, stopping }: ActivateContext) {
   await mkdir(folder, { recursive: true });
   const file = join(folder, createHash('sha256').update(name).digest('hex'));
   const saved = await readFile(file, 'utf8').catch((error) =>
@@ -17,23 +20,31 @@ export async function openRoom(name: string) {
   );
   let messages: string[] = JSON.parse(saved);
   const members = new Set<WebSocket>();
+  let lastSave = Promise.resolve();
+  stopping.addEventListener('abort', () => {
+    for (const member of members) member.close(SERVICE_RESTART);
+  });
+
+  /** A message is saved before anyone sees it, so none that was shown is lost in a crash. */
+  async function add(text: string): Promise<void> {
+    // The file may already belong to the room's next host.
+    if (signal.aborted) return;
+    const next = [...messages, text].slice(-KEPT_MESSAGES);
+    await writeFile(`${file}.${process.pid}`, JSON.stringify(next));
+    await rename(`${file}.${process.pid}`, file);
+    messages = next;
+    for (const member of members) member.send(JSON.stringify({ messages: [text] }));
+  }
 
   return {
-    /** Resolves after the member's last message. The room does not stop before that. */
-    join(member: WebSocket): Promise<unknown> {
+    join(member: WebSocket): void {
       members.add(member);
       member.send(JSON.stringify({ process: process.pid, messages }));
       member.on('close', () => members.delete(member)).on('error', () => member.terminate());
       member.on('message', (text) => {
-        messages = [...messages, String(text)].slice(-KEPT_MESSAGES);
-        for (const other of members) other.send(JSON.stringify({ messages: [String(text)] }));
+        lastSave = lastSave.then(() => add(String(text))).catch(console.error);
       });
-      return new Promise((resolve) => member.once('close', resolve));
     },
-
-    async save(): Promise<void> {
-      await writeFile(`${file}.new`, JSON.stringify(messages));
-      await rename(`${file}.new`, file);
-    },
+    saved: () => lastSave,
   };
 }

@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Page } from 'playwright-core';
+import { WebSocket } from 'ws';
 import { launchChromium } from '../support/chromium.js';
 import { type ExampleNode, ExampleProcesses } from '../support/example-processes.js';
 import { needs } from '../support/needs.js';
 
 describe('the chat example in Chromium', () => {
-  it('has one room for the pages of all hosts, which keeps its messages when its host stops', async function () {
+  it('has one room for the pages of all hosts, which keeps its messages when its host stops or is killed', async function () {
     needs(this, 'chromium');
     const folder = mkdtempSync(join(tmpdir(), 'disgover-chat-'));
     const processes = new ExampleProcesses({ CHAT_FOLDER: folder });
@@ -23,6 +24,7 @@ describe('the chat example in Chromium', () => {
     try {
       const first = await processes.startNode('chat/host');
       const second = await processes.startNode('chat/host', first.address);
+      const third = await processes.startNode('chat/host', first.address);
       const [ada, grace] = [await browser.newPage(), await browser.newPage()];
       for (const [page, host] of [
         [ada, first],
@@ -43,6 +45,16 @@ describe('the chat example in Chromium', () => {
         'Hello, <b>Grace</b>',
         'Still here',
       ]);
+
+      second.child.kill('SIGKILL');
+      await ada.goto(third.url as string);
+      await runsAt(ada, third);
+      expect(await ada.getByRole('listitem').count()).to.equal(2);
+
+      const member = new WebSocket(third.url as string);
+      await once(member, 'message');
+      third.child.kill('SIGTERM');
+      expect((await once(member, 'close'))[0]).to.equal(1012);
     } finally {
       await browser.close();
       processes.end();

@@ -2,10 +2,11 @@
 
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { WebSocketServer } from 'ws';
-import { type ActorEvents, type ActorsOptions, actors } from '../../src/actors/index.js';
+import { WebSocket, WebSocketServer } from 'ws';
+import { type ActorEvents, type ActorsOptions, actors, type Destination } from '../../src/actors/index.js';
 import { LOCAL_VIEW, localViewOf } from '../../src/base/local-view.js';
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
@@ -15,11 +16,13 @@ export interface HostOptions extends Partial<ActorsOptions<number>> {
   /** If it has a listener for requests, the host adds none. */
   readonly server?: Server;
   readonly scheme?: string;
+  /** With this function, the host uses `attach` in place of `route` and `upgrade`. */
+  readonly nameOf?: (request: IncomingMessage) => Destination | Promise<Destination>;
 }
 
 export type ActorHost = Awaited<ReturnType<ActorHosts['start']>>;
 
-const nameOf = ({ url = '' }: IncomingMessage) => url.split('/')[1] as string;
+export const firstSegmentOf = ({ url = '' }: IncomingMessage) => url.split('/')[1] as string;
 
 /** An actor is the number of its host. It echoes bodies and messages, and names that number. */
 export class ActorHosts {
@@ -31,7 +34,13 @@ export class ActorHosts {
   handle = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> =>
     response.end(await buffer(request));
 
-  async start({ node: more, server = createServer(), scheme = 'http', ...options }: HostOptions = {}) {
+  async start({
+    node: more,
+    server = createServer(),
+    scheme = 'http',
+    nameOf,
+    ...options
+  }: HostOptions = {}) {
     const number = this.#started.length;
     const seeds = this.#started.map(({ node }) => node.contact);
     const node = await Disgover.start({
@@ -50,25 +59,42 @@ export class ActorHosts {
     // A busy machine must not end a lease.
     const rooms = actors(node, { prefix: 'room/', url, leaseMs: 60_000, activate: () => number, ...options });
     rooms.on('failed', (failure) => this.failures.push(failure));
-    if (server.listenerCount('request') === 0)
-      server.on('request', (request, response) =>
-        rooms.route(nameOf(request), request, response, (actor) => {
-          this.seen.push(request.url as string);
-          return this.handle(request, response.setHeader('actor-host', actor));
-        }),
-      );
+    const respond = (request: IncomingMessage, response: ServerResponse, actor: number) => {
+      this.seen.push(request.url as string);
+      return this.handle(request, response.setHeader('actor-host', actor));
+    };
     const sockets = new WebSocketServer({
       noServer: true,
       verifyClient: ({ req }: { req: IncomingMessage }) => !req.url?.endsWith('/private'),
     });
+    const echo = (request: IncomingMessage, socket: Duplex, head: Buffer, actor: number) =>
+      sockets.handleUpgrade(request, socket, head, (ws) =>
+        ws.on('message', (text) => ws.send(`${text} at ${actor}`)),
+      );
+    if (nameOf !== undefined) rooms.attach(server, nameOf);
+    if (server.listenerCount('request') === 0)
+      server.on('request', (request, response) =>
+        nameOf
+          ? respond(request, response, rooms.actorOf(request))
+          : rooms.route(firstSegmentOf(request), request, response, (actor) =>
+              respond(request, response, actor),
+            ),
+      );
     server.on('upgrade', (request, socket, head) =>
-      rooms.upgrade(nameOf(request), request, socket, head, (actor) =>
-        sockets.handleUpgrade(request, socket, head, (ws) =>
-          ws.on('message', (text) => ws.send(`${text} at ${actor}`)),
-        ),
-      ),
+      nameOf
+        ? echo(request, socket, head, rooms.actorOf(request))
+        : rooms.upgrade(firstSegmentOf(request), request, socket, head, (actor) =>
+            echo(request, socket, head, actor),
+          ),
     );
     return { node, view, server, url, rooms };
+  }
+
+  /** The first of them has the actor `a`. */
+  async ownerAndFront(ofOwner?: HostOptions, ofFront?: HostOptions) {
+    const owner = await this.start(ofOwner);
+    await owner.rooms.locate('a');
+    return [owner, await this.start(ofFront)] as const;
   }
 
   async close(): Promise<void> {
@@ -77,4 +103,20 @@ export class ActorHosts {
       server.close().closeAllConnections();
     }
   }
+}
+
+export async function post({ url }: { url: string }, path: string, body = 'hello', headers = {}) {
+  const response = await fetch(url + path, { method: 'POST', body, headers });
+  return { status: response.status, host: response.headers.get('actor-host'), text: await response.text() };
+}
+
+export const connectTo = ({ url }: { url: string }) => connect(Number(new URL(url).port), '127.0.0.1');
+
+/** Opens a WebSocket, and waits for its first echo. */
+export async function join({ url }: { url: string }, path = '/a') {
+  const socket = new WebSocket(url + path);
+  const closed = new Promise((resolve) => socket.once('close', resolve));
+  await once(socket, 'open');
+  socket.send('hi');
+  return { socket, closed, greeting: String((await once(socket, 'message'))[0]) };
 }

@@ -1,8 +1,10 @@
 // Accepts links at one path of an HTTP server: its own, or one that is shared with other services.
+
 import type { IncomingMessage, Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { Server as TlsServer } from 'node:tls';
 import { WebSocketServer } from 'ws';
+import { markNodeListener } from '../../src/io/sockets/node-upgrades.js';
 import { checkPort, isWildcard, quote, type TransportInfo, unmapped } from '../../src/plugin.js';
 import { closed } from '../sockets/open-sockets.js';
 import { refuseOption } from '../sockets/option-checks.js';
@@ -54,6 +56,7 @@ export class WsListener {
    * @throws DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`, `ERR_BAD_OPTION`, `ERR_CLOSED`.
    */
   async listen(): Promise<TransportInfo> {
+    markNodeListener(this.#onUpgrade, this.#options.path);
     this.#server.on('upgrade', this.#onUpgrade);
     this.#binding = this.#own?.bind(this.#options) ?? this.#sharedListens;
     await this.#binding;

@@ -7,6 +7,7 @@ import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } 
 import type { Duplex } from 'node:stream';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, shown } from '../../base/errors.js';
+import { nodeListenerOf } from '../../io/sockets/node-upgrades.js';
 import { badOption, type Settings } from '../options.js';
 import type { Reports } from '../reports.js';
 import type { Destination } from '../types.js';
@@ -37,6 +38,9 @@ const EVENTS: ReadonlySet<unknown> = new Set(['request', 'upgrade', 'checkContin
 /** The attachments of each server, in the order in which they are asked. */
 const attachmentsOf = new WeakMap<Server, Attachment[]>();
 
+/** The requests of events other than `request` that have been routed. */
+const seen = new WeakSet<IncomingMessage>();
+
 /** Returns a function that ends the attachment. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function attach(server: Server, attachment: Attachment): () => void {
   const { settings, nameOf } = attachment;
@@ -63,6 +67,8 @@ function intercept(server: Server): void {
     const attachments = attachmentsOf.get(server) as Attachment[];
     if (!EVENTS.has(event) || attachments.length === 0) return emit(event, ...given);
     const [request, response, firstBytes] = given as [IncomingMessage, ServerResponse & Duplex, Uint8Array];
+    const nodeListener = event === 'upgrade' ? nodeListenerOf(server, request) : undefined;
+    if (nodeListener !== undefined) return nodeListener(...given) ?? true;
     // A listener may pass its request on to another event, as from `checkContinue` to `request`.
     if (seen.has(request)) return emit(event, ...given);
     if (event !== 'request') seen.add(request);
@@ -81,8 +87,6 @@ function intercept(server: Server): void {
   };
 }
 
-const seen = new WeakSet<IncomingMessage>();
-
 function dispatch(attachments: readonly Attachment[], arrival: Arrival): void {
   if (!namesActor(arrival.request)) return askInTurn(attachments, arrival);
   const called = attachments.find(({ settings }) => isForKey(arrival.request, settings.key));
@@ -91,24 +95,34 @@ function dispatch(attachments: readonly Attachment[], arrival: Arrival): void {
 }
 
 /** The first attachment that has a destination for the request gets it. */
-function askInTurn([attachment, ...later]: readonly Attachment[], arrival: Arrival): void {
-  if (attachment === undefined) return void arrival.emit();
-  const goOn = (destination: Destination) =>
-    destination === undefined || destination === null
-      ? askInTurn(later, arrival)
-      : follow(destination, attachment, arrival);
-  let destination: ReturnType<Attachment['nameOf']>;
+function askInTurn(attachments: readonly Attachment[], arrival: Arrival): void {
+  const [attachment, ...later] = attachments as [Attachment, ...Attachment[]];
+  const goOn = (destination: Destination) => {
+    if (destination !== undefined && destination !== null) follow(destination, attachment, arrival);
+    else if (later.length > 0) askInTurn(later, arrival);
+    else serveWithoutActor(attachment, arrival);
+  };
   try {
-    destination = attachment.nameOf(arrival.request);
+    const destination = attachment.nameOf(arrival.request);
+    if (!isPromiseLike(destination)) return goOn(destination);
+    // From now on, something must notice if the client leaves.
+    arrival.incoming(attachment.runtime);
+    Promise.resolve(destination)
+      .then(goOn)
+      .catch((error) => onThrown(error, attachment, arrival));
   } catch (error) {
-    return onThrown(error, attachment, arrival);
+    onThrown(error, attachment, arrival);
   }
-  if (!isPromiseLike(destination)) return goOn(destination);
-  // From now on, something must notice if the client leaves.
-  arrival.incoming(attachment.runtime);
-  Promise.resolve(destination)
-    .then(goOn)
-    .catch((error) => onThrown(error, attachment, arrival));
+}
+
+/** A listener throws here if it calls `actorOf`, for a path that a client has chosen. That must not end the process. */
+function serveWithoutActor({ reports, runtime }: Attachment, arrival: Arrival): void {
+  try {
+    arrival.emit();
+  } catch (error) {
+    reports.fail('', 'handle', error);
+    refuse(arrival.incoming(runtime), 500, 'the request has failed');
+  }
 }
 
 function follow(destination: NonNullable<Destination>, attachment: Attachment, arrival: Arrival): void {

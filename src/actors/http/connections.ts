@@ -48,7 +48,7 @@ export class Connections {
   // Bounded by `maxWaiting`.
   readonly #queue = new Set<Waiter>();
   #connecting = 0;
-  /** The requests that have left the queue since its last review. */
+  /** The requests that have got a used connection since the last review. */
   #served = 0;
   /** The shortest time that a connection has taken, which is the round trip of the network. */
   #pathMs = Number.POSITIVE_INFINITY;
@@ -95,7 +95,6 @@ export class Connections {
     const [waiter] = this.#queue;
     if (waiter !== undefined) {
       this.#queue.delete(waiter);
-      this.#served++;
       return waiter.resolve(socket);
     }
     // A server sends nothing unasked, except before it closes.
@@ -130,6 +129,11 @@ export class Connections {
     return this.#deps.runtime.now();
   }
 
+  #reuse(socket: Socket): void {
+    if (this.#queue.size > 0) this.#served++;
+    this.release(socket);
+  }
+
   #openAsAllowed(): void {
     const oldAt = this.#now - Math.max(PERIOD_MS, NEW_FOR_TURNS * this.#turnMs);
     for (const [socket, openedAt] of this.#new) if (openedAt < oldAt) this.#new.delete(socket);
@@ -143,7 +147,7 @@ export class Connections {
       this.#connecting--;
       this.#pathMs = Math.min(this.#pathMs, this.#now - startedAt);
       this.#new.set(socket, this.#now);
-      socket.on('free', () => this.release(socket)).once('close', () => this.onAnswered(socket));
+      socket.on('free', () => this.#reuse(socket)).once('close', () => this.onAnswered(socket));
       this.release(socket);
     };
     const onError = (error: unknown) => {

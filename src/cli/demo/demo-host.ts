@@ -16,12 +16,12 @@ export function define(command: Command): void {
     const server = createServer();
     const url = await listen(server);
     const carts = actors(node, { prefix: 'carts/', url, activate: () => ({ pid: process.pid, items: 0 }) });
-    server.on('request', (request, response) =>
-      carts.route(request.url?.slice(1) ?? '', request, response, (cart) => {
-        cart.items++;
-        response.end(JSON.stringify(cart));
-      }),
-    );
+    carts.attach(server, (request) => request.url?.slice(1) ?? '');
+    server.on('request', (request, response) => {
+      const cart = carts.actorOf(request);
+      cart.items++;
+      response.end(JSON.stringify(cart));
+    });
     process.send?.(url);
     await new Promise((resolve) => process.once('disconnect', resolve));
   });

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
@@ -10,7 +9,7 @@ import express from 'express';
 import fastify from 'fastify';
 import { WebSocket } from 'ws';
 import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
-import { type ActorHost, ActorHosts, type HostOptions } from '../../support/actor-hosts.js';
+import { type ActorHost, ActorHosts, connectTo, join, post } from '../../support/actor-hosts.js';
 import { pair, pem } from '../../support/certificates.js';
 import { until } from '../../support/until.js';
 
@@ -21,35 +20,10 @@ describe('actors over HTTP', () => {
   });
   afterEach(() => hosts.close());
 
-  /** The first of them has the actor `a`. */
-  async function ownerAndFront(
-    ofOwner?: HostOptions,
-    ofFront?: HostOptions,
-  ): Promise<[ActorHost, ActorHost]> {
-    const owner = await hosts.start(ofOwner);
-    await owner.rooms.locate('a');
-    return [owner, await hosts.start(ofFront)];
-  }
-
-  async function post({ url }: ActorHost, path: string, body = 'hello', headers = {}) {
-    const response = await fetch(url + path, { method: 'POST', body, headers });
-    return { status: response.status, host: response.headers.get('actor-host'), text: await response.text() };
-  }
-
   /** A host counts as fresh for only half a second after a response, which a busy machine could miss. */
   function stopClock({ node: { runtime } }: ActorHost): void {
     const now = runtime.now();
     runtime.now = () => now;
-  }
-
-  const connectTo = ({ url }: ActorHost) => connect(Number(new URL(url).port), '127.0.0.1');
-
-  async function join({ url }: ActorHost, path = '/a') {
-    const socket = new WebSocket(url + path);
-    const closed = new Promise((resolve) => socket.once('close', resolve));
-    await once(socket, 'open');
-    socket.send('hi');
-    return { socket, closed, greeting: String((await once(socket, 'message'))[0]) };
   }
 
   describe('an upgrade that waits for its actor', () => {
@@ -87,7 +61,7 @@ describe('actors over HTTP', () => {
 
   describe('a request', () => {
     it('reaches the owner with its method, path and headers, and gets its whole response', async () => {
-      const [, front] = await ownerAndFront();
+      const [, front] = await hosts.ownerAndFront();
       hosts.handle = async ({ method, url, headers }, response) =>
         response
           .writeHead(421, 'Mine', { 'set-cookie': ['a=1', 'b=2'] })
@@ -116,7 +90,7 @@ describe('actors over HTTP', () => {
     });
 
     it('streams in both directions, and ends at the actor when the client leaves', async () => {
-      const [, front] = await ownerAndFront();
+      const [, front] = await hosts.ownerAndFront();
       const closed = withResolvers();
       hosts.handle = async (request, response) =>
         request.pipe(response).on('close', closed.resolve).flushHeaders();
@@ -138,7 +112,10 @@ describe('actors over HTTP', () => {
       ] as const)
         it(`with ${bytes} bytes, whose actor stops meanwhile, is served once, at ${where}`, async () => {
           const arrived = withResolvers<unknown>();
-          const [owner, front] = await ownerAndFront({ deactivate: () => arrived.promise }, { maxActors });
+          const [owner, front] = await hosts.ownerAndFront(
+            { deactivate: () => arrived.promise },
+            { maxActors },
+          );
           const third = await hosts.start();
           await until(() => front.node.routing.contacts().some(({ id }) => id === third.node.id));
           owner.server.once('request', arrived.resolve);
@@ -154,21 +131,21 @@ describe('actors over HTTP', () => {
         });
 
     it('is not sent again if the connection breaks after the actor has seen it', async () => {
-      const [, front] = await ownerAndFront();
+      const [, front] = await hosts.ownerAndFront();
       hosts.handle = async (request) => request.socket.destroy();
       expect(await post(front, '/a')).to.include({ status: 502, text: 'ERR_LINK_LOST\n' });
       expect(hosts.seen).to.deep.equal(['/a']);
     });
 
     it('waits for the next owner if the present one refuses connections', async () => {
-      const [owner, front] = await ownerAndFront();
+      const [owner, front] = await hosts.ownerAndFront();
       owner.server.close();
       setTimeout(owner.rooms.drain, 200);
       expect(await post(front, '/a')).to.deep.equal({ status: 200, host: '1', text: 'hello' });
     });
 
     it('reaches the owner, once, if the replica names a host that serves only other actors', async () => {
-      const [owner, front] = await ownerAndFront();
+      const [owner, front] = await hosts.ownerAndFront();
       const other = await hosts.start();
       await other.rooms.locate('b');
       const stale = await other.node.find({ name: 'room/b' });
@@ -187,7 +164,7 @@ describe('actors over HTTP', () => {
     });
 
     it('is forwarded without a PING to a host that has just served another actor', async () => {
-      const [owner, front] = await ownerAndFront();
+      const [owner, front] = await hosts.ownerAndFront();
       await owner.rooms.locate('b');
       stopClock(front);
       await post(front, '/a');
@@ -202,14 +179,14 @@ describe('actors over HTTP', () => {
     });
 
     it('that another host has forwarded is never forwarded again', async () => {
-      const [, front] = await ownerAndFront();
+      const [, front] = await hosts.ownerAndFront();
       for (const purpose of ['call', 'activate'])
         expect(await post(front, '/a', '', { 'disgover-forwarded': purpose })).to.include({ status: 421 });
       expect(hosts.seen).to.deep.equal([]);
     });
 
     it('goes to no address that the node may not dial', async () => {
-      const [owner, front] = await ownerAndFront({}, { node: { dial: { deny: ['127.0.0.2/32'] } } });
+      const [owner, front] = await hosts.ownerAndFront({}, { node: { dial: { deny: ['127.0.0.2/32'] } } });
       for (const [name, url, code] of [
         ['b', 'http://127.0.0.2:8080', 'ERR_DIAL_DENIED'],
         ['c', owner.url.replace('127.0.0.1', 'localhost'), 'ERR_HOSTNAME_NOT_ALLOWED'],
@@ -222,13 +199,13 @@ describe('actors over HTTP', () => {
 
     it('reaches an owner over HTTPS only if its certificate is trusted', async () => {
       const secure = { server: createSecureServer(pair('server')), scheme: 'https' };
-      const [, front] = await ownerAndFront(secure, { tls: { ca: pem('ca.crt') } });
+      const [, front] = await hosts.ownerAndFront(secure, { tls: { ca: pem('ca.crt') } });
       expect(await post(front, '/a')).to.include({ status: 200, host: '0' });
       expect(await post(await hosts.start(), '/a')).to.include({ status: 503, text: 'ERR_TLS_FAILED\n' });
     });
 
     it('and its response keep the bytes of their headers, also if the bodies come later', async () => {
-      const [, front] = await ownerAndFront();
+      const [, front] = await hosts.ownerAndFront();
       hosts.handle = async ({ headers }, response) => {
         response.writeHead(200, { echo: headers['content-disposition'] }).write('', 'latin1');
         setTimeout(() => response.end(), 20);
@@ -243,7 +220,7 @@ describe('actors over HTTP', () => {
     });
 
     it('closes at the actor if its client leaves while it waits in a pipeline', async () => {
-      const [owner] = await ownerAndFront();
+      const [owner] = await hosts.ownerAndFront();
       let open = 0;
       hosts.handle = async (_request, response) => {
         open++;
@@ -257,7 +234,7 @@ describe('actors over HTTP', () => {
     });
 
     it('of an `EventSource` does not delay a drain', async () => {
-      const [owner, front] = await ownerAndFront({ graceMs: 600_000 });
+      const [owner, front] = await hosts.ownerAndFront({ graceMs: 600_000 });
       hosts.handle = async (_request, response) => response.write('data: 1\n\n');
       const stream = await fetch(`${front.url}/a`, { headers: { accept: 'text/event-stream' } });
       await owner.rooms.drain();
@@ -267,7 +244,7 @@ describe('actors over HTTP', () => {
     });
 
     it('of an `EventSource` gets no error status if its owner drains before the first event', async () => {
-      const [owner, front] = await ownerAndFront();
+      const [owner, front] = await hosts.ownerAndFront();
       hosts.handle = async ({ url }, response) => url === '/a/begun' && response.writeHead(200);
       const outcomes = ['/a/begun', '/a/silent'].map((path) =>
         fetch(front.url + path, { headers: { accept: 'text/event-stream' } }).then(
@@ -304,7 +281,7 @@ describe('actors over HTTP', () => {
       }
 
       it('is still forwarded in full', async () => {
-        const [, front] = await ownerAndFront();
+        const [, front] = await hosts.ownerAndFront();
         const { socket, read } = await beginUpload(front, 1_000_001);
         socket.write(Buffer.alloc(1_000_000));
         expect(await read).to.equal(1_000_001);
@@ -312,7 +289,7 @@ describe('actors over HTTP', () => {
       });
 
       it('is forwarded in full if its client leaves while the end of the body waits in a buffer', async () => {
-        const [, front] = await ownerAndFront();
+        const [, front] = await hosts.ownerAndFront();
         const arrived = once(front.server, 'request');
         const { socket, read } = await beginUpload(front, 1_001);
         const [request] = await arrived;
@@ -324,7 +301,7 @@ describe('actors over HTTP', () => {
       });
 
       it('is not ended by the `keepAliveTimeout` of the host that forwards it', async () => {
-        const [, front] = await ownerAndFront();
+        const [, front] = await hosts.ownerAndFront();
         const connected = once(front.server, 'connection');
         const { socket, read } = await beginUpload(front, 2);
         const [accepted] = await connected;
@@ -336,7 +313,7 @@ describe('actors over HTTP', () => {
       });
 
       it('delays the drain of the host that forwards it @slow', async () => {
-        const [, front] = await ownerAndFront();
+        const [, front] = await hosts.ownerAndFront();
         const { socket, read } = await beginUpload(front, 2);
         const drained = front.rooms.drain().then(() => front.server.closeAllConnections());
         await sleep(2_000);
@@ -346,7 +323,7 @@ describe('actors over HTTP', () => {
       });
 
       it('fails at the actor when that loses its name', async () => {
-        const [owner] = await ownerAndFront();
+        const [owner] = await hosts.ownerAndFront();
         const { read } = await beginUpload(owner, 2);
         owner.server.on('timeout', () => {});
         await owner.node.close();
@@ -354,7 +331,7 @@ describe('actors over HTTP', () => {
       });
 
       it('fails at the actor if its client leaves', async () => {
-        for (const host of await ownerAndFront()) {
+        for (const host of await hosts.ownerAndFront()) {
           const { socket, read } = await beginUpload(host, 2);
           socket.destroy();
           expect(await read).to.include('Error');
@@ -363,7 +340,7 @@ describe('actors over HTTP', () => {
     });
 
     it('gets its whole response if the client reads on after the owner has left @slow', async () => {
-      const [owner, front] = await ownerAndFront({}, { leaseMs: 2_000 });
+      const [owner, front] = await hosts.ownerAndFront({}, { leaseMs: 2_000 });
       hosts.handle = async (_request, response) => response.end(Buffer.alloc(100_000));
       const arrived = once(front.server, 'request');
       front.server.once('request', ({ socket }) => socket.cork());
@@ -376,7 +353,7 @@ describe('actors over HTTP', () => {
     });
 
     it('ends normally if its handler stops reading the body, and delays no other request', async () => {
-      for (const host of await ownerAndFront()) {
+      for (const host of await hosts.ownerAndFront()) {
         hosts.handle = async (request, response) => {
           for await (const _chunk of request) break;
           response.writeHead(request.url === '/a/large' ? 413 : 200).end();
@@ -392,7 +369,7 @@ describe('actors over HTTP', () => {
     });
 
     it('gets the repeated headers of its response, its transfer coding, and the `Upgrade` of a 426', async () => {
-      const [, front] = await ownerAndFront();
+      const [, front] = await hosts.ownerAndFront();
       const headers = { link: ['<a>', '<b>'], upgrade: 'websocket', 'transfer-encoding': 'gzip, chunked' };
       hosts.handle = async (_request, response) => response.writeHead(426, headers).end();
       const [{ headersDistinct }] = await once(request(`${front.url}/a`).end(), 'response');
@@ -404,7 +381,7 @@ describe('actors over HTTP', () => {
     });
 
     it('without a body is not forwarded as chunked', async () => {
-      const [, front] = await ownerAndFront();
+      const [, front] = await hosts.ownerAndFront();
       hosts.handle = async ({ headers }, response) =>
         response.end(`encoding: ${headers['transfer-encoding']}`);
       const socket = connectTo(front);
@@ -413,13 +390,13 @@ describe('actors over HTTP', () => {
     });
 
     it('is not routed to a second actor', async () => {
-      const [owner] = await ownerAndFront();
+      const [owner] = await hosts.ownerAndFront();
       hosts.handle = (request, response) => owner.rooms.route('b', request, response, () => response.end());
       expect(await post(owner, '/a')).to.include({ status: 500, text: 'ERR_BAD_OPTION\n' });
     });
 
     it('gets a plain error, whatever a failed handler has set', async () => {
-      const [, front] = await ownerAndFront();
+      const [, front] = await hosts.ownerAndFront();
       hosts.handle = async (_request, response) =>
         response.setHeader('trailer', 'sum').setHeader('content-encoding', 'gzip').writeHead(404, '日本');
       expect(await post(front, '/a')).to.include({ status: 500, text: 'the actor has failed\n' });
@@ -443,7 +420,7 @@ describe('actors over HTTP', () => {
 
   describe('a WebSocket', () => {
     it("reaches the owner from any host, and gets the actor's refusal", async () => {
-      for (const host of await ownerAndFront()) {
+      for (const host of await hosts.ownerAndFront()) {
         expect((await join(host)).greeting).to.equal('hi at 0');
         expect(await join(host, '/a/private').catch(String)).to.include('401');
       }
@@ -460,7 +437,7 @@ describe('actors over HTTP', () => {
     });
 
     it('closes at its actor if the client leaves before the handshake', async () => {
-      const [owner, front] = await ownerAndFront();
+      const [owner, front] = await hosts.ownerAndFront();
       const client = new WebSocket(`${front.url}/a`).on('error', () => {});
       const [request, socket, head] = await once(owner.server.removeAllListeners('upgrade'), 'upgrade');
       await owner.rooms.upgrade('a', request, socket, head, () => client.terminate());
@@ -478,7 +455,7 @@ describe('actors over HTTP', () => {
     });
 
     it('closes when its actor is lost', async () => {
-      const [owner, front] = await ownerAndFront();
+      const [owner, front] = await hosts.ownerAndFront();
       const sockets = [await join(owner), await join(front)];
       await owner.node.unregister({ name: 'room/a' });
       await Promise.all(sockets.map(({ closed }) => closed));
@@ -486,7 +463,7 @@ describe('actors over HTTP', () => {
     });
 
     it('closes when a host on its way drains, so that its server can close', async () => {
-      const [owner, front] = await ownerAndFront();
+      const [owner, front] = await hosts.ownerAndFront();
       await front.rooms.locate('b');
       const sockets = [await join(front, '/a'), await join(owner, '/b')];
       await owner.rooms.drain();

@@ -12,23 +12,24 @@ async function startHost(label: string, seed?: Disgover) {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const node = await Disgover.start({ transport: ws({ server }), ...(seed && { seeds: [seed.contact] }) });
   const rooms = actors(node, { prefix: 'room/', url, activate: () => label });
-  server.on('request', (request, response) =>
-    rooms.route('lobby', request, response, (room) => response.end(room)),
-  );
+  rooms.attach(server, () => 'lobby');
+  server.on('request', (request, response) => response.end(rooms.actorOf(request)));
   const close = async () => {
     await rooms.drain();
     await node.close();
     server.close().closeAllConnections();
   };
-  return { node, url, close };
+  return { node, url, rooms, close };
 }
 
 describe('actors on the server that their node shares', () => {
-  it('get the requests that another host forwards', async () => {
+  it('leave the node its upgrades, and get the requests of other hosts and of `fetch`', async () => {
     const first = await startHost('first');
     const second = await startHost('second', first.node);
     try {
       for (const { url } of [second, first]) expect(await (await fetch(url)).text()).to.equal('second');
+      for (const { rooms } of [second, first])
+        expect(await (await rooms.fetch('lobby')).text()).to.equal('second');
     } finally {
       await Promise.all([first.close(), second.close()]);
     }

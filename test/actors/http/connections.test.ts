@@ -1,0 +1,163 @@
+import { EventEmitter } from 'node:events';
+import type { Server, Socket } from 'node:net';
+import { PassThrough } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { expect } from 'chai';
+import { Connections, PERIOD_MS } from '../../../src/actors/http/connections.js';
+import { Intake } from '../../../src/actors/http/intake.js';
+import { AbortScope } from '../../../src/base/runtime/abort.js';
+import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
+import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
+import { ActorHosts, post } from '../../support/actor-hosts.js';
+import { expectCode } from '../../support/expect-code.js';
+
+/** Its time moves only when the test says so. */
+class Clock extends SystemRuntime {
+  ms = 0;
+  override now(): number {
+    return this.ms;
+  }
+}
+
+describe('the connections to a host', () => {
+  let clock: Clock;
+  let opened: Socket[];
+  let served: Socket[];
+  let connections: Connections;
+
+  beforeEach(() => {
+    [clock, opened, served] = [new Clock(), [], []];
+    const connect = async () => {
+      const socket = Object.assign(new PassThrough(), {
+        ref: () => socket,
+        unref: () => socket,
+      }) as unknown as Socket;
+      return opened[opened.push(socket) - 1] as Socket;
+    };
+    connections = new Connections({ url: 'http://owner', runtime: clock, overloadMs: 3_000, connect });
+  });
+
+  async function request(count: number): Promise<void> {
+    for (let i = 0; i < count; i++)
+      void connections.take(new AbortScope()).then((socket) => served.push(socket));
+    await nextTurn();
+  }
+
+  async function pingTakes(ms: number): Promise<void> {
+    clock.ms += PERIOD_MS;
+    connections.review(ms);
+    await nextTurn();
+  }
+
+  it('are few at first, and waiting requests take one that is free', async () => {
+    await request(60);
+    expect(opened).to.have.length(3);
+    for (let i = 0; i < 57; i++) opened[0]?.emit('free');
+    await nextTurn();
+    expect([opened.length, served.length]).to.deep.equal([3, 60]);
+  });
+
+  it('grow at once for slow handlers, since their host answers a PING promptly', async () => {
+    await request(60);
+    await pingTakes(1);
+    expect(served).to.have.length(60);
+  });
+
+  it('do not grow for a busy host, and new requests are refused once the queue has stood still', async () => {
+    await request(60);
+    for (let i = 0; i < 11; i++) await pingTakes(400);
+    await request(1);
+    await pingTakes(400);
+    expect([opened.length, connections.waiting]).to.deep.equal([3, 58]);
+    await expectCode(connections.take(new AbortScope()), 'ERR_BUSY');
+  });
+
+  it('are not used once the server may be about to close them', async () => {
+    await request(2);
+    opened[0]?.emit('free');
+    clock.ms += 1_500;
+    opened[1]?.emit('free');
+    clock.ms += 1_000;
+    expect([connections.takeIdle(), opened[0]?.destroyed]).to.deep.equal([opened[1], true]);
+  });
+
+  it('serve 60 long polls at once between real hosts', async () => {
+    const hosts = new ActorHosts();
+    try {
+      const [, front] = await hosts.ownerAndFront();
+      const all = withResolvers<void>();
+      hosts.handle = async (_request, response) => {
+        if (hosts.seen.length === 60) all.resolve();
+        return response.end(await all.promise);
+      };
+      const answers = await Promise.all(Array.from({ length: 60 }, () => post(front, '/a')));
+      expect(new Set(answers.map(({ status }) => status))).to.deep.equal(new Set([200]));
+    } finally {
+      await hosts.close();
+    }
+  });
+});
+
+describe('the intake of a server', () => {
+  const limits = { overloadMs: 3_000, timeoutMs: 20_000, maxWaiting: 100 };
+  let clock: Clock;
+  let server: Server;
+  let intake: Intake;
+  let outcomes: string[];
+
+  beforeEach(() => {
+    [clock, server, outcomes] = [new Clock(), new EventEmitter() as Server, []];
+    intake = Intake.of(server, clock);
+  });
+
+  async function arrive(name: string, workMs = 0): Promise<void> {
+    const mayStart = intake.tryEnter() || (await intake.wait(limits));
+    outcomes.push(mayStart ? name : `no ${name}`);
+    if (mayStart) clock.ms += workMs;
+  }
+
+  async function acceptFor(ms: number): Promise<void> {
+    server.emit('connection');
+    clock.ms += ms;
+    await nextTurn();
+  }
+
+  it('starts a few requests in each turn, in order', async () => {
+    const all = Promise.all([...'abcde'].map((name) => arrive(name, 6)));
+    expect(outcomes.join('')).to.equal('ab');
+    await nextTurn();
+    expect(outcomes.join('')).to.equal('abcd');
+    await all;
+    expect(outcomes.join('')).to.equal('abcde');
+  });
+
+  it('lets requests wait while connections keep arriving', async () => {
+    await acceptFor(1);
+    const request = arrive('a');
+    for (let i = 0; i < 5; i++) await acceptFor(1);
+    expect(outcomes).to.deep.equal([]);
+    await request;
+  });
+
+  it('refuses new requests after a long wait, and then keeps the wait short until it is calm again', async () => {
+    const outcomeBehind = async (waitMs: number) => {
+      await acceptFor(0);
+      const first = arrive('first');
+      await acceptFor(waitMs);
+      await Promise.all([arrive('second'), first]);
+      return outcomes.splice(0).includes('second');
+    };
+    expect([await outcomeBehind(2_900), await outcomeBehind(3_000)]).to.deep.equal([true, false]);
+    expect([await outcomeBehind(500), await outcomeBehind(700)]).to.deep.equal([true, false]);
+    clock.ms += 10_000;
+    expect(await outcomeBehind(700)).to.equal(true);
+  });
+
+  it('refuses a request that has waited for `timeoutMs`', async () => {
+    await acceptFor(0);
+    const request = arrive('a');
+    await acceptFor(20_000);
+    await request;
+    expect(outcomes).to.deep.equal(['no a']);
+  });
+});

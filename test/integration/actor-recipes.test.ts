@@ -1,0 +1,168 @@
+// The code blocks of docs/GUIDE-ACTORS.md. That of Socket.IO runs in `actor-frameworks.test.ts`.
+
+import { spawn } from 'node:child_process';
+import { EventEmitter, once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { HocuspocusProvider, HocuspocusProviderWebsocket } from '@hocuspocus/provider';
+import { expect } from 'chai';
+import { WebSocket } from 'ws';
+import { applyUpdate, Doc } from 'yjs';
+import type { Actors } from '../../src/actors/index.js';
+import { ActorHosts, firstSegmentOf, join as joinRoom, post } from '../support/actor-hosts.js';
+import { ActorSite, type SiteHost } from '../support/actor-site.js';
+import { freePort } from '../support/free-port.js';
+import { sample } from '../support/manual.js';
+import { needs } from '../support/needs.js';
+import { runRecipe } from '../support/recipes.js';
+import { until } from '../support/until.js';
+
+describe('the recipes for actors', () => {
+  let stored: Map<string, unknown>;
+  let site: ActorSite | undefined;
+  const database = {
+    load: (name: string) => sleep(1).then(() => stored.get(name)),
+    save: (name: string, value: unknown) => sleep(1).then(() => stored.set(name, value)),
+  };
+  const textAt = (url: string) => fetch(url).then((response) => response.text());
+
+  beforeEach(() => {
+    stored = new Map();
+  });
+  afterEach(() => site?.close());
+
+  async function start(recipe: string, result: string): Promise<ActorSite> {
+    site = new ActorSite((place) => runRecipe(recipe, { ...place, ...database }, result));
+    return site.add(3);
+  }
+
+  it('attach rooms to a server, and shut a host down without a failed request', async () => {
+    const site = await start('actors-attach', 'rooms');
+    expect(await textAt(site.url)).to.equal('the home page');
+    const leaving = site.serving[0] as SiteHost;
+    const process = new EventEmitter();
+    await runRecipe('actors-shutdown', { ...leaving, process });
+    let count = 0;
+    const say = async ({ url }: { url: string }) =>
+      expect(await textAt(`${url}/rooms/lobby`)).to.equal(`${++count} messages`);
+    await say(leaving);
+    const [shutDown] = process.listeners('SIGTERM');
+    const exited = shutDown?.();
+    for (let i = 0; i < 20; i++) await say(leaving).then(() => sleep(100));
+    await exited;
+    await say(site.serving[1] as SiteHost);
+  });
+
+  it('make one change at a time, also after one that has failed', async () => {
+    const site = await start('actors-queue', 'accounts');
+    const accounts = site.serving[0]?.rooms as Actors<{ deposit(amount: unknown): Promise<number> }>;
+    const deposit = (amount: unknown) => accounts.call('ada', (account) => account.deposit(amount));
+    const results = await Promise.allSettled([1, 2, 3n, 4].map(deposit));
+    expect(results.map(({ status }) => status === 'fulfilled')).to.deep.equal([true, true, false, true]);
+    expect(stored.get('ada')).to.equal(7);
+  });
+
+  it('keep many objects in few actors', async () => {
+    const site = await start('actors-shards', 'shards');
+    for (const expected of ['1', '2'])
+      for (let i = 0; i < 400; i++) expect(await textAt(`${site.url}/${i}`)).to.equal(expected);
+    expect(site.serving.reduce((sum, { rooms }) => sum + rooms.counters.active, 0)).to.be.at.most(256);
+  });
+
+  it('keep every edit of a Yjs document through a deploy', async () => {
+    const site = await start('actors-hocuspocus', 'documents');
+    /** It connects wherever a load balancer would send it. */
+    class Balanced extends WebSocket {
+      constructor() {
+        super(`${site.url}/notes`);
+        this.on('error', () => {});
+      }
+    }
+    const editors = [0, 1].map(() => {
+      const options = { url: 'ws://balancer', WebSocketPolyfill: Balanced, delay: 20, minDelay: 20 };
+      const websocketProvider = new HocuspocusProviderWebsocket(options);
+      const provider = new HocuspocusProvider({ websocketProvider, name: 'notes' });
+      provider.attach();
+      return { websocketProvider, provider, text: provider.document.getText() };
+    });
+    try {
+      let edits = 0;
+      await site.deployUnder(
+        editors.map(
+          ({ text }) =>
+            () =>
+              sleep(20).then(() => text.insert(0, String(edits++ % 10))),
+        ),
+      );
+      await until(() => editors.every(({ text }) => text.length === edits));
+      await Promise.all(site.serving.map(({ rooms }) => rooms.drain()));
+      const saved = new Doc();
+      applyUpdate(saved, stored.get('notes') as Uint8Array);
+      expect(saved.getText().length).to.equal(edits);
+    } finally {
+      for (const { provider, websocketProvider } of editors)
+        for (const one of [provider, websocketProvider]) one.destroy();
+    }
+  });
+
+  it('let a singleton job end before its successor starts', async () => {
+    const site = await start('actors-attach', 'rooms');
+    const log: string[] = [];
+    const processes = site.serving.slice(1).map(({ node }, i) => {
+      const process = new EventEmitter();
+      const runSchedule = async ({ signal }: { signal: AbortSignal }) => {
+        log.push(`${i} starts`);
+        await once(signal, 'abort').then(() => sleep(500));
+        log.push(`${i} ends`);
+      };
+      return { process, exited: runRecipe('singleton-job', { node, process, runSchedule }) };
+    });
+    await until(() => log.length === 1);
+    const first = Number(log[0]?.[0]);
+    processes[first]?.process.emit('SIGTERM');
+    await until(() => log.length === 3);
+    for (const { process } of processes) process.emit('SIGTERM');
+    await Promise.all(processes.map(({ exited }) => exited));
+    expect(log).to.deep.equal([
+      `${first} starts`,
+      `${first} ends`,
+      `${1 - first} starts`,
+      `${1 - first} ends`,
+    ]);
+  });
+
+  it('put nginx before the hosts, for requests and WebSockets over kept connections', async function () {
+    needs(this, 'nginx');
+    const hosts = new ActorHosts();
+    const folder = mkdtempSync(join(tmpdir(), 'disgover-nginx-'));
+    const [owner, front] = await hosts.ownerAndFront({ nameOf: firstSegmentOf }, { nameOf: firstSegmentOf });
+    const balancer = { url: `http://127.0.0.1:${await freePort()}` };
+    const block = sample('actors-nginx')
+      .replace('10.0.0.7:8080', new URL(owner.url).host)
+      .replace('10.0.0.8:8080', new URL(front.url).host)
+      .replace('listen 80', `listen ${new URL(balancer.url).host}`);
+    const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+      (kind) => `${kind}_temp_path ${kind};`,
+    );
+    const file = join(folder, 'nginx.conf');
+    writeFileSync(
+      file,
+      `daemon off; pid nginx.pid; events {} http { access_log off; ${paths.join(' ')} ${block} }`,
+    );
+    const nginx = spawn('nginx', ['-p', folder, '-e', 'error.log', '-c', file], { stdio: 'inherit' });
+    try {
+      await until(() => existsSync(join(folder, 'nginx.pid')));
+      hosts.handle = async ({ headers }, response) =>
+        response.end(`${headers['x-forwarded-proto']}, closes: ${headers.connection === 'close'}`);
+      for (let i = 0; i < 2; i++) expect((await post(balancer, '/a')).text).to.equal('http, closes: false');
+      for (let i = 0; i < 2; i++) expect((await joinRoom(balancer)).greeting).to.equal('hi at 0');
+      expect(front.rooms.counters.forwarded).to.equal(2);
+    } finally {
+      if (nginx.kill('SIGTERM')) await once(nginx, 'exit');
+      await hosts.close();
+      rmSync(folder, { recursive: true });
+    }
+  });
+});
