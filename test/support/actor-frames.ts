@@ -19,10 +19,10 @@ export function framesOfActors(hostCount: number) {
     return network.counts.frames - before;
   }
 
-  /** For each call, less the frames of the group while it is idle. */
+  /** For each call, less the frames of the idle group afterwards. */
   async function framesOf(gapMs: number, call: (i: number) => unknown): Promise<number> {
-    const idle = await framesDuring(gapMs, () => {});
-    return ((await framesDuring(gapMs, call)) - idle) / CALLS;
+    const frames = await framesDuring(gapMs, call);
+    return (frames - (await framesDuring(gapMs, () => {}))) / CALLS;
   }
 
   return runtime.run(async () => {

@@ -11,7 +11,7 @@
 // is the host's PINGs, whose delay is about one turn. They say how many more connections the host can accept.
 
 import type { Socket } from 'node:net';
-import type { Runtime } from '../../base/contracts/runtime.js';
+import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import { type Abortable, onAbort } from '../../base/runtime/abort.js';
 
@@ -47,6 +47,7 @@ export class Connections {
   readonly #new = new Map<Socket, number>();
   // Bounded by `maxWaiting`.
   readonly #queue = new Set<Waiter>();
+  #idleTimer: Timer | undefined;
   #connecting = 0;
   /** The requests that have got a used connection since the last review. */
   #served = 0;
@@ -66,11 +67,10 @@ export class Connections {
 
   /** An open connection without a request, if there is one. */
   takeIdle(): Socket | undefined {
-    const staleAt = this.#now - IDLE_MS;
+    this.#closeStale();
     for (let idle = this.#idle.shift(); idle !== undefined; idle = this.#idle.shift()) {
-      const { socket, since } = idle;
-      if (since > staleAt && socket.writable && socket.readable)
-        return socket.off('data', destroySocket).ref();
+      const { socket } = idle;
+      if (socket.writable && socket.readable) return socket.off('data', destroySocket).ref();
       socket.destroy();
     }
     return undefined;
@@ -100,6 +100,7 @@ export class Connections {
     // A server sends nothing unasked, except before it closes.
     socket.on('data', destroySocket).unref();
     this.#idle.push({ socket, since: this.#now });
+    this.#closeStaleLater();
   }
 
   /** The connection has carried a response, or has closed. */
@@ -127,6 +128,22 @@ export class Connections {
 
   get #now(): number {
     return this.#deps.runtime.now();
+  }
+
+  #closeStale(): void {
+    const staleAt = this.#now - IDLE_MS;
+    while (this.#idle[0] !== undefined && this.#idle[0].since <= staleAt) this.#idle.shift()?.socket.destroy();
+  }
+
+  /** The server would not do it for us: its `close` waits for ever for a connection that has never carried a request. */
+  #closeStaleLater(): void {
+    const [oldest] = this.#idle;
+    if (oldest === undefined) return;
+    this.#idleTimer ??= this.#deps.runtime.setTimer(oldest.since + IDLE_MS - this.#now + PERIOD_MS, () => {
+      this.#idleTimer = undefined;
+      this.#closeStale();
+      this.#closeStaleLater();
+    });
   }
 
   #reuse(socket: Socket): void {

@@ -10,6 +10,7 @@ import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
 import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import { ActorHosts, post } from '../../support/actor-hosts.js';
 import { expectCode } from '../../support/expect-code.js';
+import { until } from '../../support/until.js';
 
 /** Its time moves only when the test says so. */
 class Clock extends SystemRuntime {
@@ -79,6 +80,15 @@ describe('the connections to a host', () => {
     opened[1]?.emit('free');
     clock.ms += 1_000;
     expect([connections.takeIdle(), opened[0]?.destroyed]).to.deep.equal([opened[1], true]);
+  });
+
+  it('close by themselves when they are idle, even if they were never used @slow', async () => {
+    const left = new AbortScope();
+    void connections.take(left);
+    left.abort(undefined);
+    await nextTurn();
+    clock.ms += 2_000;
+    await until(() => opened[0]?.destroyed === true);
   });
 
   it('serve 60 long polls at once between real hosts', async () => {
