@@ -15,7 +15,7 @@ const NAMES = [
 /** Longer than a claim's own deadline, so that a call fails with the claim's more telling error. */
 const TIMEOUT_BEYOND_LEASE_MS = limits.lookupMs + 5_000;
 
-/** A queue of requests counts as an overload when its first one has waited for this fraction of `timeoutMs`. */
+/** A server is overloaded if it has not caught up with new connections for this fraction of `timeoutMs`. */
 const OVERLOAD_FRACTION = 0.15;
 
 export type Settings = ReturnType<typeof settingsOf>;

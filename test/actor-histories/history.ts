@@ -19,7 +19,7 @@ export function historyOf(seed: number): History {
   return {
     seed,
     nodes: choose([3, 5, 5, 8, 22]),
-    replicas: choose([3, 3, 5]),
+    replicas: choose([3, 3, 5, 20]),
     idleMs: choose([300, 3_000, 15_000]),
     steps: Array.from({ length: 3 }, (_, index) => ({
       index,

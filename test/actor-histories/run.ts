@@ -74,7 +74,8 @@ async function play(scene: Scene, { nodes, steps }: History): Promise<void> {
         const name = choose(names);
         for (const host of some(choose, hosts, choose([1, 1, 3]))) {
           open++;
-          void scene.add(host, name).then(() => open--);
+          const friend = choose([undefined, undefined, undefined, choose(names)]);
+          void scene.add(host, name, friend).then(() => open--);
         }
         await scene.runtime.sleep(choose(kind === 'cut' ? [20, 1_000] : [20, 300]));
       }

@@ -106,13 +106,16 @@ export class Scene {
     void host.node.close({ timeoutMs: 0 });
   }
 
-  /** Counts one more, at the host that `call` leads to. A caller whose host has ended asks another one. */
-  async add(first: Host, name: string): Promise<void> {
+  /**
+   * Counts one more, at the host that `call` leads to. A caller whose host has ended asks another one. The
+   * actor then calls `friend`, and waits for that.
+   */
+  async add(first: Host, name: string, friend?: string): Promise<void> {
     const calledAt = this.runtime.now();
     const mayFail = () => calledAt < this.troubledUntil;
     for (let hops = 0, host = first; hops < MAX_HOPS; hops++) {
       try {
-        const reached = await host.counters.call(name, (actor) => this.#count(name, actor));
+        const reached = await host.counters.call(name, (actor) => this.#count(name, actor, friend));
         if (reached.isMine) return;
         host = this.hosts.find(({ address }) => address === reached.contact.data.address) as Host;
       } catch (error) {
@@ -179,12 +182,14 @@ export class Scene {
     throw FAILED_START;
   }
 
-  async #count(name: string, actor: Activation): Promise<void> {
+  async #count(name: string, actor: Activation, friend: string | undefined): Promise<void> {
     this.check(this.running.get(name) === actor && !actor.isStopping, 'a stopped actor is called', name);
     this.#trueCounts.set(name, (this.#trueCounts.get(name) ?? 0) + 1);
     this.check(++actor.count === this.#trueCounts.get(name), 'a count is lost', name);
     actor.calls++;
+    if (this.runtime.integer(30) === 0) actor.host.counters.stop(name);
     await this.#work();
+    if (friend !== undefined) await this.add(actor.host, friend);
     actor.calls--;
   }
 

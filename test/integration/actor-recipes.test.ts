@@ -55,6 +55,12 @@ describe('the recipes for actors', () => {
     await say(site.serving[1] as SiteHost);
   });
 
+  it('count the visits of a page at all servers together, as in the README', async () => {
+    const site = await start('readme-actors', 'pages');
+    for (const [i, { url }] of site.serving.entries())
+      expect(await textAt(`${url}/about`)).to.equal(`visit ${i + 1}`);
+  });
+
   it('make one change at a time, also after one that has failed', async () => {
     const site = await start('actors-queue', 'accounts');
     const accounts = site.serving[0]?.rooms as Actors<{ deposit(amount: unknown): Promise<number> }>;

@@ -132,7 +132,8 @@ export class Connections {
 
   #closeStale(): void {
     const staleAt = this.#now - IDLE_MS;
-    while (this.#idle[0] !== undefined && this.#idle[0].since <= staleAt) this.#idle.shift()?.socket.destroy();
+    while (this.#idle[0] !== undefined && this.#idle[0].since <= staleAt)
+      this.#idle.shift()?.socket.destroy();
   }
 
   /** The server would not do it for us: its `close` waits for ever for a connection that has never carried a request. */

@@ -5,8 +5,9 @@
 // or refuse them. Their clients hang and open still more, and the connections of other hosts queue behind them all.
 //
 // So accepting comes first: requests wait here while connections keep arriving, and a turn starts only a few of them.
-// That moves the backlog into this queue. Once a request has waited here for `overloadMs`, the host is overloaded. It
-// then keeps the queue short by refusing new requests at once, which is cheap and frees their connections (as in CoDel).
+// That moves the backlog into this queue, where a burst may wait for half of `timeoutMs`. Beyond that the host is
+// overloaded, and so it is if it has done nothing but accept for `overloadMs`. It then keeps the queue short by refusing
+// new requests at once, which is cheap and frees their connections (as in CoDel).
 //
 // Invariant: requests start in the order of their arrival, and none is refused while the queue is empty.
 
@@ -39,7 +40,8 @@ export class Intake {
   #refusedAt = Number.NEGATIVE_INFINITY;
   #sliceStartedAt: number | undefined;
   #hasAcceptedInThisTurn = false;
-  #hasAcceptedInLastTurn = false;
+  /** Set as long as each turn accepts a connection. */
+  #acceptingSince: number | undefined;
   #isWatchingTurn = false;
 
   /** All kinds of actor at a server share its intake. */
@@ -76,16 +78,18 @@ export class Intake {
     return new Promise((resolve) => this.#queue.add({ since, until: since + limits.timeoutMs, resolve }));
   }
 
-  #isTooLong({ overloadMs, maxWaiting }: IntakeLimits, now: number): boolean {
+  #isTooLong({ overloadMs, timeoutMs, maxWaiting }: IntakeLimits, now: number): boolean {
     const [first] = this.#queue;
-    const isOverloaded = now - this.#refusedAt < CALM_MS;
-    const maxDelayMs = isOverloaded ? SHORT_QUEUE_FRACTION * overloadMs : overloadMs;
-    return first !== undefined && (now - first.since >= maxDelayMs || this.#queue.size >= maxWaiting);
+    if (first === undefined) return false;
+    const isSwamped = now - (this.#acceptingSince ?? now) >= overloadMs;
+    const isOverloaded = isSwamped || now - this.#refusedAt < CALM_MS;
+    const maxDelayMs = isOverloaded ? SHORT_QUEUE_FRACTION * overloadMs : timeoutMs / 2;
+    return now - first.since >= maxDelayMs || this.#queue.size >= maxWaiting;
   }
 
   #hasTime(): boolean {
     this.#watchTurn();
-    if (this.#hasAcceptedInLastTurn) return false;
+    if (this.#acceptingSince !== undefined) return false;
     const now = this.#runtime.now();
     this.#sliceStartedAt ??= now;
     return now - this.#sliceStartedAt < SLICE_MS;
@@ -100,9 +104,11 @@ export class Intake {
   async #onTurnEnded(): Promise<void> {
     this.#isWatchingTurn = false;
     this.#sliceStartedAt = undefined;
-    this.#hasAcceptedInLastTurn = this.#hasAcceptedInThisTurn;
+    this.#acceptingSince = this.#hasAcceptedInThisTurn
+      ? (this.#acceptingSince ?? this.#runtime.now())
+      : undefined;
     this.#hasAcceptedInThisTurn = false;
-    if (this.#hasAcceptedInLastTurn) this.#watchTurn();
+    if (this.#acceptingSince !== undefined) this.#watchTurn();
     for (const waiter of this.#queue) {
       const isInTime = this.#runtime.now() < waiter.until;
       if (isInTime && !this.#hasTime()) return;

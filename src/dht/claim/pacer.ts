@@ -1,7 +1,7 @@
 // Starts this node's ballots in groups, so that they share their requests, and their announces afterwards.
 //
 // A request costs far more than one more id in it. A lone claim starts at once. But while other claims run, groups
-// keep a distance, which is one round trip in a calm network. When the round trips grow because nodes are busy, the
+// keep a distance, which is the time of one claim in a calm network. When the round trips grow because nodes are busy, the
 // distance grows much faster. The groups then get large and cheap, and leave the nodes time to work off their backlog.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -14,8 +14,10 @@ export interface PacerDeps {
   readonly claims: { readonly size: number };
 }
 
-/** The distance grows by this multiple of the time that requests spend in queues. */
+const ROUND_TRIPS_OF_CLAIM = 2;
+/** The distance grows by this multiple of the time that requests spend in queues, beyond TOLERATED_MS. */
 const QUEUE_FACTOR = 8;
+const TOLERATED_MS = 150;
 const MAX_DISTANCE_MS = 1_000;
 
 export class Pacer {
@@ -48,7 +50,7 @@ export class Pacer {
   get #distanceMs(): number {
     const { roundTrip } = this.#deps;
     const usualMs = roundTrip.ms ?? 0;
-    const queuedMs = Math.max(usualMs - roundTrip.fewMs(1), 0);
-    return Math.min(usualMs + QUEUE_FACTOR * queuedMs, MAX_DISTANCE_MS);
+    const queuedMs = Math.max(usualMs - roundTrip.fewMs(1) - TOLERATED_MS, 0);
+    return Math.min(ROUND_TRIPS_OF_CLAIM * usualMs + QUEUE_FACTOR * queuedMs, MAX_DISTANCE_MS);
   }
 }

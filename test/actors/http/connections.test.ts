@@ -149,7 +149,7 @@ describe('the intake of a server', () => {
     await request;
   });
 
-  it('refuses new requests after a long wait, and then keeps the wait short until it is calm again', async () => {
+  it('refuses new requests when it cannot keep up with connections, and then keeps the wait short until it is calm again', async () => {
     const outcomeBehind = async (waitMs: number) => {
       await acceptFor(0);
       const first = arrive('first');
@@ -161,6 +161,14 @@ describe('the intake of a server', () => {
     expect([await outcomeBehind(500), await outcomeBehind(700)]).to.deep.equal([true, false]);
     clock.ms += 10_000;
     expect(await outcomeBehind(700)).to.equal(true);
+  });
+
+  it('lets a burst wait for half of `timeoutMs`', async () => {
+    const burst = Array.from({ length: 15 }, () => arrive('.', 1_000));
+    const inTime = arrive('in time');
+    while (clock.ms < 11_000) await nextTurn();
+    await Promise.all([arrive('late'), inTime, ...burst]);
+    expect(outcomes.filter((name) => name !== '.')).to.deep.equal(['no late', 'in time']);
   });
 
   it('refuses a request that has waited for `timeoutMs`', async () => {

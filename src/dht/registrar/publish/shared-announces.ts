@@ -6,6 +6,7 @@
 
 import { isConnectionRefused, isContactRefused } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
+import { compareDistance } from '../../../base/id/distance.js';
 import { prefixOf } from '../../../base/id/prefix.js';
 import { microtask } from '../../../base/microtask.js';
 import { type Abortable, AbortScope } from '../../../base/runtime/abort.js';
@@ -16,7 +17,7 @@ import { ackLevelOf } from './acks.js';
 import { announceQuery } from './announce.js';
 import { Answers, type AnswersDeps } from './answers.js';
 
-type SharedAnnouncesDeps = AnswersDeps & Pick<SweepDeps, 'findNode'>;
+type SharedAnnouncesDeps = AnswersDeps & Pick<SweepDeps, 'findNode' | 'lookupRunner'>;
 
 interface Announce {
   readonly holders: readonly EncodedContact[];
@@ -99,8 +100,11 @@ export class SharedAnnounces {
       const response = await this.#deps.findNode(holder, { ...announceQuery(frame), known }, signal);
       if (frame.length > 1) answers.handleBatch(response, holder, frame);
       else answers.handleSingle(response, holder, frame[0] as EncodedContact);
-      const isUsual = response.unsure !== 'closing' && response.contacts.length === 0 && !isFull(response);
-      return isUsual ? 'acked' : 'unusual';
+      const [{ key }, furthest] = [frame[0], holdersOfFirst.at(-1)] as [EncodedContact, EncodedContact];
+      const hasRoom = holdersOfFirst.length < this.#deps.lookupRunner.replicas;
+      const isHolder = (node: EncodedContact) => hasRoom || compareDistance(key, node.key, furthest.key) < 0;
+      const isUnusual = response.unsure === 'closing' || response.contacts.some(isHolder) || isFull(response);
+      return isUnusual ? 'unusual' : 'acked';
     } catch (error) {
       return isContactRefused(error) || isConnectionRefused(error) ? 'unusual' : 'missed';
     }
