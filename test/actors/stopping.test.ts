@@ -81,6 +81,16 @@ describe('the stop of an actor', () => {
     }),
   );
 
+  it(
+    'lets the calls in that have waited for the start, also if `activate` itself asks for it',
+    story(async ({ runtime, log, start }) => {
+      const [one] = await start({ activate: (name) => String(one.stop(name)) });
+      expect(await one.call('a', (actor) => actor)).to.deep.equal({ isMine: true, result: 'true' });
+      await runtime.sleep(1_000);
+      expect(log).to.deep.equal(['one has stopped a: stop']);
+    }),
+  );
+
   for (const workMs of [20, 700, 6_000])
     it(
       `ends under steady calls of ${workMs} ms, and fails none`,

@@ -3,7 +3,15 @@
 // Wrapping the listener for requests would not do. Socket.IO and others replace the listeners with their own, and would
 // then run at whichever host the client has reached. So the server's `emit` is replaced, once for all kinds of actor.
 
-import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
+import {
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  type Server,
+  type ServerResponse,
+  STATUS_CODES,
+  validateHeaderName,
+  validateHeaderValue,
+} from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, shown } from '../../base/errors.js';
@@ -45,7 +53,11 @@ const seen = new WeakSet<IncomingMessage>();
 export function attach(server: Server, attachment: Attachment): () => void {
   const { settings, nameOf } = attachment;
   if (typeof server?.closeAllConnections !== 'function')
-    throw badOption('the server', 'a server of node:http or node:https', server);
+    throw badOption(
+      'the server',
+      'a server of node:http or node:https, such as `app.server` of Fastify',
+      server,
+    );
   if (typeof nameOf !== 'function') throw badOption('nameOf', 'a function', nameOf);
   if (settings.url === undefined)
     throw new DisgoverError('BAD_OPTION', 'actors: attach needs the option url');
@@ -131,10 +143,23 @@ function follow(destination: NonNullable<Destination>, attachment: Attachment, a
   if (typeof destination === 'string') return void router.route(destination, incoming, arrival.emit);
   const { name, start, status, headers } = destination as Record<string, unknown>;
   if (typeof status === 'number' && status >= 300 && status < 600)
-    return refuse(incoming, status, STATUS_CODES[status] ?? '', headers as Record<string, string>);
+    return refuse(incoming, status, STATUS_CODES[status] ?? '', checkedHeaders(headers));
   if (typeof name === 'string') return void router.route(name, incoming, arrival.emit, start !== false);
   const detail = `actors: nameOf must return a name, { name }, { status } or nothing, got ${shown(destination)}`;
   onThrown(new DisgoverError('BAD_OPTION', detail), attachment, arrival);
+}
+
+/** @throws the errors of `node:http`, since `refuse` could only close the connection. */
+function checkedHeaders(given: unknown = {}): OutgoingHttpHeaders {
+  const headers: OutgoingHttpHeaders =
+    given instanceof Headers
+      ? { ...Object.fromEntries(given), 'set-cookie': given.getSetCookie() }
+      : Object(given);
+  for (const [name, value] of Object.entries(headers)) {
+    validateHeaderName(name);
+    validateHeaderValue(name, value as string);
+  }
+  return headers;
 }
 
 function onThrown(error: unknown, { reports, runtime }: Attachment, arrival: Arrival): void {

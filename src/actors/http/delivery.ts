@@ -194,7 +194,9 @@ export class Delivery {
 
   async #isStillAt({ name, owner }: Target): Promise<boolean> {
     const { activations, locator } = this.#deps;
-    const present = activations.isRunning(name) ? undefined : await locator.step(name).catch(() => undefined);
+    if (activations.isRunning(name)) return false;
+    // No request may be waiting for the actor any more, so it must not start.
+    const present = await locator.step(name, { mayStart: false }).catch(() => undefined);
     return present !== undefined && isSameProcess(present, owner);
   }
 }
@@ -208,5 +210,8 @@ function isSameProcess(a: Contact, b: Contact): boolean {
 }
 
 function keepsRefusing(host: RemoteHost, name: string): DisgoverError {
-  return new DisgoverError('TIMEOUT', `${host.url} keeps refusing ${quote(name)}: is it its owner's url?`);
+  return new DisgoverError(
+    'TIMEOUT',
+    `${host.url} keeps refusing ${quote(name)}: is it its owner's url, and does nameOf return the same name there?`,
+  );
 }

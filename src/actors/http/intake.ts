@@ -20,6 +20,8 @@ export type IntakeLimits = Pick<Settings, 'overloadMs' | 'timeoutMs' | 'maxWaiti
 
 /** How long one turn may start requests. */
 const SLICE_MS = 10;
+/** A longer turn is a pause of the process, which says nothing about its load. */
+const MAX_TURN_MS = 250;
 /** An overloaded host refuses requests when the wait exceeds this fraction of `overloadMs`. */
 const SHORT_QUEUE_FRACTION = 0.2;
 /** An overload is over when no request has been refused for this long. */
@@ -40,8 +42,9 @@ export class Intake {
   #refusedAt = Number.NEGATIVE_INFINITY;
   #sliceStartedAt: number | undefined;
   #hasAcceptedInThisTurn = false;
-  /** Set as long as each turn accepts a connection. */
-  #acceptingSince: number | undefined;
+  /** For how long each turn has accepted a connection. `undefined` if the last one has not. */
+  #acceptingMs: number | undefined;
+  #turnEndedAt = 0;
   #isWatchingTurn = false;
 
   /** All kinds of actor at a server share its intake. */
@@ -81,7 +84,7 @@ export class Intake {
   #isTooLong({ overloadMs, timeoutMs, maxWaiting }: IntakeLimits, now: number): boolean {
     const [first] = this.#queue;
     if (first === undefined) return false;
-    const isSwamped = now - (this.#acceptingSince ?? now) >= overloadMs;
+    const isSwamped = (this.#acceptingMs ?? 0) >= overloadMs;
     const isOverloaded = isSwamped || now - this.#refusedAt < CALM_MS;
     const maxDelayMs = isOverloaded ? SHORT_QUEUE_FRACTION * overloadMs : timeoutMs / 2;
     return now - first.since >= maxDelayMs || this.#queue.size >= maxWaiting;
@@ -89,7 +92,7 @@ export class Intake {
 
   #hasTime(): boolean {
     this.#watchTurn();
-    if (this.#acceptingSince !== undefined) return false;
+    if (this.#acceptingMs !== undefined) return false;
     const now = this.#runtime.now();
     this.#sliceStartedAt ??= now;
     return now - this.#sliceStartedAt < SLICE_MS;
@@ -104,11 +107,12 @@ export class Intake {
   async #onTurnEnded(): Promise<void> {
     this.#isWatchingTurn = false;
     this.#sliceStartedAt = undefined;
-    this.#acceptingSince = this.#hasAcceptedInThisTurn
-      ? (this.#acceptingSince ?? this.#runtime.now())
-      : undefined;
+    const now = this.#runtime.now();
+    const turnMs = Math.min(now - this.#turnEndedAt, MAX_TURN_MS);
+    this.#turnEndedAt = now;
+    this.#acceptingMs = this.#hasAcceptedInThisTurn ? (this.#acceptingMs ?? -turnMs) + turnMs : undefined;
     this.#hasAcceptedInThisTurn = false;
-    if (this.#acceptingSince !== undefined) this.#watchTurn();
+    if (this.#acceptingMs !== undefined) this.#watchTurn();
     for (const waiter of this.#queue) {
       const isInTime = this.#runtime.now() < waiter.until;
       if (isInTime && !this.#hasTime()) return;

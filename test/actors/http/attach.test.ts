@@ -44,6 +44,18 @@ describe('attach', () => {
     expect(host.rooms.counters).to.include({ activated: 0, failed: 0 });
   });
 
+  it('takes a `Headers` object from `nameOf`, and reports a header that cannot be sent', async () => {
+    const headersOf = (request: IncomingMessage) =>
+      firstSegmentOf(request) === 'good' ? new Headers({ location: '/login' }) : { location: '/商店' };
+    const host = await hosts.start({
+      nameOf: (request) => ({ status: 302, headers: headersOf(request) as never }),
+    });
+    const response = await fetch(`${host.url}/good`, { redirect: 'manual' });
+    expect([response.status, response.headers.get('location')]).to.deep.equal([302, '/login']);
+    expect((await post(host, '/bad')).status).to.equal(500);
+    expect(hosts.failures.map(({ during }) => during)).to.deep.equal(['nameOf']);
+  });
+
   it('gives 400 for a path that `nameOf` cannot decode, and 500 for any other fault of it', async () => {
     const results: Record<string, () => unknown> = {
       undecodable: () => decodeURIComponent('%'),

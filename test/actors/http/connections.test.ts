@@ -153,7 +153,7 @@ describe('the intake of a server', () => {
     const outcomeBehind = async (waitMs: number) => {
       await acceptFor(0);
       const first = arrive('first');
-      await acceptFor(waitMs);
+      for (let ms = 0; ms < waitMs; ms += 100) await acceptFor(100);
       await Promise.all([arrive('second'), first]);
       return outcomes.splice(0).includes('second');
     };
@@ -161,6 +161,14 @@ describe('the intake of a server', () => {
     expect([await outcomeBehind(500), await outcomeBehind(700)]).to.deep.equal([true, false]);
     clock.ms += 10_000;
     expect(await outcomeBehind(700)).to.equal(true);
+  });
+
+  it('does not take a pause of the process for an overload', async () => {
+    await acceptFor(0);
+    const first = arrive('first');
+    await acceptFor(6_000);
+    await Promise.all([arrive('second'), first]);
+    expect(outcomes).to.deep.equal(['first', 'second']);
   });
 
   it('lets a burst wait for half of `timeoutMs`', async () => {

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { WebSocket, WebSocketServer } from 'ws';
 import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
@@ -31,6 +32,19 @@ describe('a stopping actor over HTTP', () => {
       expect((await poll).text).to.have.length(bytes);
       await drained;
     });
+
+  it('is not started elsewhere by a response that is still being read @slow', async () => {
+    const options = { nameOf: firstSegmentOf, graceMs: 100 };
+    const [owner, front] = await hosts.ownerAndFront(options, options);
+    await hosts.start(options);
+    hosts.handle = async (_request, response) => response.end('.'.repeat(2_000_000));
+    const response = await front.rooms.fetch('a');
+    await owner.rooms.drain();
+    await owner.node.close();
+    await sleep(3_000);
+    expect(front.rooms.counters.activated).to.equal(0);
+    await response.body?.cancel().catch(() => {});
+  });
 
   it('leaves a slow upload to its next host, since it could outlast the stop', async () => {
     const [owner, front] = await hosts.ownerAndFront(patient, patient);
