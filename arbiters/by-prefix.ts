@@ -7,9 +7,9 @@ import {
   type Contact,
   canonicalText,
   DisgoverError,
+  declaredSetOf,
   described,
   descriptionOf,
-  isSetOf,
   quote,
   type SharedArbiter,
   typeName,
@@ -63,7 +63,7 @@ export function byPrefix(
   arbiter.forId = (id) => ruleOf(id).arbiter;
   arbiter.prefixes = all.flatMap(([prefix, rule]) => [prefix, ...(rule.arbiter.prefixes ?? [])]);
   arbiter.warnings = all.flatMap(([, rule]) => rule.arbiter.warnings ?? []);
-  withSets(arbiter, (contact: Contact) => isSetOf(ruleOf(contact.id).arbiter, contact));
+  withSets(arbiter, (contact: Contact) => declaredSetOf(ruleOf(contact.id).arbiter, contact));
 
   const arbiterAdmission: ArbiterAdmission = (candidate, context) => {
     const admit = ruleOf(context.about ?? candidate.id).arbiterAdmission;

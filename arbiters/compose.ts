@@ -7,9 +7,9 @@ import {
   canonicalText,
   checkOptionNames,
   DisgoverError,
+  declaredSetOf,
   described,
   descriptionOf,
-  isSetOf,
   limits,
   quote,
   Refusal,
@@ -30,6 +30,8 @@ export interface FieldRule {
   merge(incumbent: unknown, candidate: unknown): unknown;
   /** Refuses a value at registration. It is not called for `undefined`. Default: accepts every value. */
   check?(value: unknown): Refusal | undefined;
+  /** How many elements of one host's value a merge has left out for lack of room. Default: none. */
+  countDropped?(merged: unknown, value: unknown): number;
 }
 
 export interface ComposeOptions {
@@ -129,9 +131,20 @@ export function compose(options: ComposeOptions): Arbiter {
     return merge(current, arriving instanceof Refusal ? current : arriving);
   }
 
-  const hasSet = (contact: Contact) =>
-    isSetOf(rest.arbiter, contact) ||
-    parts.some(({ path, rule }) => isSetOf(rule.merge, read(contact, path)));
+  function hasSet(contact: Contact): boolean | undefined {
+    const answers = parts.map(({ path, rule }) => {
+      const value = read(contact, path);
+      return declaredSetOf(rule.merge, value) ?? (value === undefined ? false : undefined);
+    });
+    answers.push(declaredSetOf(rest.arbiter, contact));
+    return answers.includes(true) || (answers.includes(undefined) ? undefined : false);
+  }
+
+  arbiter.countDropped = (merged: Contact, part: Contact) =>
+    parts.reduce(
+      (sum, { path, rule }) => sum + (rule.countDropped?.(read(merged, path), read(part, path)) ?? 0),
+      0,
+    );
   const description = describe(rest, parts);
   return {
     arbiter: withSets(description === undefined ? arbiter : described(arbiter, description), hasSet),

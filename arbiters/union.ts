@@ -86,6 +86,15 @@ export function union(options: UnionOptions = {}): FieldRule {
   return {
     maxBytes,
     merge: withSets(described(merge, `union ${canonicalText({ maxEntries, maxBytes })}`), isSet),
+    countDropped(merged, value) {
+      const [kept, given] = [entriesOf(merged), entriesOf(value)];
+      if (kept === undefined || kept.isMap !== given?.isMap) return 0;
+      const missing = [...given.byKey.keys()].filter((key) => !kept.byKey.has(key));
+      if (missing.length === 0) return 0;
+      // The merge may not have met the value yet, so only what it would drop now counts.
+      const { byKey } = bounded(joined(kept, given));
+      return missing.filter((key) => !byKey.has(key)).length;
+    },
     check(value) {
       const entries = entriesOf(value);
       if (entries === undefined)

@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Contact, Disgover, idOf } from 'disgover';
 import { vectorClock } from 'disgover/arbiters/vector-clock';
+import { withSets } from 'disgover/plugin';
 import { tcp } from 'disgover/transports/tcp';
 
 interface Pool {
@@ -30,8 +31,9 @@ function mergeWorkers(incumbent: Contact<Pool> | undefined, candidate: Contact<P
   return { id: candidate.id, data: { workers } };
 }
 
+const arbiter = withSets(mergeWorkers, ({ data }: Contact<Pool>) => data?.workers !== undefined);
 // A node warns when it meets a peer with another arbiter name.
-const options = { ...latest, arbiter: mergeWorkers, arbiterName: 'workers', group: 'workers' };
+const options = { ...latest, arbiter, arbiterName: 'workers', group: 'workers' };
 const first = await Disgover.start({ transport: tcp(), ...options });
 const join = () => Disgover.start({ transport: tcp(), seeds: [first.contact], ...options });
 const [left, right, client] = [await join(), await join(), await join()];
@@ -42,8 +44,7 @@ await Promise.all([
   right.register({ id, data: { workers: { grace: 8, linus: 1 } } }),
 ]);
 
-// `agree` asks several holders and merges their answers.
-const pool = await client.find<Pool>(id, { agree: 3 });
+const pool = await client.find<Pool>(id);
 const found = Object.entries(pool?.data?.workers ?? {}).sort();
 console.log('workers:', found.map(([name, jobs]) => `${name} takes ${jobs}`).join(', '));
 

@@ -37,6 +37,7 @@ function importsOf(source: string): Import[] {
 
 function targetOf(from: string, specifier: string): string {
   if (specifier === '#platform') return 'src/base/platform/platform.ts';
+  if (specifier === '#serving') return 'src/node/serving.ts';
   if (specifier.startsWith('.')) return posix.join(posix.dirname(from), specifier).replace(/\.js$/, '.ts');
   if (specifier.startsWith('node:')) return specifier;
   return specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
@@ -203,6 +204,16 @@ describe('the import graph', () => {
 describe('the known contacts', () => {
   const write =
     /(?<![#\w])(?:registrations|held|cache|tombstones|deadHosts)\.(?:add|clear|delete|drop|forget|onAnnounced|restore|set)\w*\(/;
+
+  it('call nothing above them: their dependencies are options, rules, lower parts and the dispatcher', () => {
+    const { text = '' } = sources.find(({ from }) => from === 'src/dht/contacts/deps.ts') ?? {};
+    const [, fields = ''] = /^export interface ContactsDeps \{\n(.*?)^\}/ms.exec(text) ?? [];
+    const names = Array.from(fields.matchAll(/^ {2}readonly (\w+)/gm), ([, name]) => name);
+    expect(names).to.have.members([
+      ...['options', 'self', 'arbitration', 'admission'],
+      ...['alarms', 'extensions', 'routing', 'reports', 'dispatcher'],
+    ]);
+  });
 
   it('are changed only by `Contacts` and its parts', () => {
     const writers = sources

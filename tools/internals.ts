@@ -33,7 +33,7 @@ export { Hints } from '../src/dht/routing/hints.js';
 export { RoutingTable } from '../src/dht/routing/routing-table.js';
 export { GroupSecrets } from '../src/net/session/group-secrets.js';
 export { PeerKeyCache } from '../src/net/session/peer-key-cache.js';
-export { RoundTrip } from '../src/net/session/round-trip.js';
+export { SharedRoundTrip } from '../src/net/session/round-trip.js';
 export { SeenNonces } from '../src/net/session/seen-nonces.js';
 export { SessionPool } from '../src/net/session/session-pool.js';
 export { intervalOf } from '../src/testing/hops/figures.js';

@@ -59,10 +59,18 @@ export interface DisgoverOptions {
 
   /**
    * The initial size of the group, including this node (1 to 1024). If no seed answers, the node stays
-   * `joining` until the seeds name that many nodes and have not changed for 5 s. Then it becomes `alone`. Use
+   * `joining` until the seeds name that many nodes and have not changed for 5 s. Then it becomes `alone`. For up
+   * to 30 s, claims wait until more than half of these nodes have met. Use
    * 1 for a single node. Default: a node without seeds to ask is `alone` at once, and logs a warning.
    */
   readonly expect?: number;
+
+  /**
+   * Chooses consistency over availability: this node wins claims and renews leases only while it reaches so many listening
+   * nodes, including itself. Use more than half of the largest size of the group, at most 2 × `k`, and the same value on all
+   * nodes. Default: none; after a partition of 30 s, each side goes on as a group of its own.
+   */
+  readonly quorum?: number;
 
   /** The name of the group, 1 to 64 bytes of UTF-8. Nodes of other groups are refused. Default: `default`. */
   readonly group?: string;
@@ -200,6 +208,7 @@ export interface ResolvedOptions {
   readonly seeds: readonly DialTarget[];
   readonly sources: readonly BootstrapSource[];
   readonly expected: number | undefined;
+  readonly quorum: number | undefined;
   readonly group: string;
   readonly id: ContactId;
   readonly identity: Identity | undefined;
@@ -232,6 +241,7 @@ const OPTION_NAMES = [
   'transport',
   'seeds',
   'expect',
+  'quorum',
   'group',
   'id',
   'identity',
@@ -292,6 +302,8 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
   checkType('admit', options.admit, 'function');
   checkGroupName(group);
   checkInteger('expect', options.expect, 1, limits.expectedNodes);
+  // Half of any side of a partition falls into one bucket of the routing table, which has room for k nodes.
+  checkInteger('quorum', options.quorum, 1, 2 * tuning.k);
   return {
     transports,
     runtime,
@@ -300,6 +312,7 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
     group,
     ...resolveSeeds(seeds, transports),
     expected: options.expect,
+    quorum: options.quorum,
     ...resolveIdentity(options, runtime),
     secrets: new GroupSecrets(options.secret),
     admit: options.admit,

@@ -1,6 +1,7 @@
 // Reports what happens in a node through events, metrics, the log and warnings. Reporting never blocks the node.
 
 import { warn } from '#platform';
+import { UNDECLARED_SET_ADVICE } from '../base/arbiter/sets.js';
 import type { Logger } from '../base/contracts/logger.js';
 import type { Metrics } from '../base/contracts/metrics.js';
 import {
@@ -33,6 +34,7 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'this node does not respond at its advertised address; see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
   TOO_MANY_CONTACTS: `most holders have no room: they need more heldBytes, or the id has ${limits.partsOfContact} hosts`,
+  SET_FULL: 'its set is full, so finds lack elements of this host; raise maxEntries or maxBytes, or split it',
   ID_KEY_MISMATCH: 'the id belongs to another key',
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };
@@ -146,6 +148,17 @@ export class Reports {
     const detail = `a peer has replicas: ${peerReplicas}, this node ${ourReplicas}: start all with the same value`;
     const warning = new DisgoverError('REPLICAS_MISMATCH', detail);
     this.#warnOnce(warning, { code: warning.fault, detail, peer: peer.id }, 'another number of replicas');
+  }
+
+  warnOfOtherQuorum(peer: EncodedContact, ours: number | undefined, theirs: number | undefined): void {
+    const detail = `a peer has quorum: ${theirs ?? 'none'}, this node ${ours ?? 'none'}: start all with the same value`;
+    const warning = new DisgoverError('QUORUM_MISMATCH', detail);
+    this.#warnOnce(warning, { code: warning.fault, detail, peer: peer.id }, 'another quorum');
+  }
+
+  warnOfUndeclaredSet(id: string): void {
+    const detail = UNDECLARED_SET_ADVICE;
+    this.#warnOnce(new DisgoverError('UNDECLARED_SET', detail), { id, detail }, 'a set is not declared');
   }
 
   /** Reports a bug, or a plugin or hook that breaks its contract. */

@@ -1,10 +1,14 @@
-// Forwards request outcomes and routing table events to the parts of the node that react to them.
+// Forwards request outcomes, and the events of the routing table and the contacts, to the parts of the node that react to them.
 
 import type { DisgoverError } from '../base/errors.js';
+import type { ContactId } from '../base/id/contact-id.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import type { Peers } from '../dht/bootstrap/peers.js';
+import type { Notices } from '../dht/confirm/notices.js';
 import type { Contacts } from '../dht/contacts/contacts.js';
+import type { HostCopy } from '../dht/contacts/copy.js';
+import type { ContactEvents } from '../dht/contacts/deps.js';
 import type { Handoff } from '../dht/holder/handoff.js';
 import type { Liveness } from '../dht/liveness/liveness.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
@@ -18,11 +22,14 @@ import type { Session } from '../net/session/session.js';
 export interface DispatcherDeps {
   readonly routing: { storedContactOf(node: EncodedContact): EncodedContact | undefined };
   readonly liveness: Liveness;
+  readonly groupSize: { onNodeAdded(): void };
+  readonly indirectProbes: { onFailure(): void };
   readonly reports: Reports;
   readonly contacts: Contacts;
   readonly bridges: Bridges;
   readonly peers: Peers;
-  readonly handoff: Handoff;
+  readonly notices: Notices;
+  readonly handoff: Handoff | undefined;
   readonly registrar: Registrar;
   readonly reservations: { dropExpired(): void };
   readonly formerOwners: { dropExpired(): void };
@@ -30,7 +37,7 @@ export interface DispatcherDeps {
   readonly bootstrap: Bootstrap;
 }
 
-export class Dispatcher implements ClientEvents, RoutingEvents {
+export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
   readonly #deps: DispatcherDeps;
 
   constructor(deps: DispatcherDeps) {
@@ -51,24 +58,27 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     reports.count('requestFailed', error.fault);
     if (target instanceof EncodedContact)
       liveness.recordFailure(target, error, routing.storedContactOf(target) !== undefined);
+    this.#deps.indirectProbes.onFailure();
     peers.onFailed(target, error, askedAt);
   }
 
   onTick(): void {
-    const { contacts, registrar, reservations, formerOwners, claims } = this.#deps;
+    const { contacts, registrar, reservations, formerOwners, claims, peers } = this.#deps;
     contacts.dropExpired();
     reservations.dropExpired();
     formerOwners.dropExpired();
     claims.ownerships.leases.renewOrExpire();
     registrar.triggers.onTick();
+    peers.onTick();
   }
 
   onAdded(node: EncodedContact): void {
     const { reports, bootstrap, registrar, handoff } = this.#deps;
     reports.emitTableChange('nodeAdded', node);
+    this.#deps.groupSize.onNodeAdded();
     bootstrap.onNodeAdded(node);
     registrar.onNodeAdded(node);
-    handoff.onNodeAdded(node);
+    handoff?.onNodeAdded(node);
   }
 
   onRemoved(node: EncodedContact): void {
@@ -77,8 +87,24 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     peers.onRemoved(node);
     contacts.onHostLeft(node);
     registrar.triggers.onTableChanged('removed');
-    handoff.sender.onNodeLeft(node);
+    handoff?.reconciler.onNodeLeft(node);
     bootstrap.onNodeGone(node.id);
+  }
+
+  onRanked(id: ContactId, isConfirmed: boolean): void {
+    this.#deps.registrar.winners.checkDisplacement(id, isConfirmed);
+  }
+
+  onChallenged(id: ContactId): void {
+    this.#deps.registrar.triggers.onChallenged(id);
+  }
+
+  onOutranked(loser: HostCopy, afterMs?: number): void {
+    void this.#deps.notices.notifyLoser(loser, afterMs);
+  }
+
+  onKeyReused(earlier: HostCopy): void {
+    void this.#deps.notices.checkEarlierProcess(earlier);
   }
 
   onReplaced(former: EncodedContact, by?: EncodedContact): void {

@@ -1,6 +1,7 @@
 // Creates the parts of one node and connects them. The public API is in disgover.ts.
 
 import { isPage } from '#platform';
+import { serve } from '#serving';
 import type { Contact } from '../base/contracts/contact.js';
 import type { TransportInfo } from '../base/contracts/transport.js';
 import { DisgoverError, Refusal } from '../base/errors.js';
@@ -26,8 +27,8 @@ import { reannouncePastTombstones } from '../dht/confirm/released.js';
 import { Admission } from '../dht/contacts/admission.js';
 import { Arbitration } from '../dht/contacts/arbitrate.js';
 import { Contacts } from '../dht/contacts/contacts.js';
-import { Handoff } from '../dht/holder/handoff.js';
-import { Holder } from '../dht/holder/holder.js';
+import { GroupSize } from '../dht/liveness/group-size.js';
+import { IndirectProbes } from '../dht/liveness/indirect-probes.js';
 import { Liveness } from '../dht/liveness/liveness.js';
 import { Quorum } from '../dht/liveness/quorum.js';
 import { Finder } from '../dht/lookup/find.js';
@@ -37,22 +38,22 @@ import { OwnNode } from '../dht/own-node.js';
 import { Registrar } from '../dht/registrar/registrar.js';
 import { Bridges } from '../dht/relay/bridges.js';
 import { OutOfReach } from '../dht/relay/out-of-reach.js';
-import { RelayService } from '../dht/relay-service/relay-service.js';
 import { Reports } from '../dht/reports.js';
 import { Quarantine } from '../dht/routing/quarantine.js';
 import { Routing } from '../dht/routing/routing.js';
-import { Watchers } from '../dht/watch/watchers.js';
 import { Watches } from '../dht/watch/watches.js';
 import { Extensions } from '../net/extensions.js';
 import { type NodesQuery, type RequestOptions, RpcClient } from '../net/rpc/client.js';
+import { answerAsClient } from '../net/rpc/handlers/client-only.js';
 import { DialPolicy } from '../net/session/dial-policy.js';
 import { PeerKeyCache } from '../net/session/peer-key-cache.js';
 import { RateLimiter } from '../net/session/rate-limiter.js';
-import { RoundTrip } from '../net/session/round-trip.js';
+import { SharedRoundTrip } from '../net/session/round-trip.js';
 import { SeenNonces } from '../net/session/seen-nonces.js';
 import { SessionPool } from '../net/session/session-pool.js';
 import { Dispatcher } from './dispatcher.js';
 import { sessionHostOf } from './inbound.js';
+import type { ServingParts } from './serving.js';
 
 const SEED_BYTES = 32;
 
@@ -86,6 +87,7 @@ export class Engine extends WithOptions {
     () => this.options.runtime.now(),
     this.#onArbiterFault,
     this.options.arbiterParts,
+    (id) => this.reports.warnOfUndeclaredSet(id),
   );
   readonly admission: Admission | undefined =
     this.options.arbiterAdmission &&
@@ -98,7 +100,7 @@ export class Engine extends WithOptions {
   readonly dialPolicy: DialPolicy = new DialPolicy(this);
   readonly rateLimiter: RateLimiter = new RateLimiter(this);
   /** The round-trip estimate over all peers. */
-  readonly roundTrip = new RoundTrip(
+  readonly roundTrip = new SharedRoundTrip(
     this.reports.isTimed ? (ms) => this.reports.recordTiming('request', ms) : undefined,
   );
   readonly pool: SessionPool = new SessionPool(this.options.transports, sessionHostOf(this), this.dialPolicy);
@@ -125,6 +127,8 @@ export class Engine extends WithOptions {
   readonly selfLookup: SelfLookup = new SelfLookup(this);
   readonly bootstrap: Bootstrap = new Bootstrap(this);
   readonly quorum: Quorum = new Quorum(this);
+  readonly groupSize: GroupSize = new GroupSize(this);
+  readonly indirectProbes: IndirectProbes = new IndirectProbes(this);
 
   // Finding, holding and registering
   readonly outOfReach: OutOfReach = new OutOfReach(this);
@@ -132,17 +136,21 @@ export class Engine extends WithOptions {
   readonly confirmer: Confirmer = new Confirmer(this);
   readonly notices: Notices = new Notices(this);
   readonly finder: Finder = new Finder(this);
-  readonly holder: Holder = new Holder(this);
-  readonly handoff: Handoff = new Handoff(this);
-  readonly relayService: RelayService = new RelayService(this);
   readonly registrar: Registrar = new Registrar(this);
 
   // Claims and watches
   readonly reservations: Reservations = new Reservations(this);
   readonly formerOwners: FormerOwners = new FormerOwners(this);
   readonly claims: Claims = new Claims(this);
-  readonly watchers: Watchers = new Watchers(this);
   readonly watches: Watches = new Watches(this);
+
+  // `listen` adds these if the node has an address.
+  handoff: ServingParts['handoff'] | undefined;
+  relayService: ServingParts['relayService'] | undefined;
+  watchers: ServingParts['watchers'] | undefined;
+  answerFindNode: ServingParts['answerFindNode'] = (request, session) =>
+    answerAsClient(request, session, this);
+
   // This comes last, so that a constructor that throws leaves nothing to release.
   readonly #releaseInterner: () => void = interner.open();
 
@@ -154,6 +162,7 @@ export class Engine extends WithOptions {
       const info = await transport.listen((link) => this.pool.accept(link, transport.name));
       if (info !== undefined) infos.push(info);
     }
+    if (infos.length > 0) await serve(this);
     for (const info of infos) this.pool.rememberOwn(info);
     this.self.setAddresses(infos);
   }
@@ -237,8 +246,8 @@ export class Engine extends WithOptions {
     const closed = new DisgoverError('CLOSED', 'the node is closed');
     this.lookupRunner.close(closed);
     this.registrar.close();
-    this.relayService.close();
-    this.handoff.close();
+    this.relayService?.close();
+    this.handoff?.close();
     const sourcesClosed = this.bootstrap.close();
     this.routing.close();
     this.pool.close();

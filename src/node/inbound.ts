@@ -5,6 +5,7 @@ import type { Alarms } from '../base/runtime/alarms.js';
 import { type Hello, NONCE_BYTES } from '../base/wire/messages.js';
 import type { Peers } from '../dht/bootstrap/peers.js';
 import type { Handoff } from '../dht/holder/handoff.js';
+import type { GroupSize } from '../dht/liveness/group-size.js';
 import type { ResolvedOptions } from '../dht/options.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { RelayService } from '../dht/relay-service/relay-service.js';
@@ -14,7 +15,7 @@ import type { Extensions } from '../net/extensions.js';
 import { type ReceiveDeps, Receiver } from '../net/rpc/receive.js';
 import type { PeerKeyCache } from '../net/session/peer-key-cache.js';
 import type { RateLimiter } from '../net/session/rate-limiter.js';
-import type { RoundTrip } from '../net/session/round-trip.js';
+import type { SharedRoundTrip } from '../net/session/round-trip.js';
 import type { SeenNonces } from '../net/session/seen-nonces.js';
 import type { SessionHost } from '../net/session/session.js';
 
@@ -26,11 +27,12 @@ export type InboundDeps = ReceiveDeps & {
   readonly peerKeys: PeerKeyCache;
   readonly seenNonces: SeenNonces;
   readonly rateLimiter: RateLimiter;
-  readonly roundTrip: RoundTrip;
+  readonly roundTrip: SharedRoundTrip;
   readonly peers: Peers;
-  readonly relayService: RelayService;
+  readonly groupSize: GroupSize;
+  readonly relayService: RelayService | undefined;
   readonly registrar: Registrar;
-  readonly handoff: Handoff;
+  readonly handoff: Handoff | undefined;
   readonly watches: Watches;
 };
 
@@ -57,8 +59,10 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
       seenNonces,
       arbiter: options.arbiterText,
       replicas: options.replicas === options.k ? undefined : options.replicas,
+      quorum: options.quorum,
+      isForming: () => deps.groupSize.isForming,
       greeting: (isForTwin) => extensions.greeting(isForTwin),
-      onAdmitted: (hello) => compareOptions(hello, deps),
+      onAdmitted: (hello) => onAdmitted(hello, deps),
       onSignature: (what) => reports.count(what === 'made' ? 'signatureMade' : 'signatureChecked'),
     },
     mayConnect: (remote) => rateLimiter.mayConnect(remote),
@@ -70,8 +74,8 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
     onMember: (session) => deps.peers.onSession(session),
     onClosed: (session) => {
       deps.peers.onSessionClosed(session);
-      deps.relayService.forget(session);
-      deps.handoff.shareSender.forget(session);
+      deps.relayService?.forget(session);
+      deps.handoff?.shareSender.forget(session);
       deps.registrar.onSessionClosed(session);
       const { peer, isProved, endedBy } = session;
       if (peer !== undefined && isProved && endedBy?.code === 'LINK_LOST') deps.watches.onLinkLost(peer);
@@ -82,10 +86,12 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
   };
 }
 
-/** Warns if the peer has other options of the group. Peers that cannot be dialled hold nothing, and may. */
-function compareOptions(hello: Hello, { options, reports }: InboundDeps): void {
+/** Learns what the peer says of the group, and warns if its options differ. Peers that cannot be dialled hold nothing, and may. */
+function onAdmitted(hello: Hello, { options, reports, groupSize }: InboundDeps): void {
   const { contact: peer, arbiter, replicas = options.k } = hello;
   if (peer.contact.transport === undefined) return;
+  if (!hello.isForming) groupSize.onFormedPeer();
+  if (hello.quorum !== options.quorum) reports.warnOfOtherQuorum(peer, options.quorum, hello.quorum);
   if (arbiter !== undefined && areDifferentArbiters(options.arbiterText, arbiter))
     reports.warnOfOtherArbiter(peer, options.arbiterText, arbiter);
   if (replicas !== options.replicas) reports.warnOfOtherReplicas(peer, options.replicas, replicas);

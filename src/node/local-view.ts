@@ -6,11 +6,13 @@ import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Engine } from './engine.js';
 
 export function localViewOfEngine(engine: Engine): LocalView {
-  const { contacts, self, handoff, routing, claims, roundTrip, options } = engine;
+  const { contacts, routing, claims, roundTrip, options } = engine;
   return {
     knownContact: (id) => contacts.bestKnown(id)?.contact,
     isHolder: (id) =>
-      !self.isClientOnly && handoff.whyUnsure === undefined && !routing.isTooFarToHold(keyOfId(id)),
+      engine.handoff !== undefined &&
+      engine.handoff.whyUnsure === undefined &&
+      !routing.isTooFarToHold(keyOfId(id)),
     isHostSilent: (contact) =>
       claims.silentHosts.size > 0 &&
       claims.silentHosts.isKnownSilent({ contact: EncodedContact.from(contact) }),

@@ -28,11 +28,15 @@ const BUCKETS = 256;
 export function snapshotOf(engine: Engine): Snapshot {
   const { self, bootstrap, routing, bridges, contacts, pool, dialPolicy, lookupRunner, unreachable } = engine;
   const { registrar, relayService, peerKeys, seenNonces, handoff, rateLimiter, options, reports } = engine;
-  const { finds, relayed, onward } = relayService.sizes();
+  const {
+    finds = 0,
+    relayed = 0,
+    onward = { waiting: 0, hosts: 0, shares: 0 },
+  } = relayService?.sizes() ?? {};
   const { relays, relaysFailed, relayedEntities, republications, withdrawals, redeliveries } =
     registrar.sizes();
   const { table, replacements, quarantine, verifications, lost, hints, residents } = routing.sizes();
-  const maxUnconfirmed = Math.floor(handoff.receiver.maxBytes / limits.heldEntryOverheadBytes);
+  const maxUnconfirmed = Math.floor((handoff?.receiver.maxBytes ?? 0) / limits.heldEntryOverheadBytes);
   return {
     contact: self.contact.contact,
     state: bootstrap.state,
@@ -63,7 +67,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'notices', size: engine.notices.size, cap: limits.noticesAtOnce },
       { name: 'redeliveries', size: redeliveries, cap: limits.sweepHosts },
       { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },
-      { name: 'unconfirmed', size: handoff.receiver.size, cap: maxUnconfirmed },
+      { name: 'unconfirmed', size: handoff?.receiver.size ?? 0, cap: maxUnconfirmed },
       { name: 'tombstones', size: contacts.held.tombstones.size, cap: limits.tombstones },
       { name: 'unreachable', size: unreachable.size, cap: limits.quarantined },
       { name: 'relayed', size: relayed, cap: limits.relayedIds },
@@ -80,7 +84,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'takenOver', size: contacts.takenOver.size, cap: limits.takenOver },
       { name: 'probedHosts', size: engine.claims.silentHosts.size, cap: limits.silentHosts },
       { name: 'watches', size: engine.watches.size, cap: limits.watches },
-      { name: 'watchedForOthers', size: engine.watchers.size, cap: limits.watchedForOthers },
+      { name: 'watchedForOthers', size: engine.watchers?.size ?? 0, cap: limits.watchedForOthers },
       { name: 'republications', size: republications },
       { name: 'withdrawals', size: withdrawals },
     ],

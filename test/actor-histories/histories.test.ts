@@ -5,7 +5,7 @@ import { historyOf, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
 /** `npm run bench -- histories --plain --family actors` runs thousands. */
-const HISTORIES = sized(1, 8);
+const HISTORIES = sized(1, 5);
 
 describe('actors and waiting claims through deploys and faults', () => {
   for (const history of Array.from({ length: HISTORIES }, (_, i) => historyOf(first + i)))

@@ -4,13 +4,13 @@ import { withKey } from '../support/owner-nodes.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 
 describe('a member that restarts at once as a plain node', () => {
-  for (const seed of [1, 2, 3])
-    it(`is found by members that watch its name (seed ${seed})`, () => {
+  for (const [seed, listen] of [1, 2, 3].flatMap((seed) => [[seed, true] as const, [seed, false] as const]))
+    it(`is found by members that watch its name (${listen ? 'it listened' : 'it was client-only'}, seed ${seed})`, () => {
       const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 2, max: 30 } });
       const name = 'mail';
       return nodes.run(async () => {
         const members = [await nodes.start('a'), await nodes.start('b', ['a'])];
-        const host = await nodes.start('host', ['a'], withKey(1));
+        const host = await nodes.start('host', ['a'], { ...withKey(1), listen });
         for (const node of [...members, host]) await joinCluster(node);
         const watched = new Map();
         for (const node of members)

@@ -72,7 +72,7 @@ function roundOf(choose: Choose): Pick<Step, 'kind' | 'waitMs'>[] {
 
 /** `hasDirectory`: whether nodes claim and watch, and may have fewer replicas. Earlier releases cannot. */
 export function historyOf(seed: number, hasDirectory = true): History {
-  const history = plainHistoryOf(seed);
+  const history = Math.floor(seed / 100_000) === 6 ? mergingHistoryOf(seed) : plainHistoryOf(seed);
   if (!hasDirectory) return history;
   const choose = chooser(seed + 0.5e9);
   const steps = history.steps.flatMap((step) => {
@@ -87,6 +87,27 @@ export function historyOf(seed: number, hasDirectory = true): History {
     steps,
     isPrefixed: Math.floor(seed / 100_000) === 5,
     ...(choose([false, true]) && history.k === 20 && { replicas: choose([4, 5]) }),
+  };
+}
+
+/**
+ * The seeds 600,000 to 699,999 have a plain function that merges, and a calm network whose hosts close one by one. Only
+ * there does the model know that a set must keep the elements of former hosts.
+ */
+function mergingHistoryOf(seed: number): History {
+  const choose = chooser(seed);
+  const [nodes, k] = choose(weighted({ '8 4': 2, '25 4': 1, '25 20': 3, '50 20': 1 }))
+    .split(' ')
+    .map(Number) as [number, number];
+  const kinds = weighted({ race: 4, register: 3, change: 1, unregister: 1, close: 3, join: 1 });
+  const round = () => [
+    ...Array.from({ length: 10 }, () => ({ kind: choose(kinds), waitMs: choose([5_000, 12_000, 36_000]) })),
+    { kind: 'settle' as const, waitMs: 0 },
+  ];
+  return {
+    ...{ seed, nodes, k, arbiter: 'custom set', seeds: 2 },
+    ...{ isMixed: false, hasDialOnly: false, hasKeys: false, hasBulk: false },
+    steps: [...round(), ...round()].map((step, index) => ({ index, ...step, seed: 1_000 * seed + index })),
   };
 }
 

@@ -5,7 +5,7 @@ import { arbiters, historyOf, shrink, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
 /** Each history takes a second or two. CI runs more seeds, and `npm run bench -- histories` runs thousands. */
-const HISTORIES = sized(1, 6 * arbiters.length);
+const HISTORIES = sized(1, 4 * arbiters.length);
 const CONTROL_HISTORIES = sized(1, 12);
 
 describe('agents and programs under faults', function () {

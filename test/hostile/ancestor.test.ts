@@ -7,6 +7,7 @@ import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
 import { compareDistance } from '../../src/base/id/distance.js';
 import type { ArbiterFunction, Contact } from '../../src/index.js';
+import { neverMerges } from '../../src/plugin.js';
 import { contactWith } from '../support/bad-json.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf, keyAtDistance, keyOfName } from '../support/ids.js';
@@ -369,7 +370,7 @@ describe('the faults of the predecessor library', () => {
         const isOurs = ({ id }: Contact) => id === x;
         const arbiter: ArbiterFunction = (incumbent, candidate) =>
           isOurs(candidate) && incumbent !== undefined ? (wrong() as Contact) : candidate;
-        await startAgain({ arbiter });
+        await startAgain({ arbiter: neverMerges(arbiter) });
         const faults: string[] = [];
         victim.node.on('arbiterFault', ({ code }) => faults.push(code));
         expect((await announce({ id: x, data: 1 }, { id: x, data: 2 }))?.data).to.equal(1);

@@ -13,7 +13,7 @@ const all = readdirSync(folder, { recursive: true, encoding: 'utf8' })
 const joining = ['index.js', 'transports/ws.js'];
 
 /** In KiB, of each file compressed by itself, as a server sends them. */
-const MAX_GZIPPED = 150;
+const MAX_GZIPPED = 140;
 
 /** Reads the entries and what they import; finding a module of Node's, it throws. */
 async function read(entryPoints: readonly string[], options: BuildOptions = {}) {
@@ -44,7 +44,7 @@ describe('the bundle for browsers', () => {
     expect(Object.keys(inputs)).to.include.members(all);
     expect(Object.keys(inputs).filter((path) => path.startsWith('..'))).to.deep.equal([]);
     const kinds = Object.values(inputs).flatMap(({ imports }) => imports.map(({ kind }) => kind));
-    expect(new Set(kinds)).to.deep.equal(new Set(['import-statement']));
+    expect(new Set(kinds)).to.deep.equal(new Set(['import-statement', 'dynamic-import']));
   });
 
   it('uses no global of Node', async () => {
@@ -75,7 +75,13 @@ describe('the bundle for browsers', () => {
   });
 
   it(`is at most ${MAX_GZIPPED} KiB for a page that joins over WebSocket`, async () => {
-    const paths = Object.keys((await read(joining)).inputs);
+    const { inputs } = await read(joining);
+    // The parts of a listening node are imported dynamically. The loop also visits the paths that it adds.
+    const loaded = new Set(joining);
+    for (const path of loaded)
+      for (const one of inputs[path]?.imports ?? [])
+        if (one.kind === 'import-statement') loaded.add(one.path);
+    const paths = [...loaded];
     const sizes = paths.map((path) => gzipSync(readFileSync(join(folder, path)), { level: 9 }).length);
     const kibibytes = sizes.reduce((sum, size) => sum + size, 0) / 1_024;
     const figures = paths.map((path, i) => `${path} ${sizes[i]} B`).join(', ');

@@ -112,6 +112,7 @@ function startActor(scene: Scene, machine: Machine, own: Claim, won: ClaimResult
     claim: own,
     machine,
     lost: won.lost,
+    stillOwns: won.stillOwns,
     update: () => won.update({ value }),
     release: won.release,
   };

@@ -14,7 +14,8 @@ const MAX_STARTS = 56;
 /** A close may take 8 s. */
 const CLOSE_MS = 8_500;
 
-const listenersOf = (machines: readonly Machine[]) => machines.filter(({ isClientOnly }) => !isClientOnly);
+export const listenersOf = (machines: readonly Machine[]) =>
+  machines.filter(({ isClientOnly }) => !isClientOnly);
 
 const namesAt = (scene: Scene, machines: readonly Machine[]) =>
   scene.actorsAt(machines).map(({ claim }) => claim.name);
@@ -111,7 +112,7 @@ async function replace(scene: Scene, choose: Choose, batch: readonly Machine[]):
 }
 
 /** Returns the function that ends the absence. */
-function beginAbsence(scene: Scene, machines: readonly Machine[], type: Absence['type']): () => void {
+export function beginAbsence(scene: Scene, machines: readonly Machine[], type: Absence['type']): () => void {
   const absence = { type, from: scene.now, to: Infinity };
   for (const { absences } of machines) absences.push(absence);
   scene.model.onAbsence();
@@ -123,7 +124,7 @@ function beginAbsence(scene: Scene, machines: readonly Machine[], type: Absence[
 }
 
 /** A rival claims some names of the absent hosts. It releases one again, so that its owner returns to no successor. */
-function takeOver(scene: Scene, choose: Choose, absent: readonly Machine[]): void {
+export function takeOver(scene: Scene, choose: Choose, absent: readonly Machine[]): void {
   const rival = choose(scene.undisturbed);
   const [released, ...kept] = some(choose, namesAt(scene, absent), 3);
   if (rival === undefined || released === undefined) return;
@@ -138,7 +139,7 @@ function takeOver(scene: Scene, choose: Choose, absent: readonly Machine[]): voi
 const hasAbsence = (scene: Scene) => scene.running.some((one) => absencesOf(one, scene.now).length > 0);
 
 /** One absence at a time: two short ones on one path would add up to a long one. The others stay the majority. */
-function absenteesOf(scene: Scene, choose: Choose, count: number): Machine[] {
+export function absenteesOf(scene: Scene, choose: Choose, count: number): Machine[] {
   const listeners = listenersOf(scene.undisturbed).length;
   return hasAbsence(scene) || listeners < 3 ? [] : victimsOf(scene, choose, listeners >= 8 ? count : 1);
 }

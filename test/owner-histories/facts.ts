@@ -4,8 +4,11 @@ import { createHash } from 'node:crypto';
 
 /** A time in which a process answers late or not at all. */
 export interface Absence {
-  /** `busy`: a series of pauses, each shorter than `deadAfterMs`. */
-  readonly type: 'busy' | 'pause' | 'cut' | 'power loss';
+  /**
+   * `busy`: a series of pauses, each shorter than `deadAfterMs`, or a broken link to a few other nodes.
+   * `slow`: round trips of 2 s.
+   */
+  readonly type: 'busy' | 'slow' | 'pause' | 'cut' | 'power loss';
   readonly from: number;
   /** Infinity while it lasts. */
   to: number;

@@ -21,13 +21,17 @@ const changes = {
   split: 2,
 };
 
+/** These are drawn apart, so that they leave the other steps of a seed as they are. */
+const laterChanges = { 'broken link': 3, sleep: 2, 'slow node': 2, 'quick turns': 2 };
+
 export type Operation = keyof typeof operations;
 export type Change = keyof typeof changes;
+export type LaterChange = keyof typeof laterChanges;
 
 export interface Step {
   /** The position in the whole history. */
   readonly index: number;
-  readonly kind: Operation | Change;
+  readonly kind: Operation | Change | LaterChange;
   /** Seeds the choices of the step: hosts, names, options. */
   readonly seed: number;
   /** The time until the next step. Meanwhile hosts find and claim names. */
@@ -46,6 +50,8 @@ export interface History {
   readonly hasLeases: boolean;
   /** Whether nodes have `expect: 1`, so that the group may shrink to one node. */
   readonly mayBeAlone: boolean;
+  /** Whether all nodes start at once with `expect`, while their network is up to 4 s late. */
+  readonly startsTogether?: boolean;
   readonly steps: readonly Step[];
 }
 
@@ -68,6 +74,27 @@ function roundOf(choose: Choose): Pick<Step, 'kind' | 'waitMs'>[] {
 }
 
 export function historyOf(seed: number): History {
+  const history = basicHistoryOf(seed);
+  const choose = chooser(seed + 0.5e9);
+  const index = 500;
+  const step = {
+    index,
+    kind: choose(weighted(laterChanges)),
+    seed: 1_000 * seed + index,
+    waitMs: choose([20_000, 70_000]),
+  };
+  const { nodes, hasDialOnly, mayBeAlone, hasLeases } = history;
+  return {
+    ...history,
+    hasLeases: hasLeases || step.kind === 'broken link' || step.kind === 'sleep',
+    steps: history.steps.toSpliced(choose([0, 0, history.steps.length]), 0, step),
+    // With the default of k replicas, ballots count their votes by another rule.
+    ...(choose([false, false, false, true]) && { replicas: K }),
+    startsTogether: choose([false, true]) && nodes <= K && !hasDialOnly && !mayBeAlone,
+  };
+}
+
+export function basicHistoryOf(seed: number): History {
   const choose = chooser(seed);
   const arbiter = choose(weighted({ 'vector-clock': 6, 'last-write-wins': 1, signed: 1 }));
   // Signatures make a large group slow.
@@ -87,7 +114,20 @@ export function historyOf(seed: number): History {
   };
 }
 
-export function titleOf({ arbiter, nodes, replicas, hasSkew, hasDialOnly, hasLeases }: History): string {
-  const traits = [hasSkew && 'skewed clocks', hasDialOnly && 'dial-only', hasLeases && 'leases'];
+export function titleOf({
+  arbiter,
+  nodes,
+  replicas,
+  hasSkew,
+  hasDialOnly,
+  hasLeases,
+  startsTogether,
+}: History): string {
+  const traits = [
+    hasSkew && 'skewed clocks',
+    hasDialOnly && 'dial-only',
+    hasLeases && 'leases',
+    startsTogether && 'start together',
+  ];
   return ['owners', arbiter, `${nodes} nodes`, `${replicas} replicas`, ...traits.filter(Boolean)].join(', ');
 }

@@ -176,6 +176,15 @@ export class Model {
     return owners.length === 1 && !host.isClientOnly && absencesOf(host, from - REJOIN_MS).length === 0;
   }
 
+  /** The nodes that must have a running owner's copy once the group is calm: its closest, apart from its host. */
+  nodesThatMustHold(claim: Claim): readonly Host[] {
+    const { position } = this.#name(claim.name);
+    // Nothing finds a machine without power soon, unless it is one of few holders.
+    if (this.#ownerOf(claim.name) !== claim || !this.#isHeld(claim) || this.hosts.some(hasLostPower))
+      return [];
+    return closest(this.#listeners, position, this.#group.replicas).filter((host) => host !== claim.host);
+  }
+
   /** Whether a call for the name, which began at `from`, must not reject. */
   mustAnswer(name: string, from: number): boolean {
     const { position, claims, holdersChangedAt, isJudged } = this.#name(name);
@@ -272,7 +281,7 @@ export class Model {
   /** An owner with a lease gives up before a cut lets another claim win. A paused one cannot. */
   #mayBeTaken({ host, leaseMs }: Claim, rival: Claim): boolean {
     return longAbsencesOf(host, rival.calledAt - REJOIN_MS).some(({ type, from, to }) => {
-      if (type === 'cut') return leaseMs === undefined;
+      if (type === 'cut' || type === 'slow') return leaseMs === undefined;
       const silentMs = Math.min(to, this.#now) - from;
       // A question may have been under way when the pause began.
       const isLongEnough = silentMs >= Math.max(DEAD_AFTER_MS, leaseMs ?? 0) - 100;

@@ -1,20 +1,23 @@
 // Runs a history of owners on real nodes in virtual time, through the public API.
 
+import { localViewOf } from '../../src/base/local-view.js';
+import { idOf } from '../../src/index.js';
 import { type Choose, chooser, shrink } from '../histories/history.js';
 import type { Print } from '../histories/scene.js';
 import { changes } from './changes.js';
 import { isRunning } from './facts.js';
 import { type History, type Step, titleOf } from './history.js';
+import { laterChanges, startTogether } from './later-changes.js';
 import { SETTLE_MS } from './model.js';
 import { type Action, load, operations, useLateNames } from './operations.js';
-import { Scene } from './scene.js';
+import { type Machine, Scene } from './scene.js';
 
 /** How often each running owner is asked whether it should have stopped. */
 const WATCH_MS = 500;
 /** No claim or find takes longer. */
 const CALL_MS = 45_000;
 
-const actions: Record<Step['kind'], Action> = { ...operations, ...changes };
+const actions: Record<Step['kind'], Action> = { ...operations, ...changes, ...laterChanges };
 
 function watchOwners(scene: Scene): void {
   for (const { claim, machine } of scene.actors) {
@@ -23,6 +26,17 @@ function watchOwners(scene: Scene): void {
       scene.fail(broken, machine, scene.describe(claim));
   }
   scene.runtime.setTimer(WATCH_MS, () => watchOwners(scene));
+}
+
+/** It looks into the nodes, because a find would mend or hide what is missing. */
+function checkReplication(scene: Scene): void {
+  for (const { claim } of scene.actors) {
+    const holders = scene.model.nodesThatMustHold(claim) as Machine[];
+    const lacking = holders.find(
+      ({ node }) => localViewOf(node).knownContact(idOf(claim.name)) === undefined,
+    );
+    if (lacking !== undefined) scene.fail('a holder lacks a copy', lacking, scene.describe(claim));
+  }
 }
 
 /** Runs an operation, and waits for all calls. */
@@ -37,7 +51,8 @@ async function play(scene: Scene, until: string | undefined): Promise<void> {
   const { seed, nodes, steps } = scene.history;
   const chooseAround = chooser(seed);
   watchOwners(scene);
-  for (let count = 0; count < nodes; count++) await scene.start(scene.newPlace());
+  if (scene.history.startsTogether) await startTogether(scene, chooseAround);
+  else for (let count = 0; count < nodes; count++) await scene.start(scene.newPlace());
   // A quarter of the histories claim while the group is new.
   await scene.runtime.sleep(seed % 4 === 0 ? 0 : 20_000);
   await complete(scene, chooseAround, operations.activate);
@@ -51,6 +66,7 @@ async function play(scene: Scene, until: string | undefined): Promise<void> {
   while (scene.changes.size > 0) await Promise.all(scene.changes);
   await scene.runtime.sleep(SETTLE_MS + 1_000);
   scene.note(undefined, 'the group is calm');
+  checkReplication(scene);
   for (const operation of [useLateNames, operations.contend, operations.activate, operations.passivate])
     await complete(scene, chooseAround, operation);
 }

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
+import type { Timer } from '../../src/base/contracts/runtime.js';
 import { Disgover, type DisgoverOptions, Identity, idOf, type Runtime } from '../../src/index.js';
 import { SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from '../../src/testing/index.js';
 import { memory } from '../../transports/memory/index.js';
@@ -40,6 +41,8 @@ export interface Machine extends Host, Place {
   node: Disgover;
   /** Whether a step is about to stop it, so that no other step does. */
   isLeaving: boolean;
+  /** How long the machine has been suspended. Its monotonic clock lacks that time. */
+  sleptMs: number;
 }
 
 /** A won claim, and what its owner can do with it. */
@@ -47,6 +50,7 @@ export interface Actor {
   readonly claim: Claim;
   readonly machine: Machine;
   readonly lost: AbortSignal;
+  stillOwns(): boolean;
   update(): Promise<unknown>;
   release(): Promise<boolean>;
 }
@@ -65,6 +69,8 @@ export class Scene {
   readonly calls = new Map<Promise<unknown>, Machine>();
   /** The addresses at which new connections hang. */
   readonly backlogged = new Set<string>();
+  /** The address whose frames take a second longer. */
+  slowAddress: string | undefined;
   /** The names whose owners the last change has hit. Rivals prefer them. */
   hotNames: readonly string[] = names;
   /** `exact` counts the checks in which a promise allowed only one outcome. */
@@ -83,7 +89,10 @@ export class Scene {
     this.history = history;
     this.#print = print;
     this.runtime = new VirtualRuntime({ seed });
-    this.network = new SimulatedNetwork(this.runtime, { latencyMs: (random) => 2 + 6 * random() });
+    this.network = new SimulatedNetwork(this.runtime, {
+      latencyMs: (random, ...ends) =>
+        2 + 6 * random() + (ends.includes(this.slowAddress as string) ? 1_000 : 0),
+    });
     this.model = new Model({ k: K, replicas, hasSkew }, [...names, ...lateNames], () => this.now);
     this.#startedAt = this.now;
   }
@@ -133,7 +142,7 @@ export class Scene {
     return this.history.arbiter === 'signed' || isClientOnly || key % 8 === 1;
   }
 
-  async start(place: Place): Promise<Machine> {
+  async start(place: Place, options?: Partial<DisgoverOptions>): Promise<Machine> {
     const { network, history } = this;
     const { address: host, key, isClientOnly } = place;
     const secret = createHash('sha256').update(`${history.seed} ${key}`).digest();
@@ -152,6 +161,7 @@ export class Scene {
       stoppedAt: Infinity,
       hasCrashed: false,
       isLeaving: false,
+      sleptMs: 0,
       process: network.startProcess(host),
       seeds: this.#seedsFor(place) as readonly Machine[],
       calling: new Set(),
@@ -163,6 +173,7 @@ export class Scene {
     machine.node = await Disgover.start({
       ...(identity ? { identity } : { id }),
       ...this.#optionsOf(machine),
+      ...options,
     });
     machine.startedAt = this.now;
     this.trace(machine, `is ${machine.node.state}`);
@@ -253,9 +264,9 @@ export class Scene {
     const inner = backlogged(hostAttested(plain), () => this.backlogged.has(host));
     const aheadMs = hasSkew && slot % 4 === 1 ? SKEW_MS : 0;
     const runtime: Runtime = {
-      now: () => process.now(),
+      now: () => process.now() - machine.sleptMs,
       wallClock: () => process.now() + aheadMs,
-      setTimer: (ms, run) => process.setTimer(ms, run),
+      setTimer: (ms, run) => timerOf(machine, ms, run),
       randomBytes: (count) => process.randomBytes(count),
     };
     const log = (_fields: object, message: string) => this.trace(machine, `logs: ${message}`);
@@ -279,4 +290,20 @@ export class Scene {
   }
 }
 
-const urlOf = ({ address }: Place) => `memory://${address}:${PORT}`;
+/** A timer that stands still while its machine sleeps. */
+function timerOf(machine: Machine, ms: number, run: () => void): Timer {
+  let { sleptMs } = machine;
+  const onDue = () => {
+    const leftMs = machine.sleptMs - sleptMs;
+    sleptMs = machine.sleptMs;
+    const earlyMs = dueAt + leftMs - machine.process.now();
+    dueAt += leftMs;
+    if (leftMs > 0 && earlyMs > 0) timer = machine.process.setTimer(earlyMs, onDue);
+    else run();
+  };
+  let dueAt = machine.process.now() + ms;
+  let timer = machine.process.setTimer(ms, onDue);
+  return { cancel: () => timer.cancel() };
+}
+
+export const urlOf = ({ address }: Place) => `memory://${address}:${PORT}`;

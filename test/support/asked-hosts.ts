@@ -1,6 +1,7 @@
 // A node that confirms copies, in front of played hosts, in virtual time.
 
 import { partsOfHolder } from '../../bench/lib/played-node.js';
+import { neverMerges } from '../../src/base/arbiter/sets.js';
 import type { ArbiterFunction, ArbiterParts } from '../../src/base/contracts/arbiter.js';
 import type { TransportInfo } from '../../src/base/contracts/transport.js';
 import { DisgoverError } from '../../src/base/errors.js';
@@ -26,10 +27,11 @@ type Answer = Pick<Pong, 'contact' | 'confirmation' | 'confirmed'> | Error;
 const TIMEOUT_MS = 3_000;
 
 /** The higher `clock` wins, and the candidate wins a tie. */
-const byClock: ArbiterFunction = (incumbent, candidate) =>
+const byClock = neverMerges<ArbiterFunction>((incumbent, candidate) =>
   incumbent !== undefined && Number(incumbent.clock ?? 0) > Number(candidate.clock ?? 0)
     ? incumbent
-    : candidate;
+    : candidate,
+);
 
 /** Merges the lists in `data`. */
 export const union: ArbiterFunction = (incumbent, candidate) => {

@@ -1,7 +1,10 @@
 // The parts of a node that answer requests, each method of which a test can replace.
 
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { ReceiveDeps as Deps } from '../../src/net/rpc/receive.js';
+import { answerFindNode, type FindNodeDeps } from '../../src/net/rpc/handlers/find-node.js';
+import type { ReceiveDeps } from '../../src/net/rpc/receive.js';
+
+type Deps = ReceiveDeps & FindNodeDeps;
 
 export type Answering = Partial<
   Pick<Deps['holder'], 'handleAnnounce' | 'handleWithdrawal' | 'contactToServe' | 'awaitDialBack'> &
@@ -57,19 +60,23 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
     contacts: { held: { isDeclined } },
-    registrar: { replaceClosingRelay: () => undefined, winners: { contactForPing: hosted }, answerAbout },
+    registrar: { confirmsDigest: no, winners: { contactForPing: hosted }, answerAbout },
     relayService: { hosts: { sessionOf: nothing, ping: passOn }, finds: { run: findFor } },
+    indirectProbes: { probe: nothing },
+    claims: { ownerships: { onPinged: nothing } },
     reservations: { vote: unexpected },
     watchers: { add: unexpected, poll: unexpected },
     handoff: {
       whyUnsure: undefined,
-      confirmsDigest: no,
       fetchAhead: unexpected,
       awaitPendingCopies: nothing,
       settledNodesNear: unexpected,
-      sender: { onNodeJoined: unexpected },
+      reconciler: { onNodeJoined: unexpected },
       shareSender: { handleRequest: unexpected },
       receiver: { enqueue: unexpected },
+    },
+    answerFindNode(request, session) {
+      return answerFindNode(request, session, this);
     },
     rateLimiter: { throttle },
     reports: { refused, count, fault },

@@ -12,7 +12,7 @@ import type { Message, Nodes, Pong } from '../../src/base/wire/messages.js';
 import { Receiver } from '../../src/net/rpc/receive.js';
 import { GroupSecrets, type SecretRing } from '../../src/net/session/group-secrets.js';
 import { PeerKeyCache } from '../../src/net/session/peer-key-cache.js';
-import { RoundTrip } from '../../src/net/session/round-trip.js';
+import { SharedRoundTrip } from '../../src/net/session/round-trip.js';
 import { SeenNonces } from '../../src/net/session/seen-nonces.js';
 import type { Admit, Session } from '../../src/net/session/session.js';
 import { SessionPool } from '../../src/net/session/session-pool.js';
@@ -67,7 +67,7 @@ export class SessionNetwork {
 export class SessionPeer {
   readonly name: string;
   readonly pool: SessionPool;
-  readonly roundTrip = new RoundTrip();
+  readonly roundTrip = new SharedRoundTrip();
   readonly opened: Session[] = [];
   readonly closed: Session[] = [];
   readonly faults: unknown[] = [];

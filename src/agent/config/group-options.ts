@@ -16,7 +16,7 @@ import type { Environment } from './settings.js';
 export interface GroupOptions
   extends Pick<
     DisgoverOptions,
-    'dial' | 'group' | 'identity' | 'secret' | 'requireIdentity' | 'replicas' | keyof SharedArbiter
+    'dial' | 'group' | 'identity' | 'secret' | 'requireIdentity' | 'replicas' | 'quorum' | keyof SharedArbiter
   > {
   /** For the transports. */
   readonly tls: TlsOptions | undefined;
@@ -39,7 +39,7 @@ export async function groupOptions(
     return findings.try(key, () => read(checkNotEmpty('BAD_OPTION', findings.placeOf(key).name, path)));
   };
   const readPem = (path: string) => readFileBytes(path, 'KEY_FILE_UNREADABLE');
-  const { group, require_identity, replicas, arbiter } = settings;
+  const { group, require_identity, replicas, quorum, arbiter } = settings;
 
   // The variable overrides `secret_file` from the file, but not from a flag or variable.
   const name = 'DISGOVER_SECRET';
@@ -65,7 +65,7 @@ export async function groupOptions(
     // Members may advertise host names, as their certificates need.
     dial: { names: true },
     tls: Object.keys(tls).length > 0 ? tls : undefined,
-    ...defined({ group, identity, secret, replicas, requireIdentity: require_identity || undefined }),
+    ...defined({ group, identity, secret, replicas, quorum, requireIdentity: require_identity || undefined }),
     ...(arbiter && (await findings.try('arbiter', () => arbiterNamed(arbiter)))),
   };
 }

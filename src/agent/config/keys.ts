@@ -230,6 +230,12 @@ export const keys = {
     default: `\`${limits.contactsInReply}\``,
     example: '5',
   }),
+  quorum: one(integer(1, 2 * limits.contactsInReply), {
+    flag: '--quorum <number>',
+    about:
+      'Claims win and last only while so many nodes respond. Give all nodes the same number, more than half of the largest size of the group.',
+    example: '3',
+  }),
 
   'tls.cert_file': one(credentialPath, {
     flag: '--tls-cert <path>',

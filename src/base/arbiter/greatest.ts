@@ -2,6 +2,7 @@
 
 import type { ArbiterFunction } from '../contracts/arbiter.js';
 import type { Contact } from '../contracts/contact.js';
+import { neverMerges } from './sets.js';
 import { canonicalText, compareText } from './text.js';
 
 /**
@@ -13,13 +14,13 @@ export function greatest(
   normal: (contact: Contact) => Contact,
   compare: (a: Contact, b: Contact) => number,
 ): ArbiterFunction {
-  return (incumbent, candidate) => {
+  return neverMerges<ArbiterFunction>((incumbent, candidate) => {
     if (incumbent === undefined || incumbent === candidate) return normal(candidate);
     const current = normal(incumbent);
     const arriving = normal(candidate);
     const order = compare(current, arriving) || compareContent(current, arriving);
     return order < 0 ? arriving : current;
-  };
+  });
 }
 
 /** The contact without one of its fields. */

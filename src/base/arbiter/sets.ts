@@ -1,27 +1,44 @@
 // Lets an arbiter say which contacts are sets. Its results cannot show that while one host's set contains all
 // the others, because the merge then equals that host's contact.
 
-const tests = new WeakMap<object, (value: never) => boolean>();
+export const UNDECLARED_SET_ADVICE =
+  'the arbiter merges contacts, so declare its sets with withSets of disgover/plugin. Otherwise a contact that includes all others counts as a winner, and its elements leave with its host';
+
+const tests = new WeakMap<object, (value: never) => boolean | undefined>();
 
 /**
  * Attaches a test to an `arbiter` function or to a field rule's `merge`, and returns the function. `isSet`
  * says whether a contact, or the field's value, is a set that the function merges with those of other hosts.
- * Such a contact never displaces another. Without the test, a set is known only by a merge that equals
- * neither of its inputs.
+ * Such a contact never displaces another. Without the test, or if it returns `undefined`, a set is known only by a merge
+ * that equals neither of its inputs.
  */
 export function withSets<Decision extends object, Value>(
   decision: Decision,
-  isSet: (value: Value) => boolean,
+  isSet: (value: Value) => boolean | undefined,
 ): Decision {
   tests.set(decision, isSet);
   return decision;
 }
 
+/**
+ * Declares that an `arbiter` function always picks one of its two contacts, and returns the function. A find can then
+ * end with the response of one holder instead of three.
+ */
+export function neverMerges<Decision extends object>(decision: Decision): Decision {
+  return withSets(decision, () => false);
+}
+
+/** Whether the function declares the value a set. `undefined` if it does not say, or if its test throws. */
+export function declaredSetOf(decision: object, value: unknown): boolean | undefined {
+  try {
+    const isSet = tests.get(decision)?.(value as never);
+    return typeof isSet === 'boolean' ? isSet : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The answer of the test that `withSets` attached to the function. False if there is none, or it throws. */
 export function isSetOf(decision: object, value: unknown): boolean {
-  try {
-    return tests.get(decision)?.(value as never) === true;
-  } catch {
-    return false;
-  }
+  return declaredSetOf(decision, value) === true;
 }

@@ -30,6 +30,8 @@ export type ArbiterFunction = {
   forId?: (id: string) => ArbiterFunction;
   /** Set by `byPrefix`: the prefixes of its rules, so that `checkArbiter` can try each. */
   prefixes?: readonly string[];
+  /** Set by `compose`: how many elements of one host's contact a merge has left out, because its set is full. */
+  countDropped?: (merged: Contact, part: Contact) => number;
   /** Mistakes in the arbiter's options. A node reports them when it starts. */
   warnings?: readonly string[];
 };

@@ -12,6 +12,7 @@ export interface GroupFlags {
   readonly secretFile?: string;
   readonly requireIdentity?: boolean;
   readonly replicas?: number;
+  readonly quorum?: number;
   readonly tlsCert?: string;
   readonly tlsKey?: string;
   readonly tlsCa?: string;
@@ -24,7 +25,7 @@ export interface GroupFlags {
 export const groupKeys = keyNames.filter(
   (name) =>
     name.startsWith('tls.') ||
-    /^(?:arbiter|group|key_file|secret_file|require_identity|replicas)$/.test(name),
+    /^(?:arbiter|group|key_file|secret_file|require_identity|replicas|quorum)$/.test(name),
 );
 
 /** The defaults that differ from those of an agent. */
@@ -36,6 +37,7 @@ const defaults: { readonly [Name in KeyName]?: string } = {
 const parsers: { readonly [Name in KeyName]?: (text: string) => unknown } = {
   arbiter: (text) => checkArbiter('--arbiter', text),
   replicas: parseCount('--replicas'),
+  quorum: parseCount('--quorum'),
 };
 
 export function addGroupFlags(command: Command): Command {

@@ -65,10 +65,12 @@ export interface PeersDeps extends ConcurrentJoinsDeps {
   readonly routing: Routing;
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
-  readonly handoff: {
-    readonly share: Pick<Share, 'onSeed' | 'beginFetch' | 'finishFetch'>;
-    readonly shareSender: { resendReplicas(session: Session): void };
-  };
+  readonly handoff:
+    | undefined
+    | {
+        readonly share: Pick<Share, 'onSeed' | 'beginFetch' | 'finishFetch'>;
+        readonly shareSender: { resendReplicas(session: Session): void };
+      };
   readonly selfLookup: { readonly listedBySeeds: readonly EncodedContact[] };
 }
 
@@ -154,6 +156,19 @@ export class Peers {
     if (session.hasProvedKey && mayHaveExited) void this.#resendReplicasToSuccessors(peer);
   }
 
+  /**
+   * Offers the connected peers that the table lacks again. Their first check may have failed, as when a firewall opens
+   * late, and they do not dial again while their sessions last.
+   */
+  onTick(): void {
+    const { pool, routing } = this.#deps;
+    for (const session of pool.open()) {
+      const peer = session.peer as EncodedContact;
+      const mayBeListed = !session.isDialled && !session.isGuest && peer.addresses.length > 0;
+      if (mayBeListed && routing.couldAdd(peer)) this.#offerToTable(session);
+    }
+  }
+
   /** Records that a peer has answered us. If the routing table may lack the peer, tries to add it. */
   onAnswered(target: DialTarget, session: Session): void {
     this.#offerAfterAnswer(session);
@@ -229,7 +244,7 @@ export class Peers {
     if (successor !== undefined && this.#sessionsSharingKeyWith(exitedNode).length === 0)
       await this.pingAddress(successor).catch(() => {});
     for (const session of this.#sessionsSharingKeyWith(exitedNode))
-      handoff.shareSender.resendReplicas(session);
+      handoff?.shareSender.resendReplicas(session);
   }
 
   /**
@@ -362,7 +377,7 @@ export class Peers {
     // We may have used a host name or a forwarded port. Check that the address in its contact works too.
     if (!wasReachedAtOwnAddress(session)) await this.pingAddress(peer);
     // Remember the seed as a node to fetch replicas from.
-    handoff.share.onSeed(peer);
+    handoff?.share.onSeed(peer);
     return { id: peer.id, listedNodes };
   }
 
@@ -412,7 +427,7 @@ export class Peers {
   async lookUpSelf(listedNodes: readonly EncodedContact[], isJoining: boolean): Promise<number> {
     const { self, lookupRunner, handoff } = this.#deps;
     const start = this.#selfLookupStartNodes(listedNodes);
-    const replicaFetch = handoff.share.beginFetch(isJoining);
+    const replicaFetch = handoff?.share.beginFetch(isJoining);
     const firstContactById = new Map(start.map((node) => [node.id, node]));
     const progress: SelfLookupProgress = { isJoining, firstContactById };
     const onStep = (step: QueryStep) => {
@@ -427,7 +442,7 @@ export class Peers {
     } catch {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
-    if (replicaFetch !== undefined) void handoff.share.finishFetch(replicaFetch);
+    if (replicaFetch !== undefined) void handoff?.share.finishFetch(replicaFetch);
     // Waiting is pointless if nobody can dial us, or if no node has answered.
     if (self.isClientOnly || progress.nearest === undefined) return AT_ONCE;
     // Lookups of our id end at our nearest neighbour, so they find us as soon as that node knows us.

@@ -14,6 +14,11 @@
 // some other node responds, because a firewall may be refusing all our connections. Only an owner that may run
 // alone (`expect: 1`) drops such a node at once.
 //
+// With the option `quorum`, a renewal also needs that many nodes, whatever has become of the others (`group-size.ts`).
+//
+// The monotonic clock stands still while a machine sleeps. So a lease also ends if the wall clock jumps ahead by its length.
+// A large step of that clock then costs the claims too, which is safe.
+//
 // A client-only owner must also reach one of its relays, because claimants can probe it only through them. Joining
 // nodes cannot dial it, so it asks a relay for new nodes at each renewal. Otherwise its witnesses would be only
 // the older nodes, which may have become a minority.
@@ -21,6 +26,7 @@
 import { closestOf } from '../../base/id/closest-list.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../deps.js';
 import type { Liveness } from '../liveness/liveness.js';
@@ -57,6 +63,11 @@ const MAX_RETRY_PAUSE_MS = 30_000;
 const MIN_NODES = 3;
 const NEVER = Number.NEGATIVE_INFINITY;
 
+/** How many nodes are an owner's witnesses, including the owner. With `quorum`, that is the largest valid group. */
+export function witnessCountOf({ k, quorum = 0 }: Pick<LeasesDeps['options'], 'k' | 'quorum'>): number {
+  return Math.max(k, MIN_NODES, 2 * quorum - 1);
+}
+
 export class Leases {
   readonly #deps: LeasesDeps;
   readonly #endClaims: EndClaims;
@@ -67,6 +78,8 @@ export class Leases {
   /** When we sent the latest requests that half of the witnesses responded to. */
   #renewedAt = NEVER;
   #lastPingedAt = NEVER;
+  /** The wall clock minus the monotonic one, at the last check. */
+  #clockOffsetMs = 0;
   #alarm: Alarm | undefined;
   #nextCheckAt = Number.POSITIVE_INFINITY;
 
@@ -86,9 +99,8 @@ export class Leases {
       this.renewOrExpire();
       return;
     }
-    // `#witnesses`, the nodes that renew our leases, is not kept up to date while we have no claims. Start it
-    // with the unresponsive nodes: they count towards the total, but the routing table may have dropped them.
-    if (this.#groupsByLeaseMs.size === 0) this.#witnesses = this.#deps.liveness.recentlySilentNodes();
+    // The witnesses are not kept up to date while we have no claims.
+    if (this.#groupsByLeaseMs.size === 0) this.#witnesses = [];
     this.#groupsByLeaseMs.set(leaseMs, { count: 1, earliestWonAt: wonAt });
     this.renewOrExpire();
   }
@@ -105,6 +117,7 @@ export class Leases {
    */
   renewOrExpire(): void {
     this.#alarm?.cancel();
+    this.#expireIfMachineSlept();
     if (this.#groupsByLeaseMs.size === 0) return;
     const now = this.#deps.options.runtime.now();
     this.#chooseWitnesses();
@@ -125,6 +138,16 @@ export class Leases {
   /** Checks the leases now if their timer is overdue, as it is after the process was paused. */
   renewOrExpireIfDue(): void {
     if (this.#deps.options.runtime.now() > this.#nextCheckAt) this.renewOrExpire();
+    else this.#expireIfMachineSlept();
+  }
+
+  #expireIfMachineSlept(): void {
+    const { runtime } = this.#deps.options;
+    const offsetMs = wallClock(runtime) - runtime.now();
+    const jumpMs = offsetMs - this.#clockOffsetMs;
+    this.#clockOffsetMs = offsetMs;
+    for (const leaseMs of this.#groupsByLeaseMs.keys())
+      if (jumpMs > GIVE_UP_FRACTION * leaseMs) this.#endClaims(leaseMs, Number.POSITIVE_INFINITY);
   }
 
   /** A lease runs from its last renewal or from when the claim was won, whichever is later. */
@@ -163,6 +186,7 @@ export class Leases {
     const { registrar, quorum, routing, options } = this.#deps;
     const { relays } = registrar;
     this.#lastPingedAt = now;
+    routing.verifyWaitingNodes();
     for (const node of [...witnesses, ...relays]) void quorum.ping(node);
     // For a neighbour, `checkLiveness` asks for the nodes near us, and adds the new ones to the routing table.
     if (relays[0] !== undefined && routing.size < options.k) routing.checkLiveness(relays[0]);
@@ -177,17 +201,22 @@ export class Leases {
   get #witnessesNeeded(): number {
     const nodeCount = this.#witnesses.length + this.#selfCount;
     const halfOfNodes = Math.max(Math.ceil(nodeCount / 2), 1);
-    return halfOfNodes - this.#selfCount;
+    return Math.max(halfOfNodes, this.#deps.options.quorum ?? 0) - this.#selfCount;
   }
 
   /** Chooses the nodes whose responses renew our leases: those closest to this node. */
   #chooseWitnesses(): void {
     const { self, routing, liveness, options } = this.#deps;
     const { key } = self.contact;
-    const count = Math.max(options.k, MIN_NODES) - this.#selfCount;
+    const count = witnessCountOf(options) - this.#selfCount;
     const closestInTable = routing.closest(key, count);
     const remainingWitnesses = this.#witnesses.filter((node) => !this.#hasLeftGroup(node));
-    const nodes = closestOf(key, [...closestInTable, ...remainingWitnesses], count);
+    // Unresponsive nodes count towards the total, but the routing table may have dropped them.
+    const nodes = closestOf(
+      key,
+      [...closestInTable, ...remainingWitnesses, ...liveness.recentlySilentNodes()],
+      count,
+    );
     for (const node of nodes) liveness.track(node);
     // Most recently reached first. `|| 0` replaces the NaN from two nodes that were never reached.
     this.#witnesses = nodes.sort((a, b) => Math.sign(liveness.reachedAt(b) - liveness.reachedAt(a)) || 0);

@@ -1,7 +1,8 @@
 // `claim` with `wait`: if the claim loses, watch the owner, and claim again once the owner is gone.
 //
 // The watch only says when to retry, so waiting does not affect which node may win. There is no queue of
-// waiters: they race, and the losers watch the new owner.
+// waiters: they race, and the losers watch the new owner. A node that has just released the id would win each such race,
+// so it lets the waiters go first, if there are any.
 
 import type { ClaimOptions } from '../../base/call-options.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -20,7 +21,8 @@ import type { ClaimResult } from './ownerships.js';
 
 export type WaitingDeps = AskingDeps &
   Pick<NodeDeps, 'options' | 'alarms' | 'contacts'> & {
-    readonly claims: Pick<Claims, 'claim'>;
+    readonly claims: Pick<Claims, 'claim' | 'ownerships'>;
+    readonly roundTrip: { fewMs(count: number): number };
     readonly watches: Pick<Watches, 'watch'>;
   };
 
@@ -35,6 +37,8 @@ const MAX_BACKOFF_MS = 2_000;
  * So each waiter delays its claim by a random time of up to this long.
  */
 const RETRY_JITTER_MS = 300;
+/** From a release to a waiter's vote: the withdrawal, the notice, the watch's find and the ballot, with a margin. */
+const ROUND_TRIPS_OF_WAITER = 8;
 
 /** Resolves when this node owns the id. @throws the errors of `Disgover.claim`. */
 export function claimWhenFree(
@@ -58,8 +62,12 @@ async function claimUntilWon(
   signal: AbortSignal,
 ): Promise<ClaimResult> {
   const { runtime } = deps.options;
+  const waitersTurnMs = RETRY_JITTER_MS + deps.roundTrip.fewMs(ROUND_TRIPS_OF_WAITER);
+  const yieldMs = deps.claims.ownerships.yieldedAt(contact.id) + waitersTurnMs - runtime.now();
+  if (yieldMs > 0) await sleep(runtime, yieldMs, signal);
   let backoffMs = 0;
   for (;;) {
+    signal.throwIfAborted();
     // `result` is `undefined` if this attempt has timed out. We then have no owner to watch, and just retry.
     const result = await deps.claims.claim(contact, { ...claimOptions, signal }).catch((error) => {
       if (signal.aborted || error?.code !== 'ERR_CLAIM_UNDECIDED') throw error;
@@ -69,7 +77,6 @@ async function claimUntilWon(
     backoffMs = sawOwnerLeave ? 0 : nextBackoffMs(backoffMs);
     const pauseMs = sawOwnerLeave ? RETRY_JITTER_MS * randomFraction(runtime) : backoffMs;
     await sleep(runtime, pauseMs, signal);
-    signal.throwIfAborted();
   }
 }
 

@@ -74,7 +74,7 @@ export function interpretLegacyAnswer(
 export interface LiftWithdrawalsDeps {
   readonly client: Pick<RpcClient, 'findNode'>;
   readonly contacts: Pick<Contacts, 'registrations' | 'isBlockedByTombstone' | 'recordTombstone'>;
-  readonly relayService: { isRelayed(contact: EncodedContact): boolean };
+  readonly relayService: { isRelayed(contact: EncodedContact): boolean } | undefined;
 }
 
 /**
@@ -90,7 +90,7 @@ export async function reannouncePastTombstones(
   options: RequestOptions,
 ): Promise<Nodes> {
   const isStillRegistered = (contact: EncodedContact) =>
-    isOwnRegistration(contact, deps) || deps.relayService.isRelayed(contact);
+    isOwnRegistration(contact, deps) || deps.relayService?.isRelayed(contact) === true;
   const announced = query.announced?.filter(isStillRegistered) ?? [];
   if (announced.length === 0) return firstResponse;
   // `mark` is the holder's counter of unregistered contacts. Echoing it proves that this request was sent after

@@ -2,7 +2,7 @@
 
 import { descriptionOf } from '../../base/arbiter/described.js';
 import { arbiterFor } from '../../base/arbiter/rules.js';
-import { isSetOf } from '../../base/arbiter/sets.js';
+import { declaredSetOf, isSetOf } from '../../base/arbiter/sets.js';
 import type { ArbiterFunction, ArbiterParts } from '../../base/contracts/arbiter.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import { type FaultCode, quoteThrown, Refusal, typeName } from '../../base/errors.js';
@@ -42,6 +42,7 @@ export class Arbitration {
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
   readonly #isLeasedSet: ArbiterParts | undefined;
+  readonly #onUndeclaredSet: ((id: string) => void) | undefined;
   // One entry per arbiter function, so at most one per configured id prefix.
   readonly #states: ArbiterState[] = [];
 
@@ -50,7 +51,9 @@ export class Arbitration {
     now: () => number,
     onFault: (fault: ArbiterFault) => void,
     isLeasedSet?: ArbiterParts,
+    onUndeclaredSet?: (id: string) => void,
   ) {
+    this.#onUndeclaredSet = onUndeclaredSet;
     this.#isLeasedSet = isLeasedSet;
     this.#arbiter = arbiter;
     this.#now = now;
@@ -91,6 +94,25 @@ export class Arbitration {
   isSet(contact: EncodedContact): boolean {
     const { arbiter, mayMerge } = this.#stateFor(contact.id);
     return this.isLeasedSet(contact) || (mayMerge && isSetOf(arbiter, contact.contact));
+  }
+
+  /**
+   * Whether other hosts' contacts may add to this one. One contact cannot show that, so it is assumed unless the arbiter
+   * says otherwise. The contact must parse.
+   */
+  mayBeSet(contact: EncodedContact): boolean {
+    const { arbiter, mayMerge } = this.#stateFor(contact.id);
+    return this.isLeasedSet(contact) || (mayMerge && declaredSetOf(arbiter, contact.contact) !== false);
+  }
+
+  /** How many elements of one host's `part` do not fit into the set `merged`. Both must parse. */
+  countDropped(merged: EncodedContact, part: EncodedContact): number {
+    try {
+      return this.#stateFor(part.id).arbiter.countDropped?.(merged.contact, part.contact) ?? 0;
+    } catch (cause) {
+      this.#onFault(faultOf(new Refusal('ARBITER_THREW', quoteThrown(cause)), merged, part, cause));
+      return 0;
+    }
   }
 
   /**
@@ -145,7 +167,10 @@ export class Arbitration {
     if (encoded instanceof Refusal) return this.#recordFault(state, encoded, incumbent, candidate);
     if (incumbent?.equals(encoded)) return this.#recordSuccess(state, incumbent);
     if (candidate.equals(encoded)) return this.#recordSuccess(state, candidate);
-    if (state.mayMerge && incumbent !== undefined) state.hasMerged = true;
+    if (state.mayMerge && incumbent !== undefined && !state.hasMerged) {
+      state.hasMerged = true;
+      if (this.mayBeSet(encoded) && !this.isSet(encoded)) this.#onUndeclaredSet?.(encoded.id);
+    }
     return this.#recordSuccess(state, encoded);
   }
 

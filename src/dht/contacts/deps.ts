@@ -16,6 +16,18 @@ import type { LocalRegistrations } from './local-registrations.js';
 import type { TakenOver } from './taken-over.js';
 import type { Values } from './values.js';
 
+/** What the stores tell the parts above them. They call none of those parts themselves. */
+export interface ContactEvents {
+  /** The arbiter has decided anew about one of our registrations. `isConfirmed`: the winner's host has just confirmed it. */
+  onRanked(id: ContactId, isConfirmed: boolean): void;
+  /** Another host has announced a contact that loses to our registration. */
+  onChallenged(id: ContactId): void;
+  /** Another host's contact has lost. If that host does not learn so within `afterMs`, it must be told. */
+  onOutranked(loser: HostCopy, afterMs?: number): void;
+  /** A newer process uses the key of this copy's host. */
+  onKeyReused(earlier: HostCopy): void;
+}
+
 export interface ContactsDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'>; readonly heldBytes?: number };
   readonly self: { readonly contact: EncodedContact };
@@ -35,15 +47,7 @@ export interface ContactsDeps {
     emitAndCount(name: 'conflict', conflict: Conflict): void;
     emitAndCount(name: 'equivocation', equivocation: Equivocation): void;
   };
-  readonly registrar: {
-    readonly triggers: { onChallenged(id: ContactId): void };
-    readonly winners: { checkDisplacement(id: ContactId, isConfirmed: boolean): void };
-  };
-  /** Pings other hosts: to tell one that its contact has lost, or to check whether an old process still runs. */
-  readonly notices: {
-    notifyLoser(loser: HostCopy, afterMs?: number): void;
-    checkEarlierProcess(earlier: HostCopy): void;
-  };
+  readonly dispatcher: ContactEvents;
   readonly alarms?: { readonly isCatchingUp: boolean };
   readonly routing?: { isAmongClosest(key: Key, count: number): boolean };
 }

@@ -6,7 +6,7 @@ import type { Arbitration } from './arbitrate.js';
 import { type Copy, isSameHost, NO_STAMP, weakestStatusOf } from './copy.js';
 
 export interface ValuesDeps {
-  readonly arbitration: Pick<Arbitration, 'decide' | 'isLeasedSet' | 'isSet'>;
+  readonly arbitration: Pick<Arbitration, 'decide' | 'isLeasedSet' | 'isSet' | 'mayBeSet' | 'isKnownToMerge'>;
   readonly admission?: { isSigned(id: string): boolean } | undefined;
 }
 
@@ -89,6 +89,11 @@ export class Values {
     return isMerge === true || this.#deps.arbitration.isSet(contact);
   }
 
+  /** Whether the copy may be only a part of its id's value, so that one holder's response is not enough. */
+  mayBeSet({ contact, isMerge }: Copy): boolean {
+    return isMerge === true || this.#deps.arbitration.mayBeSet(contact);
+  }
+
   /** The copy that the arbiter ranks last. `undefined` if it merges the copies. */
   worstOf(copies: readonly Copy[]): Copy | undefined {
     if (this.arbitrate(copies)?.isMerge) return undefined;
@@ -105,7 +110,11 @@ export class Values {
 
   /** A set that several hosts add to has no single winner, even if one host's copy has all the members. */
   #isSetOfSeveralHosts(bestCopy: Copy, copies: readonly Copy[]): boolean {
-    return this.isSet(bestCopy) && copies.some((copy) => !isSameHost(copy, bestCopy));
+    if (this.isSet(bestCopy)) return copies.some((copy) => !isSameHost(copy, bestCopy));
+    // An id that has merged stays a set. Any peer can label a contact as merged, so our own arbiter must have merged too.
+    const { arbitration } = this.#deps;
+    const hasMerged = copies.some(({ isMerge }) => isMerge) && arbitration.isKnownToMerge(bestCopy.contact);
+    return hasMerged && this.mayBeSet(bestCopy);
   }
 
   /** Whether the arbiter's choice stands although it comes from an unresponsive host. */

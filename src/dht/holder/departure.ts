@@ -15,7 +15,6 @@
 import { DisgoverError } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { compareDistance } from '../../base/id/distance.js';
 import { type Key, keyOfId } from '../../base/id/key.js';
 import type { Patience } from '../../base/runtime/patience.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -24,7 +23,7 @@ import type { NodesQuery } from '../../net/rpc/client.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
 import { addForReceiver, sendCopies } from './handoff-frames.js';
-import { type Holdings, hostExcludedFromHolding } from './holdings.js';
+import { type Holdings, holdersAmong } from './holdings.js';
 
 export type DepartureDeps = Pick<
   NodeDeps,
@@ -187,33 +186,16 @@ export class Departure {
 
   /** The nodes that should hold the id when all closing ones have gone, and do not have it yet. */
   #receiversOf(id: ContactId, candidates: readonly Neighbour[]): readonly Neighbour[] {
-    const copies = this.#holdings.copiesOf(id);
-    if (copies.length === 0) return [];
-    const key = keyOfId(id);
-    const excludedHost = hostExcludedFromHolding(copies);
-    const eligibleNeighbours = candidates.filter(({ node }) => node.id !== excludedHost);
-    const formerHolders = this.#holdersBeforeClose(key, excludedHost);
+    const [key, copies] = [keyOfId(id), this.#holdings.copiesOf(id)];
+    const holdersOf = (nodes: readonly EncodedContact[]) => holdersAmong(key, copies, nodes, this.#deps);
+    const stayingNodes = candidates.filter(({ state }) => state === 'staying').map(({ node }) => node);
+    const [formerHolders, futureHolders] = [holdersOf(this.#nodesBeforeClose), holdersOf(stayingNodes)];
+    // A slow neighbour gets the copy if it would be a holder, but does not take another node's place.
+    const isHolder = ({ node, state }: Neighbour) =>
+      (state === 'slow' ? holdersOf([...futureHolders, node]) : futureHolders).includes(node);
     const hasCopy = ({ node, wasFullyJoined, sentIds }: Neighbour) =>
       sentIds.has(id) || (wasFullyJoined && formerHolders.includes(node));
-    return this.#futureHolders(key, eligibleNeighbours).filter((neighbour) => !hasCopy(neighbour));
-  }
-
-  #holdersBeforeClose(key: Key, excludedHost: ContactId | undefined): readonly EncodedContact[] {
-    const nodes = this.#nodesBeforeClose.filter((node) => node.id !== excludedHost);
-    return closestOf(key, nodes, this.#deps.options.replicas);
-  }
-
-  /** The `replicas` staying neighbours closest to the key, plus each slow one that is close enough to hold it. */
-  #futureHolders(key: Key, neighbours: readonly Neighbour[]): readonly Neighbour[] {
-    const { replicas } = this.#deps.options;
-    const stayingNeighbours = neighbours.filter(({ state }) => state === 'staying');
-    const holders = closestOf(key, stayingNeighbours, replicas);
-    const furthestHolder = holders[replicas - 1];
-    const slowHolders = neighbours.filter((neighbour) => {
-      if (neighbour.state !== 'slow') return false;
-      return furthestHolder === undefined || compareDistance(key, neighbour.key, furthestHolder.key) < 0;
-    });
-    return [...holders, ...slowHolders];
+    return candidates.filter((neighbour) => isHolder(neighbour) && !hasCopy(neighbour));
   }
 
   /**

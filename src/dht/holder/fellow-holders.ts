@@ -2,7 +2,7 @@
 //
 // A machine that loses power does not close its connections, and the routing table checks an entry only every
 // 15 minutes. Crashes that are minutes apart could therefore destroy every copy of an id. A node that fails
-// these pings is removed from the table, and `handoff-sender.ts` sends the copies to its replacement.
+// these pings is removed from the table, and `reconciler.ts` sends the copies to its replacement.
 
 import { keyOfId } from '../../base/id/key.js';
 import type { Alarm } from '../../base/runtime/alarms.js';

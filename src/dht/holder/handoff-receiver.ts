@@ -12,8 +12,8 @@ import {
   type Confirmation,
   copyToStore,
   type HostCopy,
-  hasOwnAddress,
   hostKeyOf,
+  mayAnswerLater,
   unconfirmedCopy,
 } from '../contacts/copy.js';
 import { times } from '../times.js';
@@ -340,14 +340,6 @@ export class HandoffReceiver {
     for (const id of host.unconfirmedCopies.keys()) this.#forgetCopy(host, id);
     this.#hosts.delete(host.key);
   }
-}
-
-/** Whether the copy's host has not responded, but could still be running. */
-function mayAnswerLater(confirmation: Confirmation, copy: HostCopy): boolean {
-  if (confirmation.type !== 'silent') return false;
-  // A refused connection shows that the host has exited, unless it is reached only through another node.
-  const hasExited = confirmation.isRefused && hasOwnAddress(copy.contact);
-  return !hasExited;
 }
 
 /** Whether the arbiter may have made this copy by merging the contacts of several hosts. */

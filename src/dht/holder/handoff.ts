@@ -8,7 +8,7 @@
 // - A joining node fetches the copies that it should now hold from its neighbours (`share.ts`).
 // - A closing node sends its copies to the closest remaining nodes before it stops (`departure.ts`).
 // - After a crash, the surviving holders send their copies to the next closest node (`fellow-holders.ts`,
-//   `handoff-sender.ts`).
+//   `reconciler.ts`).
 // - The receiver has each copy confirmed by its host, because any peer can hand off any contact
 //   (`handoff-receiver.ts`).
 //
@@ -29,12 +29,9 @@
 import { Refusal } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { contactIdOfBytes } from '../../base/id/contact-id.js';
-import { keyOfId } from '../../base/id/key.js';
 import type { Patience } from '../../base/runtime/patience.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isDigestOf } from '../../base/wire/digests.js';
-import type { Digest, Unsure } from '../../base/wire/messages.js';
+import type { Unsure } from '../../base/wire/messages.js';
 import type { Reach } from '../../base/wire/reach.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
 import type { HostChecks } from '../confirm/host-checks.js';
@@ -43,16 +40,15 @@ import { times } from '../times.js';
 import { Departure, type DepartureDeps, NEIGHBOURS_TO_NOTIFY } from './departure.js';
 import { FellowHolders } from './fellow-holders.js';
 import { HandoffReceiver } from './handoff-receiver.js';
-import { HandoffSender, type HandoffSenderDeps } from './handoff-sender.js';
 import { HOLDER_MARGIN, type Holder } from './holder.js';
 import { Holdings } from './holdings.js';
+import { Reconciler, type ReconcilerDeps } from './reconciler.js';
 import { SetCompletion, type SetCompletionDeps } from './set-completion.js';
 import { Share, type ShareDeps } from './share.js';
 import { ShareSender } from './share-sender.js';
-import { StandIn } from './stand-in.js';
 
 /** Some of these are still undefined while `Handoff` is constructed, because `Engine` creates them later. */
-export interface HandoffDeps extends HandoffSenderDeps, SetCompletionDeps, ShareDeps, DepartureDeps {
+export interface HandoffDeps extends ReconcilerDeps, SetCompletionDeps, ShareDeps, DepartureDeps {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
   readonly pool: Pick<SessionPool, 'get' | 'msSinceFrameOf'>;
   readonly holder: Pick<Holder, 'hasQueuedAnnounce'>;
@@ -66,14 +62,13 @@ const SHORT_LIVED_MS = 30_000;
 
 export class Handoff {
   readonly #deps: HandoffDeps;
-  readonly sender: HandoffSender;
+  readonly reconciler: Reconciler;
   readonly receiver: HandoffReceiver;
   readonly share: Share;
   readonly shareSender: ShareSender;
   readonly #holdings: Holdings;
   readonly #setCompletion: SetCompletion;
   readonly #fellowHolders: FellowHolders;
-  readonly #standIn: StandIn;
   readonly #startedAt: number;
   #departure: Departure | undefined;
   /** Whether this node came to the group without replicas, and is still getting to know it. */
@@ -86,12 +81,9 @@ export class Handoff {
     this.#fellowHolders = new FellowHolders(deps);
     this.receiver = this.#createReceiver();
     this.#holdings = new Holdings(deps, this.receiver);
-    this.#standIn = new StandIn(deps, this.#holdings);
-    this.sender = new HandoffSender(deps, this.receiver, (node) =>
-      this.shareSender.hasRequestedReplicas(node),
-    );
     this.share = new Share(deps);
     this.shareSender = new ShareSender(deps, this.#holdings);
+    this.reconciler = new Reconciler(deps, this.#holdings, this.shareSender);
   }
 
   #createReceiver(): HandoffReceiver {
@@ -187,7 +179,7 @@ export class Handoff {
     const isFirstPeer = routing.size === 1;
     if (isFirstPeer) this.#isNewcomer = contacts.held.size === 0;
     else if (this.share.isSettled) this.#isNewcomer = false;
-    if (!this.#isNewcomer) this.sender.onNodeJoined(node);
+    if (!this.#isNewcomer) this.reconciler.onNodeJoined(node);
   }
 
   /** Starts monitoring the other holders, and forwards the new copy if the id's holders are changing. */
@@ -201,7 +193,7 @@ export class Handoff {
   #forwardUnconfirmed(id: ContactId, isFromClosingNode: boolean): void {
     if (isFromClosingNode) {
       this.onCopyArrived(id);
-      this.#standIn.forwardLater(id);
+      this.reconciler.onLeftHere(id);
       return;
     }
     // The sender keeps running, so joining nodes can fetch the copy there. We forward it only if we are closing.
@@ -212,17 +204,6 @@ export class Handoff {
     this.#deps.contacts.replicas.storeFromHost(copy);
     this.#setCompletion.onConfirmed(copy.contact.id);
     this.#fellowHolders.schedulePings();
-  }
-
-  /**
-   * Called when a find has not found the id. If we are no longer one of its holders, we drop our copies: they are
-   * probably left over because withdrawals go only to the current holders.
-   */
-  dropIfFormerHolder(id: ContactId): void {
-    const { routing, contacts } = this.#deps;
-    if (!routing.isTooFarToHold(keyOfId(id))) return;
-    contacts.replicas.forget(id);
-    this.receiver.drop(id, () => true);
   }
 
   /**
@@ -239,19 +220,6 @@ export class Handoff {
     if (this.#holdings.size === 0 && restOfClose === undefined) return undefined;
     this.#departure = new Departure(this.#deps, this.#holdings, newcomers, patience);
     return this.#departure.run(restOfClose ?? Promise.resolve());
-  }
-
-  /**
-   * Whether this node hosts the contact with the digest's id and hash, and the contact has not lost a conflict.
-   */
-  confirmsDigest(digest: Digest): boolean {
-    const { registrations } = this.#deps.contacts;
-    const ownContact = registrations.get(contactIdOfBytes(digest.id));
-    if (ownContact === undefined) return false;
-    const winner = registrations.rival(ownContact.id);
-    // If the arbiter merged our contact with others, ours is still valid.
-    const hasLost = winner !== undefined && !winner.isMerge;
-    return !hasLost && isDigestOf(digest, ownContact);
   }
 
   /**
@@ -300,7 +268,6 @@ export class Handoff {
   }
 
   close(): void {
-    this.sender.close();
     this.receiver.close();
     this.#holdings.close();
   }

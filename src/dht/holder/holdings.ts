@@ -1,11 +1,17 @@
-// Everything that a node can hand off: its held copies, its unconfirmed copies, and its own registrations.
+// Everything that a node can hand off: its held copies, its unconfirmed copies, and its own registrations. And which
+// nodes should hold them.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
+import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import type { Key } from '../../base/id/key.js';
 import { sleep } from '../../base/runtime/sleep.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HandedOver } from '../../base/wire/messages.js';
+import { isDialableWith, type Reach } from '../../base/wire/reach.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Copy } from '../contacts/copy.js';
+import type { NodeDeps } from '../deps.js';
 import { handedOverOf } from './handoff-frames.js';
 import type { HandoffReceiver } from './handoff-receiver.js';
 
@@ -30,6 +36,18 @@ export class Holdings {
   get size(): number {
     const { held, registrations } = this.#deps.contacts;
     return held.size + registrations.size + this.#receiver.size;
+  }
+
+  get hasReplicas(): boolean {
+    return this.#deps.contacts.held.size + this.#receiver.size > 0;
+  }
+
+  /**
+   * The id's stored replicas, and those whose hosts may still confirm them. While a host is unresponsive, its new holders
+   * have only unconfirmed copies, which must survive further crashes too.
+   */
+  replicasOf(id: ContactId): readonly Copy[] {
+    return [...this.#deps.contacts.held.copiesOf(id), ...this.#receiver.copiesStillAwaited(id)];
   }
 
   /** The id's stored replicas, those that await confirmation, and this node's own registration. */
@@ -72,11 +90,42 @@ export class Holdings {
   }
 }
 
+type PlacementDeps = Pick<NodeDeps, 'options' | 'self' | 'routing'>;
+
 /**
- * The node to leave out when choosing which nodes must get an id's copies. If the id has just one copy, that is
- * its host, which has the contact already. With several copies, each host needs those of the others, so the
- * result is `undefined`.
+ * Those of `nodes` that should hold these copies of one id: the `replicas` closest on each of our transports. If the id has
+ * just one copy, its host is left out, because it has the contact already. With several copies, each host needs the others'.
  */
-export function hostExcludedFromHolding(copies: readonly Copy[]): ContactId | undefined {
-  return copies.length === 1 ? copies[0]?.host : undefined;
+export function holdersAmong(
+  key: Key,
+  copies: readonly Copy[],
+  nodes: readonly EncodedContact[],
+  { self, options }: Pick<PlacementDeps, 'self' | 'options'>,
+): readonly EncodedContact[] {
+  const host = copies.length === 1 ? copies[0]?.host : undefined;
+  const candidates = copies.length === 0 ? [] : nodes.filter((node) => node.id !== host);
+  if (self.transportNames.size === 1) return closestOf(key, candidates, options.replicas);
+  const holdersWith = (reach: Reach) =>
+    closestOf(
+      key,
+      candidates.filter((node) => isDialableWith(reach, node)),
+      options.replicas,
+    );
+  return [...new Set(reachesOf(self).flatMap(holdersWith))];
+}
+
+/** This node, and enough nodes of the routing table to choose the key's holders from, even if `spare` of them do not count. */
+export function nodesNear(
+  key: Key,
+  { self, routing, options }: PlacementDeps,
+  spare = 0,
+): readonly EncodedContact[] {
+  // One more, in case the host is among them.
+  const count = options.replicas + spare + 1;
+  if (self.transportNames.size === 1) return [self.contact, ...routing.closest(key, count)];
+  return [self.contact, ...reachesOf(self).flatMap((reach) => routing.closest(key, count, reach))];
+}
+
+function reachesOf({ transportNames }: PlacementDeps['self']): readonly Reach[] {
+  return Array.from(transportNames, (name) => new Set([name]));
 }

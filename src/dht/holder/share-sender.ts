@@ -1,21 +1,18 @@
 // Sends a joining neighbour the replicas that it should now hold. `share.ts` has the design.
 
-import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { compareDistance } from '../../base/id/distance.js';
-import { type Key, keyOfId } from '../../base/id/key.js';
-import { limits } from '../../base/limits.js';
-import { LatestMap } from '../../base/runtime/latest-map.js';
+import { keyOfId } from '../../base/id/key.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Share } from '../../base/wire/messages.js';
-import { isDialableWith, type Reach } from '../../base/wire/reach.js';
+import type { Reach } from '../../base/wire/reach.js';
 import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
 import type { NodeDeps } from '../deps.js';
 import { times } from '../times.js';
 import { type Route, sendCopies } from './handoff-frames.js';
-import { type Holdings, hostExcludedFromHolding } from './holdings.js';
+import { type Holdings, holdersAmong, nodesNear } from './holdings.js';
 
 export type ShareSenderDeps = Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing'>;
 
@@ -29,9 +26,8 @@ interface Newcomer {
   readonly attemptNumber: number;
   /** The progress of the scan that selects the ids that this newcomer should hold. */
   scanState: 'waiting' | 'running' | 'done';
-  /** The ids that are queued for the newcomer. Bounded by the number of ids that this node has. */
-  readonly idsToSend: Set<ContactId>;
-  isSending: boolean;
+  /** The ids that are queued for the newcomer, while some are being sent. Bounded by the number of ids that this node has. */
+  idsToSend: Set<ContactId> | undefined;
   /** When the newcomer last sent a request or received a copy. */
   activeAt: number;
   /** Responds to the newcomer's request that is waiting for the transfer to finish. */
@@ -53,11 +49,6 @@ const GATHER_MS = 250;
 const SCAN_PAUSE_FACTOR = 3;
 const MAX_SCAN_MS_PER_ID = 0.05;
 /**
- * How long to remember that a newcomer has asked for its replicas. It can take about a minute to enter the
- * routing table, and would then be sent them again if its request had been forgotten.
- */
-const REMEMBER_REQUEST_MS = 90_000;
-/**
  * Added to the timeout of requests that carry replicas, because a joining node is busy. A timeout would repeat
  * the scan and the whole transfer.
  */
@@ -73,7 +64,6 @@ export class ShareSender {
   readonly #holdings: Holdings;
   // One entry per session, so at most limits.sessions.
   readonly #newcomers = new LazyMap<Session, Newcomer>();
-  readonly #requestTimes = new LatestMap<ContactId, number>(limits.changesRemembered);
   #isScanning = false;
 
   constructor(deps: ShareSenderDeps, holdings: Holdings) {
@@ -84,12 +74,6 @@ export class ShareSender {
   /** The joining nodes that are receiving replicas, or just have. The routing table might not list them yet. */
   get newcomers(): readonly EncodedContact[] {
     return this.#pruneAndListNewcomers().map(({ node }) => node);
-  }
-
-  /** Whether the node has recently asked for its replicas, so that they need not be sent unasked. */
-  hasRequestedReplicas({ id }: EncodedContact): boolean {
-    const requestedAt = this.#requestTimes.get(id);
-    return requestedAt !== undefined && this.#now - requestedAt < REMEMBER_REQUEST_MS;
   }
 
   /**
@@ -168,10 +152,6 @@ export class ShareSender {
   }
 
   forget(session: Session): void {
-    const newcomer = this.#newcomers.get(session);
-    // The newcomer might never ask for the rest of an unfinished transfer. Forget that it has asked, so that the
-    // replicas can be sent to it unasked.
-    if (newcomer !== undefined && isTransferPending(newcomer)) this.#requestTimes.delete(newcomer.node.id);
     this.#newcomers.delete(session);
   }
 
@@ -196,23 +176,13 @@ export class ShareSender {
       session,
       attemptNumber,
       scanState: 'waiting',
-      idsToSend: new Set(),
-      isSending: false,
+      idsToSend: undefined,
       activeAt,
     };
     if (session.endedBy === undefined) this.#newcomers.set(session, newcomer);
-    this.#requestTimes.set(node.id, activeAt);
-    this.#forgetOldRequests(activeAt);
     if (this.#holdings.size === 0) newcomer.scanState = 'done';
     else if (!this.#isScanning) void this.#scanForNewcomers();
     return newcomer;
-  }
-
-  #forgetOldRequests(now: number): void {
-    for (const [id, requestedAt] of this.#requestTimes) {
-      if (now - requestedAt < REMEMBER_REQUEST_MS) break;
-      this.#requestTimes.delete(id);
-    }
   }
 
   /**
@@ -269,43 +239,20 @@ export class ShareSender {
 
   /** The nodes that should hold the id, now that the newcomers have joined. */
   #holdersOf(id: ContactId, newcomers: readonly Newcomer[]): readonly EncodedContact[] {
-    const { self, routing, options } = this.#deps;
-    const copies = this.#holdings.copiesOf(id);
-    if (copies.length === 0) return [];
     const key = keyOfId(id);
-    const excludedHost = hostExcludedFromHolding(copies);
-    const candidates = [
-      self.contact,
-      // One extra, in case the excluded host is among them.
-      ...routing.closest(key, options.replicas + 1),
-      ...newcomers.map(({ node }) => node),
-    ].filter((node) => node.id !== excludedHost);
-    if (self.transportNames.size === 1) return closestOf(key, candidates, options.replicas);
-    return [...self.transportNames].flatMap((name) => this.#holdersOnTransport(name, key, candidates));
-  }
-
-  /** Each transport has its own holders: the closest nodes that can be reached over it. */
-  #holdersOnTransport(
-    transportName: string,
-    key: Key,
-    candidates: readonly EncodedContact[],
-  ): readonly EncodedContact[] {
-    const { routing, options } = this.#deps;
-    const reach = new Set([transportName]);
-    const nodes = [...candidates, ...routing.closest(key, options.replicas, reach)];
-    const reachableNodes = nodes.filter((node) => isDialableWith(reach, node));
-    return closestOf(key, reachableNodes, options.replicas);
+    const nodes = [...nodesNear(key, this.#deps), ...newcomers.map(({ node }) => node)];
+    return holdersAmong(key, this.#holdings.copiesOf(id), nodes, this.#deps);
   }
 
   #queue(newcomer: Newcomer, id: ContactId): void {
-    newcomer.idsToSend.add(id);
-    if (!newcomer.isSending) void this.#sendQueued(newcomer);
+    if (newcomer.idsToSend === undefined) void this.#sendQueued(newcomer, new Set([id]));
+    else newcomer.idsToSend.add(id);
   }
 
   /** Waits for the newcomer's handshake to finish, then sends its queued ids until none is left. */
-  async #sendQueued(newcomer: Newcomer): Promise<void> {
-    const { session, idsToSend, node } = newcomer;
-    newcomer.isSending = true;
+  async #sendQueued(newcomer: Newcomer, idsToSend: Set<ContactId>): Promise<void> {
+    const { session, node } = newcomer;
+    newcomer.idsToSend = idsToSend;
     // Let the caller queue more ids first, so that they go out in one request.
     await undefined;
     while (isHandshaking(session)) await this.#deps.alarms.sleep(HANDSHAKE_POLL_MS);
@@ -320,7 +267,7 @@ export class ShareSender {
         return;
       }
     }
-    newcomer.isSending = false;
+    newcomer.idsToSend = undefined;
     answerPollIfFinished(newcomer);
   }
 
@@ -341,8 +288,8 @@ export class ShareSender {
   }
 }
 
-function isTransferPending({ scanState, isSending }: Newcomer): boolean {
-  return scanState !== 'done' || isSending;
+function isTransferPending({ scanState, idsToSend }: Newcomer): boolean {
+  return scanState !== 'done' || idsToSend !== undefined;
 }
 
 function answerPollIfFinished(newcomer: Newcomer): void {

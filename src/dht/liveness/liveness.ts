@@ -15,6 +15,7 @@ import { times } from '../times.js';
 
 /** A period in which a node has not responded to any request. */
 interface Silence {
+  /** When the first request failed, or later if other nodes still hear from the node (`indirect-probes.ts`). */
   readonly since: number;
   readonly lastFailureAt: number;
   /** Whether the node was in the routing table. If not, it may not exist: a malicious peer can list fake nodes. */
@@ -132,6 +133,12 @@ export class Liveness {
   #startOrExtendOutage(failedNode: EncodedContact, now: number): void {
     this.#outage ??= { since: now, failedIds: new Set() };
     if (this.#outage.failedIds.size < OUTAGE_NODES) this.#outage.failedIds.add(failedNode.id);
+  }
+
+  /** Lets the silence of an unresponsive node count only from `time`, because another node still hears from it. */
+  postponeSilence(node: EncodedContact, time: number): void {
+    const silence = this.#silenceOf(node);
+    if (silence !== undefined && time > silence.since) this.#setState(node, { ...silence, since: time });
   }
 
   /** Records that other nodes report a node in our routing table as unresponsive. */

@@ -8,7 +8,7 @@
 //
 // A node that refuses the connection is assumed to have exited, and is left out of the total. That lets the
 // survivors continue when most processes crash. The price is that a firewall that splits the group by
-// refusing connections gives each side a majority.
+// refusing connections gives each side a majority. The option `quorum` prevents that (`group-size.ts`).
 //
 // Invariant: a holder is ignored only if it was unresponsive *while* a majority responded. This matters just
 // after a partition heals, when the minority side reaches a majority again but its records of the holders are
@@ -61,7 +61,7 @@ interface SilenceCheck {
  * A node that responded to a request sent within this time is not pinged again, so a burst of checks is
  * cheap.
  */
-const RECENT_RESPONSE_MS = limits.requestFloorMs;
+export const RECENT_RESPONSE_MS = limits.requestFloorMs;
 /**
  * How many request timeouts to wait for a PING. One is too few, because a session may have to be opened
  * first.

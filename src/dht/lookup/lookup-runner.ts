@@ -100,7 +100,7 @@ export interface LookupRunnerDeps extends OnBehalfDeps {
     | 'awaitAddressChecks'
     | 'recordLookup'
   >;
-  readonly handoff?: { readonly share: { readonly isSettled: boolean } };
+  readonly handoff?: { readonly share: { readonly isSettled: boolean } } | undefined;
   readonly dispatcher?: Pick<ClientEvents, 'onFailed'>;
   /** `toldBy` is the node that returned the contact. It is absent for a start node. */
   findNode(

@@ -13,7 +13,7 @@ export interface RegistrarDeps extends NodeDeps {
   readonly selfLookup: { runNow(): Promise<void> };
   readonly notices: { notifyLoser(rival: HostCopy): void };
   readonly claims?: {
-    isClaiming(id: ContactId): boolean;
+    needsReservations(id: ContactId): boolean;
     readonly ownerships: {
       has(id: ContactId): boolean;
       isEstablished(id: ContactId): boolean;

@@ -26,11 +26,13 @@
 import type { RegisterOptions } from '../../base/call-options.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
-import type { ContactId } from '../../base/id/contact-id.js';
+import { type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
+import { microtask } from '../../base/microtask.js';
 import type { Patience } from '../../base/runtime/patience.js';
 import { isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Question } from '../../base/wire/messages.js';
+import { isDigestOf } from '../../base/wire/digests.js';
+import type { Digest, Question } from '../../base/wire/messages.js';
 import { isBridging } from '../../base/wire/reach.js';
 import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { Session } from '../../net/session/session.js';
@@ -41,6 +43,7 @@ import { Announcer } from './announcer.js';
 import { type CallDeps, CallQueue } from './calls/call.js';
 import { Overlaps } from './calls/overlaps.js';
 import { type ClaimSettings, RegisterCall } from './calls/register-call.js';
+import { SignedRegisterCall } from './calls/signed-register-call.js';
 import { UnregisterCall } from './calls/unregister-call.js';
 import { ContactBuilder } from './contact-builder.js';
 import type { RegistrarDeps } from './deps.js';
@@ -73,8 +76,11 @@ export class Registrar {
       ...node,
       isRegistering: (id) => overlaps.has(id),
       onDisplaced: (displacement) => {
-        node.claims?.ownerships.onDisplaced(displacement);
-        reports.emitAndCount('displaced', displacement);
+        const report = () => reports.emitAndCount('displaced', displacement);
+        const endsClaim = node.claims?.ownerships.onDisplaced(displacement);
+        // A lost claim unregisters in a microtask. That must come first, or it would remove what a listener registers.
+        if (endsClaim) microtask(report);
+        else report();
       },
       onUnresponsiveWinner: (winner) => this.#notifyHostOf(winner),
     });
@@ -88,12 +94,21 @@ export class Registrar {
     this.#publisher = publisher;
     this.#startedAt = runtime.now();
     this.versions = new ExactVersions(this.#deps, node);
-    this.triggers = new RepublishTriggers({ runtime, routing, announcer, relayed });
+    this.triggers = new RepublishTriggers({
+      runtime,
+      routing,
+      announcer,
+      relayed,
+      registrations: contacts.registrations,
+    });
   }
 
   /** Resolves to the current contact of the id. @throws as `Disgover.register`. */
   register(contact: unknown, options: RegisterOptions, claimSettings?: ClaimSettings): Promise<Contact> {
-    return this.#deps.calls.start(new RegisterCall(this.#deps, contact, options, claimSettings));
+    // A claim finds the id's owner itself, and also handles a refusal itself.
+    const mayMeetOtherKey = this.#node.admission !== undefined && claimSettings === undefined;
+    const Call = mayMeetOtherKey ? SignedRegisterCall : RegisterCall;
+    return this.#deps.calls.start(new Call(this.#deps, contact, options, claimSettings));
   }
 
   /** Validates and encodes the argument of `register`. @throws as `ContactBuilder.read`. */
@@ -165,21 +180,37 @@ export class Registrar {
       stamp: contact?.stamp ?? 0,
       host: self.contact.id,
       isStarting,
-      isClaiming: claims?.isClaiming(id),
+      isClaiming: claims?.needsReservations(id),
       isOwner: claims?.ownerships.has(id),
       better: winner,
     };
     return contact === undefined ? { confirmation } : { contact, confirmation };
   }
 
+  /** Whether this node hosts the contact with the digest's id and hash, and the contact has not lost a conflict. */
+  confirmsDigest(digest: Digest): boolean {
+    const { registrations } = this.#deps.contacts;
+    const ownContact = registrations.get(contactIdOfBytes(digest.id));
+    if (ownContact === undefined) return false;
+    const winner = registrations.rival(ownContact.id);
+    // If the arbiter merged our contact with others, ours is still valid.
+    const hasLost = winner !== undefined && !winner.isMerge;
+    return !hasLost && isDigestOf(digest, ownContact);
+  }
+
   /**
-   * Whether the application may be about to register the id. Just after a restart, that is true of any id that it
-   * has not explicitly unregistered, unless the node is closing and withdraws all its registrations.
+   * Whether the application may be about to register the id. Around a restart, that is true of any id that it
+   * has not explicitly unregistered: just after the start, and while the node closes without withdrawing.
    */
   #mayRegisterSoon(id: ContactId): boolean {
     const { contacts, options } = this.#node;
     const hasJustStarted = options.runtime.now() - this.#startedAt < times.restartGraceMs;
-    return hasJustStarted && !this.#publisher.isWithdrawingAll && !contacts.registrations.hasEnded(id);
+    const isClosing = this.#deps.calls.closeError !== undefined;
+    return (
+      (hasJustStarted || isClosing) &&
+      !this.#publisher.isWithdrawingAll &&
+      !contacts.registrations.hasEnded(id)
+    );
   }
 
   onSessionClosed(session: Session): void {

@@ -19,6 +19,7 @@ import type { RelayedEntities } from './relayed-entities.js';
 interface RepublishTriggersDeps {
   readonly runtime: Runtime;
   readonly routing: { readonly size: number };
+  readonly registrations: { readonly size: number };
   readonly announcer: Pick<Announcer, 'announce' | 'republish' | 'republishThrottled' | 'republishAll'>;
   readonly relayed: Pick<RelayedEntities, 'ids' | 'isOutdated'>;
 }
@@ -53,7 +54,9 @@ export class RepublishTriggers {
 
   /** Counts a change of the routing table, and republishes everything once CHURN_FRACTION of it has changed. */
   onTableChanged(change: 'added' | 'removed'): void {
-    const { runtime, routing, announcer } = this.#deps;
+    const { runtime, routing, announcer, registrations } = this.#deps;
+    // A registration reaches the nodes that are there when it is made, so earlier changes do not count.
+    if (registrations.size === 0) return;
     // The periodic republish has already made up for older changes.
     if (runtime.now() - this.#churn.since > limits.republishMs) this.#churn = this.#newChurnCounts();
     this.#churn[change]++;

@@ -19,7 +19,7 @@ export interface AskingDeps {
   readonly client: RpcClient;
   readonly routing: Routing;
   /** Used if this node is itself a relay of the host. */
-  readonly relayService: { readonly hosts: Pick<RelayedHosts, 'ping'> };
+  readonly relayService: { readonly hosts: Pick<RelayedHosts, 'ping'> } | undefined;
 }
 
 /** If a relay has not responded within this time, the next one is asked too. A late response is still accepted. */
@@ -117,7 +117,7 @@ async function pingOwnRelayedHost(
   { signal }: RequestOptions,
   question: Question | undefined,
 ): Promise<HostAnswer> {
-  const pendingAnswer = Promise.resolve(relayService.hosts.ping(target.id, undefined, question));
+  const pendingAnswer = Promise.resolve(relayService?.hosts.ping(target.id, undefined, question));
   const answer = await abortable(pendingAnswer, signal);
   if (answer instanceof Refusal) throw DisgoverError.from(answer);
   return answer ?? {};

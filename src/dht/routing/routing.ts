@@ -445,6 +445,15 @@ export class Routing implements CheckedTable {
     if (this.#deps.fillsBuckets && !this.#isClosed && this.#bucketsToFill().length > 0) this.#filler.start();
   }
 
+  /** Verifies as many waiting nodes as their buckets have room for. Majorities need that: they count only the table. */
+  verifyWaitingNodes(): void {
+    for (const key of this.#replacements.oneKeyPerBucket()) {
+      const room = this.#deps.k - this.#table.sizeOf(bucketIndex(this.#deps.own, key) as number);
+      for (let left = Math.min(room, this.#replacements.countInBucketOf(key)); left > 0; left--)
+        this.#tryToFillVacancy(key);
+    }
+  }
+
   health(): RoutingHealth {
     return healthReport(this.#table, this.#refreshState, this.#deps.runtime.now());
   }
@@ -578,7 +587,7 @@ export class Routing implements CheckedTable {
       this.#maintenanceAlarm = this.#isClosed ? undefined : this.#scheduleMaintenance();
       this.#deps.events.onTick();
       this.refresh();
-      for (const key of this.#replacements.oneKeyPerBucket()) this.#tryToFillVacancy(key);
+      this.verifyWaitingNodes();
     });
   }
 

@@ -10,7 +10,7 @@ import { randomFraction } from '../../base/runtime/random.js';
 import { processOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { takeIdsThatFit } from '../../base/wire/frames.js';
-import type { Exact, News, Poll } from '../../base/wire/messages.js';
+import { type Exact, type News, type Poll, SUBSCRIPTION_DECLINED } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 import type { Confirmer } from '../confirm/confirmer.js';
 import type { HostChecks } from '../confirm/host-checks.js';
@@ -50,8 +50,6 @@ type HostPings = Map<string, Promise<boolean>>;
 
 /** How long to wait for a host to confirm a copy. */
 const HOST_WAIT_MS = 2_000;
-/** A holder that has no room for a subscription returns this instead of a token. */
-export const SUBSCRIPTION_DECLINED = 0;
 /** Subscription tokens range from 1 to this. */
 const MAX_TOKEN = 2 ** 32 - 1;
 

@@ -29,13 +29,13 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { SUBSCRIPTION_DECLINED } from '../../base/wire/messages.js';
 import type { NodeDeps } from '../deps.js';
 import type { WatchedValue } from '../lookup/find.js';
 import { type AnsweredStep, reads } from '../lookup/reads.js';
 import { times } from '../times.js';
 import { fingerprintOf, NO_CONTACT } from './fingerprint.js';
 import { Listener } from './listener.js';
-import { SUBSCRIPTION_DECLINED } from './watchers.js';
 
 export type WatchesDeps = Pick<
   NodeDeps,

@@ -5,7 +5,9 @@ import { limits } from '../../base/limits.js';
 import { decode } from '../../base/wire/decode.js';
 import {
   type BadFrame,
+  type FindNode,
   isAnnouncing,
+  type Nodes,
   type Part,
   type Reply,
   type Request,
@@ -13,20 +15,19 @@ import {
 import type { Extensions } from '../extensions.js';
 import type { RateLimiter } from '../session/rate-limiter.js';
 import type { Session } from '../session/session.js';
-import { answerFindNode, type FindNodeDeps } from './handlers/find-node.js';
 import { answerPing, type PingDeps } from './handlers/ping.js';
 
-export type ReceiveDeps = PingDeps &
-  FindNodeDeps & {
-    readonly extensions?: Extensions;
-    readonly rateLimiter: Pick<RateLimiter, 'throttle'>;
-    readonly reports: {
-      refused(remote: string, refusal: Refusal): void;
-      count(name: 'unknownPart'): void;
-      /** Reports a bug of this node. The peer sees only the code INTERNAL. */
-      fault(error: unknown): void;
-    };
+export type ReceiveDeps = PingDeps & {
+  answerFindNode(request: FindNode, session: Session): Nodes | Refusal | Promise<Nodes | Refusal>;
+  readonly extensions?: Extensions;
+  readonly rateLimiter: Pick<RateLimiter, 'throttle'>;
+  readonly reports: {
+    refused(remote: string, refusal: Refusal): void;
+    count(name: 'unknownPart'): void;
+    /** Reports a bug of this node. The peer sees only the code INTERNAL. */
+    fault(error: unknown): void;
   };
+};
 
 type Extra = readonly Part[] | undefined;
 
@@ -94,7 +95,7 @@ export class Receiver {
     }
     try {
       const reply =
-        type === 'ping' ? answerPing(request, session, deps) : answerFindNode(request, session, deps);
+        type === 'ping' ? answerPing(request, session, deps) : deps.answerFindNode(request, session);
       if (reply instanceof Promise) void this.#answerLater(session, id, reply, extra);
       else this.#answer(session, id, reply, extra);
     } catch (error) {

@@ -118,7 +118,7 @@ export class DialPolicy {
         if (isGiven || isSeed || this.#rules.names) return;
         throw new DisgoverError(
           'HOSTNAME_NOT_ALLOWED',
-          `remote contacts need an IP literal, got ${quote(name)}`,
+          `remote contacts need an IP literal, got ${quote(name)}; see the option dial.names`,
         );
       },
       checkAddress: (text, port) => {

@@ -29,8 +29,10 @@ export interface HandshakeContext {
   readonly seenNonces: SeenNonces;
   /** The description of the node's arbiter that HELLO carries. */
   readonly arbiter?: string | undefined;
-  /** The number of replicas that HELLO carries. */
+  /** The options `replicas` and `quorum`, as HELLO carries them. */
   readonly replicas?: number | undefined;
+  readonly quorum?: number | undefined;
+  readonly isForming?: () => boolean;
   /** The parts that extensions add to HELLO. */
   readonly greeting?: (isForTwin: boolean) => readonly Part[] | undefined;
   /** Called with the HELLO of an admitted peer. */
@@ -93,7 +95,7 @@ export class Handshake {
 
   /** Encodes our HELLO. The dialled side calls `receiveHello` first, to find the peer's cached key. */
   makeHello(isVisit = false): Uint8Array {
-    const { identity, peerKeys, secrets, own, group, nonce, arbiter, replicas } = this.#context;
+    const { identity, peerKeys, secrets, own, group, nonce, arbiter, replicas, quorum } = this.#context;
     const peerId = this.#peer?.hello.contact.id ?? this.#dialledId;
     const extra = this.#context.greeting?.(peerId === own().id);
     // Choose the secret now: PROOF must match this HELLO, even if the secrets are replaced in between.
@@ -111,6 +113,8 @@ export class Handshake {
       provesSecret: this.#prove !== undefined,
       arbiter,
       replicas,
+      quorum,
+      isForming: this.#context.isForming?.(),
       isVisit,
       extra,
       nonce: nonce(),

@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js';
 import { type Abortable, unwait, type Waiter, wait } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { Nodes, Pong, Reply, Request } from '../../base/wire/messages.js';
-import type { RoundTrip } from './round-trip.js';
+import type { RoundTrip, SharedRoundTrip } from './round-trip.js';
 
 export interface PendingOptions {
   readonly signal?: Abortable | undefined;
@@ -83,6 +83,7 @@ class Pending implements Waiter {
 
 /** The session that the requests belong to. */
 export interface RequestChannel {
+  readonly peer?: { readonly id: string } | undefined;
   readonly roundTrip: RoundTrip;
   send(request: Request): void;
   /** The request has timed out or was aborted, so it need not be sent. */
@@ -96,7 +97,7 @@ export interface RequestContext {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** The round-trip estimate over all peers. */
-  readonly roundTrip: RoundTrip;
+  readonly roundTrip: SharedRoundTrip;
 }
 
 export class PendingRequests {
@@ -180,7 +181,7 @@ export class PendingRequests {
     if (outgoing.extraMs === 0 && !(reply.type === 'nodes' && reply.waited)) {
       const ms = this.#repliedAt - pending.sentAt;
       this.#session.roundTrip.learn(ms);
-      this.#node.roundTrip.learn(ms);
+      this.#node.roundTrip.learnFrom(this.#session.peer?.id, ms);
     }
     outgoing.onAnswer(reply);
     return true;

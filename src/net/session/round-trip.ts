@@ -14,15 +14,10 @@ const FIRST_LATE_MS = 250;
 const AGING = 1.05;
 
 export class RoundTrip {
-  readonly #onSample: ((ms: number) => void) | undefined;
   #smoothedMs: number | undefined;
   #variationMs = 0;
   #leastMs = Number.POSITIVE_INFINITY;
   #backOff = 1;
-
-  constructor(onSample?: (ms: number) => void) {
-    this.#onSample = onSample;
-  }
 
   /** Adds a measured round trip. */
   learn(ms: number): void {
@@ -35,7 +30,6 @@ export class RoundTrip {
       this.#variationMs += BETA * (Math.abs(this.#smoothedMs - ms) - this.#variationMs);
       this.#smoothedMs += ALPHA * (ms - this.#smoothedMs);
     }
-    this.#onSample?.(ms);
   }
 
   /** Doubles the timeout after a request has timed out (§5.5), so that a slower peer can still answer. */
@@ -69,5 +63,40 @@ export class RoundTrip {
   /** The smoothed round trip. `undefined` before the first sample. */
   get ms(): number | undefined {
     return this.#smoothedMs;
+  }
+}
+
+/** A sample is an outlier if the other peers respond this many times faster. */
+const OUTLIER_FACTOR = 16;
+const PEERS_TO_COMPARE = 2;
+
+/**
+ * The estimate over all peers. One slow peer must not stretch the timeouts and pauses towards all others, so its samples
+ * are ignored while the two latest other peers were fast. Under overload, the second slow peer already counts.
+ */
+export class SharedRoundTrip extends RoundTrip {
+  readonly #onSample: ((ms: number) => void) | undefined;
+  /** The last samples of the peers that have responded last, the latest first. */
+  readonly #latest: { peer: unknown; ms: number }[] = [];
+
+  constructor(onSample?: (ms: number) => void) {
+    super();
+    this.#onSample = onSample;
+  }
+
+  learnFrom(peer: unknown, ms: number): void {
+    this.#onSample?.(ms);
+    if (ms <= limits.requestFloorMs || !this.#isOutlier(peer, ms)) this.learn(ms);
+    const latest = this.#latest;
+    const index = latest.findIndex((sample) => sample.peer === peer);
+    const [sample = { peer, ms }] = latest.splice(index < 0 ? PEERS_TO_COMPARE : index, 1);
+    sample.peer = peer;
+    sample.ms = ms;
+    latest.unshift(sample);
+  }
+
+  #isOutlier(peer: unknown, ms: number): boolean {
+    const others = this.#latest.filter((sample) => sample.peer !== peer).slice(0, PEERS_TO_COMPARE);
+    return others.length > 0 && others.every((sample) => sample.ms < ms / OUTLIER_FACTOR);
   }
 }

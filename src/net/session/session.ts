@@ -31,7 +31,7 @@ import {
 } from '../../base/wire/messages.js';
 import { Handshake, type HandshakeContext } from './handshake.js';
 import { PendingRequests, type RequestChannel } from './pending-requests.js';
-import { RoundTrip } from './round-trip.js';
+import { RoundTrip, type SharedRoundTrip } from './round-trip.js';
 
 /** The methods of `Extensions` that a session uses. */
 export interface SessionExtensions {
@@ -63,7 +63,7 @@ export interface SessionHost {
   readonly mayConnect?: ((remote: string) => boolean) | undefined;
   readonly extensions?: SessionExtensions | undefined;
   /** The round-trip estimate over all peers. It applies to a peer without samples of its own. */
-  readonly roundTrip: RoundTrip;
+  readonly roundTrip: SharedRoundTrip;
   /** The peer has completed the handshake and is admitted. */
   readonly onOpen: (session: Session) => void;
   /** A guest has become a member. */
@@ -106,6 +106,7 @@ const reasons: Partial<Record<FaultCode, string>> = {
 
 /** With the longest pause between retries, a dialler waits 30 seconds for a handshake. */
 const HANDSHAKE_PAUSES = 6;
+const NO_FRAMES: readonly never[] = [];
 
 export class Session implements RequestChannel {
   /** The contact from the peer's HELLO. It is unverified until `isProved`. */
@@ -146,7 +147,8 @@ export class Session implements RequestChannel {
 
   readonly #link: Link;
   readonly #host: SessionHost;
-  readonly #handshake: Handshake;
+  /** Dropped when the session opens. A node has hundreds of sessions, so an open one keeps little. */
+  #handshake: Handshake | undefined;
   #endedBy: Refusal | undefined;
   #handshakeAlarm: Alarm | undefined;
   #frameAlarm: Alarm | undefined;
@@ -158,9 +160,9 @@ export class Session implements RequestChannel {
   #receivedEarly = 0;
   // Outgoing frames that wait for the handshake. Requests are bounded by limits.requestsInFlightPerPeer,
   // replies by limits.framesBeforeHello.
-  #held: HeldFrame[] = [];
+  #held: readonly HeldFrame[] = NO_FRAMES;
   // Incoming frames that wait for the handshake. Bounded by limits.framesBeforeHello.
-  #unread: Uint8Array[] = [];
+  #unread: readonly Uint8Array[] = NO_FRAMES;
 
   constructor(link: Link, linkType: string, host: SessionHost, dialled?: Dialled) {
     this.#link = link;
@@ -180,9 +182,9 @@ export class Session implements RequestChannel {
     this.#awaitHandshake(0);
     if (this.isDialled) this.#sendHello();
     this.#link.open({
-      onFrame: (frame) => this.#onFrame(frame),
-      onPartialFrame: () => this.#onPartialFrame(),
-      onClose: (reason) => this.#onClose(reason),
+      onFrame: this.#onFrame.bind(this),
+      onPartialFrame: this.#onPartialFrame.bind(this),
+      onClose: this.#onClose.bind(this),
     });
   }
 
@@ -209,7 +211,7 @@ export class Session implements RequestChannel {
 
   /** The nonce of our HELLO, while the handshake lasts. */
   get nonce(): Uint8Array | undefined {
-    return this.#handshake.nonce;
+    return this.#handshake?.nonce;
   }
 
   /** Why the session ended. `undefined` while it lasts. */
@@ -224,7 +226,8 @@ export class Session implements RequestChannel {
     const frame = encode(message);
     if (this.#held.length > 0 || !this.#maySendEarly(message, frame)) {
       const isRequest = message.type === 'ping' || message.type === 'findNode';
-      this.#held.push({ requestId: isRequest ? message.requestId : undefined, frame: frame.slice() });
+      const requestId = isRequest ? message.requestId : undefined;
+      this.#held = [...this.#held, { requestId, frame: frame.slice() }];
     } else {
       this.#sentEarly++;
       this.#transmit(frame);
@@ -243,7 +246,7 @@ export class Session implements RequestChannel {
     if (this.#isStrict || (message.type === 'ping' && message.extra !== undefined)) return false;
     if (!this.isDialled) return true;
     // The peer accepts an announce only after our PROOF.
-    if (message.type === 'findNode' && isAnnouncing(message) && this.#handshake.announcesProof) return false;
+    if (message.type === 'findNode' && isAnnouncing(message) && this.#handshake?.announcesProof) return false;
     return this.#sentEarly < limits.framesBeforeHello && frame.length <= limits.frameBeforeHelloBytes;
   }
 
@@ -327,9 +330,10 @@ export class Session implements RequestChannel {
     this.#frameAlarm = undefined;
     this.lastUsedAt = this.#host.now();
     try {
-      if (this.isProved) this.#host.onFrame(this, frame);
-      else if (this.peer === undefined) this.#onFirstFrame(frame);
-      else this.#onEarlyFrame(frame);
+      const handshake = this.#handshake;
+      if (handshake === undefined) this.#host.onFrame(this, frame);
+      else if (this.peer === undefined) this.#onFirstFrame(handshake, frame);
+      else this.#onEarlyFrame(handshake, frame);
     } catch (error) {
       this.#fail(error);
     }
@@ -341,7 +345,7 @@ export class Session implements RequestChannel {
     this.close('INTERNAL', 'an internal error of this node');
   }
 
-  #onFirstFrame(frame: Uint8Array): void {
+  #onFirstFrame(handshake: Handshake, frame: Uint8Array): void {
     const parts: Part[] = [];
     const { extensions } = this.#host;
     const isHeard = extensions !== undefined && !extensions.isEmpty;
@@ -351,15 +355,15 @@ export class Session implements RequestChannel {
     if (message.type === 'bad' && message.of === 'other') return this.refuse(message.code, message.detail);
     if (message.type !== 'hello')
       return this.refuse('HELLO_EXPECTED', `got ${message.type === 'bad' ? message.of : message.type}`);
-    this.#onHello(message, frame);
+    this.#onHello(handshake, message, frame);
   }
 
-  #onHello(hello: Hello, frame: Uint8Array): void {
+  #onHello(handshake: Handshake, hello: Hello, frame: Uint8Array): void {
     const own = this.#host.handshake.own();
     const isOwnId = hello.contact.id === own.id && this.#host.extensions?.meetsTwins === true;
     this.#isTwin = isOwnId && !haveSameAddresses(hello.contact, own);
     this.isVisit ||= !this.isDialled && hello.isVisit === true;
-    const refusal = this.#handshake.receiveHello(hello, frame, this.#isTwin);
+    const refusal = handshake.receiveHello(hello, frame, this.#isTwin);
     if (refusal !== undefined) {
       // Our HELLO lets the dialling node name the actual id in its error.
       if (refusal.code === 'ID_MISMATCH' && !this.isDialled) this.#sendHello();
@@ -367,16 +371,16 @@ export class Session implements RequestChannel {
       return this.refuse(refusal.code, refusal.detail);
     }
     if (!this.isDialled) this.#sendHello();
-    const proof = this.#handshake.makeProof();
+    const proof = handshake.makeProof();
     if (proof !== undefined) this.#transmit(proof);
     this.peer = hello.contact;
-    if (!this.#handshake.awaitsProof) this.#onKnown();
+    if (!handshake.awaitsProof) this.#onKnown(handshake);
   }
 
   /** Handles a frame between HELLO and the end of the handshake. */
-  #onEarlyFrame(frame: Uint8Array): void {
-    if (frame[0] === Kind.proof && this.#handshake.awaitsProof)
-      return this.#onProof(decode(frame) as Proof | BadFrame);
+  #onEarlyFrame(handshake: Handshake, frame: Uint8Array): void {
+    if (frame[0] === Kind.proof && handshake.awaitsProof)
+      return this.#onProof(handshake, decode(frame) as Proof | BadFrame);
     if (frame[0] === Kind.close || frame[0] === Kind.hello) return this.#host.onFrame(this, frame);
     // The dialled side must send its PROOF right after HELLO.
     if (this.isDialled) return this.refuse('PROOF_REQUIRED', 'another frame came before PROOF');
@@ -384,20 +388,20 @@ export class Session implements RequestChannel {
     if (++this.#receivedEarly >= max)
       return this.refuse('HELLO_EXPECTED', `more than ${max} frames before the peer is proved`);
     // Keep the order of frames, even if `#isStrict` changes during the handshake.
-    if (this.#isStrict || this.#unread.length > 0) this.#unread.push(frame.slice());
+    if (this.#isStrict || this.#unread.length > 0) this.#unread = [...this.#unread, frame.slice()];
     else this.#host.onFrame(this, frame);
   }
 
-  #onProof(proof: Proof | BadFrame): void {
-    const refusal = proof.type === 'proof' ? this.#handshake.receiveProof(proof) : proof;
+  #onProof(handshake: Handshake, proof: Proof | BadFrame): void {
+    const refusal = proof.type === 'proof' ? handshake.receiveProof(proof) : proof;
     if (refusal !== undefined) this.refuse(refusal.code, refusal.detail);
-    else this.#onKnown();
+    else this.#onKnown(handshake);
   }
 
   /** The handshake is complete. Admission comes next. */
-  #onKnown(): void {
+  #onKnown(handshake: Handshake): void {
     this.#handshakeAlarm?.cancel();
-    this.hasProvedKey = this.#handshake.hasProvedKey;
+    this.hasProvedKey = handshake.hasProvedKey;
     const { admit, extensions } = this.#host;
     if (this.#isTwin) {
       extensions?.metTwin?.(this);
@@ -460,10 +464,13 @@ export class Session implements RequestChannel {
     // The result of `filter` has room for 17 items, and a node has hundreds of sessions.
     this.reachedAt = reached.length === addresses.length ? addresses : reached;
     this.isProved = true;
-    this.#handshake.finish();
-    for (const { frame } of this.#held.splice(0)) this.#transmit(frame);
+    const [handshake, held, unread] = [this.#handshake, this.#held, this.#unread];
+    this.#handshake = this.#handshakeAlarm = undefined;
+    this.#held = this.#unread = NO_FRAMES;
+    handshake?.finish();
+    for (const { frame } of held) this.#transmit(frame);
     this.#host.onOpen(this);
-    for (const frame of this.#unread.splice(0)) this.#onFrame(frame);
+    for (const frame of unread) this.#onFrame(frame);
   }
 
   /** Whether we dialled one of the addresses that the peer claims, or the link attests all of them. */
@@ -488,7 +495,7 @@ export class Session implements RequestChannel {
 
   #sendHello(): void {
     this.#sentEarly++;
-    this.#link.send(this.#handshake.makeHello(this.isDialled && this.isVisit));
+    this.#link.send((this.#handshake as Handshake).makeHello(this.isDialled && this.isVisit));
   }
 
   /** Limits the time from the first to the last byte of a frame, so trickling bytes cannot extend it. */
@@ -515,8 +522,7 @@ export class Session implements RequestChannel {
     this.#handshakeAlarm?.cancel();
     this.#frameAlarm?.cancel();
     this.#stuckAlarm?.cancel();
-    this.#held = [];
-    this.#unread = [];
+    this.#held = this.#unread = NO_FRAMES;
     // Leave the pool first, so that the retries of the failing requests do not use this session.
     this.#host.onClosed(this);
     this.pending.end(reason);

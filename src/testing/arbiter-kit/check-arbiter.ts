@@ -11,7 +11,7 @@ import { type ArbiterReport, reportOf } from './report.js';
 import { brokenOf, type Found, type SearchOptions, search } from './search.js';
 import type { Subject } from './subject.js';
 import { subjectsOf } from './subjects.js';
-import { setAt, setPathsOf } from './write-once.js';
+import { isWrittenOnce, setAt, setPathsOf } from './write-once.js';
 
 export interface ArbiterCheckOptions {
   /**
@@ -97,13 +97,17 @@ function severityOf(found: Found): number {
   return brokenOf(found).length > 0 ? 2 : Math.sign(found.findings.length);
 }
 
-/** Returns a path with which `writeOnce` would make a failing arbiter pass, if there is one. */
+/**
+ * Returns a path with which `writeOnce` would make a failing arbiter pass, if there is one. If the user's samples write a
+ * key twice, the option would only hide the fault.
+ */
 function suggestWriteOnce(subject: Subject, found: Found, settings: SearchOptions): string | undefined {
   const broken = brokenOf(found);
   const mayHelp = broken.length > 0 && broken.every(({ law }) => lawsOfOrder.includes(law));
   if (!mayHelp || settings.writeOnce !== undefined) return undefined;
   const paths = new Set(subject.samples.flatMap((sample) => setPathsOf(sample)));
   return [...paths]
+    .filter((path) => isWrittenOnce(subject.givenSamples, path))
     .slice(0, MAX_SUGGESTIONS)
     .find(
       (writeOnce) => brokenOf(search(subject, { ...settings, writeOnce })).length === 0 && !settings.isLate(),

@@ -159,7 +159,7 @@ const commutative = lawOfOrder(
   ],
 );
 
-const associative = lawOfOrder(
+export const associative = lawOfOrder(
   {
     name: 'associative',
     rule: 'It does not matter which two of three contacts meet first.',

@@ -1,5 +1,6 @@
 // The report of `checkArbiter`, as data and as text.
 
+import { UNDECLARED_SET_ADVICE } from '../../base/arbiter/sets.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Fields } from './fields.js';
 import type { LawName, Step } from './laws.js';
@@ -74,6 +75,7 @@ export function reportOf(
       ...(writeOnce === undefined
         ? []
         : [`Assumed: a key of the set ${writeOnce} never gets two different values.`]),
+      ...(found.hasUndeclaredSet ? [`Advice: ${UNDECLARED_SET_ADVICE}.`] : []),
       ...(guessed ? [guessText(guessed)] : []),
     ].join('\n\n'),
   };

@@ -3,8 +3,9 @@
 import { SeededRandom } from '../seeded-random.js';
 import { areVersions, clocksOf, haveClocks, newer, versionsBy } from './clocks.js';
 import type { Fields } from './fields.js';
-import { broken, type Law, lawOfParts, lawsOfOrder, lawsOfResults, type Step } from './laws.js';
+import { associative, broken, type Law, lawOfParts, lawsOfOrder, lawsOfResults, type Step } from './laws.js';
 import { shrink } from './shrink.js';
+import { grownSets, spreadSets } from './sizes.js';
 import { NODES, type Subject } from './subject.js';
 import type { Text } from './trial.js';
 import { Variation } from './variation.js';
@@ -29,10 +30,12 @@ export interface Found {
   /** The number of contact sets tried, summed over the laws. */
   readonly checks: number;
   readonly writeOnce: string | undefined;
+  /** Whether the arbiter has merged contacts that it does not declare as sets. */
+  readonly hasUndeclaredSet: boolean;
 }
 
 /** Returns the findings that are not notes. */
-export function brokenOf({ findings }: Found): Finding[] {
+export function brokenOf({ findings }: Pick<Found, 'findings'>): Finding[] {
   return findings.filter(({ among }) => among === 'any');
 }
 
@@ -44,6 +47,9 @@ interface ContactSet {
 
 /** The number of generated contacts that are used to detect clocks. */
 const TRIED_FOR_CLOCKS = 12;
+
+/** A time in milliseconds takes 200 sets, so the default runs have room for three. */
+const SPREAD_SETS_PER_RUN = 3;
 
 export interface SearchOptions {
   readonly seed: number;
@@ -70,24 +76,38 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
     'outside the set': (contacts) => areVersions(contacts, clocks),
   };
 
-  function setOf(among: Among): readonly Fields[] {
-    const contacts = variation.contacts(3);
+  function withClocks(contacts: readonly Fields[], among: Among): readonly Fields[] {
     if (among === 'no clock') return contacts;
     const max = among === 'any' ? 20 : 2;
-    const clocked = contacts.map((contact) => ({
+    return contacts.map((contact) => ({
       ...contact,
       ...Object.fromEntries(clocks.map((clock) => [clock, random.integer(max)])),
     }));
-    // Sometimes a contact arrives twice.
-    return random.integer(8) === 0 ? clocked.with(2, clocked[0] as Fields) : clocked;
   }
 
   /** Sets with a contact that `register` refuses are left out. */
-  function setsOf(among: Among): ContactSet[] {
-    return Array.from({ length: runs }, () => setOf(among)).flatMap((given) => {
+  function registered(sets: readonly (readonly Fields[])[]): ContactSet[] {
+    return sets.flatMap((given) => {
       const contacts = fill(given);
       return contacts === undefined ? [] : { given, contacts };
     });
+  }
+
+  function setOf(among: Among): readonly Fields[] {
+    const contacts = withClocks(variation.contacts(3), among);
+    // Sometimes a contact arrives twice.
+    const isRepeated = among !== 'no clock' && random.integer(8) === 0;
+    return isRepeated ? contacts.with(2, contacts[0] as Fields) : contacts;
+  }
+
+  const setsOf = (among: Among) => registered(Array.from({ length: runs }, () => setOf(among)));
+
+  /** Looks for tolerances, which show only when three contacts meet, and for limits on collections. */
+  function lookAtSizes(): void {
+    const asVersions = (sets: readonly Fields[][]) => registered(sets.map((set) => withClocks(set, 'any')));
+    if (look(associative, 'any', asVersions(spreadSets(subject.samples, SPREAD_SETS_PER_RUN * runs)))) return;
+    const grown = asVersions(grownSets(subject.samples, Math.ceil(runs / 2), random));
+    lawsOfOrder.some((law) => look(law, 'any', grown));
   }
 
   /** Fills in the contacts. For a law of order, it first makes them meet the assumption `writeOnce`. */
@@ -128,7 +148,10 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
 
   const found = (): Found => {
     const [guessed] = subject.isGuessed ? subject.samples : [];
-    return { findings, clocks, checks, writeOnce, ...(guessed && { guessed }) };
+    const hasUndeclaredSet =
+      brokenOf({ findings }).length === 0 &&
+      versions.some(({ contacts }) => subject.mergesUndeclared(contacts));
+    return { findings, clocks, checks, writeOnce, hasUndeclaredSet, ...(guessed && { guessed }) };
   };
 
   const versions = setsOf('any');
@@ -141,6 +164,8 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
     const pairs = versionsBy(clock).flatMap((given) => ({ given, contacts: fill(given) ?? [] }));
     if (look(newer, 'any', pairs)) break;
   }
+
+  if (findings.length === 0) lookAtSizes();
 
   const isKept = (law: Law) => !findings.some((finding) => finding.law === law && finding.among === 'any');
   if (writeOnce !== undefined)

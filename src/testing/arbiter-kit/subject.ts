@@ -1,6 +1,7 @@
 // The arbiter under test for one id, its sample contacts, and the defaults that registration fills in.
 
 import { admissionFor, arbiterFor } from '../../base/arbiter/rules.js';
+import { isSetOf } from '../../base/arbiter/sets.js';
 import { canonicalText } from '../../base/arbiter/text.js';
 import type {
   Arbiter,
@@ -19,7 +20,8 @@ import { copyOfJson } from '../../base/wire/json.js';
 import { badOption } from '../check.js';
 import type { Fields } from './fields.js';
 import { withFieldsRead } from './guess-fields.js';
-import { NOW, type Text, textOfContact } from './trial.js';
+import { orRefusal } from './laws.js';
+import { decideBy, NOW, type Text, textOfContact } from './trial.js';
 
 /** The samples if the user gives none. */
 const USUAL_SAMPLES: readonly Fields[] = [
@@ -40,6 +42,8 @@ export interface Sample {
 export class Subject {
   readonly arbiter: ArbiterFunction;
   readonly samples: readonly Fields[];
+  /** The user's samples of this id. */
+  readonly givenSamples: readonly Fields[];
   /** Whether no samples were given, and contacts had to be guessed. */
   readonly isGuessed: boolean;
   readonly isPart: ArbiterParts | undefined;
@@ -81,6 +85,7 @@ export class Subject {
     const checked = [...own, ...others].map((fields, i) => ({ ...NODES[i % NODES.length], ...fields }));
     const read = this.#withFieldsRead(checked);
     this.isGuessed = samples === undefined;
+    this.givenSamples = this.isGuessed ? [] : own;
     this.samples = this.isGuessed && read.length > 0 ? read : [...checked, ...read];
   }
 
@@ -106,6 +111,17 @@ export class Subject {
       if (error instanceof DisgoverError) return undefined;
       throw error;
     }
+  }
+
+  /** Whether the arbiter merges the first two contacts into one that it does not declare as a set. */
+  mergesUndeclared([a = '', b = '']: readonly Text[]): boolean {
+    const decide = decideBy(this.arbiter);
+    const result = orRefusal(() => {
+      const merged = decide(a, b);
+      return [a, b, decide(undefined, a), decide(undefined, b)].includes(merged) ? undefined : merged;
+    });
+    if (typeof result !== 'string') return false;
+    return !isSetOf(this.arbiter, JSON.parse(result)) && this.isPart?.(JSON.parse(result)) !== true;
   }
 
   #checked(fields: Fields, which: string): Fields {

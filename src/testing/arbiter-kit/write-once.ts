@@ -1,6 +1,7 @@
 // The option `writeOnce`: a set in which a key never gets two different values. A plain merge of such sets
 // converges, although it would not for arbitrary contacts.
 
+import { canonicalText } from '../../base/arbiter/text.js';
 import { type Fields, isObject, withValue } from './fields.js';
 
 /** Returns the object at the dotted path, if there is one. */
@@ -17,6 +18,13 @@ export function setPathsOf(fields: Fields, prefix = ''): string[] {
     const path = prefix + key;
     return isObject(value) && path !== 'transport' ? [path, ...setPathsOf(value, `${path}.`)] : [];
   });
+}
+
+/** Whether no key of the set has two different values among the contacts. */
+export function isWrittenOnce(contacts: readonly Fields[], path: string): boolean {
+  const entries = contacts.flatMap((contact) => Object.entries(setAt(contact, path) ?? {}));
+  const texts = new Map(entries.map(([key, value]) => [key, canonicalText(value)]));
+  return entries.every(([key, value]) => texts.get(key) === canonicalText(value));
 }
 
 /** Gives every contact a set, and each key of the sets a single value. */

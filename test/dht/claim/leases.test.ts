@@ -12,7 +12,7 @@ describe('Leases', () => {
       options: { runtime, k: 20 },
       alarms: new Alarms(runtime),
       self: { contact: encodedNodeOf('own') },
-      routing: { closest: () => ['a', 'b', 'c'].map((name) => encodedNodeOf(name)) },
+      routing: { verifyWaitingNodes() {}, closest: () => ['a', 'b', 'c'].map((name) => encodedNodeOf(name)) },
       liveness: new Liveness(runtime),
       quorum: { ping: async () => {} },
       registrar: { relays: [] },

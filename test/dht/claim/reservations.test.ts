@@ -46,6 +46,7 @@ class Voter extends AskedHosts {
     routing: { isAmongClosest: () => true, hasAnsweredAt: () => false, checkAddress() {} },
     bootstrap: { state: 'joined', wasJoined: true },
     quorum: { mayBeCutOff: () => false },
+    groupSize: { isForming: false },
     claims: { isClaiming: () => this.isClaiming },
     extensions: { reservedForAbsentHost() {} },
     handoff: { receiver: { unconfirmedCopiesOf: () => this.handedOff } },

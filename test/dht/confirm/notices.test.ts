@@ -39,7 +39,7 @@ describe('Notices', () => {
   it('gives up a host that stays silent', async () => {
     const { world, notices } = told();
     await world.runtime.advance(10 * MINUTE);
-    expect([world.pings.length, notices.size]).to.deep.equal([12, 0]);
+    expect([world.pings.length, notices.size]).to.deep.equal([26, 0]);
   });
 
   it('runs a bounded number at once', () => {

@@ -42,7 +42,7 @@ describe('a transfer of replicas to a newcomer that fails', () => {
     const { runtime, sender, sent, poll } = holderBesideNewcomer();
     poll(1);
     await runtime.advance(1_500);
-    expect(sender.hasRequestedReplicas(newcomer)).to.equal(false);
+    expect(sender.newcomers).to.deep.equal([]);
     expect(poll(1)).to.equal(true);
     await runtime.advance(2_500);
     expect([poll(1), sent.requests]).to.deep.equal([false, 2]);

@@ -9,7 +9,7 @@ import { encodedNodeOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
 import { SimulatedNodes } from '../../support/simulated-nodes.js';
 
-function triggersWith(tableSize: number) {
+function triggersWith(tableSize: number, registrations = { size: 1 }) {
   const runtime = new VirtualRuntime();
   const announcer = {
     announce: sinon.spy(),
@@ -18,7 +18,13 @@ function triggersWith(tableSize: number) {
     republishAll: sinon.spy(),
   };
   const relayed = { ids: [], isOutdated: () => false };
-  const triggers = new RepublishTriggers({ runtime, routing: { size: tableSize }, announcer, relayed });
+  const triggers = new RepublishTriggers({
+    registrations,
+    runtime,
+    routing: { size: tableSize },
+    announcer,
+    relayed,
+  });
   return { runtime, triggers, republishAll: announcer.republishAll };
 }
 
@@ -85,5 +91,16 @@ describe('a group whose nodes are restarted, one after the other', () => {
         for (const id of ids) expect(await node.find(id, { fresh: true }), `after ${i}`).to.include({ id });
       }
     });
+  });
+});
+
+describe('a node that hosts nothing', () => {
+  it('does not count the changes of its table, so that one later join republishes nothing', () => {
+    const registrations = { size: 0 };
+    const { triggers, republishAll } = triggersWith(20, registrations);
+    for (let i = 0; i < 9; i++) triggers.onTableChanged('added');
+    registrations.size = 1;
+    triggers.onTableChanged('added');
+    expect(republishAll.callCount).to.equal(0);
   });
 });

@@ -5,7 +5,7 @@ import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import type { Pong, Reply, Request } from '../../../src/base/wire/messages.js';
 import { PendingRequests } from '../../../src/net/session/pending-requests.js';
-import { RoundTrip } from '../../../src/net/session/round-trip.js';
+import { RoundTrip, SharedRoundTrip } from '../../../src/net/session/round-trip.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idBytesOf, idOf } from '../../support/ids.js';
@@ -18,7 +18,7 @@ class Requests {
   readonly runtime = new VirtualRuntime();
   readonly sent: Request[] = [];
   readonly roundTrip = new RoundTrip();
-  readonly roundTripOfAll = new RoundTrip();
+  readonly roundTripOfAll = new SharedRoundTrip();
   readonly abandoned: number[] = [];
   spent = 0;
   readonly pending = new PendingRequests(this, {

@@ -7,11 +7,12 @@ import { union } from '../../../arbiters/union.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
 import type { ArbiterFunction } from '../../../src/base/contracts/arbiter.js';
 import type { Contact } from '../../../src/base/contracts/contact.js';
-import { canonicalText, compareText } from '../../../src/plugin.js';
+import { canonicalText, compareText, withSets } from '../../../src/plugin.js';
 import { assertArbiter, checkArbiter } from '../../../src/testing/arbiter-kit/check-arbiter.js';
 import { expectThrowsCode } from '../../support/expect-code.js';
 import { sized } from '../../support/size.js';
 import { counters, planted } from './planted.js';
+import { type Case, lawfulMerges, subtle } from './subtle.js';
 
 const workers = [{ data: { workers: { ada: 2 } } }, { data: { workers: { ada: 1, grace: 4 } } }];
 const runs = sized(30, 200);
@@ -69,6 +70,39 @@ describe('checkArbiter', () => {
       }
     });
   }
+
+  for (const [name, [arbiter, samples]] of Object.entries(subtle)) {
+    it(`catches with its defaults and ordinary samples: ${name} @slow`, () => {
+      const { ok, broken, text } = checkArbiter(arbiter, { samples, timeMs: 600_000 });
+      expect(ok, text).to.equal(false);
+      expect(broken[0]?.law, text).to.be.oneOf(['commutative', 'associative', 'monotone', 'idempotent']);
+    });
+  }
+
+  for (const [name, [arbiter, samples]] of Object.entries(lawfulMerges)) {
+    it(`passes ${name} @slow`, () => {
+      const { ok, text } = checkArbiter(arbiter, { samples, strict: true, timeMs: 600_000 });
+      expect(ok, text).to.equal(true);
+    });
+  }
+
+  it('advises an arbiter that merges to declare its sets, unless it does', () => {
+    const [arbiter, samples] = lawfulMerges['a last-write-wins map'] as Case;
+    const declared = withSets<ArbiterFunction, Contact>(
+      (a, b) => arbiter(a, b),
+      ({ data }) => 'map' in Object(data),
+    );
+    const advises = (one: ArbiterFunction) =>
+      checkArbiter(one, { samples, runs: 50 }).text.includes('withSets');
+    expect([arbiter, declared, byPriority].map(advises)).to.deep.equal([true, false, false]);
+  });
+
+  it('advises no writeOnce for a key that the samples write twice', () => {
+    const { arbiter } = planted['a union in which the last value of a key stands'] ?? expect.fail();
+    const { ok, text } = checkArbiter(arbiter, { samples: workers, runs });
+    expect(ok).to.equal(false);
+    expect(text).not.to.include('--write-once');
+  });
 
   it('guesses the fields of contacts if no samples are given', () => {
     const { arbiter } = planted['a union in which the last value of a key stands'] as {

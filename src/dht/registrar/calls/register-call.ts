@@ -1,6 +1,8 @@
 // One call of `register`. It announces the contact. If the holders report a contact that the arbiter prefers, it
 // tries again with a newer version. A failed call rolls back a new registration, but keeps a contact that has
-// replaced an earlier one. If a signed name belongs to another key pair, see `signed-names.ts`.
+// replaced an earlier one.
+//
+// Invariant: a call publishes, retries or rolls back. It never waits for a name; `signed-register-call.ts` adds that.
 
 import type { RegisterOptions } from '../../../base/call-options.js';
 import type { Contact } from '../../../base/contracts/contact.js';
@@ -51,23 +53,31 @@ export function registerVersion(deps: CallDeps, contact: EncodedContact, call: R
  */
 const MAX_ATTEMPTS = 3;
 
+/**
+ * What the call is waiting for.
+ * - `preparing`: for relays, or for what a subclass must know first. Nothing is published yet.
+ * - `announcing`: for the holders' responses to `version`.
+ * - `confirming`: for a find, which checks that a conflicting contact is still registered.
+ */
+type Phase =
+  | { readonly name: 'preparing' }
+  | { readonly name: 'announcing'; readonly version: EncodedContact }
+  | { readonly name: 'confirming'; readonly version: EncodedContact; isWinnerConfirmed: boolean };
+
+const PREPARING: Phase = { name: 'preparing' };
+
 export class RegisterCall extends Call<Contact> implements RegisterRequest {
   readonly lifetimeSeconds: number | undefined;
   readonly claimSettings: ClaimSettings | undefined;
   /** The application's contact. It is replaced by its encoded form on first use. */
   #input: unknown;
   /** The state that all running calls for this id share. Set when this call begins. */
-  #overlap: Overlap | undefined;
+  protected overlap: Overlap | undefined;
   #sequenceNumber = 0;
-  #lastAnnouncedVersion: EncodedContact | undefined;
+  #phase = PREPARING;
   #attempts = 0;
   /** The registration before this call, if there was one. */
   #replacedVersion: EncodedContact | undefined;
-  /** Set once the call has started a find to check whether a conflicting contact is still registered. */
-  #hasStartedWinnerCheck = false;
-  #isWinnerConfirmed = false;
-  /** The find for the owner of a signed name, once it has started. */
-  #ownerLookup: Promise<unknown> | undefined;
 
   constructor(
     deps: CallDeps,
@@ -96,75 +106,58 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
 
   /** Like every step, returns the call's result, or `undefined` if the call now has to wait. */
   protected firstStep(): Contact | undefined {
-    const { self, relays, signedNames } = this.deps;
-    signedNames.stopWaiting(this.input.id);
-    this.#overlap = this.deps.overlaps.begin(this.input.id);
-    this.#sequenceNumber = this.#overlap.lastCallBegun;
-    const ownerLookup = this.#isClaim ? undefined : signedNames.lookUpOwner(this.input);
-    this.#ownerLookup = ownerLookup;
-    // A client-only node needs relays first, because the contact contains their addresses.
-    const relaysReady = self.isClientOnly ? relays.ensureRelays() : undefined;
-    const preparation = ownerLookup === undefined ? relaysReady : Promise.all([ownerLookup, relaysReady]);
-    if (preparation === undefined) return this.#announceFirstVersion();
+    this.deps.signedNames.stopWaiting(this.input.id);
+    this.overlap = this.deps.overlaps.begin(this.input.id);
+    this.#sequenceNumber = this.overlap.lastCallBegun;
+    const preparation = this.prepare();
+    return preparation === undefined ? this.#announceFirstVersion() : this.startOverAfter(preparation);
+  }
+
+  /** A client-only node needs relays first, because the contact contains their addresses. */
+  protected prepare(): Promise<unknown> | undefined {
+    const { self, relays } = this.deps;
+    return self.isClientOnly ? relays.ensureRelays() : undefined;
+  }
+
+  protected startOverAfter(preparation: Promise<unknown>): undefined {
+    this.#phase = PREPARING;
     preparation.then(
       () => this.onDone(),
       (error) => this.onAbort(error),
     );
-    return undefined;
   }
 
-  /** Runs each time a wait ends: for the preparation, for an announce, or for the find that checks a conflict. */
   protected nextStep(): Contact | undefined {
-    const announcedVersion = this.#lastAnnouncedVersion;
-    if (announcedVersion === undefined) return this.#announceFirstVersion();
-    const newerVersion = this.#mayRetry() ? this.#buildRetryVersion(announcedVersion) : undefined;
-    if (newerVersion !== undefined) {
-      this.claimSettings?.assertMayChange?.();
-      return this.#announce(newerVersion);
-    }
-    if (this.#isBehindWithdrawnVersion(announcedVersion)) return this.#signAgainLater();
-    const mustWait = this.#startWinnerCheck(announcedVersion.id);
-    return mustWait ? undefined : this.#currentContact(announcedVersion);
+    const phase = this.#phase;
+    if (phase.name === 'preparing') return this.#announceFirstVersion();
+    const newerVersion = this.mayRetry() ? this.#buildRetryVersion(phase.version) : undefined;
+    if (newerVersion === undefined) return this.finish(phase.version);
+    this.claimSettings?.assertMayChange?.();
+    return this.#announce(newerVersion);
   }
 
-  /** A claim finds the id's owner itself, and also handles a refusal itself. */
-  get #isClaim(): boolean {
-    return this.claimSettings !== undefined;
+  /** Returns the id's current contact. If that is another host's, a find first checks that it is still registered. */
+  protected finish(version: EncodedContact): Contact | undefined {
+    const confirmation =
+      this.#phase.name === 'announcing'
+        ? this.deps.winners.confirmAfterRegister(version.id, this.#replacedVersion)
+        : undefined;
+    if (confirmation === undefined) return this.#currentContact(version);
+    const phase: Phase = { name: 'confirming', version, isWinnerConfirmed: false };
+    this.#phase = phase;
+    void confirmation.then((isConfirmed) => {
+      phase.isWinnerConfirmed = isConfirmed;
+      this.onDone();
+    });
+    return undefined;
   }
 
   get #isUpdateOfClaim(): boolean {
     return this.claimSettings?.keepsStamp === true;
   }
 
-  #mayRetry(): boolean {
-    return this.#hasMadeLatestChange && this.#attempts < MAX_ATTEMPTS && !this.#isUpdateOfClaim;
-  }
-
-  /** Whether holders have seen a later signed version, which they cannot show us because it has been withdrawn. */
-  #isBehindWithdrawnVersion(announcedVersion: EncodedContact): boolean {
-    const { refusal } = this.#overlap as Overlap;
-    const isStale = refusal?.version === announcedVersion && refusal.code === 'STALE_SEQ';
-    if (!isStale || this.#isClaim || !this.#mayRetry()) return false;
-    return this.deps.contacts.registrations.rival(announcedVersion.id) === undefined;
-  }
-
-  /** Starts over when the clock may have passed the withdrawn version. */
-  #signAgainLater(): undefined {
-    this.#lastAnnouncedVersion = undefined;
-    void this.deps.signedNames.awaitClock().then(() => this.onDone());
-  }
-
-  /** Starts a find to check that a conflicting contact is still registered. Returns false if none is needed. */
-  #startWinnerCheck(id: ContactId): boolean {
-    if (this.#hasStartedWinnerCheck) return false;
-    const confirmation = this.deps.winners.confirmAfterRegister(id, this.#replacedVersion);
-    if (confirmation === undefined) return false;
-    this.#hasStartedWinnerCheck = true;
-    void confirmation.then((isConfirmed) => {
-      this.#isWinnerConfirmed = isConfirmed;
-      this.onDone();
-    });
-    return true;
+  protected mayRetry(): boolean {
+    return this.hasMadeLatestChange && this.#attempts < MAX_ATTEMPTS && !this.#isUpdateOfClaim;
   }
 
   /**
@@ -174,7 +167,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   #buildRetryVersion(announcedVersion: EncodedContact): EncodedContact | undefined {
     const { contacts, builder } = this.deps;
     const winner = contacts.versionToBeat(announcedVersion);
-    if (winner === undefined) return undefined;
+    if (winner === undefined || contacts.leadsMerge(announcedVersion, winner)) return undefined;
     const nextVersion = builder.nextAgainst(winner, this.input);
     if (!nextVersion.equals(announcedVersion)) return nextVersion;
     // The new version equals the old one. Sending it again helps only if the arbiter prefers whichever contact was
@@ -182,37 +175,35 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     return contacts.wouldWinLater(announcedVersion) ? nextVersion : undefined;
   }
 
-  /**
-   * Rolls back a new registration that has failed, or ends one that holders have refused. Also checks whether another
-   * host's contact has displaced ours.
-   */
+  /** Rolls back a new registration that has failed. Also checks whether another host's contact has displaced ours. */
   protected override cleanUp(outcome: Outcome): void {
-    const overlap = this.#overlap;
+    const { overlap } = this;
     if (overlap === undefined) return;
-    const { contacts, overlaps, winners } = this.deps;
-    const { id } = overlap;
+    const { overlaps, winners } = this.deps;
     const hasResolved = outcome === 'succeeded';
-    const isRefused = overlap.isTentative && overlap.refusal?.code === 'ID_KEY_MISMATCH' && !this.#isClaim;
-    if (hasResolved && !isRefused) overlap.isTentative = false;
-    if (!hasResolved && this.#failureNeedsRollback(overlap)) this.#rollBack(id);
+    if (hasResolved && !this.isRefused) overlap.isTentative = false;
+    if (!hasResolved && this.#failureNeedsRollback(overlap))
+      this.runInBackground(new UnregisterCall(this.deps, overlap.id, undefined));
     overlaps.end(overlap);
-    const registration = contacts.registrations.get(id);
-    winners.checkDisplacement(id, hasResolved && this.#hasStartedWinnerCheck && this.#isWinnerConfirmed);
-    // A later call, or a listener of `displaced`, may have replaced or ended our registration.
-    const isStillOurs = this.#hasMadeLatestChange && contacts.registrations.get(id) === registration;
-    if (hasResolved && isRefused && isStillOurs) this.#endAndWaitForName(id);
+    const isWinnerConfirmed = this.#phase.name === 'confirming' && this.#phase.isWinnerConfirmed;
+    winners.checkDisplacement(overlap.id, hasResolved && isWinnerConfirmed);
+  }
+
+  /** Whether the registration must not stay, although the call resolves. */
+  protected get isRefused(): boolean {
+    return false;
   }
 
   #failureNeedsRollback(overlap: Overlap): boolean {
     // Only a new registration is rolled back. `isTentative` means that it is new and no call has succeeded yet.
     const haveAllCallsFailed = overlap.isTentative && overlap.runningCalls === 1;
-    const wasCreatedByThisCall = this.#replacedVersion === undefined && this.#hasMadeLatestChange;
+    const wasCreatedByThisCall = this.#replacedVersion === undefined && this.hasMadeLatestChange;
     return haveAllCallsFailed || wasCreatedByThisCall;
   }
 
   /** Whether this call was the last to change the registration. */
-  get #hasMadeLatestChange(): boolean {
-    return this.#overlap?.lastCallApplied === this.#sequenceNumber;
+  protected get hasMadeLatestChange(): boolean {
+    return this.overlap?.lastCallApplied === this.#sequenceNumber;
   }
 
   /**
@@ -221,7 +212,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
    */
   #announceFirstVersion(): Contact | undefined {
     const { contacts, builder } = this.deps;
-    const overlap = this.#overlap as Overlap;
+    const overlap = this.overlap as Overlap;
     const { id } = overlap;
     this.claimSettings?.assertMayChange?.();
     const predecessor = this.#predecessor(id);
@@ -233,27 +224,21 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     this.#replacedVersion = contacts.registrations.get(id);
     overlap.lastCallApplied = this.#sequenceNumber;
     if (this.#replacedVersion !== undefined) return this.#announce(firstVersion);
-    if (predecessor !== undefined && this.#isOfOtherKey(predecessor, firstVersion))
-      return this.#giveWayToOwner(firstVersion, predecessor);
-    overlap.isTentative = true;
-    return this.#announce(firstVersion);
+    return this.publishNew(firstVersion, predecessor);
   }
 
-  /** Ends the call without publishing, unless the holders must first confirm what we know of the name's owner. */
-  #giveWayToOwner(ourVersion: EncodedContact, ownersVersion: EncodedContact): Contact | undefined {
-    const { signedNames, winners } = this.deps;
-    if (this.#ownerLookup === undefined) {
-      this.#ownerLookup = winners.readFromHolders(ourVersion.id).then(() => this.onDone());
-      return undefined;
-    }
-    const isLatestCall = this.#overlap?.lastCallBegun === this.#sequenceNumber;
-    if (isLatestCall) this.#waitForName();
-    return signedNames.reportRefusal(ourVersion, ownersVersion);
+  /** Announces the first version of a registration that this node did not have. */
+  protected publishNew(
+    version: EncodedContact,
+    _predecessor: EncodedContact | undefined,
+  ): Contact | undefined {
+    (this.overlap as Overlap).isTentative = true;
+    return this.#announce(version);
   }
 
-  #isOfOtherKey(knownVersion: EncodedContact, ourVersion: EncodedContact): boolean {
-    if (this.#isClaim) return false;
-    return this.deps.contacts.screening.refusalOfOwn(ourVersion, knownVersion)?.code === 'ID_KEY_MISMATCH';
+  /** Whether no other `register` or `unregister` of the id has begun since this call. */
+  protected get isLatestCall(): boolean {
+    return this.overlap?.lastCallBegun === this.#sequenceNumber;
   }
 
   /** The known contact that the new version must supersede. */
@@ -268,38 +253,15 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   /** Stores and announces the version, or fails the call if the node has closed. */
   #announce(version: EncodedContact): undefined {
     this.signal?.throwIfAborted();
-    this.#lastAnnouncedVersion = version;
+    this.#phase = { name: 'announcing', version };
     this.#attempts++;
-    this.#hasStartedWinnerCheck = false; // this announce can reveal new conflicts, which need their own check
     const { closeError } = this.deps.calls;
     if (closeError === undefined) registerVersion(this.deps, version, this);
     else this.onAbort(closeError);
   }
 
-  #rollBack(id: ContactId): void {
-    this.#runInBackground(new UnregisterCall(this.deps, id, undefined));
-  }
-
-  /** Sends no withdrawal. It would also reach nodes beyond the holders, which would take our key for the owner's. */
-  #endAndWaitForName(id: ContactId): void {
-    const { contacts, relayed, announcer } = this.deps;
-    const withdrawal = undefined;
-    contacts.release(id, withdrawal);
-    relayed.forget(id);
-    announcer.withdraw(id, withdrawal, this);
-    this.#waitForName();
-  }
-
-  /** Repeats this call when the signed name is free. */
-  #waitForName(): void {
-    const { deps, input, lifetimeSeconds } = this;
-    const ttlMs = lifetimeSeconds === undefined ? limits.registrationMs : 1_000 * lifetimeSeconds;
-    const register = () => this.#runInBackground(new RegisterCall(deps, input, { ttlMs }));
-    deps.signedNames.waitUntilFree(input.id, ttlMs, register);
-  }
-
   /** Begins the call at once, and so before any of the application's calls that are still queued. */
-  #runInBackground(call: UnregisterCall | RegisterCall): void {
+  protected runInBackground(call: UnregisterCall | RegisterCall): void {
     call.begin();
     call.result.catch((error) => {
       if (error?.code !== 'ERR_CLOSED') this.deps.reports.fault(error);

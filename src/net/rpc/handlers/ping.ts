@@ -14,43 +14,57 @@ export interface PingDeps {
   readonly registrar: {
     /** The current contact of a local registration. */
     readonly winners: { contactForPing(id: ContactId): EncodedContact | undefined };
+    confirmsDigest(digest: Digest): boolean;
     /** This node's own registration of the id, and what it knows of others. */
     answerAbout(id: ContactId, question: Question): HostAnswer;
   };
-  readonly relayService: {
-    readonly hosts: {
-      /** Forwards the PING if we relay for the id's host and the asker is not that host. Never rejects. */
-      ping(id: ContactId, asker: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined;
-      /** The session over which we forward PINGs to this client-only node. */
-      sessionOf(host: ContactId): Session | undefined;
-    };
-  };
+  /** A client-only node has neither this part nor `watchers`. */
+  readonly relayService:
+    | undefined
+    | {
+        readonly hosts: {
+          /** Forwards the PING if we relay for the id's host and the asker is not that host. Never rejects. */
+          ping(id: ContactId, asker: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined;
+          /** The session over which we forward PINGs to this client-only node. */
+          sessionOf(host: ContactId): Session | undefined;
+        };
+      };
   readonly pool: { now(): number; msSinceFrameOf(node: EncodedContact): number | undefined };
-  readonly handoff: { confirmsDigest(digest: Digest): boolean };
-  readonly watchers: { poll(poll: Poll, watcher: Session): Promise<News> };
+  readonly indirectProbes: { probe(suspect: EncodedContact): Promise<void> | undefined };
+  readonly claims: { readonly ownerships: { onPinged(id: ContactId): void } };
+  readonly watchers: undefined | { poll(poll: Poll, watcher: Session): Promise<News> };
 }
 
 export function answerPing(
-  { requestId, id, digests, question, poll, suspect }: Ping,
+  { requestId, id, digests, question, poll, suspect, probe }: Ping,
   asker: Session,
-  { self, registrar, relayService, handoff, watchers, pool }: PingDeps,
+  { self, registrar, relayService, watchers, pool, indirectProbes, claims }: PingDeps,
 ): Pong | Refusal | Promise<Pong> {
   if (digests !== undefined)
-    return { type: 'pong', requestId, confirmed: digests.map((digest) => handoff.confirmsDigest(digest)) };
-  if (poll !== undefined)
+    return { type: 'pong', requestId, confirmed: digests.map((digest) => registrar.confirmsDigest(digest)) };
+  if (poll !== undefined && watchers !== undefined)
     return watchers.poll(poll, asker).then((news) => ({ type: 'pong', requestId, news }));
-  if (suspect !== undefined)
-    return { type: 'pong', requestId, heardMs: msSinceHeard(suspect, { pool, relayService }) };
+  if (suspect !== undefined) {
+    const report = (): Pong => ({
+      type: 'pong',
+      requestId,
+      heardMs: msSinceHeard(suspect, { pool, relayService }),
+    });
+    return (probe ? indirectProbes.probe(suspect) : undefined)?.then(report) ?? report();
+  }
   const node = self.contact;
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
   const pong = (answer?: HostAnswer): Pong => ({ type: 'pong', requestId, ...answer });
   const asked = contactIdOfBytes(id);
   const contact = question === undefined ? registrar.winners.contactForPing(asked) : undefined;
-  if (contact !== undefined) return { type: 'pong', requestId, contact };
+  if (contact !== undefined) {
+    claims.ownerships.onPinged(asked);
+    return { type: 'pong', requestId, contact };
+  }
   // A question that names another host is for a relay, even if the relay has registered the id, too.
   const isForUs = question !== undefined && (question.host === undefined || question.host === node.id);
   const own = isForUs ? registrar.answerAbout(asked, question) : undefined;
-  const passed = own?.contact === undefined ? relayService.hosts.ping(asked, asker, question) : undefined;
+  const passed = own?.contact === undefined ? relayService?.hosts.ping(asked, asker, question) : undefined;
   if (passed instanceof Promise) return passed.then(pong);
   return passed instanceof Refusal ? passed : pong(own);
 }
@@ -61,6 +75,6 @@ function msSinceHeard(
   { pool, relayService }: Pick<PingDeps, 'pool' | 'relayService'>,
 ): number | undefined {
   if (suspect.addresses.length > 0) return pool.msSinceFrameOf(suspect);
-  const session = relayService.hosts.sessionOf(suspect.id);
+  const session = relayService?.hosts.sessionOf(suspect.id);
   return session && Math.floor(pool.now() - session.lastUsedAt);
 }

@@ -1,0 +1,79 @@
+// Holds claims back while this node is in touch with too few others. `quorum.ts` asks for a majority of the nodes that we
+// know, and a group that is still forming, or has been split for long, may know only its own part. The two options
+// `expect` and `quorum` give a number that does not depend on what we know.
+//
+// Invariants:
+// - Of nodes that start together with `expect`, at most one part grants or wins a claim in the first times.silentNodeMs.
+// - With `quorum`, and fewer than twice as many nodes, at most one side of a partition wins a claim or renews a lease
+//   (`claim/leases.ts`). Neither time nor a refused connection lowers the number.
+
+import { DisgoverError } from '../../base/errors.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { ResolvedOptions } from '../options.js';
+import type { OwnNode } from '../own-node.js';
+import type { Routing } from '../routing/routing.js';
+import { times } from '../times.js';
+import type { Liveness } from './liveness.js';
+import { type Quorum, RECENT_RESPONSE_MS } from './quorum.js';
+
+export interface GroupSizeDeps {
+  readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'quorum' | 'runtime'>;
+  readonly self: Pick<OwnNode, 'contact' | 'isClientOnly'>;
+  readonly routing: Pick<Routing, 'size' | 'closest'>;
+  readonly reports: { warn(warning: DisgoverError): void };
+  readonly liveness: Pick<Liveness, 'reachedAt'>;
+  readonly quorum: Pick<Quorum, 'ping'>;
+}
+
+export class GroupSize {
+  readonly #deps: GroupSizeDeps;
+  /** The group may have shrunk since `expect` was chosen, so the wait for it ends at this time. */
+  #formingUntil: number;
+
+  constructor(deps: GroupSizeDeps) {
+    const { expected = 1, runtime } = deps.options;
+    this.#deps = deps;
+    this.#formingUntil = expected > 1 ? runtime.now() + times.silentNodeMs : Number.NEGATIVE_INFINITY;
+  }
+
+  /** True until we have seen more than half of the expected nodes, or a listening peer that has. */
+  get isForming(): boolean {
+    return this.#deps.options.runtime.now() < this.#formingUntil;
+  }
+
+  onFormedPeer(): void {
+    this.#formingUntil = Number.NEGATIVE_INFINITY;
+  }
+
+  onNodeAdded(): void {
+    const { options, routing, reports } = this.#deps;
+    const { expected = 1, quorum, k } = options;
+    const seen = routing.size + this.#selfCount;
+    // A routing table never lists a large group in full, hence the limit of k.
+    if (seen > expected / 2 || seen >= k) this.onFormedPeer();
+    if (quorum === undefined || seen < 2 * quorum) return;
+    const detail = `the group has twice as many nodes as quorum: ${quorum}, so both sides of a partition could own a name`;
+    reports.warn(new DisgoverError('QUORUM_TOO_SMALL', detail));
+  }
+
+  /** Whether as many nodes respond as the option `quorum` demands, including this one. Never rejects. */
+  reachesQuorum(): boolean | Promise<boolean> {
+    const { options, self, routing, liveness, quorum } = this.#deps;
+    if (options.quorum === undefined) return true;
+    const needed = options.quorum - this.#selfCount;
+    const nodes = routing.closest(self.contact.key, 2 * options.quorum);
+    const since = options.runtime.now() - RECENT_RESPONSE_MS;
+    const isReached = (node: EncodedContact) => liveness.reachedAt(node) >= since;
+    const isEnough = () => nodes.filter(isReached).length >= needed;
+    if (isEnough()) return true;
+    return new Promise((resolve) => {
+      const pings = nodes.filter((node) => !isReached(node)).map((node) => quorum.ping(node));
+      for (const ping of pings) void ping.then(() => isEnough() && resolve(true));
+      void Promise.all(pings).then(() => resolve(isEnough()));
+    });
+  }
+
+  get #selfCount(): number {
+    return this.#deps.self.isClientOnly ? 0 : 1;
+  }
+}

@@ -1,0 +1,29 @@
+// The parts that only a listening node has: it holds replicas, serves watchers and relays for others. A web page seldom
+// listens, so it loads this file only if it does (`serving.browser.ts`).
+
+import { Handoff, type HandoffDeps } from '../dht/holder/handoff.js';
+import { Holder, type HolderDeps } from '../dht/holder/holder.js';
+import { RelayService, type RelayServiceDeps } from '../dht/relay-service/relay-service.js';
+import { Watchers, type WatchersDeps } from '../dht/watch/watchers.js';
+import { answerFindNode, type FindNodeDeps } from '../net/rpc/handlers/find-node.js';
+import type { ReceiveDeps } from '../net/rpc/receive.js';
+
+export interface ServingParts {
+  holder: Holder;
+  handoff: Handoff;
+  relayService: RelayService;
+  watchers: Watchers;
+  answerFindNode: ReceiveDeps['answerFindNode'];
+}
+
+type AllDeps = HolderDeps & HandoffDeps & RelayServiceDeps & WatchersDeps & FindNodeDeps;
+
+/** Adds the parts to the engine. They read each other from it, so a constructor may use only earlier ones. */
+export async function serve(client: Omit<AllDeps, keyof ServingParts>): Promise<void> {
+  const engine = client as typeof client & ServingParts;
+  engine.holder = new Holder(engine);
+  engine.handoff = new Handoff(engine);
+  engine.relayService = new RelayService(engine);
+  engine.watchers = new Watchers(engine);
+  engine.answerFindNode = (request, session) => answerFindNode(request, session, engine);
+}
