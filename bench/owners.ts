@@ -7,30 +7,35 @@ import { UsageError } from './lib/usage-error.js';
 import { close } from './owners/close.js';
 import { deploy } from './owners/deploy.js';
 import { idle } from './owners/idle.js';
+import { quorum } from './owners/quorum.js';
+import { repair } from './owners/repair.js';
 import { takeover } from './owners/takeover.js';
 import { upgrade } from './owners/upgrade.js';
 import { young } from './owners/young.js';
 import { isReached, printFigures, type Run } from './processes/figures.js';
 import { packagesOf } from './upgrade/released.js';
 
-const parts = { deploy, close, takeover, idle, young, upgrade };
+const parts = { deploy, quorum, close, takeover, idle, young, repair, upgrade };
 const names = Object.keys(parts) as (keyof typeof parts)[];
 
 export const flags = {
   parts: choices(names, 'what is measured; by default all, but upgrade only with --released'),
-  released: text('idle, upgrade: a built clone of release 0.4.0, or a project that has it installed'),
-  lease: integer(0, 60_000, 'deploy, idle: leaseMs of the claims, from 2,000; 0 for no lease', 5_000),
+  released: text(
+    'idle, repair, upgrade: a built clone of release 0.4.0 or later, or a project that has it installed',
+  ),
+  lease: integer(0, 60_000, 'deploy, quorum, idle: leaseMs of the claims, from 2,000; 0 for no lease', 5_000),
   actors: integer(10, 100_000, 'deploy: names of actors', 5_000),
   hosts: integer(6, 100, 'deploy: the most processes that serve at once', 30),
-  rate: number(0.1, 100, 'deploy: calls a second at each host', 1),
+  rate: number(0.1, 100, 'deploy, quorum: calls a second at each host', 1),
   kills: integer(0, 20, 'deploy: hosts that are killed', 5),
   cut: integer(0, 30, 'deploy: seconds for which a host is cut off; all but 0 need root', 20),
+  partition: integer(45, 3_600, 'quorum: seconds for which each partition lasts', 300),
   claims: integer(10, 200_000, 'close, idle: claims of the owner', 50_000),
   drawn: integer(1, 100_000, 'close: names that are found afterwards, and others that are claimed', 2_000),
   takeovers: integer(1, 50_000, 'takeover: actors of the host that fails', 3_000),
   nodes: integers(4, 1_000, 'idle: sizes of the group', [20, 200]),
   minutes: integer(1, 120, 'idle: how long the requests are counted', 20),
-  seeds: integer(1, 1_000, 'young, upgrade: runs of each story', 5),
+  seeds: integer(1, 1_000, 'young, repair, upgrade: runs of each story', 5),
   seed: seed(1),
   json: file('where the results are written'),
 };
@@ -44,7 +49,8 @@ export async function run(parameters: Parameters): Promise<void> {
   if (released !== undefined)
     packagesOf(released, ''); // refuses a wrong folder before anything runs
   else if (chosen.includes('upgrade')) throw new UsageError('--parts: upgrade needs --released');
-  if (chosen.includes('deploy') && cut > 0 && !enterNamespace()) return;
+  const needsFirewall = chosen.includes('quorum') || (chosen.includes('deploy') && cut > 0);
+  if (needsFirewall && !enterNamespace()) return;
 
   const runs: Record<string, Run> = {};
   for (const name of chosen) runs[name] = { figures: await parts[name](parameters) };

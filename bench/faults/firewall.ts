@@ -9,6 +9,8 @@ export interface Side {
   readonly host: string;
 }
 
+export type Cut = 'drop' | 'reject';
+
 const nft = (rules: string) => execFileSync('nft', [rules], { encoding: 'utf8' });
 
 /** Only for a network namespace of its own. */
@@ -40,10 +42,12 @@ export class Firewall {
     return Number(/packets (\d+)/.exec(nft('list counter ip faults dropped'))?.[1]);
   }
 
-  /** Drops all packets of the connections that `from` dials to `to`, also of open ones. */
-  cut(from: readonly Side[], to: readonly Side[]): void {
+  /** Drops or rejects all packets of the connections that `from` dials to `to`, also of open ones. */
+  cut(from: readonly Side[], to: readonly Side[], how: Cut = 'drop'): void {
     const match = `ct mark { ${from.map(({ gid }) => gid)} } ct original ip daddr { ${to.map(({ host }) => host)} }`;
-    nft(`add rule ip faults cuts ${match} counter name dropped drop`);
+    // The resets themselves belong to the connection, and must pass.
+    const verdict = how === 'drop' ? 'drop' : 'tcp flags & rst == 0 reject with tcp reset';
+    nft(`add rule ip faults cuts ${match} counter name dropped ${verdict}`);
   }
 
   heal(): void {

@@ -9,9 +9,9 @@ import {
   GroupSecrets,
   Identity,
   PeerKeyCache,
-  RoundTrip,
   SeenNonces,
   SessionPool,
+  SharedRoundTrip,
   SystemRuntime,
 } from './internals.js';
 
@@ -97,7 +97,7 @@ export class BarePeer {
           this.signatures++;
         },
       },
-      roundTrip: new RoundTrip(),
+      roundTrip: new SharedRoundTrip(),
       onOpen: () => {},
       onMember: () => {},
       onClosed: () => {},

@@ -54,8 +54,8 @@ export interface PlayedHolder extends Pick<ContactsDeps, 'arbitration' | 'admiss
   readonly now: () => number;
   readonly onConflict?: (conflict: Conflict) => void;
   readonly onEquivocation?: (equivocation: Equivocation) => void;
-  readonly tell?: ContactsDeps['notices']['notifyLoser'];
-  readonly onClaimRefused?: ContactsDeps['registrar']['triggers']['onChallenged'];
+  readonly tell?: ContactsDeps['dispatcher']['onOutranked'];
+  readonly onClaimRefused?: ContactsDeps['dispatcher']['onChallenged'];
 }
 
 export function partsOfHolder(holder: PlayedHolder): ContactsDeps {
@@ -66,11 +66,12 @@ export function partsOfHolder(holder: PlayedHolder): ContactsDeps {
     self: { contact: own },
     arbitration,
     admission,
-    notices: { notifyLoser: holder.tell ?? (() => {}), checkEarlierProcess() {} },
     reports: { emitAndCount: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
-    registrar: {
-      triggers: { onChallenged: holder.onClaimRefused ?? (() => {}) },
-      winners: { checkDisplacement() {} },
+    dispatcher: {
+      onOutranked: holder.tell ?? (() => {}),
+      onChallenged: holder.onClaimRefused ?? (() => {}),
+      onKeyReused() {},
+      onRanked() {},
     },
   };
 }

@@ -29,7 +29,8 @@ interface Step {
 }
 
 export async function deploy(parameters: Parameters): Promise<Figure[]> {
-  const fleet = new Fleet(parameters);
+  const { hosts, kills, cut } = parameters;
+  const fleet = new Fleet({ ...parameters, processes: 2 * hosts + kills, hasFirewall: cut > 0 });
   try {
     await fleet.spawnAll();
     const steps: Step[] = [];

@@ -1,10 +1,10 @@
-// The processes of `deploy`: they join, close, are killed and are cut off while they keep their journals.
+// The processes of `deploy` and `quorum`: they join, close, are killed and are cut off while they keep their journals.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Firewall, type Side } from '../faults/firewall.js';
+import { type Cut, Firewall, type Side } from '../faults/firewall.js';
 import { chooser, shuffle } from '../lib/random.js';
 import type { Parameters } from '../owners.js';
 import { deal, namesOf } from './claims.js';
@@ -25,11 +25,18 @@ export interface Member {
   killedAt?: number;
 }
 
+export interface FleetOptions extends Pick<Parameters, 'actors' | 'rate' | 'lease' | 'seed'> {
+  /** All processes of the story. */
+  readonly processes: number;
+  readonly hasFirewall: boolean;
+  readonly quorum?: number;
+}
+
 export class Fleet {
   /** The hosts that serve, the oldest first. */
   serving: Member[] = [];
   slowestCloseMs = 0;
-  readonly #parameters: Parameters;
+  readonly #options: FleetOptions;
   readonly #names: readonly string[];
   readonly #choose: (count: number) => number;
   readonly #sides: readonly Side[];
@@ -38,17 +45,17 @@ export class Fleet {
   readonly #folder = mkdtempSync(join(tmpdir(), 'disgover-owners-'));
   #added = 0;
 
-  constructor(parameters: Parameters) {
-    const { actors, hosts, kills, cut, seed } = parameters;
-    this.#parameters = parameters;
+  constructor(options: FleetOptions) {
+    const { actors, processes, hasFirewall, seed } = options;
+    this.#options = options;
     this.#names = namesOf(actors);
     this.#choose = chooser(seed);
-    this.#sides = Array.from({ length: 2 * hosts + kills }, (_, i) => ({
+    this.#sides = Array.from({ length: processes }, (_, i) => ({
       gid: 50_000 + i,
       host: `127.0.1.${i + 1}`,
     }));
-    this.#firewall = cut > 0 ? new Firewall(this.#sides) : undefined;
-    if (cut > 0) Firewall.giveSources(this.#sides);
+    this.#firewall = hasFirewall ? new Firewall(this.#sides) : undefined;
+    if (hasFirewall) Firewall.giveSources(this.#sides);
   }
 
   get journals(): Journal[] {
@@ -77,12 +84,15 @@ export class Fleet {
 
   /** The nodes of the next processes join at once, and each starts its load. */
   async add(count: number): Promise<Member[]> {
-    const { actors, rate, lease } = this.#parameters;
+    const { actors, rate, lease, quorum } = this.#options;
     const added = this.#members.slice(this.#added, this.#added + count);
     this.#added += count;
     const start = async ({ process, journal }: Member) => {
       const seed = this.#choose(2 ** 32);
-      await process.start(this.some(SEEDS).map((member) => member.process));
+      await process.start(
+        this.some(SEEDS).map((member) => member.process),
+        quorum,
+      );
       await process.call('work', { journal, actors, rate, leaseMs: lease, seed });
     };
     await Promise.all(added.map(start));
@@ -105,16 +115,27 @@ export class Fleet {
 
   /** Cuts off the host with the most actors. Meanwhile the other hosts claim these. */
   async cutOff(ms: number): Promise<void> {
-    const firewall = this.#firewall as Firewall;
     const { victim, names } = this.serving
       .map((member) => ({ victim: member, names: runningIn(journalOf(member)) }))
       .reduce((most, one) => (one.names.length > most.names.length ? one : most));
-    const others = this.serving.filter((member) => member !== victim);
-    const sides = others.map(({ side }) => side);
-    firewall.cut([victim.side], sides);
-    firewall.cut(sides, [victim.side]);
-    await Promise.all([spread(others, 'claimAll', names), sleep(ms).then(() => firewall.heal())]);
-    if (firewall.dropped === 0) throw new Error('the firewall has dropped no packet');
+    await this.whileCutOff([victim], 'drop', ms, (others) => spread(others, 'claimAll', names));
+  }
+
+  /** Separates these hosts from the others for `ms`, and waits for the work that starts then. */
+  async whileCutOff(
+    victims: readonly Member[],
+    how: Cut,
+    ms: number,
+    work: (others: readonly Member[]) => Promise<unknown>,
+  ): Promise<void> {
+    const firewall = this.#firewall as Firewall;
+    const others = this.serving.filter((member) => !victims.includes(member));
+    const sidesOf = (members: readonly Member[]) => members.map(({ side }) => side);
+    const { dropped } = firewall;
+    firewall.cut(sidesOf(victims), sidesOf(others), how);
+    firewall.cut(sidesOf(others), sidesOf(victims), how);
+    await Promise.all([work(others), sleep(ms).then(() => firewall.heal())]);
+    if (firewall.dropped === dropped) throw new Error('the firewall has stopped no packet');
   }
 
   /** These hosts claim each name that runs nowhere. */
@@ -137,7 +158,7 @@ export class Fleet {
   }
 }
 
-function journalOf({ journal, killedAt }: Member): Journal {
+export function journalOf({ journal, killedAt }: Member): Journal {
   // The text after the last line break is empty, or is being written.
   const lines = readFileSync(journal, 'utf8').split('\n').slice(0, -1);
   return { entries: lines.map((line) => JSON.parse(line)), killedAt };

@@ -33,8 +33,12 @@ export class HostProcess {
     return host;
   }
 
-  async start(seeds: readonly HostProcess[]): Promise<void> {
-    this.contact = await this.call('start', { host: this.#host, seeds: seeds.map(({ contact }) => contact) });
+  async start(seeds: readonly HostProcess[], quorum?: number): Promise<void> {
+    this.contact = await this.call('start', {
+      host: this.#host,
+      seeds: seeds.map(({ contact }) => contact),
+      quorum,
+    });
   }
 
   call<Name extends keyof Calls>(call: Name, given: Parameters<Calls[Name]>[0]) {

@@ -1,4 +1,4 @@
-// The process of one host in `deploy` and `close`.
+// The process of one host in `deploy`, `quorum` and `close`.
 
 import { openSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -49,11 +49,20 @@ const calls = {
     loaded = await exportsOf<Package>(folder, ['', '/transports/tcp']);
   },
 
-  async start({ host, seeds }: { host: string; seeds: readonly Contact[] }) {
+  async start({
+    host,
+    seeds,
+    quorum,
+  }: {
+    host: string;
+    seeds: readonly Contact[];
+    quorum: number | undefined;
+  }) {
     node = await loaded.Disgover.start({
       transport: loaded.tcp({ host }),
       ...(seeds.length > 0 ? { seeds } : { expect: 1 }),
       replicas: REPLICAS,
+      ...(quorum !== undefined && { quorum }),
     });
     return node.contact;
   },

@@ -18,8 +18,11 @@ export function releasedBuild(folder: string): Promise<Build> {
 }
 
 export class NodesOfBuilds extends SimulatedNodes {
-  constructor(seed: number) {
+  readonly #replicas: number;
+
+  constructor(seed: number, replicas = REPLICAS) {
     super(seed, {}, { latencyMs });
+    this.#replicas = replicas;
   }
 
   /** As `start`. The seed of the simulation chooses the id. */
@@ -29,7 +32,7 @@ export class NodesOfBuilds extends SimulatedNodes {
       transport: build.memory({ network: this.network, host: name, port: 1 }),
       runtime: this.runtime,
       seeds: seeds.map(addressOf),
-      replicas: REPLICAS,
+      replicas: this.#replicas,
     });
     this.byName.set(name, node);
     return node;

@@ -1,0 +1,65 @@
+// The bytes with which a group repairs its replicas after a join, a close and a crash. It runs in virtual time.
+
+import type { Parameters } from '../owners.js';
+import type { Figure } from '../processes/figures.js';
+import { forEach, namesOf } from './claims.js';
+import { type Build, current, NodesOfBuilds, releasedBuild } from './simulated.js';
+
+const NODES = 40;
+const NAMES_OF_A_NODE = 25;
+const SETTLE_MS = 120_000;
+const COUNTED_MS = 180_000;
+const MOST_OVER_RELEASE = 1.25;
+const CHANGED = 'node-7';
+
+type Change = (nodes: NodesOfBuilds, start: (name: string) => Promise<unknown>) => Promise<unknown>;
+
+const changes: Record<string, Change> = {
+  'a join': (_, start) => start('newcomer'),
+  'a close': (nodes) => nodes.get(CHANGED).close(),
+  async 'a crash'(nodes) {
+    const { contact } = nodes.get(CHANGED);
+    nodes.network.crash(CHANGED);
+    // A quiet group would not notice the crash for many minutes.
+    await Promise.allSettled(
+      nodes.all.filter(({ id }) => id !== contact.id).map((node) => node.ping(contact)),
+    );
+  },
+};
+
+async function bytesAfter(change: Change, build: Build, replicas: number, seed: number): Promise<number> {
+  const nodes = new NodesOfBuilds(seed, replicas);
+  let bytes = 0;
+  await nodes.run(async () => {
+    await nodes.startManyOf(build, NODES);
+    for (const [host, node] of nodes.byName)
+      await forEach(namesOf(NAMES_OF_A_NODE), (name) => node.register({ name: `${name} of ${host}` }));
+    await nodes.runtime.sleep(SETTLE_MS);
+    const before = nodes.network.counts.bytes;
+    const counted = nodes.runtime.sleep(COUNTED_MS);
+    await change(nodes, (name) => nodes.startOf(build, name, ['node-0']));
+    await counted;
+    bytes = nodes.network.counts.bytes - before;
+  });
+  return bytes;
+}
+
+export async function repair({ released, seed, seeds }: Parameters): Promise<Figure[]> {
+  const earlier = released === undefined ? undefined : await releasedBuild(released);
+  const figures: Figure[] = [];
+  for (const replicas of [3, 20]) {
+    const meanKiB = async (change: Change, build: Build) => {
+      let sum = 0;
+      for (let i = 0; i < seeds; i++) sum += await bytesAfter(change, build, replicas, seed + i);
+      return sum / seeds / 1_024;
+    };
+    for (const [title, change] of Object.entries(changes)) {
+      const name = `${title}, ${replicas} replicas`;
+      const before = earlier && (await meanKiB(change, earlier));
+      if (before !== undefined) figures.push({ name: `${name}: the release`, value: before, unit: 'KiB' });
+      const gate = before === undefined ? {} : { most: MOST_OVER_RELEASE * before };
+      figures.push({ name, value: await meanKiB(change, current), unit: 'KiB', ...gate });
+    }
+  }
+  return figures;
+}
