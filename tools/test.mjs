@@ -1,5 +1,6 @@
 // `npm test` runs the quick tests in several processes, and ends with a summary.
 // With `--all`, it also runs the slow files and the tests marked `@slow`, and all tests at their full sizes.
+// With `--real-time`, it leaves out the simulations, and runs only the tests of sockets and processes.
 // `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files, including their slow tests.
 // Other options are passed to mocha.
 import { spawn, spawnSync } from 'node:child_process';
@@ -13,7 +14,8 @@ import { allFiles, needsBuild, quickFiles } from './test-files.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const mocha = join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
 const runsAll = process.argv.includes('--all');
-const options = process.argv.slice(2).filter((option) => option !== '--all');
+const simulates = !process.argv.includes('--real-time');
+const options = process.argv.slice(2).filter((option) => option !== '--all' && option !== '--real-time');
 const named = options.filter((option) => option.endsWith('.ts'));
 const hasFiles = named.length > 0;
 const cores = Math.min(availableParallelism(), 4);
@@ -81,7 +83,9 @@ const lanes = await Promise.all(
     ? [run('tests', [])]
     : [
         run('real time', ['--parallel', `--jobs=${cores + 1}`, ...filter, ...waiting]),
-        run('virtual time', ['--parallel', `--jobs=${Math.max(2, cores)}`, ...filter, ...computing], 4),
+        ...(simulates
+          ? [run('virtual time', ['--parallel', `--jobs=${Math.max(2, cores)}`, ...filter, ...computing], 4)]
+          : []),
       ],
 );
 const passed = lanes.reduce((sum, lane) => sum + lane.passed, 0);

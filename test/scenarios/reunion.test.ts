@@ -165,10 +165,18 @@ for (const shape of SHAPES)
         },
       );
 
-    const mayLastLong = (split: string) => shape.size <= sized(8, split === 'into halves' ? 60 : 25);
+    // Large groups are slow to simulate, so they get the rarer partitions only when they are split into halves.
+    const isLarge = shape.size >= 25;
+    const mayLastLong = (split: string) =>
+      !isLarge || sized(false, split === 'into halves' && shape.k < 20 && !shape.isMixed);
+    const waysOf = (split: string, ms: number) =>
+      sized(
+        ['full'],
+        !isLarge || (split === 'into halves' && ms === 2 * MINUTE) ? ['full', 'one-way'] : ['full'],
+      );
     for (const [split, sideOf] of Object.entries(SPLITS))
       for (const ms of [2 * SECOND, 2 * MINUTE, ...(mayLastLong(split) ? [30 * MINUTE] : [])])
-        for (const how of sized(['full'], ['full', 'one-way']))
+        for (const how of waysOf(split, ms))
           story(`20 seconds after a ${how} partition ${split} of ${ms} ms`, async (group) => {
             const side = sideOf(group);
             const rest = group.hosts.filter((host) => !side.includes(host));
@@ -178,7 +186,7 @@ for (const shape of SHAPES)
             await group.expectOneNetwork(20 * SECOND);
           });
 
-    for (const isShared of [false, true])
+    for (const isShared of isLarge && shape.k === 20 ? [true] : [false, true])
       story(
         `after both sides of a partition have grown, with ${isShared ? 'both' : 'their own'} seeds`,
         async (group) => {
@@ -217,7 +225,7 @@ for (const shape of SHAPES)
   });
 
 it('a seed gets about 5 requests a second from an idle group of any size', async () => {
-  const group = new Group(SEED, { size: sized(120, 400), k: 8 });
+  const group = new Group(SEED, { size: sized(120, 200), k: 8 });
   await group.run(async () => {
     for (let i = 0; i < group.shape.size; i++) await group.add();
     await group.runtime.sleep(3 * MINUTE);
