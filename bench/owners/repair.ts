@@ -22,7 +22,7 @@ const changes: Record<string, Change> = {
     nodes.network.crash(CHANGED);
     // A quiet group would not notice the crash for many minutes.
     await Promise.allSettled(
-      nodes.all.filter(({ id }) => id !== contact.id).map((node) => node.ping(contact)),
+      nodes.all.filter(({ id }) => id !== contact.id).map((node) => node.trace(contact.id)),
     );
   },
 };

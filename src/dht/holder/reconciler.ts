@@ -176,13 +176,15 @@ export class Reconciler {
     const copies = this.#holdings.copiesOf(id);
     const nodes = nodesNear(key, this.#deps, joined.length);
     const holders = holdersAmong(key, copies, nodes, this.#deps);
-    const nodesBefore = [...nodes.filter((node) => !isIn(joined, node)), ...departed];
-    const holdersBefore = holdersAmong(key, copies, nodesBefore, this.#deps);
-    const newHolders = holders.filter((node) => node !== self && !holdersBefore.includes(node));
+    // Joins must not offset departures: in a young group, a node that enters our table may have been a holder all along.
+    const holdersWithDeparted = holdersAmong(key, copies, [...nodes, ...departed], this.#deps);
+    const isNew = (node: EncodedContact) => isIn(joined, node) || !holdersWithDeparted.includes(node);
+    const newHolders = holders.filter((node) => node !== self && isNew(node));
     if (newHolders.length === 0) return [];
+    const nodesBefore = [...nodes.filter((node) => !isIn(joined, node)), ...departed];
     // A node that a newcomer has pushed out is not counted on. If we are that node, we may be the only one near the newcomer.
-    const senders = holdersBefore.filter(
-      (node) => node === self || (holders.includes(node) && !isIn(settling, node)),
+    const senders = holdersAmong(key, copies, nodesBefore, this.#deps).filter(
+      (node) => node === self || (holders.includes(node) && !isNew(node) && !isIn(settling, node)),
     );
     const senderCount = replicas.length > 1 ? SENDERS_PER_SET : 1;
     return newHolders.filter((node) => closestOf(node.key, senders, senderCount).includes(self));
