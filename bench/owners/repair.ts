@@ -12,18 +12,22 @@ const COUNTED_MS = 180_000;
 const MOST_OVER_RELEASE = 1.25;
 const CHANGED = 'node-7';
 
-type Change = (nodes: NodesOfBuilds, start: (name: string) => Promise<unknown>) => Promise<unknown>;
+interface Change {
+  /** Its bytes are not counted. */
+  before?(nodes: NodesOfBuilds): Promise<unknown>;
+  during?(nodes: NodesOfBuilds, build: Build): Promise<unknown>;
+}
 
 const changes: Record<string, Change> = {
-  'a join': (_, start) => start('newcomer'),
-  'a close': (nodes) => nodes.get(CHANGED).close(),
-  async 'a crash'(nodes) {
-    const { contact } = nodes.get(CHANGED);
-    nodes.network.crash(CHANGED);
-    // A quiet group would not notice the crash for many minutes.
-    await Promise.allSettled(
-      nodes.all.filter(({ id }) => id !== contact.id).map((node) => node.trace(contact.id)),
-    );
+  'a join': { during: (nodes, build) => nodes.startOf(build, 'newcomer', ['node-0']) },
+  'a close': { during: (nodes) => nodes.get(CHANGED).close() },
+  'a crash': {
+    // A quiet group would not notice the crash for many minutes, so all nodes look the crashed one up.
+    before(nodes) {
+      const { id } = nodes.get(CHANGED);
+      nodes.network.crash(CHANGED);
+      return Promise.allSettled(nodes.all.filter((node) => node.id !== id).map((node) => node.trace(id)));
+    },
   },
 };
 
@@ -35,9 +39,10 @@ async function bytesAfter(change: Change, build: Build, replicas: number, seed: 
     for (const [host, node] of nodes.byName)
       await forEach(namesOf(NAMES_OF_A_NODE), (name) => node.register({ name: `${name} of ${host}` }));
     await nodes.runtime.sleep(SETTLE_MS);
+    await change.before?.(nodes);
     const before = nodes.network.counts.bytes;
     const counted = nodes.runtime.sleep(COUNTED_MS);
-    await change(nodes, (name) => nodes.startOf(build, name, ['node-0']));
+    await change.during?.(nodes, build);
     await counted;
     bytes = nodes.network.counts.bytes - before;
   });
