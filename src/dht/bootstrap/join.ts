@@ -92,6 +92,8 @@ const REVISIT_MS = 1_200_000;
 /** The most polls of one seed by a node that accepts no connections. There can be very many such nodes. */
 const MAX_CLIENT_ONLY_POLLS = 6;
 
+const MAX_UNHEARD_SEEDS = 4;
+
 /** The time of an event that is not scheduled. It is later than any other time. */
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -155,6 +157,12 @@ export class Join {
       Promise.all(this.seeds.askable.map((seed) => this.#ask(seed, { isPoll: false }))),
       signal,
     );
+  }
+
+  /** Asks some of the seeds that have neither answered nor failed yet, without waiting for their turn. */
+  async askUnheardSeeds(): Promise<void> {
+    const unheard = this.seeds.askable.filter((seed) => seed.answers === 0 && !isFailing(seed));
+    await Promise.all(unheard.slice(0, MAX_UNHEARD_SEEDS).map((seed) => this.#ask(seed, { isPoll: false })));
   }
 
   /** Whether the first join still waits for a seed's response. */

@@ -103,7 +103,10 @@ export class ShareFetch {
    * Called after the lookup of this node's own id. Asks further nodes if some neighbours are joining too, and
    * waits for the replicas. Resolves to false if no node has answered.
    */
-  async finish(seeds: readonly EncodedContact[]): Promise<boolean> {
+  async finish(
+    seeds: readonly EncodedContact[],
+    moreSeeds: () => Promise<readonly EncodedContact[]>,
+  ): Promise<boolean> {
     const neighbours = this.#closestPeers(hasAnswered);
     if (neighbours.length === 0) return false;
     const joiningNeighbour = neighbours.find(({ state }) => state === 'joining');
@@ -113,6 +116,7 @@ export class ShareFetch {
       const settledNeighbour = neighbours.find(({ state }) => state === 'settled');
       if (settledNeighbour !== undefined) startNodes.push(settledNeighbour.node);
       await this.#searchForSettledNodes(startNodes);
+      if (this.settledNodes.length === 0) await this.#searchForSettledNodes(await moreSeeds());
     }
     this.#isSearchFinished = true;
     await this.#awaitTransfers();

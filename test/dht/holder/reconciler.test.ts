@@ -81,7 +81,11 @@ describe('after a change of the routing table', () => {
     ['one holder sends to a newcomer', { joined: [3] }, [3]],
     ['nobody sends to a newcomer that fetches its replicas', { fetching: [3] }, []],
     ['one holder sends to the node that replaces a lost holder', { departed: [2] }, [4]],
-    ['only the newcomer gets the copy if it replaces a lost holder', { joined: [3], departed: [2] }, [3]],
+    [
+      'a join does not hide a departure: the node that joins may be an old holder',
+      { joined: [3], departed: [2] },
+      [3, 4],
+    ],
     ['the last holder sends to both nodes that replace the others', { departed: [1, 3] }, [4, 5]],
     ['the next node takes the place of the host', { hosts: [4], departed: [2] }, [5]],
     ['a holder that is still fetching is not relied on', { departed: [2], fetching: [1] }, [4]],

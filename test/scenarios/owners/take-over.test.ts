@@ -64,6 +64,36 @@ describe('a silent host', () => {
       expect(areLost(owned)).to.deep.equal([false]);
     }));
 
+  it('gets one more dial after the wait, since the earlier probes may be stuck on a broken connection', () =>
+    amongOwners(
+      async (nodes) => {
+        const [claimant, owner] = nodes.byDistance().slice(-2) as [string, string];
+        await nodes.claim(owner);
+        nodes.network.freeze(owner);
+        nodes.runtime.setTimer(3_500, () => nodes.network.thaw(owner));
+        expect(await nodes.claim(claimant, { deadAfterMs: 3_000 })).to.include({ isMine: false });
+      },
+      { count: 5 },
+    ));
+
+  it('stays out of the lookups of a node that waits for its name', () =>
+    amongOwners(
+      async (nodes) => {
+        const [owner, claimant] = nodes.byDistance() as [string, string];
+        await nodes.claim(owner);
+        nodes.cutOff(owner);
+        const claim = nodes.claim(claimant, { deadAfterMs: 25_000 });
+        await nodes.runtime.sleep(5_000);
+        for (let i = 0; i < 70; i++) {
+          const { steps } = await nodes.get(claimant).trace({ name: `absent-${i}` });
+          expect(steps.map(({ id }) => id)).not.to.include(nodes.get(owner).id);
+          await nodes.runtime.sleep(250);
+        }
+        expect(await claim).to.include({ isMine: true });
+      },
+      { count: 5 },
+    ));
+
   it('starts with a new wait after each answer', () =>
     amongOwners(async (nodes) => {
       await nodes.claimAll('node-1', names);
