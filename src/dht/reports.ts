@@ -34,7 +34,8 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'this node does not respond at its advertised address; see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
   TOO_MANY_CONTACTS: `most holders have no room: they need more heldBytes, or the id has ${limits.partsOfContact} hosts`,
-  SET_FULL: 'its set is full, so finds lack elements of this host; raise maxEntries or maxBytes, or split it',
+  SET_FULL:
+    'its set is full, so finds lack elements of this host; split it among several names, or raise maxEntries or maxBytes if its arbiter has them',
   ID_KEY_MISMATCH: 'the id belongs to another key',
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };
@@ -158,7 +159,11 @@ export class Reports {
 
   warnOfUndeclaredSet(id: string): void {
     const detail = UNDECLARED_SET_ADVICE;
-    this.#warnOnce(new DisgoverError('UNDECLARED_SET', detail), { id, detail }, 'a set is not declared');
+    this.#warnOnce(
+      new DisgoverError('UNDECLARED_SET', detail),
+      { code: 'UNDECLARED_SET', id, detail },
+      'a set is not declared',
+    );
   }
 
   /** Reports a bug, or a plugin or hook that breaks its contract. */

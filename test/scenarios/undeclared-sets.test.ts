@@ -133,6 +133,23 @@ describe('an arbiter that picks a winner', () => {
 });
 
 describe('a full set', () => {
+  it('of a custom arbiter is reported to the hosts that its merge has no room for', () =>
+    run({ arbiter: addWorkers }, 5, async (nodes) => {
+      const told = new Set();
+      for (const [name, host] of nodes.byName) {
+        host.on('registrationRefused', ({ code }) => told.add(`${name} ${code}`));
+        await host.register(
+          { name: 'pool', data: { workers: { [name]: 'x'.repeat(900) } } },
+          { ttlMs: 30_000 },
+        );
+      }
+      await nodes.runtime.sleep(15_000);
+      const kept = workersOf(await nodes.get('node-0').find({ name: 'pool' }, { fresh: true }));
+      const dropped = [...nodes.byName.keys()].filter((name) => !kept.includes(name));
+      expect(dropped).to.have.length(2);
+      expect([...told]).to.have.members(dropped.map((name) => `${name} SET_FULL`));
+    }));
+
   for (const leases of [false, true])
     it(`is reported to exactly the hosts whose elements it lacks, ${leases ? 'with' : 'without'} leases`, () =>
       run(gSet({ path: 'workers', maxEntries: 3, leases }), 6, async (nodes) => {

@@ -2,7 +2,7 @@
 // the others, because the merge then equals that host's contact.
 
 export const UNDECLARED_SET_ADVICE =
-  'the arbiter merges contacts, so declare its sets with withSets of disgover/plugin. Otherwise a contact that includes all others counts as a winner, and its elements leave with its host';
+  'the arbiter merges contacts that it does not declare as sets. Use withSets of disgover/plugin, with a test that is true for them. Otherwise a contact that includes all others counts as a winner, and its elements leave with its host';
 
 const tests = new WeakMap<object, (value: never) => boolean | undefined>();
 

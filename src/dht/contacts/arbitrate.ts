@@ -105,13 +105,17 @@ export class Arbitration {
     return this.isLeasedSet(contact) || (mayMerge && declaredSetOf(arbiter, contact.contact) !== false);
   }
 
-  /** How many elements of one host's `part` do not fit into the set `merged`. Both must parse. */
-  countDropped(merged: EncodedContact, part: EncodedContact): number {
+  /** Whether elements of one host's `part` do not fit into the set `merged`. Both must parse. */
+  hasNoRoomFor(merged: EncodedContact, part: EncodedContact): boolean {
+    const { arbiter, isReadOnly } = this.#stateFor(part.id);
     try {
-      return this.#stateFor(part.id).arbiter.countDropped?.(merged.contact, part.contact) ?? 0;
+      if ((arbiter.countDropped?.(merged.contact, part.contact) ?? 0) > 0) return true;
+      // A custom arbiter may set no limit. Its set is then full when the merge exceeds the size of a contact.
+      if (isReadOnly || !this.mayBeSet(part)) return false;
+      return isTooLarge(encodeResult(arbiter(merged.draft(), part.draft()), part));
     } catch (cause) {
       this.#onFault(faultOf(new Refusal('ARBITER_THREW', quoteThrown(cause)), merged, part, cause));
-      return 0;
+      return false;
     }
   }
 
@@ -237,6 +241,10 @@ function encodeResult(result: unknown, candidate: EncodedContact): EncodedContac
   } catch (cause) {
     return new Refusal('ARBITER_BAD_RESULT', `its result cannot be read: ${quoteThrown(cause)}`);
   }
+}
+
+function isTooLarge(result: EncodedContact | Refusal): boolean {
+  return result instanceof Refusal && result.detail.startsWith('CONTACT_TOO_LARGE');
 }
 
 function isThenable(value: unknown): value is PromiseLike<unknown> {

@@ -13,7 +13,7 @@ const FRACTION_STEP = 2 ** -10;
 /** Steps double up to the size of the number, within these bounds. The upper one is four months in milliseconds. */
 const [LEAST_LAST_STEP, MOST_LAST_STEP] = [64, 1e10];
 /** Three collections of one of these sizes together pass any limit nearby. */
-const SIZES = [3, 5, 8, 12, 20, 32, 50, 80];
+const SIZES = [2, 3, 5, 8, 12, 20, 32, 50, 80];
 const SHARE_OF_KEYS = 0.6;
 
 /**
@@ -39,6 +39,9 @@ export function spreadSets(samples: readonly Fields[], maxCount: number): Fields
 /** Sets of three contacts in which one collection of a sample has many entries. They share some of its keys. */
 export function grownSets(samples: readonly Fields[], count: number, random: SeededRandom): Fields[][] {
   const pick = <Item>(items: readonly Item[]) => items[random.integer(items.length)] as Item;
+  // An arbiter may prune the entries that are much older than others.
+  const shifted = ({ value }: Leaf) =>
+    typeof value === 'number' ? value + pick([0, 0, 1, Math.min(Math.abs(value), MOST_LAST_STEP)]) : value;
   const all = samples.flatMap((sample) => collectionsOf(sample).map((one) => ({ ...one, sample })));
   return Array.from({ length: all.length > 0 ? count : 0 }, () => {
     const { path, value, sample } = pick(all);
@@ -48,7 +51,7 @@ export function grownSets(samples: readonly Fields[], count: number, random: See
       const own = keys.filter(() => random.fraction() < SHARE_OF_KEYS);
       const grown = Array.isArray(value)
         ? own.map((key) => mapLeaves(entries[key % entries.length], (leaf) => distinct(leaf, key, [])))
-        : Object.fromEntries(own.map((key) => [`k${key}`, pick(entries)]));
+        : Object.fromEntries(own.map((key) => [`k${key}`, mapLeaves(pick(entries), shifted)]));
       return replaced(sample, path, grown);
     });
   });

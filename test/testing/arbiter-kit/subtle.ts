@@ -69,6 +69,13 @@ export const subtle: Record<string, Case> = {
     lwwMap((map) => (Object.keys(map).length > 40 ? filtered(map, (entry) => 'value' in entry) : map)),
     maps,
   ],
+  'tombstones are dropped a day after the newest entry': [
+    lwwMap((map) => {
+      const newest = Math.max(...Object.values(map).map(({ at }) => at));
+      return filtered(map, (entry) => 'value' in entry || newest - entry.at < 86_400_000);
+    }),
+    maps,
+  ],
   'a full list takes nothing new': [
     merging('tags', (a, b) => (sorted(a, b).length > 16 ? sorted(a, []) : sorted(a, b))),
     tags,
