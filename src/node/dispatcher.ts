@@ -22,7 +22,7 @@ import type { Session } from '../net/session/session.js';
 export interface DispatcherDeps {
   readonly routing: { storedContactOf(node: EncodedContact): EncodedContact | undefined };
   readonly liveness: Liveness;
-  readonly groupSize: { onNodeAdded(): void };
+  readonly groupSize: { onNodeAdded(node: EncodedContact): void };
   readonly indirectProbes: { onFailure(): void };
   readonly reports: Reports;
   readonly contacts: Contacts;
@@ -75,7 +75,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
   onAdded(node: EncodedContact): void {
     const { reports, bootstrap, registrar, handoff } = this.#deps;
     reports.emitTableChange('nodeAdded', node);
-    this.#deps.groupSize.onNodeAdded();
+    this.#deps.groupSize.onNodeAdded(node);
     bootstrap.onNodeAdded(node);
     registrar.onNodeAdded(node);
     handoff?.onNodeAdded(node);

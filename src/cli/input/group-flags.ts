@@ -4,7 +4,8 @@
 import type { Command } from 'commander';
 import { checkArbiter } from '../../agent/config/arbiter-name.js';
 import { type KeyName, keyNames } from '../../agent/config/keys.js';
-import { keyFlag, parseCount } from './flags.js';
+import { limits } from '../../base/limits.js';
+import { keyFlag, parseCount, parseInteger } from './flags.js';
 
 export interface GroupFlags {
   readonly group?: string;
@@ -37,7 +38,7 @@ const defaults: { readonly [Name in KeyName]?: string } = {
 const parsers: { readonly [Name in KeyName]?: (text: string) => unknown } = {
   arbiter: (text) => checkArbiter('--arbiter', text),
   replicas: parseCount('--replicas'),
-  quorum: parseCount('--quorum'),
+  quorum: parseInteger('--quorum', 1, 2 * limits.contactsInReply),
 };
 
 export function addGroupFlags(command: Command): Command {

@@ -99,13 +99,18 @@ export class Notices {
     this.#queuesByHost.delete(hostKey);
   }
 
-  /** Resolves to whether the notice has left the queue. */
+  /** Resolves to whether the host has responded. */
   async #send(notice: Notice, queue: Set<Notice>): Promise<boolean> {
     // This flag is the notice: it tells the host that another contact may have superseded its own.
     const isOutranked = true;
     const answer = await this.#deps.hostChecks.ask(notice.copy, isOutranked);
     if (mayAnswerLater(answer, notice.copy)) return false;
-    notice.resolve(answer);
-    return queue.delete(notice);
+    // A host that has exited has done so for all its notices. Further ones gather during the pause.
+    const hasExited = answer.type === 'silent';
+    for (const answered of hasExited ? queue : [notice]) {
+      answered.resolve(answer);
+      queue.delete(answered);
+    }
+    return !hasExited;
   }
 }

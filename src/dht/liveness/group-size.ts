@@ -6,8 +6,13 @@
 // - Of nodes that start together with `expect`, at most one part grants or wins a claim in the first times.silentNodeMs.
 // - With `quorum`, and fewer than twice as many nodes, at most one side of a partition wins a claim or renews a lease
 //   (`claim/leases.ts`). Neither time nor a refused connection lowers the number.
+//
+// Two quorums share a node, but that node may have restarted and lost an owner's copy. So while some node is silent, and
+// could have that copy, nodes count towards a claimant's quorum only once they have had the time to fetch it.
 
 import { DisgoverError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
@@ -21,14 +26,19 @@ export interface GroupSizeDeps {
   readonly self: Pick<OwnNode, 'contact' | 'isClientOnly'>;
   readonly routing: Pick<Routing, 'size' | 'closest'>;
   readonly reports: { warn(warning: DisgoverError): void };
-  readonly liveness: Pick<Liveness, 'reachedAt'>;
+  readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes'>;
   readonly quorum: Pick<Quorum, 'ping'>;
 }
+
+/** Within this time, a new node has asked all its seeds, and the holders that it has met so have sent their copies. */
+const NEW_NODE_MS = 15_000;
 
 export class GroupSize {
   readonly #deps: GroupSizeDeps;
   /** The group may have shrunk since `expect` was chosen, so the wait for it ends at this time. */
   #formingUntil: number;
+  /** With `quorum`, when the latest nodes have entered the routing table. */
+  readonly #addedAt = new LatestMap<string, number>(limits.changesRemembered);
 
   constructor(deps: GroupSizeDeps) {
     const { expected = 1, runtime } = deps.options;
@@ -45,13 +55,15 @@ export class GroupSize {
     this.#formingUntil = Number.NEGATIVE_INFINITY;
   }
 
-  onNodeAdded(): void {
+  onNodeAdded(node: EncodedContact): void {
     const { options, routing, reports } = this.#deps;
     const { expected = 1, quorum, k } = options;
     const seen = routing.size + this.#selfCount;
     // A routing table never lists a large group in full, hence the limit of k.
     if (seen > expected / 2 || seen >= k) this.onFormedPeer();
-    if (quorum === undefined || seen < 2 * quorum) return;
+    if (quorum === undefined) return;
+    this.#addedAt.set(node.id, options.runtime.now());
+    if (seen < 2 * quorum) return;
     const detail = `the group has twice as many nodes as quorum: ${quorum}, so both sides of a partition could own a name`;
     reports.warn(new DisgoverError('QUORUM_TOO_SMALL', detail));
   }
@@ -61,7 +73,10 @@ export class GroupSize {
     const { options, self, routing, liveness, quorum } = this.#deps;
     if (options.quorum === undefined) return true;
     const needed = options.quorum - this.#selfCount;
-    const nodes = routing.closest(self.contact.key, 2 * options.quorum);
+    const newSince =
+      liveness.recentlySilentNodes().length > 0 ? options.runtime.now() - NEW_NODE_MS : Infinity;
+    const isNew = ({ id }: EncodedContact) => (this.#addedAt.get(id) ?? -Infinity) > newSince;
+    const nodes = routing.closest(self.contact.key, 2 * options.quorum).filter((node) => !isNew(node));
     const since = options.runtime.now() - RECENT_RESPONSE_MS;
     const isReached = (node: EncodedContact) => liveness.reachedAt(node) >= since;
     const isEnough = () => nodes.filter(isReached).length >= needed;

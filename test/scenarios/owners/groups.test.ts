@@ -121,6 +121,22 @@ describe('`quorum`', () => {
       { count: 5, quorum: 3 },
     ));
 
+  it('keeps one owner when the only node that reaches both sides restarts', () =>
+    amongOwners(
+      async (nodes) => {
+        nodes.network.partition(nodes.range(0, 2), nodes.range(3, 5));
+        const owner = await nodes.claim('node-0', LEASE);
+        await nodes.runtime.sleep(12_000);
+        const standbys = nodes.range(3, 5).map((host) => standBy(nodes, host, owner));
+        await nodes.runtime.sleep(8_000);
+        await nodes.take('node-2').close();
+        await nodes.start('node-2', ['node-3', 'node-4', 'node-1']);
+        await nodes.runtime.sleep(40_000);
+        expect(standbys.filter(({ hasOverlapped }) => hasOverlapped)).to.deep.equal([]);
+      },
+      { count: 5, quorum: 3, replicas: 20 },
+    ));
+
   it('keeps one owner behind a firewall that rejects connections', () => {
     const nodes = new OwnerNodes(1, { quorum: 3 });
     const isInside = (host: string) => host === 'node-0' || host === 'node-1';
