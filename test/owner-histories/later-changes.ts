@@ -5,11 +5,13 @@ import { claim, passivate } from './calls.js';
 import { absenteesOf, beginAbsence, listenersOf, takeOver } from './changes.js';
 import { type LaterChange, names } from './history.js';
 import { type Action, claimAll, slotsOf, some } from './operations.js';
-import { type Scene, urlOf } from './scene.js';
+import { type Machine, type Scene, urlOf } from './scene.js';
 
 /** Longer than an unresponsive node counts. */
 const BROKEN_MS = 45_000;
 const LATE_NETWORK_MS = 4_000;
+const TURNS_MS = 10_000;
+const MOST_SHARE_OF_TURNS = 0.8;
 
 /** All nodes start at once, each reachable only after a while, and claim the same names. */
 export async function startTogether(scene: Scene, choose: Choose): Promise<void> {
@@ -31,6 +33,30 @@ export async function startTogether(scene: Scene, choose: Choose): Promise<void>
     );
   });
   await Promise.all(starts);
+}
+
+/** Up to four hosts whose calls nothing should delay. A signed name belongs to one key, so such groups have none. */
+function healthyHostsOf(scene: Scene, choose: Choose): readonly Machine[] {
+  const isCalm = scene.model.isQuiet() && scene.history.arbiter !== 'signed';
+  return isCalm ? some(choose, listenersOf(scene.undisturbed), 4) : [];
+}
+
+/** The hosts wait for one short job, again and again. The model does not follow its name. */
+async function shareJob(scene: Scene, hosts: readonly Machine[]): Promise<void> {
+  const until = scene.now + TURNS_MS;
+  const turnsOf = async ({ node }: Machine) => {
+    let turns = 0;
+    while (scene.now < until) {
+      const { release } = await node.claim({ name: 'short job' }, { wait: true, leaseMs: 5_000 });
+      if (scene.now < until) turns++;
+      await scene.runtime.sleep(50).then(release);
+    }
+    return turns;
+  };
+  const turns = await Promise.all(hosts.map(turnsOf));
+  const sum = turns.reduce((all, count) => all + count);
+  if (Math.max(...turns) > MOST_SHARE_OF_TURNS * sum)
+    scene.fail('one host takes all turns', hosts[0], `${turns}`);
 }
 
 export const laterChanges: Record<LaterChange, Action> = {
@@ -107,6 +133,8 @@ export const laterChanges: Record<LaterChange, Action> = {
   /** Several hosts claim one name and release it again, as fast as they can. */
   'quick turns'(scene, choose) {
     const [name, hosts] = [choose(names), some(choose, scene.callers, 4)];
+    const waiters = healthyHostsOf(scene, choose);
+    if (waiters.length >= 3) scene.during(() => shareJob(scene, waiters));
     scene.note(undefined, `nodes ${slotsOf(hosts)} take turns with ${name}`);
     for (const actor of scene.actors)
       if (actor.claim.name === name) scene.call(actor.machine, () => passivate(scene, actor));
