@@ -16,6 +16,8 @@ import type { Reports } from './reports.js';
 export const HOST_PREFIX = '.host/';
 /** After this time the nodes are asked again, so that new hosts get actors, too. */
 const SURVEY_MS = 5_000;
+/** The first host to answer may begin to drain, and a stall of this process can make all answers late. */
+const MAX_SURVEYS = 2;
 
 interface Survey {
   readonly at: number;
@@ -54,7 +56,7 @@ export class OtherHosts {
   }
 
   /** A random host that has just confirmed its offer. @throws DisgoverError `ERR_NO_ENDPOINT`. */
-  async pick(): Promise<Contact> {
+  async pick(surveysLeft = MAX_SURVEYS): Promise<Contact> {
     const { runtime } = this.#node;
     const last = this.#survey;
     const isCurrent = last?.firstAnswer || (last?.hosts.size && runtime.now() - last.at < SURVEY_MS);
@@ -64,7 +66,8 @@ export class OtherHosts {
       if (await this.#node.ping(host).catch(() => undefined)) return host;
       hosts.delete(host);
     }
-    if (firstAnswer === undefined) return this.pick();
+    if (firstAnswer === undefined) return this.pick(surveysLeft);
+    if (surveysLeft > 1) return this.pick(surveysLeft - 1);
     const detail = `this host is draining or full, and no other takes actors of ${quote(this.#prefix)}`;
     throw new DisgoverError('NO_ENDPOINT', detail);
   }
