@@ -50,7 +50,7 @@ import { ShareSender } from './share-sender.js';
 /** Some of these are still undefined while `Handoff` is constructed, because `Engine` creates them later. */
 export interface HandoffDeps extends ReconcilerDeps, SetCompletionDeps, ShareDeps, DepartureDeps {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
-  readonly pool: Pick<SessionPool, 'get' | 'msSinceFrameOf'>;
+  readonly pool: Pick<SessionPool, 'get' | 'open' | 'msSinceFrameOf'>;
   readonly holder: Pick<Holder, 'hasQueuedAnnounce'>;
 }
 
@@ -248,11 +248,20 @@ export class Handoff {
 
   #nodesToContactBeforeClose(mustWithdraw: boolean): readonly EncodedContact[] {
     const { routing, self, pool } = this.#deps;
-    return routing.closest(self.contact.key, routing.size).filter((node, rank) => {
+    const listed = routing.closest(self.contact.key, routing.size).filter((node, rank) => {
       // A connected node learns of the close anyway. It needs a request only to drop our registrations.
       const isConnected = pool.get(node) !== undefined;
       return isConnected ? mustWithdraw : rank < NEIGHBOURS_TO_NOTIFY;
     });
+    if (!mustWithdraw) return listed;
+    // A newcomer may have fetched and confirmed our contacts before we have verified its address.
+    const peers = [...pool.open()].flatMap(({ peer, isGuest, isVisit }) =>
+      isGuest || isVisit ? [] : (peer as EncodedContact),
+    );
+    return [
+      ...listed,
+      ...peers.filter((peer) => self.canDial(peer) && routing.storedContactOf(peer) === undefined),
+    ];
   }
 
   /**
