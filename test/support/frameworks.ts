@@ -17,6 +17,7 @@ import helmet from 'helmet';
 import { Hono } from 'hono';
 import Koa from 'koa';
 import mount from 'koa-mount';
+import type { Server } from 'socket.io';
 import { io } from 'socket.io-client';
 import { type Actors, actors } from '../../src/actors/index.js';
 import { ActorSite, type Application, type Place } from './actor-site.js';
@@ -146,6 +147,7 @@ const withHono = counting(async (counters, onMiddleware) => {
 /** The guide's recipe. Two members of each room, one of which only polls, must hear each other. */
 async function withSocketIo(hosts: number): Promise<Outcome> {
   const members: ReturnType<typeof io>[] = [];
+  const engines: Server['engine'][] = [];
   const clientOf = (site: ActorSite, room: string) => {
     const [speaker, listener] = [['polling', 'websocket'], ['polling']].map((transports) => {
       const options = { transports, retries: 100, ackTimeout: 1_000, reconnectionDelay: 20, forceNew: true };
@@ -168,11 +170,25 @@ async function withSocketIo(hosts: number): Promise<Outcome> {
       }
     };
   };
-  const application: Application = (place) => runRecipe('actors-socket-io', place, 'rooms');
+  const application: Application = async (place) => {
+    const host = await runRecipe<{ rooms: Actors<unknown>; io: Server }>(
+      'actors-socket-io',
+      place,
+      '{ rooms, io }',
+    );
+    const { engine } = host.io;
+    // Socket.IO would wait 30 s for the next poll of a client that has moved on, and keep the process alive.
+    engine.prependListener('connection', ({ transport }) =>
+      Object.assign(transport, { closeTimeout: 1_000 }),
+    );
+    engines.push(engine);
+    return host.rooms;
+  };
   try {
     return await deploy(application, hosts, (site) => NAMES.map((name) => clientOf(site, name)));
   } finally {
     for (const member of members) member.close();
+    for (const engine of engines) engine.close();
   }
 }
 
