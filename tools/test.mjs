@@ -1,5 +1,6 @@
 // `npm test` runs the quick tests in several processes, and ends with a summary.
 // With `--all`, it also runs the slow files and the tests marked `@slow`, and all tests at their full sizes.
+// With `--small-simulations`, only the tests of sockets and processes get their full sizes.
 // With `--real-time`, it leaves out the simulations, and runs only the tests of sockets and processes.
 // `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files, including their slow tests.
 // Other options are passed to mocha.
@@ -15,7 +16,9 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const mocha = join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
 const runsAll = process.argv.includes('--all');
 const simulates = !process.argv.includes('--real-time');
-const options = process.argv.slice(2).filter((option) => option !== '--all' && option !== '--real-time');
+const keepsSimulationsSmall = process.argv.includes('--small-simulations');
+const OWN_OPTIONS = ['--all', '--real-time', '--small-simulations'];
+const options = process.argv.slice(2).filter((option) => !OWN_OPTIONS.includes(option));
 const named = options.filter((option) => option.endsWith('.ts'));
 const hasFiles = named.length > 0;
 const cores = Math.min(availableParallelism(), 4);
@@ -57,9 +60,10 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 /** Runs mocha, and resolves to its results. A higher `niceness` leaves the processors to the other lane. */
 async function run(lane, args, niceness) {
   const path = join(folder, `${lane}.json`);
+  const size = lane === 'virtual time' && keepsSimulationsSmall ? { DISGOVER_TEST_FULL: undefined } : {};
   const child = spawn(process.execPath, [mocha, ...args, ...options], {
     cwd: root,
-    env: { ...process.env, DISGOVER_TEST_LANE: lane, DISGOVER_TEST_RESULTS: path },
+    env: { ...process.env, ...size, DISGOVER_TEST_LANE: lane, DISGOVER_TEST_RESULTS: path },
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   children.push(child);
