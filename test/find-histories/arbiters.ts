@@ -2,6 +2,7 @@
 
 import { byPrefix, type RuleOptions } from '../../arbiters/by-prefix.js';
 import type { ArbiterFunction, Contact, DisgoverOptions } from '../../src/index.js';
+import { canonicalText } from '../../src/plugin.js';
 import { type Build, current } from './build.js';
 import type { Rule } from './model.js';
 
@@ -69,6 +70,24 @@ const addWorkers: ArbiterFunction = (a, b) => {
   return { id: a.id, data: a.data } as Contact;
 };
 
+/** Keeps the other fields of one input, so the result equals that input once it has all workers. */
+const addWorkersToGreater: ArbiterFunction = (a, b) => {
+  if (dataOf(a).workers === undefined || dataOf(b).workers === undefined) return addWorkers(a, b);
+  const textOf = (contact: Contact | undefined) => canonicalText({ ...contact, data: null });
+  const greater = textOf(a) > textOf(b) ? a : b;
+  return { ...greater, data: { workers: { ...dataOf(a).workers, ...dataOf(b).workers } } } as Contact;
+};
+const customSet = (arbiter: ArbiterFunction): Kit => ({
+  ...set('set', () => ({ arbiter })),
+  isCustom: true,
+  fieldsOf: (value) => workersOf([value]),
+  valuesOf: (contact) => Object.keys(dataOf(contact).workers ?? {}).map(Number),
+});
+
+export const workersOf = (values: readonly number[]) => ({
+  data: { workers: Object.fromEntries(values.map((value) => [value, true])) },
+});
+
 export const kits = {
   'vector-clock': versioned('vectorClock', ({ vectorClock }) => vectorClock()),
   'last-write-wins': versioned('timestamp', ({ lastWriteWins }) => lastWriteWins()),
@@ -99,15 +118,11 @@ export const kits = {
     fieldsOf: (value) => ({ data: { pool: { members: [value] } } }),
     valuesOf: (contact) => dataOf(contact).pool?.members ?? [],
   },
-  'custom set': {
-    ...set('set', () => ({ arbiter: addWorkers })),
-    isCustom: true,
-    fieldsOf: (value) => ({ data: { workers: { [value]: true } } }),
-    valuesOf: (contact) => Object.keys(dataOf(contact).workers ?? {}).map(Number),
-  },
+  'custom set': customSet(addWorkers),
   composed: set('set', ({ compose, lastWriteWins, union }) =>
     compose({ rest: lastWriteWins(), fields: { 'data.members': union() } }),
   ),
+  'covering set': customSet(addWorkersToGreater),
 } satisfies Record<string, Kit>;
 
 /** Gives only these names to the arbiter of `options`. Names under `signed/` are signed. */
@@ -120,7 +135,8 @@ export type ArbiterName = keyof typeof kits;
 
 /** Seeds take turns. The default arbiter, and priorities with their standbys, come more often. */
 export const arbiterNames = [
-  ...Object.keys(kits),
+  // Only the histories of merges have the hosts that this arbiter is about.
+  ...Object.keys(kits).filter((name) => name !== 'covering set'),
   'vector-clock',
   'priority',
   'vector-clock',

@@ -8,7 +8,7 @@ import { type ArbiterName, arbiterNames } from './arbiters.js';
 const operations = { register: 6, change: 3, move: 3, race: 2, unregister: 4, unreachable: 2 };
 const faults = { kill: 4, close: 4, restart: 9, join: 3, pause: 4, cut: 8, loss: 2, replace: 1, resize: 2 };
 
-export type Operation = keyof typeof operations;
+export type Operation = keyof typeof operations | 'crowd' | 'cover';
 export type DirectoryOperation = 'claim' | 'watch';
 export type Fault = keyof typeof faults;
 
@@ -99,13 +99,22 @@ function mergingHistoryOf(seed: number): History {
   const [nodes, k] = choose(weighted({ '8 4': 2, '25 4': 1, '25 20': 3, '50 20': 1 }))
     .split(' ')
     .map(Number) as [number, number];
-  const kinds = weighted({ race: 4, register: 3, change: 1, unregister: 1, close: 3, join: 1 });
+  const kinds = weighted({
+    race: 4,
+    register: 2,
+    crowd: 1,
+    cover: 2,
+    change: 1,
+    unregister: 1,
+    close: 3,
+    join: 1,
+  });
   const round = () => [
     ...Array.from({ length: 10 }, () => ({ kind: choose(kinds), waitMs: choose([5_000, 12_000, 36_000]) })),
     { kind: 'settle' as const, waitMs: 0 },
   ];
   return {
-    ...{ seed, nodes, k, arbiter: 'custom set', seeds: 2 },
+    ...{ seed, nodes, k, arbiter: seed % 2 === 0 ? 'covering set' : 'custom set', seeds: 2 },
     ...{ isMixed: false, hasDialOnly: false, hasKeys: false, hasBulk: false },
     steps: [...round(), ...round()].map((step, index) => ({ index, ...step, seed: 1_000 * seed + index })),
   };

@@ -2,9 +2,10 @@
 
 import type { GivenContact } from '../../src/index.js';
 import type { Choose } from '../histories/history.js';
+import { workersOf } from './arbiters.js';
 import { checkRegistered, checkRejection, find } from './checks.js';
 import { BULK, names, type Operation } from './history.js';
-import { type Entry, isSet } from './model.js';
+import { type Entry, isSet, SLACK_MS } from './model.js';
 import type { Registration, Scene } from './scene.js';
 import type { Machine } from './world.js';
 
@@ -20,20 +21,30 @@ export function end(scene: Scene, entry: Entry): void {
   scene.wroteAt = scene.now;
 }
 
-/** Returns the call, so that its choices are made at the step even if it starts later. */
-export function registering(scene: Scene, choose: Choose, name: string): (host: Machine) => Promise<void> {
+/**
+ * Returns the call, so that its choices are made at the step even if it starts later.
+ *
+ * @param copied Other hosts' members of a custom set, which the host registers as its own.
+ */
+export function registering(
+  scene: Scene,
+  choose: Choose,
+  name: string,
+  copied: readonly number[] = [],
+): (host: Machine) => Promise<void> {
   const { kit } = scene;
   const value = scene.newValue(choose(numbers));
   const rank = kit.isVersioned || isSet(kit.rule) ? 0 : choose([0, 1, 1, 2, 3]);
   const ttlMs = choose([10_000, 30_000, ...Array<number>(8).fill(HOUR_MS)]);
-  const given = { name, ...kit.fieldsOf(value, rank) } as GivenContact;
+  const fields = copied.length > 0 ? workersOf([...copied, value]) : kit.fieldsOf(value, rank);
+  const given = { name, ...fields } as GivenContact;
 
   async function register(host: Machine): Promise<void> {
     const known = scene.registrationOf(host, name);
     if (known?.isBusy || known?.isClaim || host.stoppedAt <= scene.now || host.process.isPaused) return;
     const from = scene.now;
     const old = known?.entry;
-    const values = old !== undefined && kit.rule === 'set' ? [...old.values, value] : [value];
+    const values = old !== undefined && kit.rule === 'set' ? [...old.values, ...copied, value] : [value];
     const never = { sureAt: Infinity, endingAt: Infinity, endedAt: Infinity, calledAt: Infinity };
     const next = { host, values, rank, ttlMs, from, ...never };
     // The arbiter also decides between a process's registration and its next one.
@@ -129,6 +140,33 @@ export const operations: Record<Operation, Action> = {
     const name = choose(names);
     for (const host of new Set(Array.from({ length: choose([2, 2, 3]) }, () => choose(scene.world.running))))
       if (host !== undefined) void registering(scene, choose, name)(host);
+  },
+
+  /** Many hosts add to one set, so that a find meets hosts before it meets holders. */
+  crowd(scene, choose) {
+    const name = choose(names);
+    for (const host of new Set(Array.from({ length: 8 }, () => choose(scene.world.running))))
+      if (host !== undefined) void registering(scene, choose, name)(host);
+  },
+
+  /** One of the hosts of a set that has merged registers all of its members, and one more. Then it may leave. */
+  cover(scene, choose) {
+    const settled = idle(scene).filter(({ entry }) => entry.sureAt < scene.now - SLACK_MS);
+    const own = choose(
+      settled.filter((one) => settled.some((other) => other !== one && other.name === one.name)),
+    );
+    if (own === undefined) return;
+    const { name, host } = own;
+    const members = scene.entriesOf(name).flatMap(({ values }) => values);
+    const [register, isLeaving] = [
+      registering(scene, choose, name, [...new Set(members)]),
+      choose([true, false]),
+    ];
+    scene.during(async () => {
+      await register(host);
+      await scene.world.runtime.sleep(2 * SLACK_MS);
+      if (isLeaving) await unregister(scene, own, false);
+    });
   },
 
   unregister(scene, choose) {

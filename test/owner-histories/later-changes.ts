@@ -10,6 +10,8 @@ import { type Machine, type Scene, urlOf } from './scene.js';
 /** Longer than an unresponsive node counts. */
 const BROKEN_MS = 45_000;
 const LATE_NETWORK_MS = 4_000;
+const DEAD_AFTER_MS = 5_000;
+const SLOW_MS = 20_000;
 const TURNS_MS = 10_000;
 const MOST_SHARE_OF_TURNS = 0.8;
 
@@ -57,6 +59,19 @@ async function shareJob(scene: Scene, hosts: readonly Machine[]): Promise<void> 
   const sum = turns.reduce((all, count) => all + count);
   if (Math.max(...turns) > MOST_SHARE_OF_TURNS * sum)
     scene.fail('one host takes all turns', hosts[0], `${turns}`);
+}
+
+/** Healthy hosts claim new names. A slow node must cost them less than a dead one. The model does not follow these names. */
+async function claimBesideSlowNode(scene: Scene, hosts: readonly Machine[]): Promise<void> {
+  const until = scene.now + SLOW_MS - 5_000;
+  for (let turn = 0; scene.now < until; turn++) {
+    const [from, host] = [scene.now, hosts[turn % hosts.length] as Machine];
+    const claim = await host.node.claim({ name: `at ${from}` }, { leaseMs: 5_000 }).catch(() => undefined);
+    if (scene.now - from > DEAD_AFTER_MS)
+      scene.fail('a slow node delays the others', host, `its claim takes ${scene.now - from} ms`);
+    claim?.release().catch(() => {});
+    await scene.runtime.sleep(500);
+  }
 }
 
 export const laterChanges: Record<LaterChange, Action> = {
@@ -114,20 +129,22 @@ export const laterChanges: Record<LaterChange, Action> = {
   },
 
   /** One node has round trips of 2 s. It claims names, too. */
-  'slow node'(scene, choose) {
+  async 'slow node'(scene, choose) {
     const [machine] = absenteesOf(scene, choose, 1);
     if (machine === undefined) return;
     scene.note(machine, 'is slow for 20 s');
+    const healthy = healthyHostsOf(scene, choose).filter((one) => one !== machine);
     const end = beginAbsence(scene, [machine], 'slow');
     scene.slowAddress = machine.address;
     claimAll(scene, choose, machine, some(choose, names, 3));
     takeOver(scene, choose, [machine]);
     scene.during(async () => {
-      await scene.runtime.sleep(20_000);
+      await scene.runtime.sleep(SLOW_MS);
       scene.slowAddress = undefined;
       await scene.runtime.sleep(1_000);
       end();
     });
+    if (healthy.length >= 3) await claimBesideSlowNode(scene, healthy);
   },
 
   /** Several hosts claim one name and release it again, as fast as they can. */

@@ -6,7 +6,7 @@ import { isOwner } from './facts.js';
 import { lateNames, names, type Operation } from './history.js';
 import type { Machine, Scene } from './scene.js';
 
-export type Action = (scene: Scene, choose: Choose) => void;
+export type Action = (scene: Scene, choose: Choose) => unknown;
 
 /** The calls between two steps. */
 const LOAD_CALLS = 12;

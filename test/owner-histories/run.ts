@@ -62,7 +62,8 @@ async function play(scene: Scene, until: string | undefined): Promise<void> {
   for (const step of steps) {
     const choose = chooser(step.seed);
     scene.trace(undefined, `step ${step.index}: ${step.kind}`);
-    actions[step.kind](scene, choose);
+    const running = actions[step.kind](scene, choose);
+    if (running instanceof Promise) await running;
     await load(scene, choose, step.waitMs);
     if (until !== undefined && scene.failures.has(until)) return;
   }
