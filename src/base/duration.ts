@@ -1,8 +1,8 @@
-// Parses durations such as `500ms`, `10s`, `1m30s` and `1h`.
+// Parses durations such as `500ms`, `1.5s`, `1m30s` and `1h`.
 
 import { DisgoverError, quote } from './errors.js';
 
-const PARTS = /^(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
+const PARTS = /^(?:([\d.]+)h)?(?:([\d.]+)m)?(?:([\d.]+)s)?(?:([\d.]+)ms)?$/;
 const MAX_MS = 2 ** 31 - 1;
 const MIN_BARE_MS = 100;
 
@@ -25,8 +25,8 @@ export function parseAge(text: string): number {
   return /^0(ms|s|m|h)?$/.test(text) ? 0 : parseDuration(text);
 }
 
-/** The milliseconds of whole numbers with units, the largest first. 0 for any other text. */
+/** The milliseconds of numbers with units, the largest first. 0 for any other text. */
 export function msOfUnits(text: string): number {
   const [, h = 0, m = 0, s = 0, ms = 0] = PARTS.exec(text) ?? [];
-  return ((Number(h) * 60 + Number(m)) * 60 + Number(s)) * 1_000 + Number(ms);
+  return Math.round(((Number(h) * 60 + Number(m)) * 60 + Number(s)) * 1_000 + Number(ms)) || 0;
 }

@@ -26,7 +26,25 @@ describe('parseDuration', () => {
     }
   });
 
-  for (const text of ['', '0', '0s', '-1', '1.5s', '1y', ' 1', '0x10', '1e3', '2147483648', '597h']) {
+  it('reads fractions of a unit', () => {
+    expect(['1.5s', '0.25h', '1m0.5s'].map(parseDuration)).to.deep.equal([1_500, 900_000, 60_500]);
+  });
+
+  for (const text of [
+    '',
+    '0',
+    '0s',
+    '-1',
+    '1.5',
+    '1.2.3s',
+    '0.1ms',
+    '1y',
+    ' 1',
+    '0x10',
+    '1e3',
+    '2147483648',
+    '597h',
+  ]) {
     it(`refuses ${JSON.stringify(text)}`, () => {
       expectThrowsCode(() => parseDuration(text), 'ERR_BAD_DURATION');
     });

@@ -1,9 +1,10 @@
 // Finds the files that restore an agent, from its configuration.
 
 import { existsSync } from 'node:fs';
-import { access, constants, realpath, stat } from 'node:fs/promises';
+import { access, constants, readFile, realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
+import { decodeText } from '../../io/files/decode-text.js';
 import { reasonOf } from '../../io/files/read-file.js';
 import { withoutSecret } from '../../io/files/read-secret-file.js';
 import { readConfigFiles } from '../config/config-file.js';
@@ -24,7 +25,7 @@ export interface BackupPlan {
 
 /** @throws ConfigurationError; DisgoverError `ERR_BAD_OPTION`, `ERR_FILE_NOT_FOUND`, `ERR_FILE_UNREADABLE`. */
 export async function planBackup(given: Sources): Promise<BackupPlan> {
-  const { files: configs } = await readConfigFiles(given);
+  const { files: configs, notes } = await readConfigFiles(given);
   const { settings, problems } = readSettings({ ...given, files: configs });
   const [first, ...others] = problems;
   if (first !== undefined) throw new ConfigurationError([first, ...others]);
@@ -57,12 +58,11 @@ export async function planBackup(given: Sources): Promise<BackupPlan> {
   for (const [name, path] of Object.entries(originals))
     await checkReadable(path, name === 'secret' || name === 'tokens');
   const files = await named(originals, folder);
-  const notes: string[] = [];
   if (control.startsWith('etcd'))
     notes.push('the control log is in etcd: save it with "etcdctl snapshot save"');
-  for (const path of [originals.secret, originals.tokens])
-    if (path !== undefined && (await stat(path)).size === 0)
-      notes.push(`${quote(path, 256)} is empty: an agent cannot start with it`);
+  for (const { original, isDatabase } of files)
+    if (!isDatabase && !original.endsWith('.toml') && (await isBlank(original)))
+      notes.push(`${quote(original, 256)} is empty: an agent cannot start with it`);
   if (given.environment.DISGOVER_SECRET) notes.push('DISGOVER_SECRET is not in the backup');
   return { files, notes };
 }
@@ -89,6 +89,12 @@ async function pathIn(folder: string, file: string): Promise<string | undefined>
   const real = join(await realpath(dirname(file)), basename(file));
   const paths = [relative(folder, file), relative(await realpath(folder), real)];
   return paths.find((path) => path.split(sep)[0] !== '..' && !isAbsolute(path));
+}
+
+/** Whether the file has only blanks and comments, or the zeros that a crash can leave. */
+async function isBlank(path: string): Promise<boolean> {
+  const { text } = decodeText(await readFile(path));
+  return text.replace(/^\s*#.*|\0/gm, '').trim() === '';
 }
 
 async function checkReadable(path: string, mayBeSecret: boolean): Promise<void> {

@@ -9,7 +9,7 @@ import { endpointOf } from '../../resolve/endpoint.js';
 import { type Check, fields, PROBED_KINDS, readChecks } from '../registry/check.js';
 import { checkService, type DeclaredService } from '../registry/declared.js';
 import { snakeCase } from './keys.js';
-import { integer, type Kind, readValue, text, type Where } from './kinds.js';
+import { boolean, integer, type Kind, readValue, text, type Where } from './kinds.js';
 import { type Place, type Problem, textOfPlace } from './problem.js';
 
 export interface PlacedService {
@@ -61,9 +61,22 @@ const TIMES = ['ttl', 'interval', 'timeout', 'endAfterCritical'];
 const ofCheck = Object.fromEntries(
   [...PROBED_KINDS, ...Object.keys(fields)].map((name): [string, Read] => [
     snakeCase(name),
-    TIMES.includes(name) ? seconds : asJson,
+    TIMES.includes(name) ? seconds : fieldOfCheck(name),
   ]),
 );
+
+export const serviceKeys = Object.keys(ofService);
+export const checkKeys = Object.keys(ofCheck);
+
+/** A variable gives a string, also for a field that takes a number or a Boolean. */
+function fieldOfCheck(name: string): Read {
+  const { accepts } = Object(Reflect.get(fields, name)) as { accepts?: (value: unknown) => boolean };
+  return (value, { isExpanded }) => {
+    if (!isExpanded || typeof value !== 'string' || accepts === undefined) return asJson(value);
+    const readings = [value, /^\d+$/.test(value) ? Number(value) : value, boolean.ofText?.(value)];
+    return readings.find(accepts) ?? readings[1];
+  };
+}
 
 /** Adds each mistake to `problems`. `taken` has the place of each id so far, in all files. */
 export function readServices(

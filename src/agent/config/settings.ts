@@ -10,6 +10,7 @@ import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../../sources/source-
 import { type Environment, expand } from './expand.js';
 import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';
 import { credentialPath, parsePairs, readValue, type Where } from './kinds.js';
+import { misplacedKeys } from './misplaced-keys.js';
 import { type Place, type Problem, textOfPlace } from './problem.js';
 import { type PlacedService, readServices } from './services.js';
 import { parseToml } from './toml.js';
@@ -74,6 +75,7 @@ class Reader implements ReadSettings {
     for (const { fault, line } of faults)
       this.problems.push({ fault, place: { name: '', file: path, line } });
     const lines = linesOfToml(readable);
+    this.notes.push(...misplacedKeys(path, readable, lines));
     const placeOf = (name: string): Place => {
       const line = lines.get(name) ?? lines.get(name.replace(/\[.*/, ''));
       return { name, file: path, ...(line !== undefined && { line }) };

@@ -6,7 +6,8 @@ import { type Configuration, configure, type Sources } from '../../agent/config/
 import { exampleOfConfiguration } from '../../agent/config/example.js';
 import { settingsInEffect, textOfSetting } from '../../agent/config/in-effect.js';
 import { keyNames } from '../../agent/config/keys.js';
-import { changesForLater, checkProtection } from '../../agent/config/reload.js';
+import { checkReload, checkStart, saveProtections } from '../../agent/config/protections.js';
+import { changesForLater } from '../../agent/config/reload.js';
 import { type Agent, startAgent } from '../../agent/index.js';
 import { warningsOf } from '../../agent/warnings.js';
 import { endpoint } from '../../base/address/host.js';
@@ -63,6 +64,7 @@ export function define(command: Command, context: Context): void {
     if (given.print && !given.check) throw new DisgoverError('BAD_OPTION', '--print needs --check');
     const sources = sourcesOf(given, keyNames);
     const configuration = await configure(sources, { isRunning: given.check === true && 'perhaps' });
+    if (sources.folder !== undefined) await checkStart(configuration, sources.folder.path);
     if (!given.check) return run(configuration, sources, context);
     for (const note of configuration.notes) context.output.notice(note);
     const settings = given.print ? settingsInEffect(configuration) : undefined;
@@ -93,6 +95,7 @@ async function run(
     // The agent logs a reload that fails.
     handleHangUp(() => void starting.then(({ reloads }) => reloads.run()).catch(() => {}));
     agent = await starting;
+    await rememberProtections(configuration, sources, options.dataDir, log);
     // Set after the start, which it would slow down.
     setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
     log.watch(agent, settings.expect);
@@ -131,6 +134,18 @@ async function waitToStart(maxMs: number, log: AgentLog, interruption: AbortSign
   await sleep(runtime, ms, interruption);
 }
 
+async function rememberProtections(
+  configuration: Configuration,
+  { folder }: Sources,
+  dataDir: string | undefined,
+  log: AgentLog,
+): Promise<void> {
+  if (folder === undefined || dataDir === undefined) return;
+  await saveProtections(configuration, folder.path, dataDir).catch(({ message }) =>
+    log.warn(`the next start cannot notice an emptied configuration file: ${message}`),
+  );
+}
+
 /** `first`: the configuration of the start. The result throws as `configure` and `agent.reload`. */
 function reloader(
   first: Configuration,
@@ -140,9 +155,10 @@ function reloader(
   let inEffect = first;
   return async (agent) => {
     const after = await configure(sources, { isRunning: true });
-    const opened = checkProtection(inEffect, after);
+    const opened = checkReload(inEffect, after);
     await agent.reload(after.options);
     inEffect = after;
+    await rememberProtections(after, sources, first.options.dataDir, log);
     await log.setLevel(after.settings['log.level']);
     const needsRestart = changesForLater(first, after);
     const expiring = warningsOf(agent).filter(({ kind }) => kind === 'certificate');

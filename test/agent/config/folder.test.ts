@@ -26,6 +26,51 @@ const problemsOf = (files: Files, environment = {}): Promise<string[]> =>
   );
 const service = (name: string) => `[[service]]\nname = "${name}"\n`;
 
+describe('a setting below a free-form table', () => {
+  const notesOf = async (text: string) => (await read({ 'a.toml': text })).notes.map(withoutFolder);
+  const check = '[[service.check]]\nhttp = "http://127.0.0.1:1"\n';
+
+  for (const [table, key, home] of [
+    ['[tags]', 'secret_file', 'above the first [table]'],
+    ['[tags]', 'token_file', 'below [http]'],
+    [`${service('a')}[service.meta]`, 'port', 'directly below [[service]]'],
+    [`${service('a')}[service.data]`, 'http.token_file', 'above the first [table]'],
+    [`${service('a')}[service.locality]`, 'group', 'above the first [table]'],
+    [`${service('a')}${check}[service.check.headers]`, 'interval', 'directly below [[service.check]]'],
+  ] as const)
+    it(`is named with its place: ${key} below ${table.split('\n').at(-1)}`, async () => {
+      const notes = await notesOf(`${table}\n${key} = "x"\n`);
+      expect(notes).to.have.length(1);
+      expect(notes[0])
+        .to.include(`a.toml:${table.split('\n').length + 1}: ${key} has no effect`)
+        .and.include(home);
+    });
+
+  it('is a label if it is quoted, inline, written with its table, or no setting', async () => {
+    for (const text of [
+      '[tags]\n"group" = "x"',
+      'tags = { group = "x" }',
+      'tags.group = "x"',
+      '[tags]\nttl = "x"',
+    ])
+      expect(await notesOf(text)).to.deep.equal([]);
+  });
+});
+
+describe('a check of a configuration file', () => {
+  it('takes fractions of a unit, and numbers and Booleans from variables', async () => {
+    const fields = 'interval = "1.5s"\nfailures_before_critical = "${N}"\nredirects = "${B}"\nname = "${N}"';
+    const text = `expand_env = true\n${service('a')}[[service.check]]\nhttp = "http://127.0.0.1:1"\n${fields}`;
+    const { options } = await read({ 'a.toml': text }, { N: '3', B: 'false' });
+    expect(options.services?.[0]?.checks?.[0]).to.include({
+      interval: 1.5,
+      failuresBeforeCritical: 3,
+      redirects: false,
+      name: '3',
+    });
+  });
+});
+
 describe('a folder of configuration files', () => {
   it('merges its files in the order of their names', async () => {
     const { options } = await read({
