@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { built, Command } from '../support/command.js';
+import { needs, skip, suiteNeeds } from '../support/needs.js';
 import { endAll, runQuickly, startNodeQuickly } from '../support/quick-command.js';
+import { sized } from '../support/size.js';
 
 /** The child holds stdout, so `ended` resolves only when it is gone, too. */
 const STUBBORN = 'trap "" TERM; sleep 600 & echo started; wait';
@@ -11,6 +13,7 @@ describe('disgover claim', () => {
     new Command(['claim', ...target, ...flags, '--', 'sh', '-c', script, 'sh', '--json', '--help']);
   const tryOnce = () => runQuickly('claim', ...target, '--no-wait', '--', 'true');
 
+  suiteNeeds('sleep');
   before(built);
   beforeEach(async () => {
     // The long lease outlasts the pauses of a busy machine.
@@ -57,6 +60,36 @@ describe('disgover claim', () => {
     expect(await tryOnce()).to.include({ code: 77 });
     owner.signal('SIGKILL');
     expect(await owner.ended).to.include({ code: null });
+  });
+
+  // Each step holds stdout, so `ended` resolves only when it is gone.
+  const step = `sh -c 'trap "" TERM; echo started; exec sleep 600'`;
+  const detached = `require('child_process').spawn('sh', ['-c', 'echo started; exec sleep 600'], { detached: true, stdio: 'inherit' })`;
+  const scripts = {
+    timeout: `timeout 1h ${step}; echo end`,
+    'job control and a pipeline': `set -m; ${step} | cat & wait`,
+    'a session of its own': `"${process.execPath}" -e "${detached}"; echo end`,
+  };
+  const endings = {
+    SIGTERM: (owner: Command) => owner.signal('SIGTERM'),
+    SIGKILL: (owner: Command) => owner.signal('SIGKILL'),
+    'a lost claim': () =>
+      startNodeQuickly('--no-cluster', ...target.slice(-2), '--register', '{"name": "job"}'),
+  };
+  for (const shell of sized(['bash'], ['bash', 'dash']))
+    for (const [kind, script] of Object.entries(scripts))
+      for (const [ending, end] of Object.entries(endings))
+        it(`leaves no step with ${kind} running under ${shell} after ${ending}${ending === 'SIGTERM' ? ' @slow' : ''}`, async function () {
+          needs(this, shell, 'timeout');
+          const owner = new Command(['claim', ...target, '--', shell, '-c', script]);
+          await owner.line(/started/);
+          await end(owner);
+          expect((await owner.ended).stdout).not.to.include('end');
+        });
+
+  it('reports a real-time signal as a shell does', async function () {
+    if (process.platform !== 'linux') skip(this, 'only Linux has real-time signals');
+    expect(await start('kill -37 $$').ended).to.include({ code: 128 + 37 });
   });
 
   it('refuses bad input before it joins', async () => {

@@ -13,7 +13,7 @@ import { addGroupFlags } from '../input/group-flags.js';
 import { readJson } from '../input/json-input.js';
 import { aborted, divertSignals } from '../interruption.js';
 import { checkProgram } from '../job/check-program.js';
-import { ProcessGroup } from '../job/process-group.js';
+import { Job } from '../job/job.js';
 import { JobFailed } from '../output/failure.js';
 import { CLAIM_TTL_MS, claimAt, throwUnlessOwned } from '../requests/claim.js';
 import { askOnlyNetwork } from '../requests/question.js';
@@ -40,6 +40,7 @@ Signals go to the command and its children. When they have exited, the name is
 released, and disgover exits with the command's exit code. If the name is lost,
 disgover kills them, and exits with 77. If disgover is killed, they are, too.
 
+In a systemd unit, set KillMode=mixed, or the command gets SIGTERM twice.
 Processes with the same key count as one owner, so never share a --key-file.
 `;
 
@@ -77,16 +78,21 @@ export function define(command: Command, context: Context): void {
       const terms = { wait, leaseMs, ttlMs: Math.max(CLAIM_TTL_MS, LEASES_IN_TTL * leaseMs) };
       await askOnlyNetwork('claim', flags, context, async (node, call) => {
         const claim = await claimAt(node, given, { ...terms, ...call }, flags, context);
-        // A former owner that has lost the name may still be in its grace period.
-        const signal = AbortSignal.any([call.signal, claim.lost]);
-        await setTimeout(graceMs, undefined, { signal }).catch(() => {});
-        call.signal.throwIfAborted();
         throwUnlessOwned(claim);
-
-        const job = new ProcessGroup();
-        void aborted(claim.lost).then(() => job.stop(graceMs));
-        const restoreSignals = divertSignals((received) => job.signal(received));
-        const exitCode = await job.run(program, args, Math.max(LEFTOVER_MS, graceMs)).finally(restoreSignals);
+        const job = await Job.prepare();
+        let exitCode: number;
+        try {
+          // A former owner that has lost the name may still be in its grace period.
+          const signal = AbortSignal.any([call.signal, claim.lost]);
+          await setTimeout(graceMs, undefined, { signal }).catch(() => {});
+          call.signal.throwIfAborted();
+          throwUnlessOwned(claim);
+          void aborted(claim.lost).then(() => job.stop(graceMs));
+          const restoreSignals = divertSignals((received) => job.signal(received));
+          exitCode = await job.run(program, args, Math.max(LEFTOVER_MS, graceMs)).finally(restoreSignals);
+        } finally {
+          job.close();
+        }
         throwUnlessOwned(claim);
         await claim.release();
         if (exitCode !== 0) throw new JobFailed(exitCode);

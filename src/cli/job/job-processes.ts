@@ -1,0 +1,67 @@
+// The processes of a job: its program, which leads a session, and all that it has started.
+//
+// One process group is not enough, because `timeout` and a shell with job control give a step a group of its own. So a
+// process belongs to the job if its parent does, if it shares a session with one that does, or if it did when we last
+// looked. Only a daemon escapes, which leaves both its session and its parent.
+
+import { setTimeout } from 'node:timers/promises';
+import { listProcesses, type ProcessEntry } from './process-table.js';
+
+/** Only a parent is told when a process exits, so the others are polled. */
+const POLL_MS = 20;
+/** A process in a system call that hangs, or one of another user, outlasts SIGKILL. */
+const KILL_MS = 2_000;
+
+const keyOf = ({ pid, startedAt }: ProcessEntry) => `${pid} ${startedAt}`;
+
+export class JobProcesses {
+  readonly #leader: number;
+  readonly #list: () => readonly ProcessEntry[];
+  #known: ReadonlySet<string> = new Set();
+
+  constructor(leader: number, list: () => readonly ProcessEntry[] = listProcesses) {
+    this.#leader = leader;
+    this.#list = list;
+  }
+
+  /** Signals each group once, which also reaches a child that is being forked. Returns whether any process has got it. */
+  signal(signal: NodeJS.Signals | 0): boolean {
+    const all = this.#list();
+    const groups = all.length === 0 ? [this.#leader] : this.#membersAmong(all).map(({ group }) => group);
+    return [...new Set(groups)].filter((group) => signalGroup(group, signal)).length > 0;
+  }
+
+  /** Repeats `signal` until no process is left, for at most `ms`. */
+  async untilGone(signal: 'SIGKILL' | 0, ms: number): Promise<void> {
+    const deadline = performance.now() + ms;
+    while (this.signal(signal) && performance.now() + POLL_MS < deadline) await setTimeout(POLL_MS);
+  }
+
+  kill(): Promise<void> {
+    return this.untilGone('SIGKILL', KILL_MS);
+  }
+
+  #membersAmong(all: readonly ProcessEntry[]): ProcessEntry[] {
+    const members = new Map<number, ProcessEntry>();
+    const sessions = new Set([this.#leader]);
+    for (let before = -1; before < members.size; ) {
+      before = members.size;
+      for (const one of all) {
+        if (!sessions.has(one.session) && !members.has(one.parent) && !this.#known.has(keyOf(one))) continue;
+        members.set(one.pid, one);
+        sessions.add(one.session);
+      }
+    }
+    this.#known = new Set([...members.values()].map(keyOf));
+    return [...members.values()].filter(({ isZombie }) => !isZombie);
+  }
+}
+
+function signalGroup(group: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    // The ids 0 and 1 would mean our own group, and all processes.
+    return group > 1 && process.kill(-group, signal);
+  } catch {
+    return false;
+  }
+}

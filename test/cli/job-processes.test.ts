@@ -1,0 +1,25 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { expect } from 'chai';
+import { JobProcesses } from '../../src/cli/job/job-processes.js';
+import { listByPs } from '../../src/cli/job/process-table.js';
+import { skip } from '../support/needs.js';
+
+const IDLE = 'console.log(process.pid); setTimeout(() => {}, 600_000)';
+const PARENT = `require('child_process').spawn(process.execPath, ['-e', '${IDLE}'], { detached: true, stdio: 'inherit' })`;
+
+describe('the processes of a job, as ps lists them on systems without /proc', () => {
+  it('include a child in another group, also after its parent has gone', async function () {
+    if (!existsSync('/bin/ps')) skip(this, 'no /bin/ps');
+    const leader = spawn(process.execPath, ['-e', PARENT], { detached: true });
+    await once(leader.stdout, 'data');
+    const processes = new JobProcesses(leader.pid as number, listByPs);
+    expect(processes.signal(0)).to.equal(true);
+    leader.kill('SIGKILL');
+    await once(leader, 'exit');
+    // The child holds stdout, so `close` comes only when it is gone, too.
+    await Promise.all([once(leader, 'close'), processes.kill()]);
+    expect(processes.signal(0)).to.equal(false);
+  });
+});
