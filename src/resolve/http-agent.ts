@@ -6,7 +6,7 @@
 // then no byte is sent, so a request of any method can go on to the next endpoint.
 
 import { errorMonitor } from 'node:events';
-import { Agent, type ClientRequest } from 'node:http';
+import { Agent } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
 import type { Socket } from 'node:net';
 import { checkDuration, checkType } from '../base/call-options.js';
@@ -17,21 +17,9 @@ import { type Endpoint, pathAt, wantsTls } from './endpoint.js';
 import { hasNoDot, isAddress } from './http.js';
 import type { HttpsAgentOptions } from './http-agent-types.js';
 import type { Pools } from './pools.js';
-
-/** What agents such as `http-proxy-agent` use of a request, beyond Node's documentation. */
-interface Request extends ClientRequest {
-  onSocket(socket?: Socket, error?: unknown): void;
-  /** The response, once it has begun. */
-  readonly res: unknown;
-  /** The request line and the headers, once they are fixed. The first write queues them in `outputData`. */
-  _header: string | null;
-  readonly outputData: { data: unknown }[];
-  outputSize: number;
-}
+import { bypassProxy, type Request, setPath } from './request-head.js';
 
 type AddRequest = (this: Agent, request: Request, options: RequestOptions) => void;
-
-const addToPool = Reflect.get(Agent.prototype, 'addRequest') as AddRequest;
 
 /** Those of Node's global agent. The timeout closes the idle connections to instances that have left. */
 const DEFAULTS = { keepAlive: true, timeout: 5_000 };
@@ -45,9 +33,12 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
   checkType('keyOf', keyOf, 'function');
   checkDuration('connectTimeoutMs', timeoutMs);
   const { runtime } = pools;
+  // A proxy is for other hosts. It knows no names, and Node.js would decide about it by name and by address.
+  const { proxyEnv, ...direct } = ofNode as typeof ofNode & { readonly proxyEnv?: unknown };
   // An endpoint can ask for TLS although the URL does not.
-  const secure = new HttpsAgent({ ...DEFAULTS, ...ofNode });
-  const agent = isSecure ? secure : new Agent({ ...DEFAULTS, ...ofNode });
+  const secure = poolOf(true, direct);
+  const usual = isSecure ? secure : poolOf(false, direct);
+  const agent = proxyEnv === undefined ? usual : poolOf(isSecure, ofNode);
 
   async function send(request: Request, given: RequestOptions, attempts: Attempts): Promise<void> {
     const signal = signalOfDestroy(request);
@@ -60,7 +51,7 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
     };
     const open = async (endpoint: Endpoint) => {
       const address = { host: endpoint.host, port: endpoint.port ?? Number(given.port) };
-      const socket = await socketFrom(wantsTls(endpoint) ? secure : agent, request, { ...named, ...address });
+      const socket = await socketFrom(wantsTls(endpoint) ? secure : usual, request, { ...named, ...address });
       if (socket.connecting)
         await connected(socket, address, { runtime, timeoutMs, signal }).finally(
           onAbort(signal, onNoResponse),
@@ -85,15 +76,37 @@ export function httpAgent(pools: Pools, isSecure: boolean, options: HttpsAgentOp
 
   return Object.assign(agent, {
     addRequest(request: Request, given: RequestOptions) {
+      // The socket still has the limit for idle connections, which a server's `Keep-Alive` may have shortened.
+      request.once('socket', (socket) => socket.setTimeout(given.timeout ?? ofNode.timeout ?? 0));
       const host = String(given.host);
       if (given.socketPath || isAddress(host) || !isName(host))
-        addToPool.call(agent, request, { ...given, servername: servername ?? given.servername });
-      else void send(request, given, new Attempts(pools, host, keyOf?.(request)));
+        return addToPool(agent, request, { ...given, servername: servername ?? given.servername });
+      if (proxyEnv !== undefined) bypassProxy(request);
+      void send(request, given, new Attempts(pools, host, keyOf?.(request)));
     },
     destroy() {
-      for (const pool of [agent, secure]) Agent.prototype.destroy.call(pool);
+      for (const pool of [agent, usual, secure]) Agent.prototype.destroy.call(pool);
     },
   });
+}
+
+function poolOf(isSecure: boolean, options: object): Agent {
+  const pool = new (isSecure ? HttpsAgent : Agent)({ ...DEFAULTS, ...options });
+  return pool.on('free', () => makeRoom(pool));
+}
+
+function addToPool(pool: Agent, request: Request, options: RequestOptions): void {
+  (Reflect.get(Agent.prototype, 'addRequest') as AddRequest).call(pool, request, options);
+  makeRoom(pool);
+}
+
+/** Idle connections count towards `maxTotalSockets`. Closes one if a request for another endpoint is waiting for that. */
+function makeRoom(pool: Agent): void {
+  if (Reflect.get(pool, 'totalSocketCount') < pool.maxTotalSockets) return;
+  const mayConnect = (origin: string) => (pool.sockets[origin]?.length ?? 0) < pool.maxSockets;
+  if (!Object.keys(pool.requests).some(mayConnect)) return;
+  const idle = Object.values(pool.freeSockets).flat();
+  idle.find((socket) => !socket?.destroyed)?.destroy();
 }
 
 /** The socket that the pool means for the request. The request does not get it yet. */
@@ -102,7 +115,7 @@ function socketFrom(pool: Agent, request: Request, options: RequestOptions): Pro
   return new Promise<Socket>((resolve, reject) => {
     // A dial can fail in the next tick, before the promise is handled. The socket keeps the error.
     request.onSocket = (socket, error) => (socket ? resolve(socket.once('error', ignore)) : reject(error));
-    addToPool.call(pool, request, options);
+    addToPool(pool, request, options);
   })
     .then((socket) => (socket.errored ? Promise.reject(socket.errored) : socket.off('error', ignore)))
     .finally(() => Object.assign(request, { onSocket }));
@@ -121,17 +134,4 @@ function signalOfDestroy(request: Request): AbortSignal {
   };
   if (request.destroyed) controller.abort();
   return controller.signal;
-}
-
-function setPath(request: Request, path: string): void {
-  const before = request.path;
-  if (path === before) return;
-  request.path = path;
-  const start = `${request.method} `;
-  const rewrite = (head: string) => `${start}${path}${head.slice(start.length + before.length)}`;
-  request._header &&= rewrite(request._header);
-  const [first] = request.outputData;
-  if (first === undefined) return;
-  first.data = rewrite(first.data as string);
-  request.outputSize += path.length - before.length;
 }

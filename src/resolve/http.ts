@@ -3,8 +3,9 @@
 import { isIP } from 'node:net';
 import { runInThisContext } from 'node:vm';
 import { checkType } from '../base/call-options.js';
-import { DisgoverError, detailOf, quote } from '../base/errors.js';
+import { DisgoverError, quote } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
+import { abortable } from '../base/runtime/abort.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import { Attempts } from './attempts.js';
 import {
@@ -46,7 +47,7 @@ type ParsedOrigin = Origin & { readonly isAddress: boolean };
 /** Parsing its origin for each request would slow `fetch` down by 1 %. */
 const origins = new LatestMap<string, ParsedOrigin>(1_000);
 
-const CAPITAL_IN_HOST = /^\w+:\/\/[^/?#]*[A-Z]/;
+const HOST_WITH_CAPITALS = /^https?:\/\/([^/?#:@]*[A-Z][^/?#:@]*)(?::\d*)?(?:[/?#]|$)/;
 
 export const hasNoDot = (host: string): boolean => !host.includes('.');
 
@@ -78,18 +79,24 @@ export async function fetchByName(
   const onFailed = (error: unknown) => {
     if (error instanceof DisgoverError) cause = error;
   };
-  const dispatcher = { dispatch: intercept(pools, send, { key: () => init?.key, signal, onFailed }, true) };
+  const written = typeof input === 'string' ? HOST_WITH_CAPITALS.exec(input)?.[1] : undefined;
+  const name = written && (await abortable(ifRegistered(pools, written), signal ?? undefined));
+  const options = { key: () => init?.key, signal, onFailed, name };
+  const dispatcher = { dispatch: intercept(pools, send, options, true) };
   try {
     return await fetch(input, withDispatcher(init ?? {}, dispatcher));
   } catch (error) {
     if (typeof input === 'string' && !URL.canParse(input))
       throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(input)}`);
-    const { name, cause: wrapped } = Object(error);
-    onFailed(wrapped);
-    if (cause?.code === 'ERR_NO_ENDPOINT' && typeof input === 'string' && CAPITAL_IN_HOST.test(input))
-      throw new DisgoverError('NO_ENDPOINT', `${detailOf(cause)} (a URL turns its host into lower case)`);
-    throw name === 'TypeError' && cause !== undefined ? cause : error;
+    onFailed(Object(error).cause);
+    throw Object(error).name === 'TypeError' && cause !== undefined ? cause : error;
   }
+}
+
+/** A URL turns its host into lower case. The name as it was written comes first, if it has endpoints. */
+async function ifRegistered(pools: Pools, name: string): Promise<string | undefined> {
+  const pool = await pools.get(name, false, true).catch(() => undefined);
+  return pool?.endpoints.length ? name : undefined;
 }
 
 /** `fetch` also reads inherited options and getters, such as those of a `Request`. A copy alone lacks them. */
@@ -101,11 +108,15 @@ function withDispatcher(init: RequestInit, dispatcher: object): RequestInit {
   });
 }
 
-/** `isOneFetch`: the host of the first request must have endpoints. A redirect may lead to other hosts. */
+/**
+ * `isOneFetch`: the host of the first request must have endpoints, and `options.name` is looked up in its place. A
+ * redirect may lead to other hosts.
+ */
 function intercept(
   pools: Pools,
   dispatch: Dispatch,
-  options: InterceptorOptions & Partial<Pick<Call, 'signal' | 'onFailed'>>,
+  options: InterceptorOptions &
+    Partial<Pick<Call, 'signal' | 'onFailed'>> & { readonly name?: string | undefined },
   isOneFetch = false,
 ): Dispatch {
   const { isName = hasNoDot, key, onFailed } = options;
@@ -118,7 +129,7 @@ function intercept(
     const isStrict = host === required;
     if (url.isAddress || !(isStrict || (host !== pools.source.host && !pools.isClosed && isName(host))))
       return dispatch(request, handler);
-    const attempts = new Attempts(pools, host, key?.(request), !isStrict);
+    const attempts = new Attempts(pools, (isStrict && options.name) || host, key?.(request), !isStrict);
     const signal = options.signal ?? request.signal;
     void dispatchByName({ url, request, handler, dispatch, attempts, isStrict, signal, onFailed });
     return true;

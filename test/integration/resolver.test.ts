@@ -288,8 +288,7 @@ describe('the resolver', () => {
     });
 
     it('says that a name has no endpoint, or why the last one has failed', async () => {
-      expect((await expectCode(get('http://web/A'), 'ERR_NO_ENDPOINT')).message).not.to.include('lower case');
-      expect((await expectCode(get('http://Web/'), 'ERR_NO_ENDPOINT')).message).to.include('lower case');
+      for (const url of ['http://web/A', 'http://Web/']) await expectCode(get(url), 'ERR_NO_ENDPOINT');
       await expectCode(names.connect('web'), 'ERR_NO_ENDPOINT');
       await register('web', { port: await freePort() });
       expect(await failureOf(get('http://web/'))).to.equal('ECONNREFUSED');
@@ -518,6 +517,43 @@ describe('the resolver', () => {
     };
     const send = async (url: string, options: RequestOptions, body?: string | Buffer) =>
       text((await once(httpRequest(url, options).end(body), 'response'))[0]);
+
+    it('closes an idle connection that keeps a request waiting under maxTotalSockets', async () => {
+      for (const label of 'abc')
+        await register('web', {
+          port: await listen(createServer({ keepAliveTimeout: 600_000 }, echo(label))),
+        });
+      const agent = closing(names.httpAgent({ maxTotalSockets: 2, timeout: 600_000 }));
+      const answers = await Promise.all([1, 2, 3].map(() => send('http://web/', { agent })));
+      for (let count = 0; count < 3; count++) answers.push(await send('http://web/', { agent }));
+      expect(new Set(answers).size).to.equal(3);
+    });
+
+    it('does not apply the limit for idle connections to a request', async () => {
+      await register('web', { port: await echoing('a') });
+      for (const timeout of [undefined, 30_000]) {
+        const agent = closing(names.httpAgent(timeout ? { timeout } : {}));
+        for (const isReused of [false, true]) {
+          const call = httpRequest('http://web/', { agent }).end();
+          const [response] = await once(call, 'response');
+          expect([call.reusedSocket, response.socket.timeout]).to.deep.equal([isReused, timeout ?? 0]);
+          await Promise.all([text(response), once(call, 'close')]);
+        }
+      }
+    });
+
+    it('sends a request by name past the proxy of proxyEnv, without its password', async () => {
+      const show: RequestListener = ({ url, headers }, response) =>
+        response.end(`${url} ${headers['proxy-authorization']}`);
+      await register('web', { port: await listen(createServer(show)) });
+      const HTTP_PROXY = `http://user:password@${host}:${await echoing('proxy')}`;
+      for (const NO_PROXY of ['', host, 'web']) {
+        const agent = closing(names.httpAgent({ proxyEnv: { HTTP_PROXY, NO_PROXY } } as never));
+        for (const headers of [{}, { expect: '100-continue' }, ['host', 'web']])
+          expect(await send('http://web/x?y', { agent, headers } as never)).to.equal('/x?y undefined');
+      }
+    });
+
     const clients = {
       axios: (httpAgent: HttpAgent) =>
         axios.get('http://web/', { httpAgent, proxy: false }).then(({ data }) => data),
@@ -724,6 +760,18 @@ describe('the resolver', () => {
       await register('Billing', { port: await echoing('a') });
       for (const each of [names, resolver(client)])
         expect(await (await each.fetch('http://Billing/')).text()).to.equal('a billing/');
+    });
+
+    it('resolves a URL to the entity that has its capitals, or else to the one in lower case', async () => {
+      for (const name of ['Billing', 'billing'])
+        await client.put({ name, data: { host, port: await echoing(name) } });
+      for (const each of [names, resolver(client)])
+        for (const [written, name] of [
+          ['Billing', 'Billing'],
+          ['billing', 'billing'],
+          ['BILLING', 'billing'],
+        ])
+          expect(await (await each.fetch(`http://${written}/`)).text()).to.equal(`${name} billing/`);
     });
 
     it('asks again at once when all endpoints fail', async () => {
