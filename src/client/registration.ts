@@ -51,7 +51,12 @@ export class Registration {
       check: given.check ?? (input.check as Check | undefined),
       checks: given.checks ?? (input.checks as readonly Check[] | undefined),
     };
-    return new Registration(connection, input, options, await register(connection, input, options));
+    return new Registration(
+      connection,
+      input,
+      options,
+      await register(connection, input, asNewProcess(options)),
+    );
   }
 
   private constructor(
@@ -152,6 +157,17 @@ function register(
   headers?: Registered['headers'],
 ): Promise<Registered> {
   return put(connection, { ...input, ttl: Math.ceil(ttlMs / 1_000) }, options, headers);
+}
+
+/** The same contact would count as a renewal, and keep a failure that the previous process has reported. */
+function asNewProcess(options: RegisterOptions): RegisterOptions {
+  const begun = (check: Check): Check => (check?.ttl === undefined ? check : { status: 'passing', ...check });
+  const { check, checks } = options;
+  return {
+    ...options,
+    check: check && begun(check),
+    checks: Array.isArray(checks) ? checks.map(begun) : checks,
+  };
 }
 
 const isGone = (error: unknown) => error instanceof AgentError && error.status === 404;

@@ -235,8 +235,8 @@ describe('the services of an agent’s configuration', () => {
     );
 
   it(
-    'keep the ids of their checks when a reload adds, moves or removes others',
-    story(async ({ a }) => {
+    'number their checks by position, and keep their states when a reload adds, moves or removes others',
+    story(async ({ a, sleep }) => {
       const [beat, tcp] = [{ ttl: 600 }, { tcp: '127.0.0.1:80' }];
       const idsWith = async (...checks: object[]) => {
         await reload(a, [{ ...web, checks }]);
@@ -244,12 +244,21 @@ describe('the services of an agent’s configuration', () => {
       };
       expect(await idsWith(beat)).to.deep.equal(['service:web']);
       await a.ask('PUT', '/v1/agent/check/pass/service:web');
-      expect(await idsWith(beat, tcp)).to.deep.equal(['service:web', 'service:web:2']);
-      await a.ask('PUT', '/v1/agent/service/deregister/web');
-      expect(await idsWith(beat, tcp)).to.deep.equal(['service:web', 'service:web:2']);
-      await a.ask('PUT', '/v1/agent/check/pass/service:web');
-      expect(await idsWith(tcp, { ttl: 300 })).to.deep.equal(['service:web:2', 'service:web']);
-      expect(await idsWith(tcp, { tcp: '127.0.0.1:81' })).to.deep.equal(['service:web:2', 'service:web:3']);
+      const numbered = ['service:web:1', 'service:web:2'];
+      for (const checks of [
+        [beat, tcp],
+        [tcp, { ttl: 300 }],
+      ]) {
+        expect(await idsWith(...checks)).to.deep.equal(numbered);
+        await sleep(1_000);
+        expect(listed(a)).to.deep.equal(['web:80']);
+      }
+      // The application still reports to the first id.
+      await a.ask('PUT', '/v1/agent/check/fail/service:web');
+      expect(listed(a)).to.deep.equal([]);
+      expect(await idsWith(beat)).to.deep.equal(['service:web']);
+      expect(listed(a)).to.deep.equal([]);
+      await a.ask('PUT', '/v1/agent/check/pass/service:web:2');
       expect(listed(a)).to.deep.equal(['web:80']);
     }),
   );

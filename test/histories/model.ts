@@ -19,7 +19,7 @@ export interface Entry extends Write {
   renewedAt: number;
   /** In maintenance. That also keeps the entry after its lease. */
   isOut: boolean;
-  /** The client has reported one of several checks as critical. A put or a renewal passes it. */
+  /** The client has reported one of several checks as critical. A renewal keeps that, unless the check has run out. */
   isReportedCritical: boolean;
   /** The entry may have ended. */
   mayBeGone: boolean;
@@ -65,6 +65,11 @@ export class Model {
     return this.#of(key).filter((entry) => entry.slot === slot && !entry.isDropped);
   }
 
+  renew(entry: Entry): void {
+    entry.isStateUnsure ||= entry.isReportedCritical && this.#isOver(entry, 'heartbeatMs', -MARGIN_MS);
+    entry.renewedAt = this.#facts.now();
+  }
+
   /** `isSure`: the write was acknowledged. Otherwise its outcome is unknown. */
   put(write: Write, isSure: boolean): Entry {
     const { key, slot, kind, value } = write;
@@ -77,7 +82,10 @@ export class Model {
       isReportedCritical: false,
       // A delete on its way to this agent also ends the repetition.
       mayBeGone: !isSure || same.some((one) => !this.exists(one)),
-      isStateUnsure: former.some((one) => one.isStateUnsure || (one.isOut && !this.exists(one))),
+      isStateUnsure:
+        former.some((one) => one.isStateUnsure || (one.isOut && !this.exists(one))) ||
+        // A repetition is a renewal, unless it has to outrank another write.
+        same.some((one) => one.isReportedCritical),
       isDropped: false,
       isHistory: false,
       isRepeated: this.entries.some((other) => other.value === value),

@@ -85,7 +85,7 @@ export async function renew(scene: Scene, { machine, name, entry, handle }: Sent
   });
   assert(!(answer.isSure && entry.isDropped), 'an ended registration was renewed');
   assert(!scene.model.exists(entry) || answer.status === 200, 'a renewal was refused');
-  if (answer.isSure) Object.assign(entry, { renewedAt: scene.now, isReportedCritical: false });
+  if (answer.isSure) scene.model.renew(entry);
 }
 
 export const writes = {

@@ -1,8 +1,21 @@
-// Gives ids to the checks of a declared service that have none.
+// The ids of a declared service's checks that the configuration gives none.
+//
+// Such an id comes from the check's position, as in Consul, so one file gives the same ids on every machine. When a
+// reload adds or removes a check, the others may get new ids. They keep their states.
 
 import { isDeepStrictEqual } from 'node:util';
+import type { Contact } from '../../base/contracts/contact.js';
 import { type Check, isSameCheck, kindOf } from './check.js';
+import type { CheckState } from './check-state.js';
 import { defaultCheckId } from './consul-id.js';
+
+/** The parts of a record that are read here. */
+interface Declared {
+  readonly contact: { readonly contact: Contact };
+  readonly checks?: readonly CheckState[] | undefined;
+  readonly declaredChecks?: readonly (string | undefined)[] | undefined;
+  readonly isDeclared?: boolean | undefined;
+}
 
 /** The ways to recognize an earlier check, the surest first. */
 const MATCHES: readonly ((a: Check, b: Check) => boolean)[] = [
@@ -11,25 +24,13 @@ const MATCHES: readonly ((a: Check, b: Check) => boolean)[] = [
   (a, b) => kindOf(a) === kindOf(b),
 ];
 
-/**
- * A default id depends on the number and order of the checks. But clients report to it, so a check that is among
- * `before` keeps its id when others are added or removed. A new check gets the id of its position, or the next free one.
- * `ofClients` are the checks that clients have added to the service.
- */
+/** A check whose id is taken gets the next free one. `ofClients` are the checks that clients have added to the service. */
 export function withCheckIds(
   serviceId: string,
   given: readonly Check[],
-  before: readonly Check[],
   ofClients: readonly Check[],
 ): readonly Check[] {
-  const base = defaultCheckId(serviceId);
-  const numbered = before.filter(({ id }) => id === base || id?.replace(/:\d+$/, '') === base);
   const ids = given.map(({ id }) => id);
-  for (const matches of MATCHES)
-    for (const [index, check] of given.entries())
-      ids[index] ??= numbered.find(
-        (old) => !ids.includes(old.id) && matches(old, { ...check, id: old.id as string }),
-      )?.id;
   return given.map((check, index) => {
     for (let at = index; ids[index] === undefined; at++) {
       const id = defaultCheckId(serviceId, at, Math.max(given.length, at + 1));
@@ -37,4 +38,35 @@ export function withCheckIds(
     }
     return { ...check, id: ids[index] as string };
   });
+}
+
+function isDefaultCheckId({ contact }: Declared, id: string | undefined): boolean {
+  const base = defaultCheckId(Object(contact.contact.data).id);
+  return id === base || id?.replace(/:\d+$/, '') === base;
+}
+
+/** The states of the record's checks, under the ids that they have in the next configuration. */
+export function renumbered(record: Declared, next: readonly Check[]): readonly CheckState[] {
+  const { checks = [], declaredChecks = [] } = record;
+  const isNumbered = ({ id }: Check) => isDefaultCheckId(record, id);
+  const unmatched = new Set(
+    checks.filter(({ check }) => declaredChecks.includes(check.id) && isNumbered(check)),
+  );
+  const others = checks.filter((state) => !unmatched.has(state));
+  const matched = new Map<Check, CheckState>();
+  for (const matches of MATCHES)
+    for (const check of next.filter((one) => isNumbered(one) && !matched.has(one))) {
+      const state = [...unmatched].find((old) => matches({ ...old.check, id: check.id as string }, check));
+      if (state === undefined) continue;
+      unmatched.delete(state);
+      const isMoved = state.check.id !== check.id;
+      matched.set(check, isMoved ? { ...state, check: { ...state.check, id: check.id as string } } : state);
+    }
+  return [...others, ...matched.values()];
+}
+
+/** Whether a report to the id, which no check has, means the only TTL check of a declared service under an earlier number. */
+export function meansOnlyTtlCheck(record: Declared, id: string | undefined): boolean {
+  const { checks = [], isDeclared = false } = record;
+  return isDeclared && isDefaultCheckId(record, id) && checks.filter(({ check }) => check.ttl).length === 1;
 }

@@ -80,6 +80,15 @@ export function reported(state: CheckState, { status, output }: Report, now: num
   return extended(withResult(next, result, now), now);
 }
 
+/**
+ * A renewal shows that the service runs, which passes a TTL check. It does not overrule what the service has reported,
+ * unless the check has run out since: the next sign of life may come from a new process.
+ */
+export function renewedCheck(state: CheckState, now: number): CheckState {
+  const isReported = state.result !== undefined && state.toldAt !== undefined && now < (state.dueAt ?? now);
+  return isReported ? extended(state, now) : reported(state, { status: 'passing' }, now);
+}
+
 /** Applies the thresholds. The first result of a check counts at once, and a warning counts as a success. */
 export function probed(state: CheckState, found: Health | undefined, now: number): CheckState {
   const { successesBeforePassing = 1, failuresBeforeCritical = 1 } = state.check;

@@ -75,8 +75,7 @@ export class Declared {
   #last: Promise<unknown> = Promise.resolve();
   /** They are repeated when the store works again. Bounded by the services of two lists. */
   #failed: readonly Write[] = [];
-  /** The checks of the last list. A service that has ended meanwhile returns with their ids. */
-  #lastChecks: ReadonlyMap<ContactId, readonly Check[]> | undefined;
+  #isFirstList = true;
 
   constructor(deps: Pick<AgentDeps, 'node' | 'registry' | 'log' | 'store'>) {
     this.#deps = deps;
@@ -110,13 +109,11 @@ export class Declared {
 
   #writesFor(services: readonly DeclaredService[]): readonly Write[] {
     const { node, registry } = this.#deps;
-    const last = this.#lastChecks;
-    const checksBefore = (id: ContactId) => last?.get(id) ?? this.#checksOf(id);
     const wanted = services.map((service) =>
-      registrationOf(service, node.id, checksBefore, (id) => this.#addedChecksOf(id)),
+      registrationOf(service, node.id, (id) => this.#addedChecksOf(id)),
     );
-    const checksById = new Map(wanted.map(({ contact, checks }) => [contact.id, checks]));
-    const ended = [...registry.records()].filter((one) => one.isDeclared && !checksById.has(one.contact.id));
+    const ids = new Set(wanted.map(({ contact }) => contact.id));
+    const ended = [...registry.records()].filter((one) => one.isDeclared && !ids.has(one.contact.id));
     const changed = wanted.filter(({ contact, checks }) => {
       const record = registry.record(contact.id);
       const isSame =
@@ -124,9 +121,9 @@ export class Declared {
         record.digest === digestOf(contact) &&
         isDeepStrictEqual(this.#checksOf(contact.id), checks);
       // The first list is put whole, to outrank the deletes that the agent has missed while it was off.
-      return !isSame || last === undefined;
+      return !isSame || this.#isFirstList;
     });
-    this.#lastChecks = checksById;
+    this.#isFirstList = false;
     return [
       ...ended.map(({ contact: { contact } }) =>
         this.#yielding(contact, (options) => registry.release(contact.id, options)),
@@ -168,7 +165,6 @@ export class Declared {
 function registrationOf(
   { name, id = name, data, checks: given = [] }: DeclaredService,
   node: string,
-  checksOf: (id: ContactId) => readonly Check[] = () => [],
   addedChecksOf: (id: ContactId) => readonly Check[] = () => [],
 ) {
   const contact = { id: consulId(node, id), service: name, data: { ...data, ...addressIn(data), id } };
@@ -178,7 +174,7 @@ function registrationOf(
     ...(check.ttl !== undefined && { status: 'critical' as const }),
     ...check,
   }));
-  return { contact, checks: withCheckIds(id, checks, checksOf(contact.id), addedChecksOf(contact.id)) };
+  return { contact, checks: withCheckIds(id, checks, addedChecksOf(contact.id)) };
 }
 
 /** Consul's routes read only a plain `address` and `port`. */

@@ -1,6 +1,6 @@
 // Registers or changes an entity: probes its new checks, chooses its version, and ends its rivals.
 
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Health } from '../../cluster/directory/row-state.js';
 import type { AgentRows } from '../../cluster/hosting/agent-rows.js';
@@ -73,7 +73,14 @@ interface Checked extends CheckChange {
   readonly results: Map<Check, Health | undefined>;
 }
 
+/** What the network knows of an id that the cluster does not list. */
+interface Outside {
+  contact?: Contact | undefined;
+}
+
 const ID_BYTES = 24;
+/** The time in which a member's new row normally reaches this agent. */
+const GOSSIP_MS = 1_000;
 
 export interface PutsDeps {
   readonly rows: AgentRows;
@@ -110,20 +117,23 @@ export class Puts {
         ? contactIdOfBytes(this.#deps.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
     let known: readonly number[] | undefined;
+    const outside: Outside = {};
+    const mindsOutside = !options.isDeclared && (options.expect !== undefined || options.standby === true);
     const probe = () => {
       known = this.#otherWrites(id);
       const isListedLater = options.isDeclared && this.#records.get(id) === undefined;
       if (isListedLater) return Promise.resolve();
-      return Promise.all([this.#probe(id, checked, options), this.#learnOwningKey(id)]);
+      const asking = mindsOutside && this.#askOutside(id, outside);
+      return Promise.all([this.#probe(id, checked, options), this.#learnOwningKey(id), asking]);
     };
     const write = () => {
       // A client that has given up may have sent its next write to another agent.
       if (known && options.isAbandoned?.() && this.#otherWrites(id).some((stamp) => !known?.includes(stamp)))
         throw new DisgoverError('SUPERSEDED', 'another agent took a write of this id during the first probe');
-      return this.#put({ ...contact, id }, checked, options);
+      return this.#put({ ...contact, id }, checked, this.#againstOutside(id, outside, options));
     };
     const { order, rows } = this.#deps;
-    const mayWait = checked.checks.length > 0 || rows.rules.isSigned(id);
+    const mayWait = checked.checks.length > 0 || rows.rules.isSigned(id) || mindsOutside;
     const { ended, ...registered } = await (mayWait
       ? order.runProbed(id, checked.checks, probe, write)
       : order.run(id, write));
@@ -152,6 +162,29 @@ export class Puts {
     const { rules, directory } = this.#deps.rows;
     if (!rules.isSigned(id) || directory.listings(id).length > 0) return;
     await this.#deps.find(id, { fresh: true, maxAgeMs: Infinity, timeoutMs: HOST_MS }).catch(() => {});
+  }
+
+  #isListed(id: ContactId): boolean {
+    return this.#rivals.current(id, this.#records.get(id)) !== undefined;
+  }
+
+  /** A node outside the cluster, such as that of `disgover claim`, is in no list. Only the holders know its ids. */
+  async #askOutside(id: ContactId, outside: Outside): Promise<void> {
+    if (this.#isListed(id)) return;
+    const options = { fresh: true, alive: true, timeoutMs: HOST_MS };
+    outside.contact = await this.#deps.find(id, options).catch(() => undefined);
+    if (outside.contact !== undefined) await this.#rivals.until(() => this.#isListed(id), GOSSIP_MS);
+  }
+
+  /** Lets the conditions see the contact outside. @throws DisgoverError `ERR_HOSTED_ELSEWHERE` for a standby. */
+  #againstOutside(id: ContactId, { contact }: Outside, options: PutOptions): PutOptions {
+    if (contact === undefined || this.#isListed(id)) return options;
+    if (options.standby && !this.#rivals.isPart(EncodedContact.from(contact)))
+      throw new DisgoverError(
+        'HOSTED_ELSEWHERE',
+        'a node outside the cluster has the id, and a standby can wait only for a member',
+      );
+    return { ...options, expect: () => options.expect?.(contact) };
   }
 
   /** The stamps of the id's tombstones, and of its rows at other agents. */

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Health, RowState } from '../../cluster/directory/row-state.js';
 import { type Check, isSameCheck, isSameProbe } from './check.js';
+import { renumbered } from './check-ids.js';
 import {
   begun,
   type CheckState,
@@ -16,6 +17,7 @@ import {
   probed,
   type Report,
   remainingMs,
+  renewedCheck,
   reported,
   timerMs,
   unprobed,
@@ -145,7 +147,7 @@ export function transition(
   if (record === undefined) return { record };
   switch (event.type) {
     case 'renew': {
-      const checks = record.checks?.map((state) => passed(state, now));
+      const checks = record.checks?.map((state) => renewedCheck(state, now));
       return { ...renewed(record, checks, now), store: 'later' };
     }
     case 'checks': {
@@ -246,7 +248,7 @@ function put(
   now: number,
 ): Transition {
   const { terms } = event;
-  const { checks, checkMs } = changedChecks(before, event, now, event.isHeartbeat, terms.isDeclared);
+  const { checks, checkMs } = changedChecks(before, event, now, event.isHeartbeat, terms);
   const maintenance = before?.maintenance ?? event.maintenance;
   const hasFailed = checks ? undefined : before?.hasFailed;
   const next = renewed(maintenance || hasFailed ? { ...terms, maintenance, hasFailed } : terms, checks, now);
@@ -280,13 +282,14 @@ function changedChecks(
   { checks: given, others = [], remote, results }: CheckChange,
   now: number,
   isHeartbeat = false,
-  isDeclared = false,
+  { isDeclared, stamp }: Partial<Terms> = {},
 ): Pick<RegistrationRecord, 'checks'> & Pick<Effects, 'checkMs'> {
+  const known = isDeclared && before ? { ...before, checks: renumbered(before, given) } : before;
   const states = given.map((check) => {
-    const kept = keptState(before, check);
+    const kept = keptState(known, check);
     if (kept === undefined) {
       const isPassed = isHeartbeat && check.ttl !== undefined;
-      const failure = check.status && !isPassed ? failureOf(before, check.id) : undefined;
+      const failure = check.status && !isPassed ? failureOf(known, check.id) : undefined;
       const state = failure ? withResult({ check, remote }, failure, now) : begun({ check, remote }, now);
       if (results?.has(check)) return probed(state, results.get(check), now);
       // A known instance keeps its health until the first result.
@@ -299,7 +302,9 @@ function changedChecks(
     const state = isUnchanged ? kept : withResult({ ...kept, check, remote }, kept.result, now);
     // The configuration is no sign of life. But it would put an ended record back, so that time begins again.
     if (isDeclared) return postponed(isUnchanged ? state : extended(state, now), Infinity, now);
-    return isHeartbeat ? passed(state, now) : extended(state, now);
+    if (!isHeartbeat) return extended(state, now);
+    const isRenewal = stamp === before?.stamp && check.status !== 'passing';
+    return isRenewal ? renewedCheck(state, now) : reported(state, { status: 'passing' }, now);
   });
   // A spread would reserve room for 17 checks in each record.
   const checks = others.concat(states);
@@ -317,10 +322,6 @@ function changedChecks(
 /** A known failure outranks the initial status of a check that replaces the failing one. */
 function failureOf(record: RegistrationRecord | undefined, id: string | undefined): Health | undefined {
   return record?.checks?.find((state) => state.check.id === id && isCritical(state))?.result;
-}
-
-function passed(state: CheckState, now: number): CheckState {
-  return reported(state, { status: 'passing' }, now);
 }
 
 function report(record: RegistrationRecord, report: Report, now: number): Transition {

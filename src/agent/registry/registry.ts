@@ -20,6 +20,7 @@ import {
 import type { Store } from '../store/store.js';
 import { AgentMaintenance } from './agent-maintenance.js';
 import type { Check } from './check.js';
+import { meansOnlyTtlCheck } from './check-ids.js';
 import type { Report } from './check-state.js';
 import { Deletes } from './deletes.js';
 import { type Lease, leaseOf } from './lease.js';
@@ -220,9 +221,11 @@ export class Registry implements RowListener {
    * Sets the result of one check, and renews the lease. Resolves to false if this agent has no such check.
    * @throws DisgoverError `ERR_OUTCOME_UNKNOWN` for a failure that counts now but is not stored.
    */
-  report(id: ContactId, report: Report, options: ReportOptions = {}): Promise<boolean> {
+  report(id: ContactId, given: Report, options: ReportOptions = {}): Promise<boolean> {
     return this.#order.run(id, async () => {
       const record = this.#preconditions.check(id, options);
+      const isRenumbered = record && !stateOf(record, given.check) && meansOnlyTtlCheck(record, given.check);
+      const report = isRenumbered ? { ...given, check: undefined } : given;
       const state = record && stateOf(record, report.check);
       if (state === undefined || (options.needsTtl && state.check.ttl === undefined)) return false;
       await this.#records.apply(id, { type: 'report', report });

@@ -5,7 +5,7 @@ import { gSet } from '../../../arbiters/g-set.js';
 import { signed } from '../../../arbiters/signed.js';
 import { Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { outcome, put, remove, type Story, story } from '../../support/simulated-agents.js';
+import { outcome, plainNode, put, remove, type Story, story } from '../../support/simulated-agents.js';
 
 async function outsider({ world, b, sleep }: Story, options: Partial<DisgoverOptions> = {}) {
   const transport = memory({ network: world.network, host: '127.1.0.99', port: 1 });
@@ -39,6 +39,24 @@ describe('a find at an agent, of an entity outside the cluster', () => {
       expect(await statusOf('alive=true&maxAge=0s')).to.equal(404);
     }),
   );
+});
+
+describe('a name that a node outside the cluster has claimed', () => {
+  for (const [what, body, headers, expected] of [
+    ['a put with If-None-Match: *', {}, { 'if-none-match': '*' }, '412 ERR_REVISION_CONFLICT'],
+    ['a standby', { standby: true }, {}, '409 ERR_HOSTED_ELSEWHERE'],
+  ] as const)
+    it(
+      `stays with its owner after ${what}, which succeeds once the name is free`,
+      story(async ({ world, a, b, sleep }) => {
+        const { lost, release } = await (await plainNode(world, a)).claim({ name: 'job' });
+        expect(outcome(await put(b, 'job', body, headers))).to.equal(expected);
+        await sleep(20_000);
+        expect(lost.aborted).to.equal(false);
+        await release();
+        expect(outcome(await put(b, 'job', body, headers))).to.equal(201);
+      }),
+    );
 });
 
 describe('a put of a signed name that the list lacks', () => {

@@ -109,8 +109,8 @@ describe('the record of a registration', () => {
       expect(after(1, before, put()).record).to.deep.equal(terms);
     });
 
-    it('passes a failing TTL check only if the put is a heartbeat', () => {
-      const check = { ttl: 5 };
+    it('passes a reported failure only if the put is a heartbeat that gives the status', () => {
+      const check = { ttl: 5, status: 'passing' } as const;
       const before = recordOf(put({ check }), report(refused));
       expect(healthOf(after(1, before, put({ check })).record)).to.equal(undefined);
       expect(healthOf(after(1, before, put({ check }, undefined, false)).record)).to.deep.equal(refused);

@@ -4,6 +4,7 @@ import { DisgoverError, quote } from '../../../../base/errors.js';
 import type { Contact, ContactId } from '../../../../index.js';
 import type { AgentDeps } from '../../../deps.js';
 import type { CheckStatus } from '../../../registry/check.js';
+import { meansOnlyTtlCheck } from '../../../registry/check-ids.js';
 import type { Report } from '../../../registry/check-state.js';
 import { consulId, defaultCheckId } from '../../../registry/consul-id.js';
 import type { WriteOptions } from '../../../registry/preconditions.js';
@@ -97,6 +98,9 @@ export function addWrites(add: AddRoute, deps: AgentDeps): void {
   /** Released agents take `service:ID` for a service with one check of any id, or without a check. */
   async function reportOfService(check: string, report: Report, rights: WriteOptions): Promise<boolean> {
     const serviceId = check.slice(defaultCheckId('').length);
+    const numbered = recordOf(deps, serviceId) ?? recordOf(deps, serviceId.replace(/:\d+$/, ''));
+    if (numbered && meansOnlyTtlCheck(numbered, check))
+      return registry.report(numbered.contact.id, report, rights);
     const record = check === defaultCheckId(serviceId) ? recordOf(deps, serviceId) : undefined;
     if (record === undefined) return false;
     const { contact, checks = [] } = record;
