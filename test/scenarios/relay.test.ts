@@ -211,6 +211,25 @@ describe('a relay', () => {
       await nodes.runtime.sleep(2 * SOON);
       for (const node of nodes.all) expect((await node.find(id, { fresh: true }))?.data).to.equal('new home');
     }));
+
+  it('that is replaced again and again during a partition does not bring it back either', () =>
+    withBrowser(12, async (nodes, browser) => {
+      const registered = await browser.register({ id, data: 'old home' });
+      const farSide = hostsIn(registered);
+      const nearSide = [...nodes.byName.keys()].filter((name) => !farSide.includes(name));
+      const heal = nodes.network.partition(farSide, nearSide);
+      const moving = nodes.get(farSide[0] as string).register({ ...advance(registered), data: 'new home' });
+      for (let round = 0; round < 2; round++) {
+        await nodes.runtime.sleep(60_000);
+        const [relay = ''] = hostsIn(await browser.find(id));
+        await nodes.get(relay).close();
+        nodes.byName.delete(relay);
+      }
+      await Promise.all([moving, nodes.runtime.sleep(60_000)]);
+      heal();
+      await nodes.runtime.sleep(120_000);
+      for (const node of nodes.all) expect((await node.find(id, { fresh: true }))?.data).to.equal('new home');
+    }));
 });
 
 describe('a dial-only node', () => {

@@ -1,12 +1,16 @@
-// Builds new versions of a client-only node's contacts. Such a node accepts no connections, so its contacts list
-// the addresses of relays, which forward PINGs to it. A contact needs a new version:
-// - when the relays change;
-// - for each republish if it is signed, since holders treat a repeated version as a replay.
+// Keeps a client-only node's contacts up to date. Such a node accepts no connections, so its contacts list the
+// addresses of relays, which forward PINGs to it.
+//
+// When the relays change, a contact gets their addresses and keeps its version. A holder replaces a host's own copy in
+// any case, and a later version could take back an id that has moved while we were cut off. Only these need a new version:
+// - a signed contact, also for each republish, since holders treat a repeated version as a replay;
+// - a contact whose old addresses a holder of an early release prefers.
 
 import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { isRelayedOnly } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { framesOf } from '../../base/wire/frames.js';
 import { copyOfJson, isSameJson } from '../../base/wire/json.js';
@@ -50,7 +54,7 @@ export class RelayedEntities {
     this.#announcedVersions.add(ourContact);
   }
 
-  /** Whether our contact needs a new version before it is announced again. */
+  /** Whether our contact must change before it is announced again. */
   isOutdated(id: ContactId): boolean {
     const { registrations } = this.#deps.contacts;
     const ourContact = registrations.get(id);
@@ -79,18 +83,20 @@ export class RelayedEntities {
     return mayBeSigned && winningContact !== ourContact;
   }
 
-  /** Updates our contact with the current relays, as a new version if possible. @throws if the arbiter throws. */
-  renew(id: ContactId): void {
+  /** Whether our contact has lost only to itself with the addresses of earlier relays. */
+  isBeatenByOldAddresses(id: ContactId): boolean {
+    const { registrations } = this.#deps.contacts;
+    const [ourContact, rival] = [registrations.get(id), registrations.rival(id)?.contact];
+    if (ourContact === undefined || rival === undefined || !isRelayedOnly(rival)) return false;
+    return isSameJson({ ...ourContact.contact, transport: null }, { ...rival.contact, transport: null });
+  }
+
+  /** Registers the next version of our contact, if the arbiter has one. @throws if the arbiter throws. */
+  raiseVersion(id: ContactId): void {
     const { contacts } = this.#deps;
-    const input = this.#inputs.get(id);
-    const ourContact = contacts.registrations.get(id);
-    const winningContact = contacts.registrations.winningContact(id);
-    if (input === undefined || ourContact === undefined || winningContact === undefined) return;
-    // If another host's contact has beaten ours, do not raise our version. That would take the id back.
-    const newerVersion =
-      winningContact === ourContact ? this.#buildNewerVersion(ourContact, input) : undefined;
-    if (newerVersion === undefined) this.#updateAddressesOnly(ourContact);
-    else contacts.register(newerVersion, { keepsStamp: true });
+    const [input, ourContact] = [this.#inputs.get(id), contacts.registrations.get(id)];
+    const newerVersion = input && ourContact && this.#buildNewerVersion(ourContact, input);
+    if (newerVersion !== undefined) contacts.register(newerVersion, { keepsStamp: true });
   }
 
   /**
@@ -112,13 +118,11 @@ export class RelayedEntities {
   }
 
   /** Puts the addresses of the current relays into our contact, and changes nothing else. */
-  #updateAddressesOnly(ourContact: EncodedContact): void {
-    const { admission, contacts } = this.#deps;
+  updateAddresses(ourContact: EncodedContact): EncodedContact {
     const movedContact = EncodedContact.from({ ...ourContact.contact, transport: this.#relays.addresses });
     movedContact.stamp = ourContact.stamp;
-    // A signed contact is left as it is, because new addresses would break its signature.
-    const mayBeSigned = admission?.appliesTo(ourContact.id);
-    if (!mayBeSigned) contacts.replaceRegistration(movedContact);
+    this.#deps.contacts.replaceRegistration(movedContact);
+    return movedContact;
   }
 
   /** Our contacts, in batches that each fit into one request. Stops at the number that a relay will store. */
