@@ -4,6 +4,7 @@
 // requests and sockets there.
 
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type CallOptions, checkCall, NO_OPTIONS } from '../base/call-options.js';
 import { DisgoverError, detailOf, quote } from '../base/errors.js';
@@ -137,7 +138,11 @@ function checkUrl({ url }: Settings, node: Disgover): void {
   } catch (cause) {
     // The node may share the server of the actors.
     if ((cause as DisgoverError).code === 'ERR_SELF_CONNECT') return;
-    const detail = `actors: other hosts may not call ${quote(url)}: ${detailOf(cause as DisgoverError)}`;
+    const advice =
+      isIP(origin.host) === 0
+        ? '; use an IP address such as 127.0.0.1, or start all nodes with dial: { names: true }'
+        : '';
+    const detail = `actors: other hosts may not call ${quote(url)}: ${detailOf(cause as DisgoverError)}${advice}`;
     throw new DisgoverError('BAD_URL', detail, { cause });
   }
 }

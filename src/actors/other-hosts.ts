@@ -1,11 +1,13 @@
 // Finds another host for a new actor, when this one is draining or full.
 //
 // While a host takes actors, it has an offer: a registered name made of the prefix and its node's id. A host in need
-// asks the nodes of its routing table for those names, so the group may also have nodes without these actors.
+// asks the nodes of its routing table for those names, so the group may also have nodes without these actors. In a
+// large group the table is only a sample. If it has no host, the search goes on through the nodes that those nodes know.
 
 import type { Contact } from '../base/contracts/contact.js';
 import { DisgoverError, quote } from '../base/errors.js';
 import { idOf } from '../base/id/contact-id.js';
+import { localViewOf } from '../base/local-view.js';
 import { picked } from '../base/runtime/random.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
@@ -18,10 +20,12 @@ export const HOST_PREFIX = '.host/';
 const SURVEY_MS = 5_000;
 /** The first host to answer may begin to drain, and a stall of this process can make all answers late. */
 const MAX_SURVEYS = 2;
+/** The search beyond the routing table asks this many nodes at once, and in all. */
+const [SEARCHED_AT_ONCE, MAX_SEARCHED] = [16, 2_000];
 
 interface Survey {
   readonly at: number;
-  /** It grows as the answers arrive. Bounded by the routing table. */
+  /** It grows as the answers arrive. Bounded by the nodes that are asked. */
   readonly hosts: Set<Contact>;
   /** Set until a host has answered, or all nodes have. */
   firstAnswer?: Promise<unknown> | undefined;
@@ -34,6 +38,9 @@ export class OtherHosts {
   readonly #offer: Contact;
   #isOffered = false;
   #survey: Survey | undefined;
+  /** The nodes outside the routing table at which the last search has found offers. */
+  #farHosts: readonly Contact[] = [];
+  #searchedAt = Number.NEGATIVE_INFINITY;
 
   /** @throws DisgoverError if the prefix or the data fit into no contact. */
   constructor(node: Disgover, { prefix, contactFields }: Settings, reports: Reports) {
@@ -74,16 +81,54 @@ export class OtherHosts {
 
   #askAll(): Survey {
     const survey: Survey = { at: this.#node.runtime.now(), hosts: new Set() };
-    const answers = this.#node.routing.contacts().map(async (peer) => {
-      const offer = await this.#node.ping({ ...peer, id: this.#offerOf(peer) });
-      return offer === undefined ? Promise.reject() : survey.hosts.add(offer);
-    });
+    const peers = new Map(
+      [...this.#farHosts, ...this.#node.routing.contacts()].map((peer) => [peer.id, peer]),
+    );
+    const answers = [...peers.values()].map((peer) => this.#ask(peer, survey));
     const end = () => {
       survey.firstAnswer = undefined;
     };
-    survey.firstAnswer = Promise.any(answers).then(end, end);
+    survey.firstAnswer = Promise.any(answers)
+      .catch(() => this.#search(survey, peers))
+      .then(end, end);
     this.#survey = survey;
     return survey;
+  }
+
+  /** Resolves to the peer if it has an offer, and otherwise rejects. */
+  async #ask(peer: Contact, { hosts }: Survey): Promise<Contact> {
+    const offer = await this.#node.ping({ ...peer, id: this.#offerOf(peer) });
+    if (offer === undefined) return Promise.reject();
+    hosts.add(offer);
+    return peer;
+  }
+
+  /** Walks through the group until it meets a host. `known` has the nodes that were asked already, and grows. */
+  async #search(survey: Survey, known: Map<string, Contact>): Promise<void> {
+    const node = this.#node;
+    if (node.runtime.now() - this.#searchedAt < SURVEY_MS) return;
+    const view = localViewOf(node);
+    const found: Contact[] = [];
+    const visit = async (peer: Contact) => {
+      for (const other of await view.nodesKnownTo(peer)) {
+        if (known.has(other.id) || other.id === node.id || known.size >= MAX_SEARCHED) continue;
+        known.set(other.id, other);
+        unasked.push(other);
+      }
+    };
+    const unasked: Contact[] = [];
+    const unvisited = [...known.values()];
+    while (found.length === 0 && unasked.length + unvisited.length > 0) {
+      const batch = unasked.splice(0, SEARCHED_AT_ONCE);
+      unvisited.push(...batch);
+      await Promise.allSettled(
+        batch.length > 0
+          ? batch.map(async (peer) => found.push(await this.#ask(peer, survey)))
+          : unvisited.splice(0, SEARCHED_AT_ONCE).map(visit),
+      );
+    }
+    this.#farHosts = found;
+    if (found.length === 0) this.#searchedAt = node.runtime.now();
   }
 
   #offerOf({ id }: Pick<Contact, 'id'>) {

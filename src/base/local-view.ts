@@ -1,4 +1,4 @@
-// What a node knows without asking, for the modules of this package that load no code of a node. It is not public.
+// What a node knows beyond its API, for the modules of this package that load no code of a node. It is not public.
 
 import type { Contact } from './contracts/contact.js';
 import type { ContactId } from './id/contact-id.js';
@@ -13,6 +13,8 @@ export interface LocalView {
   isHolder(id: ContactId): boolean;
   /** Whether claims are already waiting for the contact's host, because it has stopped responding. */
   isHostSilent(contact: Contact): boolean;
+  /** Asks a node for its neighbours, and for the nodes near a random key. Rejects if it does not respond. */
+  nodesKnownTo(node: Contact): Promise<readonly Contact[]>;
   /** The timeout of a request, learned from the round trips to all peers. */
   readonly requestTimeoutMs: number;
   /** Whether a simulated network has crashed the node's host. */

@@ -1,6 +1,6 @@
 // The `LocalView` of a node.
 
-import { keyOfId } from '../base/id/key.js';
+import { keyOf, keyOfId } from '../base/id/key.js';
 import type { LocalView } from '../base/local-view.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Engine } from './engine.js';
@@ -16,6 +16,12 @@ export function localViewOfEngine(engine: Engine): LocalView {
     isHostSilent: (contact) =>
       claims.silentHosts.size > 0 &&
       claims.silentHosts.isKnownSilent({ contact: EncodedContact.from(contact) }),
+    async nodesKnownTo(node) {
+      const peer = EncodedContact.from(node);
+      const targets = [peer.key, keyOf(options.runtime.randomBytes(20))];
+      const replies = await Promise.all(targets.map((target) => engine.peers.findNode(peer, target)));
+      return replies.flat().map(({ contact }) => contact);
+    },
     get requestTimeoutMs() {
       return roundTrip.pauseMs;
     },

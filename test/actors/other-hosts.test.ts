@@ -1,8 +1,11 @@
 import { expect } from 'chai';
+import { actors } from '../../src/actors/index.js';
 import { OtherHosts } from '../../src/actors/other-hosts.js';
+import { LOCAL_VIEW } from '../../src/base/local-view.js';
 import { DisgoverError, idOf } from '../../src/index.js';
 import { VirtualRuntime } from '../../src/testing/index.js';
 import { expectCode } from '../support/expect-code.js';
+import { SimulatedNodes } from '../support/simulated-nodes.js';
 
 const offer = { id: idOf('offer') };
 
@@ -12,6 +15,7 @@ function hostWithLatePeer(latePings: number): OtherHosts {
   const node = {
     id: idOf('host'),
     runtime: new VirtualRuntime(),
+    [LOCAL_VIEW]: { nodesKnownTo: async () => [] },
     routing: { contacts: () => [{ id: idOf('peer') }] },
     ping: async () => (pings++ < latePings ? Promise.reject(new DisgoverError('TIMEOUT', 'late')) : offer),
   };
@@ -21,6 +25,24 @@ function hostWithLatePeer(latePings: number): OtherHosts {
 describe('a host that looks for another one to take an actor', () => {
   it('asks again if all answers were late', async () => {
     expect(await hostWithLatePeer(1).pick()).to.equal(offer);
+  });
+
+  it('finds the only other host of a large group, although its routing table lacks that node', () => {
+    const nodes = new SimulatedNodes(1, { k: 4 });
+    return nodes.run(async () => {
+      await nodes.startMany(60);
+      const node = nodes.get('node-0');
+      const known = node.routing.contacts().map(({ id }) => id);
+      for (const [i, far] of nodes.all
+        .filter(({ id }) => id !== node.id && !known.includes(id))
+        .slice(0, 10)
+        .entries()) {
+        const prefix = `room-${i}/`;
+        actors(far, { prefix, activate: () => 0, data: { far: i } });
+        const picked = await new OtherHosts(node, { prefix, contactFields: {} } as never, {} as never).pick();
+        expect(picked.data).to.include({ far: i });
+      }
+    });
   });
 
   it('gives up if they are late again', () => expectCode(hostWithLatePeer(2).pick(), 'ERR_NO_ENDPOINT'));
