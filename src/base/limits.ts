@@ -288,6 +288,10 @@ export const limits = Object.freeze({
   /** The smallest `ttlMs`. */
   registrationLeastMs: 10_000,
   republishMs: 1_200_000,
+  /** The mean time between two checks of an entry of the routing table, or two refreshes of a bucket. */
+  refreshMs: 900_000,
+  refreshLeastMs: 60_000,
+  refreshMostMs: 14_400_000,
   announcesAtOnce: 16,
   /** The latest announces, whose answers let a host find its own entity without a request. */
   unrivalled: 256,

@@ -1,8 +1,15 @@
 // Attaches a member or an observer to a node, and finds nodes for it to ask. A node can have only one of them.
 
 import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
-import { DisgoverError } from '../base/errors.js';
+import { DisgoverError, typeName } from '../base/errors.js';
 import type { Disgover } from '../node/disgover.js';
+
+/** @throws DisgoverError `ERR_BAD_OPTION`. */
+export function checkNode(call: string, node: Disgover): void {
+  if (typeof node?.extend === 'function') return;
+  const got = 'then' in Object(node) ? 'a promise: await Disgover.start()' : typeName(node);
+  throw new DisgoverError('BAD_OPTION', `${call}: expected a started node, got ${got}`);
+}
 
 /** @throws DisgoverError `ERR_BAD_OPTION` if the node is already a member or an observer; `ERR_CLOSED`. */
 export function attach(node: Disgover, extension: Extension): NodeExtensionHost {

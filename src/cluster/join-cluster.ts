@@ -7,7 +7,7 @@ import { checkOptionNames } from '../base/option-names.js';
 import { abortable } from '../base/runtime/abort.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
-import { attach, mayKnowOnlySeed, meetNeighbours } from './attach.js';
+import { attach, checkNode, mayKnowOnlySeed, meetNeighbours } from './attach.js';
 import { Admissions } from './control/admissions.js';
 import type { ControlView } from './control/control-view.js';
 import { FOUNDING } from './control/founding.js';
@@ -428,6 +428,7 @@ export async function joinAs(
   agent?: (rows: AgentRows) => RowListener,
   lastRun?: LastRun,
 ): Promise<Cluster> {
+  checkNode('joinCluster', node);
   checkJoin(options);
   const { signal } = options;
   signal?.throwIfAborted();

@@ -6,7 +6,7 @@ import type { ContactId } from '../base/id/contact-id.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
-import { attach, mayKnowOnlySeed, meetNeighbours } from './attach.js';
+import { attach, checkNode, mayKnowOnlySeed, meetNeighbours } from './attach.js';
 import { CONTROL } from './directory/control-origin.js';
 import { AntiEntropy } from './gossip/anti-entropy.js';
 import type { ClusterChange } from './list/changes.js';
@@ -150,6 +150,7 @@ export async function observeCluster(
   node: Disgover,
   { signal }: { readonly signal?: AbortSignal } = {},
 ): Promise<ClusterObserver | undefined> {
+  checkNode('observeCluster', node);
   signal?.throwIfAborted();
   const observer = new ClusterObserver(node);
   try {

@@ -179,6 +179,12 @@ export interface DisgoverOptions {
   readonly hintBytes?: number;
 
   /**
+   * The mean time between two checks of a node in the routing table, and between two refreshes of a bucket, from one
+   * minute to four hours. A shorter time finds dead nodes before lookups do, and costs traffic. Default: 15 minutes.
+   */
+  readonly refreshMs?: number;
+
+  /**
    * How long an unused session stays open, in milliseconds from 60000 (the default) to a day. A longer time saves
    * dials, and costs memory and sockets. Use one value in the whole group, since either end can close a session.
    */
@@ -228,6 +234,7 @@ export interface ResolvedOptions {
   readonly heldBytes: number;
   readonly alpha: number;
   readonly hintBytes: number;
+  readonly refreshMs: number;
   readonly sessionIdleMs: number;
   readonly withdrawOnClose: boolean;
   readonly logger: Logger;
@@ -260,6 +267,7 @@ const OPTION_NAMES = [
   'heldBytes',
   'concurrency',
   'hintBytes',
+  'refreshMs',
   'sessionIdleMs',
   'withdrawOnClose',
   'logger',
@@ -349,6 +357,7 @@ function resolveTuning(options: DisgoverOptions) {
     replicas = k,
     heldBytes = limits.heldBytes,
     hintBytes = isPage ? 0 : limits.hintBytes,
+    refreshMs = limits.refreshMs,
     sessionIdleMs = limits.idleMs,
   } = options;
   checkInteger('k', k, 1, limits.contactsInReply);
@@ -356,8 +365,9 @@ function resolveTuning(options: DisgoverOptions) {
   checkInteger('replicas', replicas, 1, k);
   checkInteger('heldBytes', heldBytes, limits.frameBytes, limits.heldBytesMost);
   checkInteger('hintBytes', hintBytes, 0, limits.hintBytesMost);
+  checkDuration('refreshMs', refreshMs, limits.refreshLeastMs, limits.refreshMostMs);
   checkDuration('sessionIdleMs', sessionIdleMs, limits.idleMs, limits.idleMostMs);
-  return { k, replicas, heldBytes, alpha: concurrency, hintBytes, sessionIdleMs };
+  return { k, replicas, heldBytes, alpha: concurrency, hintBytes, refreshMs, sessionIdleMs };
 }
 
 function checkGroupName(group: unknown): void {

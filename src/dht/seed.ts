@@ -128,7 +128,8 @@ export function parseAddress(input: string, defaultTransport: string): Transport
 
 /** Parses a WebSocket URL. Rejects credentials, queries and fragments: they would be lost or leaked. */
 function parseUrl(url: string, scheme: string, afterScheme: string): TransportInfo {
-  if (!scheme.startsWith('ws')) throw badUrl(url, 'ws or wss, where a WebSocket is meant');
+  if (!scheme.startsWith('ws'))
+    throw badUrl(url, 'a seed is the address of a node: tcp://HOST:PORT, or ws or wss for a WebSocket');
   const [, authority = '', path = ''] = AUTHORITY_AND_PATH.exec(afterScheme) ?? [];
   if (authority.includes('@')) throw badUrl(url, 'credentials not allowed');
   if (path.includes('?')) throw badUrl(url, 'query not allowed');

@@ -118,6 +118,7 @@ export class Engine extends WithOptions {
     arbitrate: (incumbent, candidate) => this.arbitration.decide(incumbent, candidate),
     isDialable: (contact) => this.self.canDial(contact),
     hintBytes: this.options.hintBytes,
+    refreshMs: this.options.refreshMs,
     fillsBuckets: !isPage,
     isClientOnly: () => this.self.isClientOnly,
     peers: this.peers,

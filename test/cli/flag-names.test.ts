@@ -2,12 +2,6 @@ import { expect } from 'chai';
 import { inFlags } from '../../src/cli/output/flag-names.js';
 
 describe('inFlags', () => {
-  it('says that another service answers, if its first bytes were read as a frame length', () => {
-    const message = 'FRAME_TOO_LARGE: 1213486160 B > 4096 B before the peer is proved';
-    expect(inFlags(message)).to.equal('FRAME_TOO_LARGE: another service responds at this address: "HTTP…"');
-    expect(inFlags('FRAME_TOO_LARGE: 5000 B > 4096 B')).to.equal('FRAME_TOO_LARGE: 5000 B > 4096 B');
-  });
-
   const cases: [message: string, told: string][] = [
     ['TLS_KEY_MISMATCH: tcp: tls.cert: needed to listen', 'TLS_KEY_MISMATCH: --tls-cert: needed to listen'],
     ['TLS_FAILED: give tls.cert and tls.key', 'TLS_FAILED: give --tls-cert and --tls-key'],

@@ -39,7 +39,7 @@ export function nameMeantBy(id: ContactId): string | undefined {
   return looksLikeName(id) ? id : nameOf(id);
 }
 
-/** The warning for a find that was given a name in place of an id. */
+/** The warning for a call that was given a name in place of an id. */
 export function bareNameText(id: string): string {
   return `no contact has the id "${id}", which looks like a name: pass { name: "${id}" }`;
 }

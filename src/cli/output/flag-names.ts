@@ -11,16 +11,5 @@ export function inFlags(message: string): string {
   return renameOptions(message, flagOf)
     .text.replace(/^(BAD_OPTION: )group\b/, '$1--group')
     .replace('ask an agent, or', 'ask an agent with --agent, or')
-    .replace('start all with the same arbiter', 'give all the same --arbiter')
-    .replace(tooLarge, strangerIn);
-}
-
-const tooLarge = /\b(FRAME_TOO_LARGE: )(\d+) B > \d+ B before the peer is proved/g;
-
-/** Recognizes another service, whose first four bytes were read as a length: `HTTP` is 1,213,486,160. */
-function strangerIn(message: string, code: string, length: string): string {
-  const first = Buffer.alloc(4);
-  first.writeUInt32BE(Number(length));
-  const text = first.toString('latin1');
-  return /^[ -~]+$/.test(text) ? `${code}another service responds at this address: "${text}…"` : message;
+    .replace('start all with the same arbiter', 'give all the same --arbiter');
 }

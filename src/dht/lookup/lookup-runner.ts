@@ -392,7 +392,8 @@ export class LookupRunner {
     const noun = count === 1 ? 'seed' : 'seeds';
     const seeds = count === 0 ? 'no seeds' : `${count} ${noun} tried`;
     const lastFailure = cause === undefined ? '' : `, last: ${cause.message}`;
-    return new DisgoverError('NO_NODES', `${seeds}, ${detail}${lastFailure}`, { cause });
+    const advice = count === 0 ? '; give seeds, or expect: 1 if this node may run alone' : '';
+    return new DisgoverError('NO_NODES', `${seeds}, ${detail}${lastFailure}${advice}`, { cause });
   }
 }
 

@@ -3,7 +3,7 @@
 import type { Contact, GivenContact } from '../../base/contracts/contact.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../../base/id/contact-id.js';
-import { idOfName } from '../../base/id/name.js';
+import { idOfName, looksLikeName } from '../../base/id/name.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isSameJson } from '../../base/wire/json.js';
@@ -43,11 +43,15 @@ export class ContactBuilder {
   read(contact: unknown): EncodedContact {
     const { self } = this.#deps;
     const input = checkObject(contact);
-    const id = parseContactId(givenId(input) ?? this.#idFor(nameIn(input)));
+    const id = parseContactId(givenId(input) ?? this.#idFor(input));
     if (id === self.contact.id)
       throw new DisgoverError('BAD_CONTACT', "the id is the node's own: see the option data");
     const encoded = this.#encodeWithoutAddress(id, input);
     this.#warnOfMisplacedOptions(input);
+    if (givenId(input) === id && looksLikeName(id)) {
+      const detail = `the id "${id}" looks like a name, but find({ name }) will miss it: register { name: "${id}" }`;
+      this.#deps.reports.warn(new DisgoverError('BAD_ID', detail));
+    }
     return encoded;
   }
 
@@ -150,12 +154,16 @@ export class ContactBuilder {
    * Derives an id from the name, or picks a random id. An invalid name only causes a warning, because the
    * application may be using `name` as an ordinary field.
    */
-  #idFor(name: string | undefined): ContactId {
-    if (name === undefined) return this.#randomId();
-    const id = idOfName(name);
+  #idFor(input: GivenContact): ContactId {
+    if (!Object.hasOwn(input, 'name')) return this.#randomId();
+    const name = nameIn(input);
+    const id = name === undefined ? undefined : idOfName(name);
     if (id !== undefined) return id;
     this.#deps.reports.warn(
-      new DisgoverError('NAME_WITHOUT_ID', 'a name must be 1 to 255 bytes of UTF-8: the id is random'),
+      new DisgoverError(
+        'NAME_WITHOUT_ID',
+        'a name must be a string of 1 to 255 bytes of UTF-8: the id is random',
+      ),
     );
     return this.#randomId();
   }

@@ -13,6 +13,8 @@ export interface RoutingDeps extends RoutingTableOptions {
   readonly alarms: Alarms;
   /** The memory budget for caching nodes that are not in the routing table. */
   readonly hintBytes: number;
+  /** Default `limits.refreshMs`. */
+  readonly refreshMs?: number;
   /** Whether the node sends extra requests to fill buckets that have room. */
   readonly fillsBuckets: boolean;
   readonly isClientOnly: () => boolean;

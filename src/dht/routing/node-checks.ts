@@ -29,6 +29,9 @@ export interface AddressCheckFailure {
 /** Local errors: the request was never sent. */
 const LOCAL_ERROR_CODES: ReadonlySet<string> = new Set(['ERR_BUSY', 'ERR_CLOSED']);
 
+/** Enough to empty the table of a large network, whose nodes must each fail twice. */
+const CONNECTION_CHECK_BATCHES = [1, 4, 32, 32, 32, 32, 32, 32, 32, 32, 32, 32];
+
 export class NodeChecks {
   readonly #deps: RoutingDeps;
   readonly #table: CheckedTable;
@@ -38,6 +41,7 @@ export class NodeChecks {
   readonly #addressChecks: Verifier;
   // Holds at most limits.verifications ids.
   readonly #movedNodesBeingChecked = new Set<ContactId>();
+  #isCheckingConnection = false;
   #isClosed = false;
 
   constructor(deps: RoutingDeps, table: CheckedTable) {
@@ -78,6 +82,24 @@ export class NodeChecks {
   queueAddressCheck(contact: EncodedContact, isOnPeersMachine: boolean): Promise<unknown> | undefined {
     // Reuse a pending check. Our ping can make the node dial us, and that would queue a second check.
     return this.#addressChecks.pendingResultOf(contact) ?? this.#addressChecks.add(contact, isOnPeersMachine);
+  }
+
+  /**
+   * Pings the nodes of the table, in ever larger batches, until one responds. Nodes that fail leave the table.
+   * @param tableNodes Lists the nodes that the table has at that moment.
+   */
+  async checkUntilOneResponds(tableNodes: () => readonly EncodedContact[]): Promise<void> {
+    if (this.#isCheckingConnection) return;
+    this.#isCheckingConnection = true;
+    for (const count of CONNECTION_CHECK_BATCHES) {
+      const pings = this.#isClosed
+        ? []
+        : tableNodes()
+            .slice(0, count)
+            .map((node) => this.#deps.peers.ping(node));
+      if (await Promise.any(pings).catch(() => undefined)) break;
+    }
+    this.#isCheckingConnection = false;
   }
 
   cancelQueued(contact: EncodedContact): void {

@@ -43,6 +43,9 @@ const NEARLY_EMPTY_BUCKET_SIZE = 2;
 /** A node that has answered within this time is not checked again. That saves work when many join at once. */
 const RECENT_RESPONSE_MS = 60_000;
 
+/** After so long without a response from any node, the table no longer shows that we are connected. */
+const QUIET_MS = 10_000;
+
 /** For this long after any node fails, lookups allow for a network partition, in which holders can disagree. */
 const RECENT_FAILURE_MS = 300_000;
 /** Timers vary at random by this fraction, so that nodes do not act in step. */
@@ -66,6 +69,7 @@ export class Routing implements CheckedTable {
   #cachedNetworkSize: number | undefined;
   #maintenanceAlarm: Alarm | undefined;
   #livenessCheckAlarm: Alarm | undefined;
+  #lastResponseAt = Number.NEGATIVE_INFINITY;
   #lastFailureAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
@@ -127,7 +131,8 @@ export class Routing implements CheckedTable {
   add(contact: EncodedContact): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
     this.#quarantine.clear(contact.id);
-    const outcome = this.#table.add(contact, this.#deps.runtime.now());
+    this.#lastResponseAt = this.#deps.runtime.now();
+    const outcome = this.#table.add(contact, this.#lastResponseAt);
     this.#cachedNetworkSize = undefined;
     this.#lostNodes.recordResponse(contact);
     if (outcome.type === 'added') this.#deps.events.onAdded(contact);
@@ -244,7 +249,8 @@ export class Routing implements CheckedTable {
     const entry = this.#table.getByKey(contact.key);
     const hasRecovered = entry !== undefined && entry.failures > 0;
     if (hasRecovered) this.#cachedNetworkSize = undefined;
-    if (!this.#isClosed) this.#table.recordResponse(contact, this.#deps.runtime.now());
+    this.#lastResponseAt = this.#deps.runtime.now();
+    if (!this.#isClosed) this.#table.recordResponse(contact, this.#lastResponseAt);
   }
 
   /** Records that a node did not respond at the contact's address to a request sent at `sentAt`. */
@@ -339,6 +345,12 @@ export class Routing implements CheckedTable {
     // The liveness check of a neighbour is a FIND-NODE request, so its reply lists other nodes.
     for (const neighbour of this.closest(this.#deps.own, FEW_ENTRIES))
       this.#checks.queueLivenessCheck(neighbour);
+  }
+
+  /** If no node has responded lately, finds out whether we are cut off. The table is then empty within seconds. */
+  checkConnection(): void {
+    const isQuiet = this.#deps.runtime.now() - this.#lastResponseAt >= QUIET_MS;
+    if (isQuiet && !this.#isClosed) void this.#checks.checkUntilOneResponds(() => [...this.contacts()]);
   }
 
   /** Queues a liveness check if the node is in the table. */
@@ -538,7 +550,7 @@ export class Routing implements CheckedTable {
     const nearestBucket = this.#table.bucketOfNearest(k);
     if (nearestBucket === undefined) return [];
     return this.#refreshState.staleBuckets(nearestBucket, runtime.now(), (bucket) =>
-      refreshIntervalMs(own, bucket),
+      refreshIntervalMs(own, bucket, this.#deps.refreshMs),
     );
   }
 
@@ -594,10 +606,13 @@ export class Routing implements CheckedTable {
   /** Checks that the table's nodes are alive, one at a time and spread evenly over time. */
   #scheduleLivenessCheck(): Alarm {
     const { alarms, runtime } = this.#deps;
-    return alarms.after(jittered(runtime, checkIntervalMs(this.size), TIMER_JITTER), () => {
-      this.#livenessCheckAlarm = this.#isClosed ? undefined : this.#scheduleLivenessCheck();
-      const entry = nextToCheck(this.#table.entries(), runtime.now());
-      if (entry !== undefined) this.#checks.queueLivenessCheck(entry.contact);
-    });
+    return alarms.after(
+      jittered(runtime, checkIntervalMs(this.size, this.#deps.refreshMs), TIMER_JITTER),
+      () => {
+        this.#livenessCheckAlarm = this.#isClosed ? undefined : this.#scheduleLivenessCheck();
+        const entry = nextToCheck(this.#table.entries(), runtime.now(), this.#deps.refreshMs);
+        if (entry !== undefined) this.#checks.queueLivenessCheck(entry.contact);
+      },
+    );
   }
 }

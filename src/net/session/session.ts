@@ -29,6 +29,7 @@ import {
   type Reply,
   type Request,
 } from '../../base/wire/messages.js';
+import { explainEarlyFrame } from './early-frame.js';
 import { Handshake, type HandshakeContext } from './handshake.js';
 import { PendingRequests, type RequestChannel } from './pending-requests.js';
 import { RoundTrip, type SharedRoundTrip } from './round-trip.js';
@@ -509,7 +510,7 @@ export class Session implements RequestChannel {
     if (this.#endedBy !== undefined) return;
     const { code, detail: linkDetail = 'the link closed' } = reason ?? { code: 'LINK_LOST' as const };
     const isOfStranger = code === 'FRAME_TOO_LARGE' && !this.isProved;
-    const detail = isOfStranger ? `${linkDetail} before the peer is proved` : linkDetail;
+    const detail = isOfStranger ? explainEarlyFrame(linkDetail) : linkDetail;
     if (code !== 'LINK_LOST') this.#host.onRefused(this, new Refusal(code, detail));
     this.#end(new Refusal(code, detail));
   }

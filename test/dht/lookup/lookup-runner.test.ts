@@ -82,7 +82,7 @@ describe('LookupRunner', () => {
       ] as const) {
         const network = new LookupNetwork({ start: [], bootstrap: failed(count) });
         const fault = await expectCode(network.runtime.run(finish(network)), 'ERR_NO_NODES');
-        expect(fault.message).to.equal(`NO_NODES: ${seeds}, no other node is known`);
+        expect(fault.message).to.include(`NO_NODES: ${seeds}, no other node is known`);
       }
     });
 

@@ -28,7 +28,7 @@ describe('readSeeds', () => {
       'BAD_SEED: line 1: "what": expected host:port',
       'BAD_SEED: line 4: a contact that is not JSON',
       'BAD_SEED: line 5: "10.0.0.7:99999": a port is 1..65535',
-      'BAD_URL: line 6: "http://a.example:80": ws or wss, where a WebSocket is meant',
+      'BAD_URL: line 6: "http://a.example:80": a seed is the address of a node: tcp://HOST:PORT, or ws or wss for a WebSocket',
     ]);
   });
 

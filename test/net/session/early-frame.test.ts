@@ -1,0 +1,14 @@
+import { expect } from 'chai';
+import { explainEarlyFrame } from '../../../src/net/session/early-frame.js';
+
+describe('a frame that is too large for the handshake', () => {
+  it('shows another service if its length reads as text', () => {
+    expect(explainEarlyFrame('1213486160 B > 4096 B')).to.equal(
+      'another service responds at this address: "HTTP…"',
+    );
+  });
+
+  it('otherwise names the sizes', () => {
+    expect(explainEarlyFrame('5000 B > 4096 B')).to.equal('5000 B > 4096 B before the peer is proved');
+  });
+});
