@@ -19,6 +19,8 @@ export class SimulatedHost implements HostTraffic {
   readonly name: string;
   isFrozen = false;
   isCrashed = false;
+  /** Whether it has crashed without a trace, so that nothing reaches or leaves it. */
+  isSilent = false;
   crashes = 0;
   /** Absent unless the simulation has started one. */
   process: PausableProcess | undefined;

@@ -129,9 +129,12 @@ export class SimulatedNetwork implements MemoryNetwork {
   /**
    * Ends the host's links with `LINK_LOST` and drops its listeners. Dials fail until `restart`. If the host has
    * a process, its timers never run again. Its actors are never deactivated.
+   *
+   * With `silent`, the whole machine has gone: its peers are told nothing, and their dials get no answer.
    */
-  crash(host: string): void {
+  crash(host: string, { silent = false }: { readonly silent?: boolean } = {}): void {
     const gone = this.#host(host);
+    gone.isSilent = silent;
     gone.isFrozen = false;
     gone.isCrashed = true;
     gone.crashes++;
@@ -146,7 +149,7 @@ export class SimulatedNetwork implements MemoryNetwork {
 
   /** Lets new transports listen and dial at a crashed host. */
   restart(host: string): void {
-    this.#host(host).isCrashed = false;
+    Object.assign(this.#host(host), { isCrashed: false, isSilent: false });
   }
 
   /** Called by the memory transport. */
@@ -236,6 +239,7 @@ export class SimulatedNetwork implements MemoryNetwork {
   }
 
   #isCut({ local, remote }: SimulatedWire): boolean {
+    if (local.at.isSilent || remote.at.isSilent) return true;
     if (this.#cuts.size === 0) return false;
     for (const { from, to } of this.#cuts) if (from.has(local.host) && to.has(remote.host)) return true;
     return false;

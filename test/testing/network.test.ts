@@ -287,6 +287,19 @@ describe('SimulatedNetwork', () => {
       expect(world.runtime.pendingTimers).to.equal(0);
     });
 
+    it('tells its peers nothing if it is silent, until it is restarted', async () => {
+      const world = new World();
+      const { near, atNear } = await world.pair();
+      world.network.crash('b', { silent: true });
+      near.send(bytes('x'));
+      await world.runtime.advance(1_000);
+      expect(atNear.closes).to.deep.equal([]);
+      world.network.restart('b');
+      near.send(bytes('x'));
+      await world.runtime.advance(1_000);
+      expect(atNear.closes).to.deep.equal(lost);
+    });
+
     it('cannot be dialled, nor dial, nor complete a dial', async () => {
       const world = new World();
       const [a, b] = [await world.listen('a'), await world.listen('b')];

@@ -12,7 +12,8 @@ const ROWS_IN_PART = 1_000;
 
 /** A lookup has its own `target`, which may be `absent`. Newer parameters are last, so that no column moves. */
 const newer = ['replicas', 'rounds'] as const;
-const settings = parameterNames.filter((name) => !['target', ...newer, 'upkeep'].includes(name));
+const newest = ['failure', 'refresh', 'republish'] as const;
+const settings = parameterNames.filter((name) => !['target', ...newer, 'upkeep', ...newest].includes(name));
 const settingNames = ['version', 'mode', ...settings, 'latency', 'arbiter'];
 const measured = ['target', 'found', ...figureNames] as const;
 const statistics = ['mean', 'interval', 'p50', 'p95', 'p99', 'max'] as const;
@@ -21,12 +22,13 @@ const ideals = ['hops', 'requests', 'roundTrips'] as const;
 const headerOf = (names: readonly string[]) => rowOf(names.map((name) => spelled(name, '_')));
 const newerOf = (cell: HopsCell) => [holdersOf(cell), cell.mode === 'model' ? cell.rounds : undefined];
 const upkeepOf = (cell: HopsCell) => (cell.mode === 'engine' ? cell.upkeep : undefined);
+const newestOf = (cell: HopsCell) => newest.map((name) => (cell.mode === 'engine' ? cell[name] : undefined));
 
 /** Yields the text in parts: the whole may not fit in memory. */
 export function* csvOf(results: readonly HopsResult[], origin: Origin): Generator<string> {
-  yield headerOf([...settingNames, 'network', 'lookup', ...measured, ...newer, 'upkeep']);
+  yield headerOf([...settingNames, 'network', 'lookup', ...measured, ...newer, 'upkeep', ...newest]);
   for (const { cell, lookups } of results) {
-    const [start, end] = [settingOf(cell, origin), [...newerOf(cell), upkeepOf(cell)]];
+    const [start, end] = [settingOf(cell, origin), [...newerOf(cell), upkeepOf(cell), ...newestOf(cell)]];
     const rowAt = (lookup: HopsLookup, i: number) =>
       rowOf([...start, lookup.network, i, ...measured.map((name) => rounded(lookup[name])), ...end]);
     for (let first = 0; first < lookups.length; first += ROWS_IN_PART)
@@ -50,6 +52,7 @@ export function* summaryOf(results: readonly HopsResult[], origin: Origin): Gene
     ...idealNames,
     'upkeep',
     ...trafficNames.flatMap((name) => [`${name}_mean`, `${name}_interval`]),
+    ...newest,
   ]);
   for (const { cell, found, foundInterval, figures, ideal, traffic } of results) {
     const values = figureNames.flatMap((name) => statistics.map((statistic) => figures[name]?.[statistic]));
@@ -61,6 +64,7 @@ export function* summaryOf(results: readonly HopsResult[], origin: Origin): Gene
       ...ideals.map((name) => ideal[name]),
       upkeepOf(cell),
       ...sent,
+      ...newestOf(cell),
     ];
     yield rowOf([...settingOf(cell, origin), cell.target, ...newerOf(cell), ...all.map(rounded)]);
   }

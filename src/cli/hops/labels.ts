@@ -88,6 +88,7 @@ export function labelOf(cell: HopsCell, fields: readonly CellField[]): string {
     if (field === 'mode') return value === 'model' ? 'model' : 'real engine';
     if (field === 'nodes' || field === 'lookups' || field === 'networks')
       return `${digits(cell[field], 0)} ${value === 1 ? field.slice(0, -1) : field}`;
+    if (field === 'refresh' || field === 'republish') return `${field} ${value} min`;
     const name = spelled(field, ' ');
     return typeof value === 'boolean' ? `${value ? '' : 'not '}${name}` : `${name} ${value}`;
   });
@@ -199,7 +200,7 @@ export function glossaryOf(results: readonly HopsResult[]): Table {
     ],
     has('mode', 'engine') && [
       'upkeep',
-      'what an idle node sends to keep its table and N entities alive; --upkeep N measures it',
+      'what a node sends in a network without lookups, with N entities for each node; --upkeep N measures it',
     ],
     ['±', intervalText(results)],
     ['ideal', 'the textbook lookup over ideal routing tables, without dials or failures'],

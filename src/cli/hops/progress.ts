@@ -7,10 +7,12 @@ const CLEAR_LINE = '\r\u001b[K';
 const LOG_EVERY_MS = 30_000;
 
 /** The processor time of a cell, roughly, in lookups of the model. */
-export function workOf({ mode, nodes, k, churn, lookups, absent, networks }: HopsCell): number {
+export function workOf({ mode, nodes, k, churn, lookups, absent, networks, upkeep }: HopsCell): number {
   if (mode === 'model') return lookups + (networks * nodes) / 1_000;
   return (
-    networks * nodes * k * Math.log2(1 + nodes / k) * (churn > 0 ? 3 + churn : 1) + 10 * lookups + 50 * absent
+    networks * nodes * k * Math.log2(1 + nodes / k) * (churn > 0 ? 3 + churn : 1) * (upkeep > 0 ? 2 : 1) +
+    10 * lookups +
+    50 * absent
   );
 }
 

@@ -9,6 +9,7 @@ import {
   type ParameterName,
   parameterNames,
   parameters,
+  REPUBLISH_MINUTES,
 } from './parameters.js';
 
 /** What all cells of a sweep share. Only the engine has these options. */
@@ -103,6 +104,10 @@ function checkCell(cell: HopsCell, nameOf: NameOf): HopsCell {
     if (cell[name] > cell[limit])
       throw badOption(`${nameOf(name)} ${cell[name]} is more than ${nameOf(limit)} ${cell[limit]}`);
   }
+  if (!REPUBLISH_MINUTES.includes(cell.republish))
+    throw badOption(
+      `${nameOf('republish')} must be one of ${REPUBLISH_MINUTES.join(', ')}; got ${cell.republish}`,
+    );
   if (cell.busy >= cell.nodes)
     throw badOption(`${nameOf('busy')} ${cell.busy} leaves none of ${cell.nodes} nodes to host entities`);
   checkHonest(Math.round(cell.nodes * (1 - cell.dead) * (1 - cell.adversaries)));

@@ -10,7 +10,7 @@ import { measureInModel } from './model/in-model.js';
 import type { HopsCell } from './parameters.js';
 import { type HopsTraffic, type Traffic, trafficOf } from './traffic.js';
 
-/** Measuring the upkeep takes about as long as this many networks with lookups. */
+/** Measuring the upkeep takes about as long as this many measurements of lookups. */
 const UPKEEP_WORK = 3;
 
 /** What one cell has measured. A JSON value. */
@@ -63,7 +63,7 @@ export async function measureCell(
 ): Promise<HopsResult> {
   const lookups: HopsLookup[] = [];
   const networks: Traffic[] = [];
-  const work = cell.networks + (cell.upkeep > 0 ? UPKEEP_WORK : 0);
+  const work = cell.upkeep > 0 ? 1 + UPKEEP_WORK : 1;
   for (let network = 0; network < cell.networks; network++) {
     const partOf = (whole: number) => Math.floor((whole + network) / cell.networks);
     const part = {
@@ -73,17 +73,14 @@ export async function measureCell(
       // A cell has at most 1,000 networks, so two seeds share none.
       seed: cell.seed * 1_000 + network,
     };
-    const onPart = (share: number) => onProgress((network + share) / work);
+    const onPart = (done: number) => onProgress((network + done / work) / cell.networks);
     const { outcomes, traffic } =
       cell.mode === 'model'
         ? { outcomes: measureInModel(part, onPart), traffic: {} }
         : await measureInEngine(part, setting, onPart);
     for (const outcome of outcomes) lookups.push({ network, ...outcome });
-    networks.push(traffic);
-  }
-  if (cell.upkeep > 0) {
-    const onPart = (share: number) => onProgress((cell.networks + UPKEEP_WORK * share) / work);
-    networks.push(await measureUpkeep(cell, setting, onPart));
+    const onUpkeep = (share: number) => onPart(1 + UPKEEP_WORK * share);
+    networks.push({ ...traffic, ...(cell.upkeep > 0 && (await measureUpkeep(part, setting, onUpkeep))) });
   }
   const foundInterval = foundIntervalOf(lookups);
   return {

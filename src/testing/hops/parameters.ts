@@ -22,6 +22,12 @@ export interface HopsParameters {
   readonly loss: number;
   /** Engine: the nodes that are replaced in an hour, as a multiple of `nodes`. */
   readonly churn: number;
+  /** Engine: whether dead nodes refuse connections, as killed processes do, or never respond. Default `refused`. */
+  readonly failure: 'refused' | 'silent';
+  /** Engine: the mean minutes between two checks of a node in a routing table. Default 15. */
+  readonly refresh: number;
+  /** Engine: the minutes between two announces of an entity: 20 (the default), 10, 5, 2.5 or 1.25. */
+  readonly republish: number;
   /** The share of nodes that lie. */
   readonly adversaries: number;
   /** How they lie. Default `colluding`. */
@@ -82,6 +88,11 @@ export interface Parameter {
 const MAX_NODES = 10_000_000;
 const MAX_LOOKUPS = 100_000;
 const MAX_K = limits.contactsInReply;
+export const MINUTE_MS = 60_000;
+/** A host halves the usual period until it fits three times into a contact's lifetime. */
+export const REPUBLISH_MINUTES = [0, 1, 2, 3, 4].map(
+  (halvings) => limits.republishMs / MINUTE_MS / 2 ** halvings,
+);
 
 const integer = (min: number, max: number): Values => ({ type: 'integer', min, max });
 const number = (min: number, max: number): Values => ({ type: 'number', min, max });
@@ -114,6 +125,26 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
     usual: 0,
     mode: 'engine',
   },
+  failure: {
+    about: 'what a connection to a dead node meets',
+    values: choice('refused', 'silent'),
+    usual: 'refused',
+    mode: 'engine',
+    needs: ['dead nodes or churn', ({ dead, churn }) => dead + churn > 0],
+  },
+  refresh: {
+    about: 'minutes between two checks of a node in a routing table',
+    values: number(limits.refreshLeastMs / MINUTE_MS, limits.refreshMostMs / MINUTE_MS),
+    usual: limits.refreshMs / MINUTE_MS,
+    mode: 'engine',
+  },
+  republish: {
+    about: `minutes between two announces of an entity: ${REPUBLISH_MINUTES.join(', ')}`,
+    values: number(Math.min(...REPUBLISH_MINUTES), Math.max(...REPUBLISH_MINUTES)),
+    usual: limits.republishMs / MINUTE_MS,
+    mode: 'engine',
+    needs: ['entities', ({ target, upkeep }) => target === 'entity' || upkeep > 0],
+  },
   adversaries: { about: 'share of nodes that lie', values: share, usual: 0 },
   attack: {
     about: 'how they lie',
@@ -140,7 +171,7 @@ export const parameters: Readonly<Record<ParameterName, Parameter>> = {
     mode: 'engine',
   },
   upkeep: {
-    about: 'also measure the traffic of an idle node that hosts this many entities',
+    about: 'also measure the traffic of an idle network, with this many entities for each node',
     values: integer(0, 1_000),
     usual: 0,
     mode: 'engine',

@@ -1,7 +1,7 @@
 // The nodes of a run, with methods to start and stop them. Actions and checks receive this object.
 
 import { memory } from '../../../transports/memory/index.js';
-import type { CloseOptions } from '../../base/call-options.js';
+import type { CloseOptions, RegisterOptions } from '../../base/call-options.js';
 import type { Contact, ContactInput, GivenContact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
 import {
@@ -173,11 +173,11 @@ export class ScenarioNetwork {
     }
   }
 
-  /** Stops the node without notice to its peers. */
-  async crash(node: ScenarioNode): Promise<void> {
+  /** Stops the node without notice to its peers. `how` is as for `SimulatedNetwork.crash`. */
+  async crash(node: ScenarioNode, how?: { readonly silent?: boolean }): Promise<void> {
     if (!this.#isThere(node)) return;
     this.#remember(node as NodeState);
-    this.network.crash(node.name);
+    this.network.crash(node.name, how);
     this.#counts.crashed++;
     await this.#stop(node as NodeState, 'crashed');
   }
@@ -194,7 +194,11 @@ export class ScenarioNetwork {
    * Registers a contact at a node that is up, and again after each restart unless the node refuses it.
    * @throws the errors of `Disgover.register`.
    */
-  async register(host: ScenarioNode, contact: GivenContact = {}): Promise<Contact> {
+  async register(
+    host: ScenarioNode,
+    contact: GivenContact = {},
+    options?: RegisterOptions,
+  ): Promise<Contact> {
     const state = host as NodeState;
     const { node } = state;
     if (node === undefined) throw badOption(`${host.name} is down`);
@@ -202,7 +206,7 @@ export class ScenarioNetwork {
     const given = { ...contact, id };
     state.given.set(id, given);
     state.entities.add(id);
-    const registered = await node.register(given).catch((error) => {
+    const registered = await node.register(given, options).catch((error) => {
       // If the host went down during the call, it keeps the entity for its restart.
       if (state.node === node) {
         state.given.delete(id);

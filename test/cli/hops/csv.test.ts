@@ -22,7 +22,15 @@ describe('the CSV files of a sweep', () => {
 
   it('have the newer parameters in the last columns of a lookup', () => {
     const [first = {}] = recordsOf(csvOf(results, origin));
-    expect(Object.keys(first).slice(-4)).to.deep.equal(['table', 'replicas', 'rounds', 'upkeep']);
+    expect(Object.keys(first).slice(-7)).to.deep.equal([
+      'table',
+      'replicas',
+      'rounds',
+      'upkeep',
+      'failure',
+      'refresh',
+      'republish',
+    ]);
     expect(first).to.include({ replicas: '2', rounds: '1' });
   });
 

@@ -13,6 +13,7 @@ import {
 import { element, figure, framed, row, table } from './frame.js';
 import { histogramPlots, type Trend, timePlots, trendPlots } from './plots.js';
 import { escapeText } from './svg.js';
+import { tradeOffPlots } from './trade-off.js';
 
 const trendOf = (name: 'hops' | 'requests' | 'roundTrips', label: string): Trend => ({
   label,
@@ -68,6 +69,14 @@ function ofCell(result: HopsResult): string[] {
   return [element('p', foundText(result)), row(plots.map(figure)), table(figuresTable(result))];
 }
 
+function tradeOff(results: readonly HopsResult[]): string[] {
+  const plots = tradeOffPlots(results);
+  const text = 'Each point is one setting. Letters mark those that no other beats in both means.';
+  return plots.length === 0
+    ? []
+    : [element('h2', 'Cost against latency'), element('p', text), row(plots.map(figure))];
+}
+
 function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
   const hasMisses = results.some(({ found, cell }) => found < cell.lookups);
   const costs = trends.flatMap((trend) => trendPlots(results, trend));
@@ -89,6 +98,7 @@ function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
     element('h2', 'Plots'),
     element('p', `Error bars reach to each side by ${intervalText(results)}.`),
     row([...means, ...traffic, ...timePlots(results)].map(figure)),
+    ...tradeOff(results),
     element('h2', 'Each cell'),
     ...cells,
   ];

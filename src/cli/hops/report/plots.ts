@@ -22,6 +22,8 @@ const units: Partial<Record<CellField, string>> = {
   dead: 'share of dead nodes',
   loss: 'share of lost frames',
   churn: 'churn (replacements per node and hour)',
+  refresh: 'refresh period (minutes)',
+  republish: 'republish period (minutes)',
   adversaries: 'share of nodes that lie',
   upkeep: 'entities for each node',
   late: 'late after (median round trips)',
@@ -125,7 +127,7 @@ function panelsOf(results: readonly HopsResult[], fields: readonly CellField[]) 
 }
 
 /** A saved plot has no page around it, so its title names the main parameters and all unusual ones. */
-function titleOf(results: readonly HopsResult[], fields: readonly CellField[]): string {
+export function titleOf(results: readonly HopsResult[], fields: readonly CellField[]): string {
   const { cell } = results[0] as HopsResult;
   const isUnusual = (field: CellField) =>
     field !== 'mode' && cell[field] !== (parameters[field].usual ?? cell[field]);
@@ -135,7 +137,7 @@ function titleOf(results: readonly HopsResult[], fields: readonly CellField[]): 
   return labelOf(cell, named);
 }
 
-function groupsOf(results: readonly HopsResult[], fields: readonly CellField[]) {
+export function groupsOf(results: readonly HopsResult[], fields: readonly CellField[]) {
   const names = results.map(({ cell }) => labelOf(cell, fields) || 'measured');
   return [...new Set(names)].map((name) => ({ name, members: results.filter((_, i) => names[i] === name) }));
 }

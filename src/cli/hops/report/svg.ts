@@ -14,13 +14,17 @@ export interface Point {
   readonly y: number;
   /** Half the length of an error bar. */
   readonly interval?: number | undefined;
+  /** The same for a horizontal one. */
+  readonly xInterval?: number | undefined;
+  /** Written beside the marker. */
+  readonly label?: string;
 }
 
 export interface Series {
   /** For the legend. */
   readonly name?: string | undefined;
-  /** `points` are joined by a line. */
-  readonly kind: 'line' | 'points' | 'bars';
+  /** `points` are joined by a line, and those of a `scatter` are not. */
+  readonly kind: 'line' | 'points' | 'scatter' | 'bars';
   /** Below `STYLES`. */
   readonly style: number;
   /** A figure to compare with: thin, grey and hollow. */
@@ -33,6 +37,8 @@ export interface Plot {
   readonly x: Axis;
   readonly y: Axis;
   readonly series: readonly Series[];
+  /** Lines of text below the plot. */
+  readonly notes?: readonly string[];
 }
 
 const [WIDTH, HEIGHT] = [460, 230];
@@ -68,7 +74,7 @@ export function axisOver(label: string, values: readonly number[]): Axis {
   return { label, from: 0, to: count * step, ticks };
 }
 
-export function svgOf({ title, x, y, series }: Plot): string {
+export function svgOf({ title, x, y, series, notes = [] }: Plot): string {
   const words = flow(title.split(/(?<=,) /), 0, 0);
   const named = series.filter(({ name }) => name);
   const legend = flow(
@@ -78,7 +84,8 @@ export function svgOf({ title, x, y, series }: Plot): string {
   );
   const top = ((legend.at(-1) ?? words.at(-1))?.top ?? 0) + 14;
   const bottom = top + HEIGHT;
-  const across = (value: number) => round(LEFT + (RIGHT - LEFT) * shareOf(x, value));
+  const height = bottom + BELOW + LINE * notes.length + (notes.length > 0 ? 8 : 0);
+  const across = (value: number) => round(LEFT + (RIGHT - LEFT) * Math.max(0, shareOf(x, value)));
   const up = (value: number) => round(bottom - HEIGHT * Math.min(1, Math.max(0, shareOf(y, value))));
 
   let freeFrom = 0;
@@ -99,9 +106,10 @@ export function svgOf({ title, x, y, series }: Plot): string {
     const line = words.filter((word) => word.top === lineTop).map(({ item }) => item);
     return text(LEFT, lineTop, line.join(' '), 'start');
   });
-  const marks = [...series].sort((a, b) => Number(!a.isReference) - Number(!b.isReference));
+  const layerOf = ({ isReference, kind }: Series) => (isReference ? 0 : kind === 'scatter' ? 1 : 2);
+  const marks = [...series].sort((a, b) => layerOf(a) - layerOf(b));
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${bottom + BELOW}" viewBox="0 0 ${WIDTH} ${bottom + BELOW}" role="img" font-family="Helvetica, Arial, sans-serif" font-size="12">`,
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img" font-family="Helvetica, Arial, sans-serif" font-size="12">`,
     `<title>${escapeText(`${y.label} by ${x.label}: ${title}`)}</title>`,
     '<rect width="100%" height="100%" fill="#fff"/>',
     `<g font-weight="bold">${lines.join('')}</g>`,
@@ -115,6 +123,7 @@ export function svgOf({ title, x, y, series }: Plot): string {
     path(`M${LEFT} ${top}V${bottom}H${RIGHT}`, 'stroke="#000" fill="none"'),
     text((LEFT + RIGHT) / 2, bottom + 36, x.label, 'middle'),
     `<g transform="rotate(-90)">${text(-(top + bottom) / 2, 16, y.label, 'middle')}</g>`,
+    ...notes.map((note, i) => text(LEFT, bottom + BELOW + LINE * (i + 1), note, 'start')),
     '</svg>',
   ].join('\n');
 }
@@ -145,18 +154,29 @@ function marksOf(series: Series, across: (x: number) => number, up: (y: number) 
     line,
   );
   if (kind === 'line') return joined;
-  const errorBars = points.map(({ x, y, interval }) =>
+  const errorBars = points.flatMap(({ x, y, interval, xInterval }) => [
     interval ? `M${across(x)} ${up(y - interval)}h-3h6h-3V${up(y + interval)}h-3h6h-3` : '',
-  );
+    xInterval ? `M${across(x - xInterval)} ${up(y)}v-3v6v-3H${across(x + xInterval)}v-3v6v-3` : '',
+  ]);
   const markers = points.map(({ x, y }) => `M${across(x)} ${up(y)}${marker}`);
-  return joined + path(errorBars.join(''), solid) + path(markers.join(''), solid);
+  const labels = points.map(({ x, y, label }) =>
+    label ? text(across(x) - 6, up(y) + 15, label, 'end') : '',
+  );
+  const isScatter = kind === 'scatter';
+  const barPen = isScatter ? 'fill="none" stroke="#aaa"' : solid;
+  return (
+    (isScatter ? '' : joined) +
+    path(errorBars.join(''), barPen) +
+    path(markers.join(''), solid) +
+    labels.join('')
+  );
 }
 
 function sampleOf(series: Series, left: number, middle: number): string {
   const { line, solid, marker } = pensOf(series);
   if (series.kind === 'bars') return path(`M${left + SAMPLE} ${middle - 5}h-18v10h18z`, solid);
-  const markers = series.kind === 'points' ? `M${left + SAMPLE / 2} ${middle}${marker}` : '';
-  return path(`M${left} ${middle}h${SAMPLE}`, line) + path(markers, solid);
+  const markers = series.kind === 'line' ? '' : `M${left + SAMPLE / 2} ${middle}${marker}`;
+  return path(series.kind === 'scatter' ? '' : `M${left} ${middle}h${SAMPLE}`, line) + path(markers, solid);
 }
 
 function pensOf({ style, isReference, kind }: Series) {

@@ -1,15 +1,14 @@
 // One network of the real engine: the nodes join, settle, register entities, and look them up or stay idle.
 
-import { DisgoverError, detailOf } from '../../../base/errors.js';
 import { contactIdOfBytes } from '../../../base/id/contact-id.js';
-import { limits } from '../../../base/limits.js';
 import { MAX_RUN_MS } from '../../check.js';
 import type { ScenarioNode } from '../../scenario/scenario-node.js';
 import type { SeededRandom } from '../../seeded-random.js';
 import { checkHonest, type HopsSetting } from '../cells.js';
 import { ASKERS, type Outcome } from '../figures.js';
-import type { HopsCell } from '../parameters.js';
+import { type HopsCell, MINUTE_MS } from '../parameters.js';
 import type { Traffic } from '../traffic.js';
+import { Entities } from './entities.js';
 import { find, miss, type Target } from './look-up.js';
 import { HOUR_MS, type LiveNode, SimulatedNodes } from './simulated-nodes.js';
 
@@ -21,10 +20,8 @@ const SETTLE_MS = 120_000;
 const QUIET_MS = 70_000;
 /** Round trips between lookups. Asked nodes dial back meanwhile, and the next asker must not pay for it. */
 const PAUSE = 4;
-/** Entities that are registered together. */
-const BATCH = 50;
-/** Under churn, this share of the nodes stays and hosts all entities. */
-const HOSTS = 1 / 10;
+/** The upkeep is counted for at least this long. */
+const UPKEEP_MINUTES = 20;
 
 export function measureInEngine(
   cell: HopsCell,
@@ -45,24 +42,26 @@ export function measureInEngine(
     const askers = Math.min(ASKERS, cell.busy || ASKERS);
     const count = Math.ceil((warmUp + cell.lookups) / askers);
     const joined = nodes.sent;
-    const entities = cell.target === 'entity' ? await register(nodes, cell, count) : [];
+    const entities = new Entities(nodes, cell);
+    if (cell.target === 'entity') await entities.register(count);
     const traffic = {
       joinBytes: joined.bytes / cell.nodes,
-      ...(entities.length > 0 && { registerBytes: (nodes.sent.bytes - joined.bytes) / count }),
+      ...(entities.count > 0 && { registerBytes: (nodes.sent.bytes - joined.bytes) / count }),
     };
-    if (cell.churn > 0) nodes.beginChurn();
+    if (cell.churn > 0) nodes.beginChurn((leaving, successor) => entities.replace(leaving, successor));
     await wait(nodes, cell.churn > 0 ? HOUR_MS : QUIET_MS, phase(0.85, 0.95));
     await nodes.beginFaults();
     const all = { ...cell, lookups: warmUp + cell.lookups };
-    const targets = entities.flatMap((entity) => Array<Target>(askers).fill(entity));
-    const outcomes = await lookUp(nodes, all, busy, targets, phase(0.95, 1));
+    const entityFor = (lookup: number) =>
+      lookup < entities.count * askers ? entities.at(Math.floor(lookup / askers)) : undefined;
+    const outcomes = await lookUp(nodes, all, busy, entityFor, phase(0.95, 1));
     return { outcomes: outcomes.slice(warmUp), traffic };
   };
   // The nodes are not closed. They hold only memory, and their goodbyes would cost a fifth of the run.
   return nodes.scenario.runtime.run(measure, { maxMs: MAX_RUN_MS });
 }
 
-/** Counts the traffic of a network without lookups, for one period of republishing. */
+/** Counts the traffic of a network without lookups, for whole periods of republishing. */
 export function measureUpkeep(
   cell: HopsCell,
   setting: HopsSetting,
@@ -73,17 +72,21 @@ export function measureUpkeep(
   const measure = async () => {
     await nodes.join(third(0));
     await nodes.scenario.sleep(SETTLE_MS);
-    await register(nodes, cell, cell.upkeep * cell.nodes);
-    if (cell.churn > 0) nodes.beginChurn();
-    // Fresh routing tables need no upkeep for this long. The republishing then falls in the middle of the count.
-    await wait(nodes, limits.republishMs / 2, third(1));
-    const before = nodes.sent;
-    await wait(nodes, limits.republishMs, third(2));
+    const entities = new Entities(nodes, cell);
+    await entities.register(cell.upkeep * cell.nodes);
+    if (cell.churn > 0) nodes.beginChurn((leaving, successor) => entities.replace(leaving, successor));
+    const { refresh, republish } = cell;
+    // Fresh routing tables need no upkeep for two thirds of a refresh. The count begins between two republishings.
+    const before = (Math.ceil((2 * refresh) / 3 / republish - 1 / 2) + 1 / 2) * republish;
+    const minutes = Math.ceil(Math.max(refresh, UPKEEP_MINUTES) / republish) * republish;
+    await wait(nodes, before * MINUTE_MS, third(1));
+    const start = nodes.sent;
+    await wait(nodes, minutes * MINUTE_MS, third(2));
     const { bytes, dials } = nodes.sent;
-    const nodeMinutes = (cell.nodes * limits.republishMs) / 60_000;
+    const nodeMinutes = cell.nodes * minutes;
     return {
-      upkeepBytes: (bytes - before.bytes) / nodeMinutes,
-      upkeepDials: (dials - before.dials) / nodeMinutes,
+      upkeepBytes: (bytes - start.bytes) / nodeMinutes,
+      upkeepDials: (dials - start.dials) / nodeMinutes,
     };
   };
   return nodes.scenario.runtime.run(measure, { maxMs: MAX_RUN_MS });
@@ -96,31 +99,11 @@ async function wait({ scenario }: SimulatedNodes, ms: number, onProgress: OnProg
   }
 }
 
-/** Registers entities at random nodes that are not busy. */
-async function register(nodes: SimulatedNodes, cell: HopsCell, count: number): Promise<Target[]> {
-  const { scenario, unspared } = nodes;
-  const hosts = cell.churn > 0 ? nodes.spare(Math.ceil(HOSTS * cell.nodes), unspared) : unspared;
-  const registerOne = async (): Promise<Target> => {
-    const host = anyOf(hosts, scenario.chance.entities);
-    const { id } = await scenario.register(host).catch((cause) => {
-      if (!(cause instanceof DisgoverError)) throw cause;
-      throw new DisgoverError(cause.fault, `a simulated node cannot register an entity: ${detailOf(cause)}`, {
-        cause,
-      });
-    });
-    return { id, host, askers: new Set() };
-  };
-  const entities: Target[] = [];
-  for (let left = count; left > 0; left -= BATCH)
-    entities.push(...(await Promise.all(Array.from({ length: Math.min(BATCH, left) }, registerOne))));
-  return entities;
-}
-
 async function lookUp(
   nodes: SimulatedNodes,
   cell: HopsCell,
   busy: readonly LiveNode[],
-  entities: readonly Target[],
+  entityFor: (lookup: number) => Target | Promise<unknown> | undefined,
   onProgress: OnProgress,
 ): Promise<Outcome[]> {
   const { lookups: random, ids } = nodes.scenario.chance;
@@ -128,9 +111,10 @@ async function lookUp(
   // Each node asks once in a round, because a node collects hints with each lookup.
   let round: readonly LiveNode[] = [];
   for (let i = 0; i < cell.lookups + cell.absent; i++) {
+    while (entityFor(i) instanceof Promise) await entityFor(i);
+    const entity = entityFor(i) as Target | undefined;
     const { honest } = nodes;
     checkHonest(honest.length);
-    const entity = entities[i];
     const mayAsk = (node: ScenarioNode) => node.isUp && node !== entity?.host;
     if (!round.some(mayAsk)) round = busy.length > 0 ? busy : honest;
     const asker = anyOf(round.filter(mayAsk), random);

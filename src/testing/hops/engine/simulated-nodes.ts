@@ -14,7 +14,7 @@ import { ScenarioNetwork } from '../../scenario/scenario-network.js';
 import type { NodeOptions, ScenarioNode, StartingNode } from '../../scenario/scenario-node.js';
 import { VirtualRuntime } from '../../virtual-runtime.js';
 import type { HopsSetting } from '../cells.js';
-import { type HopsCell, holdersOf } from '../parameters.js';
+import { type HopsCell, holdersOf, MINUTE_MS } from '../parameters.js';
 import { delaysOf } from './latency.js';
 import { Lies } from './lies.js';
 import { tapped } from './tapped-transport.js';
@@ -51,6 +51,7 @@ export class SimulatedNodes {
     const options = (node: StartingNode): NodeOptions => ({
       ...arbiter,
       hintBytes,
+      refreshMs: Math.round(cell.refresh * MINUTE_MS),
       replicas: holdersOf(cell),
       logger,
       transport: this.#transportOf(node),
@@ -108,8 +109,11 @@ export class SimulatedNodes {
     throw badOption(`${detail}: the longest round trips of the matrix exceed the nodes' timeouts`);
   }
 
-  /** From now on, random nodes crash at random times, and a new node joins for each. */
-  beginChurn(): void {
+  /**
+   * From now on, random nodes crash at random times, and a new node joins for each. That node stays until the promise
+   * of `onReplace` has resolved.
+   */
+  beginChurn(onReplace: (leaving: ScenarioNode, successor: Promise<ScenarioNode>) => Promise<unknown>): void {
     const { runtime, chance } = this.scenario;
     const drawGap = samplerOf({
       type: 'exponential',
@@ -132,7 +136,14 @@ export class SimulatedNodes {
         CHURN_SEEDS,
         chance.join,
       );
-      Promise.all([this.scenario.crash(leaving), this.#add(seeds)]).catch((error) => this.#fail(error));
+      const crashing = this.#crash(leaving);
+      const replacing = onReplace(leaving, this.#add(seeds));
+      const successor = this.scenario.nodes.at(-1) as ScenarioNode;
+      this.#spared.add(successor);
+      Promise.all([crashing, replacing]).then(
+        () => this.#spared.delete(successor),
+        (error) => this.#fail(error),
+      );
     };
     plan();
   }
@@ -142,7 +153,7 @@ export class SimulatedNodes {
     const { scenario } = this;
     const { dead, loss } = this.#cell;
     const crashing = drawn(this.unspared, Math.round(dead * scenario.up.length), scenario.chance.faults);
-    await Promise.all(crashing.map((node) => scenario.crash(node)));
+    await Promise.all(crashing.map((node) => this.#crash(node)));
     scenario.network.loss = loss;
     this.#lies.begin(
       scenario.up.filter(({ index }) => this.#liars.has(index)).map(({ node }) => node.contact),
@@ -158,12 +169,17 @@ export class SimulatedNodes {
     );
   }
 
-  async #add(seeds?: readonly ScenarioNode[]): Promise<void> {
-    const { node } = await this.scenario.add(undefined, seeds);
+  #crash(node: ScenarioNode): Promise<void> {
+    return this.scenario.crash(node, { silent: this.#cell.failure === 'silent' });
+  }
+
+  async #add(seeds?: readonly ScenarioNode[]): Promise<ScenarioNode> {
+    const added = await this.scenario.add(undefined, seeds);
     // A node survives a faulty arbiter, but its figures would mislead.
-    node?.on('arbiterFault', ({ code, detail, cause }) =>
+    added.node?.on('arbiterFault', ({ code, detail, cause }) =>
       this.#fail(new DisgoverError(code, cause instanceof Error ? quote(String(cause), 256) : detail)),
     );
+    return added;
   }
 
   #transportOf({ index, transport }: StartingNode): StartingNode['transport'] {
