@@ -63,7 +63,9 @@ const { output } = await build({
     keepNames: true,
     minifyInternalExports: false,
     comments: { jsdoc: false },
+    // The maps name the lines of the sources. With their text, they would be a fifth of the install.
     sourcemap: true,
+    sourcemapExcludeSources: true,
   },
 });
 

@@ -55,13 +55,6 @@ describe('the bundle for browsers', () => {
     expect(text.match(/\bNODE_\w+/g) ?? []).to.deep.equal([]);
   });
 
-  it('has the text of each source in its source maps', async () => {
-    for (const path of Object.keys((await read(all)).inputs).filter(hasCode)) {
-      const { sources, sourcesContent } = JSON.parse(readFileSync(join(folder, `${path}.map`), 'utf8'));
-      expect(sourcesContent, path).to.have.lengthOf(sources.length).and.not.include(null);
-    }
-  });
-
   it('has each source file once across the entry points of a node', async () => {
     const { inputs } = await read(all.filter((name) => name !== 'client.js'));
     const sources = Object.keys(inputs)

@@ -58,7 +58,9 @@ async function bundle(input) {
       dir: directory,
       chunkFileNames: 'chunks/[hash].js',
       minify: true,
-      sourcemap: true,
+      // Only tests read these maps, so the package leaves them out.
+      sourcemap: 'hidden',
+      sourcemapExcludeSources: true,
       comments: false, // licences go into NOTICES.txt
     },
   });
