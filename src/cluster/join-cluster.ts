@@ -3,6 +3,7 @@
 import type { Contact } from '../base/contracts/contact.js';
 import { asDisgoverError, DisgoverError, type ErrorCode } from '../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
+import { warnIfBareName } from '../base/id/name.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { abortable } from '../base/runtime/abort.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
@@ -310,7 +311,9 @@ export class Cluster {
 
   /** The contact of an id in `list`. */
   get(id: IdInput): Contact | undefined {
-    return this.#list.get(contactIdOf(id));
+    const contact = this.#list.get(contactIdOf(id));
+    if (contact === undefined) warnIfBareName(this.#exchange.host, 'get', id);
+    return contact;
   }
 
   /**

@@ -1,6 +1,6 @@
 // Recovers the name from an id: the inverse of `idOf`.
 
-import { quote } from '../errors.js';
+import { DisgoverError, quote } from '../errors.js';
 import { equalBytes, utf8 } from './bytes.js';
 import { bytesOfContactId, type ContactId, idOf } from './contact-id.js';
 
@@ -42,4 +42,15 @@ export function nameMeantBy(id: ContactId): string | undefined {
 /** The warning for a call that was given a name in place of an id. */
 export function bareNameText(id: string): string {
   return `no contact has the id "${id}", which looks like a name: pass { name: "${id}" }`;
+}
+
+/** Call it if no contact has the id. `target` is an id in any form, or a contact. */
+export function warnIfBareName(
+  reports: { warn(warning: DisgoverError): void },
+  call: string,
+  target: unknown,
+): void {
+  const id = typeof target === 'object' ? Object.getOwnPropertyDescriptor(target ?? {}, 'id')?.value : target;
+  if (typeof id === 'string' && looksLikeName(id as ContactId))
+    reports.warn(new DisgoverError('NOT_FOUND', `${bareNameText(id)} to ${call}`));
 }

@@ -159,11 +159,9 @@ export class ContactBuilder {
     const name = nameIn(input);
     const id = name === undefined ? undefined : idOfName(name);
     if (id !== undefined) return id;
+    const expected = name === undefined ? 'a string' : '1 to 255 bytes of UTF-8';
     this.#deps.reports.warn(
-      new DisgoverError(
-        'NAME_WITHOUT_ID',
-        'a name must be a string of 1 to 255 bytes of UTF-8: the id is random',
-      ),
+      new DisgoverError('NAME_WITHOUT_ID', `a name must be ${expected}: the id is random`),
     );
     return this.#randomId();
   }

@@ -1,6 +1,7 @@
 // Routes that list, register, change, renew and withdraw contacts.
 
 import { DisgoverError } from '../../../base/errors.js';
+import { bytesOfContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Contact } from '../../../index.js';
 import { fields, PROBED_KINDS } from '../../registry/check.js';
@@ -177,7 +178,8 @@ export const contactRoutes: readonly Route[] = [
       200: currentContact,
       304: { description: 'The contact still has the version in `If-None-Match`.' },
     },
-    run: (call, { cluster }) => contactAnswer(call, cluster, cluster.get(call.id), call.query.health),
+    run: (call, { cluster }) =>
+      contactAnswer(call, cluster, cluster.get(bytesOfContactId(call.id)), call.query.health),
   }),
   ...alsoForNames(changes),
 ];

@@ -1,6 +1,7 @@
 // Routes that look an id or a name up in the whole network.
 
 import { parseAge } from '../../../base/duration.js';
+import { bytesOfContactId } from '../../../base/id/contact-id.js';
 import { defined } from '../../defined.js';
 import type { AgentDeps } from '../../deps.js';
 import { json, type Reply } from '../answer.js';
@@ -24,7 +25,7 @@ type Query = typeof query;
 const answers = ok('The contact.', contact);
 
 function found(call: Call<Query>, deps: AgentDeps): Reply | Promise<Reply> {
-  const known = call.query.fresh ? undefined : deps.cluster.get(call.id);
+  const known = call.query.fresh ? undefined : deps.cluster.get(bytesOfContactId(call.id));
   const isUnlisted =
     known === undefined && (call.query.fresh || deps.cluster.healthOf(call.id) === undefined);
   return isUnlisted ? foundOutside(call, deps) : contactAnswer(call, deps.cluster, known, call.query.health);
