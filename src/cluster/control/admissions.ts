@@ -26,6 +26,7 @@ import {
 } from './decisions.js';
 import { FOUNDING, Founding } from './founding.js';
 import { Gate, TRUST_MS } from './gate.js';
+import type { Pass } from './greeting.js';
 import { JoinHandler, requestIn } from './join-handler.js';
 import { JoinRequester } from './join-requester.js';
 import { LeaderSearch } from './leader-search.js';
@@ -254,20 +255,25 @@ export class Admissions {
   #isControlled(): boolean {
     const { host, decisions, authority } = this.#deps;
     if (decisions.system === undefined && authority === undefined && !this.gate.isOpen) return true;
+    // Nodes that have lost their leader, and answer nobody, wait for admission themselves. They need a founder.
+    const mayFound = authority !== undefined && decisions.system === undefined;
+    const counts = (pass: Pass | undefined) => pass !== undefined && !(mayFound && pass.isLeaderless);
     return host()
       .peers()
-      .some(({ id }) => this.gate.passOf(id as ContactId) !== undefined);
+      .some(({ id }) => counts(this.gate.passOf(id as ContactId)));
   }
 
   async #found(authority: Authority): Promise<void> {
     const { host, contact, members, decisions, retry, meet } = this.#deps;
     const { joinRequester } = this.#running as Running;
+    const isGuest = () =>
+      joinRequester.isAsking && (joinRequester.answer !== undefined || this.#isControlled());
     this.#founding = new Founding({
       runtime: host().runtime,
       own: contact.id,
       isSelective: authority.isSelective === true,
       others: () => members().others(),
-      isSettled: () => decisions.system !== undefined || joinRequester.isAsking,
+      isSettled: () => decisions.system !== undefined || isGuest(),
       meet: async () => {
         await retry();
         if (!(await this.#hasToAsk())) await meet();
