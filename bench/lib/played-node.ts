@@ -71,6 +71,7 @@ export function partsOfHolder(holder: PlayedHolder): ContactsDeps {
       onOutranked: holder.tell ?? (() => {}),
       onChallenged: holder.onClaimRefused ?? (() => {}),
       onKeyReused() {},
+      onSetFull() {},
       onRanked() {},
     },
   };

@@ -22,6 +22,7 @@ import type { Session } from '../net/session/session.js';
 export interface DispatcherDeps {
   readonly routing: { storedContactOf(node: EncodedContact): EncodedContact | undefined };
   readonly liveness: Liveness;
+  readonly self: { readonly contact: EncodedContact };
   readonly groupSize: { onNodeAdded(node: EncodedContact): void };
   readonly indirectProbes: { onFailure(): void };
   readonly reports: Reports;
@@ -101,6 +102,10 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
 
   onOutranked(loser: HostCopy, afterMs?: number): void {
     void this.#deps.notices.notifyLoser(loser, afterMs);
+  }
+
+  onSetFull(id: ContactId): void {
+    this.#deps.reports.registrationRefused({ id, holder: this.#deps.self.contact.id, code: 'SET_FULL' });
   }
 
   onKeyReused(earlier: HostCopy): void {

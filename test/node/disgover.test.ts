@@ -279,7 +279,10 @@ describe('Disgover', () => {
           expect(registered).to.deep.include({ name });
           expect(Buffer.from(registered?.id ?? '', 'base64')).to.have.length(20);
         }
-        expect(warningsOf(node).map(({ code }) => code)).to.deep.equal(['ERR_NAME_WITHOUT_ID']);
+        expect(warningsOf(node).map(({ code, count }) => `${count} ${code}`)).to.deep.equal([
+          '2 ERR_NAME_WITHOUT_ID',
+          '2 ERR_NAME_WITHOUT_ID',
+        ]);
       }));
 
     it('warns of options inside the contact, and names their place', () =>

@@ -132,7 +132,70 @@ describe('an arbiter that picks a winner', () => {
   });
 });
 
+describe('a set without leases', () => {
+  const declared = {
+    arbiter: withSets(
+      (a, b) => addWorkers(a, b),
+      ({ data }) => data?.workers !== undefined,
+    ),
+  };
+
+  for (const [what, options] of Object.entries({ gSet: gSet({ path: 'workers' }), withSets: declared }))
+    it(`keeps its elements through a restart of its only host, with ${what}`, () =>
+      run(options, 3, async (nodes) => {
+        await nodes.get('node-2').register({ name: 'pool', data: { workers: { ada: 1 } } });
+        await nodes.get('node-2').close({ withdraw: false });
+        const next = await nodes.start('node-2', ['node-0']);
+        await next.register({ name: 'pool', data: { workers: { grace: 1 } } });
+        await nodes.runtime.sleep(35_000);
+        for (const node of nodes.all)
+          expect(workersOf(await node.find({ name: 'pool' }))).to.deep.equal(['ada', 'grace']);
+      }));
+
+  it('keeps the elements of a former host while new holders fetch many sets at once', () =>
+    run({ ...declared, replicas: 3 }, 6, async (nodes) => {
+      const names = Array.from({ length: 12 }, (_, i) => `pool-${i}`);
+      for (const name of names)
+        for (const host of ['node-0', 'node-5'])
+          await nodes.get(host).register({ name, data: { workers: { [host]: 1 } } });
+      await nodes.get('node-5').close();
+      nodes.byName.delete('node-5');
+      for (let i = 6; i < 26; i++)
+        await nodes.start(`node-${i}`, ['node-0']).then(() => nodes.runtime.sleep(15_000));
+      for (const name of names)
+        expect(workersOf(await nodes.get('node-1').find({ name }, { fresh: true })), name).to.have.length(2);
+    }));
+});
+
 describe('a full set', () => {
+  const large = (key) => ({ name: 'pool', data: { workers: { [key]: 'x'.repeat(1_200) } } });
+
+  it('is reported to its only host, and does not stop the arbiter for other names', () =>
+    run({ arbiter: addWorkers }, 2, async (nodes) => {
+      const [host] = nodes.all;
+      for (let key = 0; key < 120; key++) await host.register(large(key));
+      expect(codesAt(host)).to.include('ERR_SET_FULL');
+      await host.register({ name: 'other', data: { workers: { ada: 1 } } });
+      expect(
+        workersOf(await host.register({ name: 'other', data: { workers: { grace: 1 } } })),
+      ).to.have.length(2);
+    }));
+
+  it('with leases takes a small part that comes after one for which it has no room', () =>
+    run(
+      { arbiter: addWorkers, arbiterParts: ({ data }) => data?.workers !== undefined },
+      5,
+      async (nodes) => {
+        for (const key of [0, 1, 2]) await nodes.get(`node-${key}`).register(large(key));
+        await nodes.get('node-3').register({ name: 'pool', data: { workers: { small: 1 } } });
+        expect(workersOf(await nodes.get('node-4').find({ name: 'pool' }, { fresh: true }))).to.deep.equal([
+          '0',
+          '1',
+          'small',
+        ]);
+      },
+    ));
+
   it('of a custom arbiter is reported to the hosts that its merge has no room for', () =>
     run({ arbiter: addWorkers }, 5, async (nodes) => {
       const told = new Set();

@@ -203,7 +203,8 @@ export class Arbitration {
     candidate: EncodedContact,
     cause?: unknown,
   ): EncodedContact {
-    if (++state.faultsInARow >= MAX_FAULTS_IN_A_ROW) {
+    // A merge that is too large shows a full set. It must not stop the arbiter for all other ids.
+    if (!isTooLarge(refusal) && ++state.faultsInARow >= MAX_FAULTS_IN_A_ROW) {
       state.faultsInARow = 0;
       state.pausedUntil = this.#now() + PAUSE_MS;
     }

@@ -26,6 +26,8 @@ export interface ContactEvents {
   onOutranked(loser: HostCopy, afterMs?: number): void;
   /** A newer process uses the key of this copy's host. */
   onKeyReused(earlier: HostCopy): void;
+  /** This node's own part of a set has no room for what the application has added. */
+  onSetFull(id: ContactId): void;
 }
 
 export interface ContactsDeps {

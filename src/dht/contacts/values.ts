@@ -6,7 +6,10 @@ import type { Arbitration } from './arbitrate.js';
 import { type Copy, isSameHost, NO_STAMP, weakestStatusOf } from './copy.js';
 
 export interface ValuesDeps {
-  readonly arbitration: Pick<Arbitration, 'decide' | 'isLeasedSet' | 'isSet' | 'mayBeSet' | 'isKnownToMerge'>;
+  readonly arbitration: Pick<
+    Arbitration,
+    'decide' | 'isLeasedSet' | 'isSet' | 'mayBeSet' | 'isKnownToMerge' | 'hasNoRoomFor'
+  >;
   readonly admission?: { isSigned(id: string): boolean } | undefined;
 }
 
@@ -165,9 +168,16 @@ export class Values {
    */
   #mergeInHalves(contacts: readonly EncodedContact[]): EncodedContact {
     if (contacts.length === 1) return contacts[0] as EncodedContact;
+    const { arbitration } = this.#deps;
     const half = Math.ceil(contacts.length / 2);
     const incumbent = this.#mergeInHalves(contacts.slice(0, half));
-    return this.#deps.arbitration.decide(incumbent, this.#mergeInHalves(contacts.slice(half)));
+    const secondHalf = contacts.slice(half);
+    const candidate = this.#mergeInHalves(secondHalf);
+    const result = arbitration.decide(incumbent, candidate);
+    // A set that has no room for the whole half may have room for some of its contacts.
+    const isFull =
+      result === incumbent && secondHalf.length > 1 && arbitration.hasNoRoomFor(result, candidate);
+    return isFull ? secondHalf.reduce((set, contact) => arbitration.decide(set, contact), incumbent) : result;
   }
 }
 

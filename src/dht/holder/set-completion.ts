@@ -45,12 +45,17 @@ export class SetCompletion {
   /** Fetches the confirmed sets one at a time, to leave capacity for the application's finds. */
   async #fetchSets(): Promise<void> {
     this.#isFetching = true;
-    for (const [id, state] of this.#setsToFetch) {
-      if (state !== 'confirmed') continue;
+    for (let id = this.#nextConfirmed(); id !== undefined; id = this.#nextConfirmed()) {
       this.#setsToFetch.delete(id);
       // The find stores its result. If it fails, the set keeps only the members of live hosts.
       await this.#deps.finder.findCopy(id, reads.wholeSet).catch(() => {});
     }
     this.#isFetching = false;
+  }
+
+  /** Starts over each time, because an iterator would miss the sets that were confirmed during a fetch. */
+  #nextConfirmed(): ContactId | undefined {
+    for (const [id, state] of this.#setsToFetch) if (state === 'confirmed') return id;
+    return undefined;
   }
 }
