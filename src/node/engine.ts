@@ -31,6 +31,7 @@ import { GroupSize } from '../dht/liveness/group-size.js';
 import { IndirectProbes } from '../dht/liveness/indirect-probes.js';
 import { Liveness } from '../dht/liveness/liveness.js';
 import { Quorum } from '../dht/liveness/quorum.js';
+import { UnevenPartitions } from '../dht/liveness/uneven-partitions.js';
 import { Finder } from '../dht/lookup/find.js';
 import { LookupRunner } from '../dht/lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../dht/options.js';
@@ -129,6 +130,7 @@ export class Engine extends WithOptions {
   readonly bootstrap: Bootstrap = new Bootstrap(this);
   readonly quorum: Quorum = new Quorum(this);
   readonly groupSize: GroupSize = new GroupSize(this);
+  readonly unevenPartitions: UnevenPartitions = new UnevenPartitions(this);
   readonly indirectProbes: IndirectProbes = new IndirectProbes(this);
 
   // Finding, holding and registering

@@ -56,6 +56,7 @@ export async function withTemporaryNode<Answer>(
     (source, message) => {
       sourceError = `source ${source}: ${message}`;
     },
+    (warning) => warning.startsWith('QUORUM_') && output.notice(`warning: ${warning}`),
   );
   const node = await Disgover.start(
     { transport: [tcp(dialOnly), ws(dialOnly)], seeds: seedsOption(seed), logger, ...options },

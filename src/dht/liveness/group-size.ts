@@ -31,7 +31,7 @@ export interface GroupSizeDeps {
 }
 
 /** Within this time, a new node has asked all its seeds, and the holders that it has met so have sent their copies. */
-const NEW_NODE_MS = 15_000;
+export const NEW_NODE_MS = 15_000;
 
 export class GroupSize {
   readonly #deps: GroupSizeDeps;

@@ -29,7 +29,7 @@ export interface IndirectProbesDeps {
 const PAUSE_MS = 8_000;
 const HELPERS = 3;
 /** A helper that reaches the peer has just heard from it. Older news may predate the peer's end. */
-const MAX_HEARD_MS = 2_000;
+export const MAX_HEARD_MS = 2_000;
 
 export class IndirectProbes {
   readonly #deps: IndirectProbesDeps;

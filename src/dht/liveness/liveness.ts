@@ -159,6 +159,10 @@ export class Liveness {
     record.refusedAt = refusedAt;
   }
 
+  isSilent(node: EncodedContact): boolean {
+    return this.#silenceOf(node) !== undefined;
+  }
+
   isGone({ id }: EncodedContact): boolean {
     return this.#records.get(id)?.state === 'gone';
   }

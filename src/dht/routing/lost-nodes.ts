@@ -33,6 +33,7 @@ interface LostNode {
 export class LostNodes {
   readonly #deps: LostNodesDeps;
   readonly #nodes = new LatestMap<ContactId, LostNode>(limits.lostNodes);
+  readonly #returnedAt = new LatestMap<ContactId, number>(limits.lostNodes);
   #alarm: Alarm | undefined;
   #hasProbedAllThisRound = false;
 
@@ -48,6 +49,15 @@ export class LostNodes {
     return this.#nodes.has(id);
   }
 
+  contacts(): EncodedContact[] {
+    return Array.from(this.#nodes.values(), ({ contact }) => contact);
+  }
+
+  /** The nodes that were lost, and have responded again at or after `time`. */
+  idsReturnedSince(time: number): ContactId[] {
+    return [...this.#returnedAt].flatMap(([id, at]) => (at >= time ? id : []));
+  }
+
   add(contact: EncodedContact): void {
     this.#nodes.set(contact.id, { contact, lostAt: this.#deps.runtime.now(), probeCount: 0 });
     this.#alarm ??= this.#scheduleRound();
@@ -61,6 +71,7 @@ export class LostNodes {
   /** Called when any node has responded. Does nothing unless the node had been lost. */
   recordResponse(node: EncodedContact): void {
     if (!this.#nodes.delete(node.id)) return;
+    this.#returnedAt.set(node.id, this.#deps.runtime.now());
     this.#deps.onNodeReturned(node);
     if (this.#hasProbedAllThisRound) return;
     this.#hasProbedAllThisRound = true;

@@ -100,6 +100,10 @@ export class Routing implements CheckedTable {
     return this.#table.size;
   }
 
+  get lostNodes(): Pick<LostNodes, 'contacts' | 'idsReturnedSince'> {
+    return this.#lostNodes;
+  }
+
   /** Whether the table is empty, and no node is about to enter it. */
   get knowsNobody(): boolean {
     return this.#table.size === 0 && !this.#checks.hasPendingAddressChecks;
