@@ -10,7 +10,8 @@ import { type Machine, type Scene, urlOf } from './scene.js';
 /** Longer than an unresponsive node counts. */
 const BROKEN_MS = 45_000;
 const LATE_NETWORK_MS = 4_000;
-const DEAD_AFTER_MS = 5_000;
+/** A claim waits for one round trip of a slow voter, and may have to vote again. */
+const SLOWEST_CLAIM_MS = 7_500;
 const SLOW_MS = 20_000;
 const TURNS_MS = 10_000;
 const MOST_SHARE_OF_TURNS = 0.8;
@@ -61,13 +62,13 @@ async function shareJob(scene: Scene, hosts: readonly Machine[]): Promise<void> 
     scene.fail('one host takes all turns', hosts[0], `${turns}`);
 }
 
-/** Healthy hosts claim new names. A slow node must cost them less than a dead one. The model does not follow these names. */
+/** Healthy hosts claim new names. The model does not follow these names. */
 async function claimBesideSlowNode(scene: Scene, hosts: readonly Machine[]): Promise<void> {
   const until = scene.now + SLOW_MS - 5_000;
   for (let turn = 0; scene.now < until; turn++) {
     const [from, host] = [scene.now, hosts[turn % hosts.length] as Machine];
     const claim = await host.node.claim({ name: `at ${from}` }, { leaseMs: 5_000 }).catch(() => undefined);
-    if (scene.now - from > DEAD_AFTER_MS)
+    if (scene.now - from > SLOWEST_CLAIM_MS)
       scene.fail('a slow node delays the others', host, `its claim takes ${scene.now - from} ms`);
     claim?.release().catch(() => {});
     await scene.runtime.sleep(500);

@@ -183,7 +183,9 @@ export class Scene {
   /** Gives the nodes seeds that still run, as a name in DNS would. The last node keeps its old ones. */
   renewSeeds(): void {
     for (const machine of this.running) {
-      if (machine.process.isPaused || machine.seeds.every(isRunning)) continue;
+      // Nodes that start together were given each other as seeds.
+      const hasLiveSeeds = !this.history.startsTogether && machine.seeds.every(isRunning);
+      if (machine.process.isPaused || hasLiveSeeds) continue;
       const seeds = this.#seedsFor(machine);
       if (seeds.length > 0) machine.node.setSeeds(seeds.map(urlOf));
     }

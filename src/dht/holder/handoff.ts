@@ -254,9 +254,9 @@ export class Handoff {
       return isConnected ? mustWithdraw : rank < NEIGHBOURS_TO_NOTIFY;
     });
     if (!mustWithdraw) return listed;
-    // A newcomer may have fetched and confirmed our contacts before we have verified its address.
-    const peers = [...pool.open()].flatMap(({ peer, isGuest, isVisit }) =>
-      isGuest || isVisit ? [] : (peer as EncodedContact),
+    // A newcomer may have fetched and confirmed our contacts, over a visit too, before we have verified its address.
+    const peers = [...pool.open()].flatMap(({ peer, isGuest, isVisit, isDialled }) =>
+      isGuest || (isVisit && isDialled) ? [] : (peer as EncodedContact),
     );
     return [
       ...listed,

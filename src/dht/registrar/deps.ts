@@ -10,6 +10,7 @@ import type { Receipt } from './publish/acks.js';
 /** The parts of the node that the registrar uses. `Engine` creates all of them before the registrar. */
 export interface RegistrarDeps extends NodeDeps {
   readonly bridges: Bridges;
+  readonly liveness: { recentlySilentNodes(): readonly EncodedContact[] };
   readonly selfLookup: { runNow(): Promise<void> };
   readonly notices: { notifyLoser(rival: HostCopy): void };
   readonly claims?: {
