@@ -16,6 +16,7 @@ import { DialPolicy } from '../../src/net/session/dial-policy.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
+import { needs } from '../support/needs.js';
 import { RawListener } from '../support/raw-peer.js';
 import { addressOf, helloOf, nodesReply, RawEnd } from '../support/sessions.js';
 import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
@@ -285,7 +286,8 @@ describe('a name that resolves differently a moment later', () => {
     });
   };
 
-  it('is dialled at the checked address, or not at all', async () => {
+  it('is dialled at the checked address, or not at all', async function () {
+    needs(this, 'whole loopback');
     const bait = await RawListener.listen();
     try {
       expect(await dial(bait.port, '127.0.0.2', '127.0.0.1')).to.include({

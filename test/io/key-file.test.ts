@@ -210,7 +210,7 @@ describe('key files', () => {
   });
 
   describe('and openssl', () => {
-    suiteNeeds('openssl');
+    suiteNeeds('openssl:ed25519');
 
     it('agree on a key that openssl has made', async () => {
       execFileSync('openssl', ['genpkey', '-algorithm', 'ed25519', '-out', path]);

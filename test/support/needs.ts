@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 const packages = JSON.parse(readFileSync(new URL('../programs.json', import.meta.url), 'utf8'));
 
 /**
- * `namespaces`, or a program of test/programs.json. Those of conda-forge are written as `conda:NAME`, and
+ * `namespaces`, `whole loopback`, `openssl:ed25519`, or a program of test/programs.json. Those of conda-forge are written as `conda:NAME`, and
  * modules of Debian's Python as `python:NAME`.
  */
 export type Need = string;
@@ -37,6 +37,15 @@ function whyMissing(need: Need): string | undefined {
   if (need === 'namespaces') {
     const isAllowed = spawnSync('unshare', ['--net', '--mount', 'true']).status === 0;
     return isAllowed ? undefined : 'namespaces need root on Linux';
+  }
+  if (need === 'whole loopback') {
+    const listen = "require('net').createServer().listen(0, '127.0.0.2', () => process.exit(0))";
+    const answers = spawnSync(process.execPath, ['-e', listen]).status === 0;
+    return answers ? undefined : 'the loopback has only 127.0.0.1, and no broadcast';
+  }
+  if (need === 'openssl:ed25519') {
+    const hasIt = spawnSync('openssl', ['genpkey', '-algorithm', 'ed25519']).status === 0;
+    return hasIt ? undefined : 'no openssl with Ed25519';
   }
   if (need.startsWith('conda:')) {
     const program = need.slice('conda:'.length);

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import {
   copyFileSync,
   existsSync,
+  fstatSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -87,9 +88,14 @@ describe('sqlite', () => {
 
   it('keeps no descriptor after it closes', async () => {
     const descriptors = () =>
-      readdirSync('/dev/fd').filter(
-        (name) => statSync(`/dev/fd/${name}`, { throwIfNoEntry: false })?.ino === ino,
-      );
+      readdirSync('/dev/fd').filter((name) => {
+        try {
+          return fstatSync(Number(name)).ino === ino;
+        } catch {
+          // The listing has used one itself.
+          return false;
+        }
+      });
     await backend.commit(put('1'));
     const { ino } = statSync(file);
     expect(descriptors()).to.have.length(1);

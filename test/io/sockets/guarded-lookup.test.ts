@@ -11,6 +11,7 @@ import { guardedLookup } from '../../../src/io/sockets/guarded-lookup.js';
 import { type DialGuard, DisgoverError } from '../../../src/plugin.js';
 import { connect } from '../../../transports/sockets/connect.js';
 import { expectCode } from '../../support/expect-code.js';
+import { needs } from '../../support/needs.js';
 import { until } from '../../support/until.js';
 
 /** Notes what it is asked, and forbids these addresses. */
@@ -147,7 +148,8 @@ describe('a connection with a guard', () => {
     await until(() => connections === 2);
   });
 
-  it('connects to the checked address, although the name resolves differently a moment later', async () => {
+  it('connects to the checked address, although the name resolves differently a moment later', async function () {
+    needs(this, 'whole loopback');
     const rebinding = resolver(['127.0.0.2'], ['127.0.0.1']);
     const lookup = guardedLookup(new NotingGuard('127.0.0.1'), port, rebinding.resolve);
     const socket = connectPlain({ host: 'rebinds.example', port, lookup });

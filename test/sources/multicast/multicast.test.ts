@@ -11,6 +11,7 @@ import { whereBroadcast } from '../../../src/sources/multicast/interfaces.js';
 import { decodePacket, encodePacket } from '../../../src/sources/multicast/packet.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { freePort } from '../../support/free-port.js';
+import { needs } from '../../support/needs.js';
 import { type ContextOptions, Reading, sourceContext } from '../../support/sources.js';
 import { SteadyRuntime } from '../../support/steady-runtime.js';
 
@@ -136,7 +137,8 @@ describe('multicast', () => {
     await a.until(([seed]) => JSON.stringify(seed).includes('7777'));
   });
 
-  it('works by broadcast', async () => {
+  it('works by broadcast', async function () {
+    needs(this, 'whole loopback');
     const source = () => multicast(`multicast://127.255.255.255:${port}?interface=127.0.0.1`);
     const [a, b] = ['a', 'b'].map((name) => new Reading(source(), sourceContext({ id: idOf(name) }))) as [
       Reading,
@@ -285,7 +287,8 @@ describe('multicast', () => {
     expect(where('255.255.255.255')).to.have.length(3);
   });
 
-  it('lists the networks when the address is the broadcast address of none', async () => {
+  it('lists the networks when the address is the broadcast address of none', async function () {
+    needs(this, 'whole loopback');
     const reading = new Reading(multicast(`multicast://127.0.0.255:${port}?interface=127.0.0.1`));
     expect((await expectCode(reading.next(), 'ERR_MULTICAST_FAILED')).message).to.contain('127.0.0.1/8');
   });
