@@ -71,6 +71,19 @@ describe('a set that its arbiter does not declare', () => {
       }));
   }
 
+  it('keeps the elements of a host that has closed, if that host was the only holder', () =>
+    run({ arbiter: addWorkers, replicas: 1 }, 3, async (nodes) => {
+      const names = Array.from({ length: 12 }, (_, i) => `pool-${i}`);
+      const [leaving, staying, other] = nodes.all.toReversed();
+      for (const name of names) {
+        await staying.register({ name, data: { workers: { ada: 1 } } });
+        await leaving.register({ name, data: { workers: { grace: 1 } } });
+      }
+      await leaving.close();
+      await nodes.runtime.sleep(60_000);
+      for (const name of names) expect(workersOf(await other.find({ name }))).to.deep.equal(['ada', 'grace']);
+    }));
+
   it('stays a set when one host has come to include all others', () =>
     run({ arbiter: keepHighest }, 5, async (nodes) => {
       const [second, first, ...others] = nodes.all.toReversed();
