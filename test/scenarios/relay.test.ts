@@ -212,6 +212,23 @@ describe('a relay', () => {
       for (const node of nodes.all) expect((await node.find(id, { fresh: true }))?.data).to.equal('new home');
     }));
 
+  it('is replaced without a new version of any contact', () =>
+    withBrowser(12, async (nodes, browser) => {
+      const names = ['a', 'b', 'c'];
+      for (const name of names) await browser.register({ name });
+      for (let round = 0; round < 5; round++) {
+        const [relay = ''] = hostsIn(await browser.find({ name: 'a' }));
+        await nodes.get(relay).close();
+        nodes.byName.delete(relay);
+        await nodes.runtime.sleep(60_000);
+        for (const name of names) {
+          const found = await nodes.all[0]?.find({ name }, { fresh: true });
+          expect(hostsIn(found)).not.to.include(relay);
+          expect(found?.vectorClock).to.equal(0);
+        }
+      }
+    }));
+
   it('that is replaced again and again during a partition does not bring it back either', () =>
     withBrowser(12, async (nodes, browser) => {
       const registered = await browser.register({ id, data: 'old home' });

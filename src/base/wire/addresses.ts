@@ -5,7 +5,7 @@ import { orThrow, Refusal } from '../errors.js';
 import { binaryText, utf8 } from '../id/bytes.js';
 import { type ContactId, checkContactId } from '../id/contact-id.js';
 import { EncodedContact } from './contact-codec.js';
-import { canonicalJson } from './json.js';
+import { canonicalJson, isSameJson } from './json.js';
 
 /** The id and the address of a relay, which forwards PINGs to a host that cannot be dialled. */
 export interface RelayAddress {
@@ -41,6 +41,12 @@ export function relaysOf(contact: EncodedContact): readonly RelayAddress[] {
 export function isRelayedOnly(contact: EncodedContact): boolean {
   const { addresses } = contact;
   return addresses.length > 0 && addresses.every(isRelayed);
+}
+
+/** Whether two contacts of a client-only host are one version, which has moved to other relays. */
+export function differOnlyInRelays(a: EncodedContact, b: EncodedContact): boolean {
+  if (!isRelayedOnly(a) || !isRelayedOnly(b)) return false;
+  return isSameJson({ ...a.contact, transport: null }, { ...b.contact, transport: null });
 }
 
 /** Caches `addressKey` for frozen addresses, because each request looks up its session by that key. */

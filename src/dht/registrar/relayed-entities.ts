@@ -10,7 +10,7 @@ import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import { isRelayedOnly } from '../../base/wire/addresses.js';
+import { differOnlyInRelays } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { framesOf } from '../../base/wire/frames.js';
 import { copyOfJson, isSameJson } from '../../base/wire/json.js';
@@ -87,8 +87,7 @@ export class RelayedEntities {
   isBeatenByOldAddresses(id: ContactId): boolean {
     const { registrations } = this.#deps.contacts;
     const [ourContact, rival] = [registrations.get(id), registrations.rival(id)?.contact];
-    if (ourContact === undefined || rival === undefined || !isRelayedOnly(rival)) return false;
-    return isSameJson({ ...ourContact.contact, transport: null }, { ...rival.contact, transport: null });
+    return ourContact !== undefined && rival !== undefined && differOnlyInRelays(ourContact, rival);
   }
 
   /** Registers the next version of our contact, if the arbiter has one. @throws if the arbiter throws. */
