@@ -14,7 +14,7 @@ describe('the processes of a job, as ps lists them on systems without /proc', ()
     if (!existsSync('/bin/ps')) skip(this, 'no /bin/ps');
     const leader = spawn(process.execPath, ['-e', PARENT], { detached: true });
     await once(leader.stdout, 'data');
-    const processes = new JobProcesses(leader.pid as number, listByPs);
+    const processes = new JobProcesses(leader.pid as number, { list: listByPs });
     expect(processes.signal(0)).to.equal(true);
     leader.kill('SIGKILL');
     await once(leader, 'exit');

@@ -87,6 +87,17 @@ describe('disgover claim', () => {
           expect((await owner.ended).stdout).not.to.include('end');
         });
 
+  it('leaves no step running that SIGTERM has orphaned, if it is then killed itself', async function () {
+    needs(this, 'setsid');
+    const orphan = `sh -c 'trap "echo term" TERM; echo started; while [ $((i += 1)) -lt 600 ]; do sleep 1; done'`;
+    const owner = start(`setsid ${orphan} & wait`);
+    await owner.line(/started/);
+    owner.signal('SIGTERM');
+    await owner.line(/term/);
+    owner.signal('SIGKILL');
+    expect(await owner.ended).to.include({ stdout: 'started\nterm\n' });
+  });
+
   it('reports a real-time signal as a shell does', async function () {
     if (process.platform !== 'linux') skip(this, 'only Linux has real-time signals');
     expect(await start('kill -37 $$').ended).to.include({ code: 128 + 37 });

@@ -14,14 +14,25 @@ const KILL_MS = 2_000;
 
 const keyOf = ({ pid, startedAt }: ProcessEntry) => `${pid} ${startedAt}`;
 
+interface Options {
+  readonly list?: () => readonly ProcessEntry[];
+  /** Gets a line of text for each newly found process, before any signal can orphan it. */
+  readonly onFound?: (line: string) => void;
+  /** The lines that another observer of the job has got. */
+  readonly found?: readonly string[];
+}
+
 export class JobProcesses {
   readonly #leader: number;
   readonly #list: () => readonly ProcessEntry[];
-  #known: ReadonlySet<string> = new Set();
+  readonly #onFound: Options['onFound'];
+  #known: ReadonlySet<string>;
 
-  constructor(leader: number, list: () => readonly ProcessEntry[] = listProcesses) {
+  constructor(leader: number, { list = listProcesses, onFound, found }: Options = {}) {
     this.#leader = leader;
     this.#list = list;
+    this.#onFound = onFound;
+    this.#known = new Set(found);
   }
 
   /** Signals each group once, which also reaches a child that is being forked. Returns whether any process has got it. */
@@ -52,7 +63,9 @@ export class JobProcesses {
         sessions.add(one.session);
       }
     }
-    this.#known = new Set([...members.values()].map(keyOf));
+    const keys = [...members.values()].map(keyOf);
+    for (const key of keys) if (!this.#known.has(key)) this.#onFound?.(key);
+    this.#known = new Set(keys);
     return [...members.values()].filter(({ isZombie }) => !isZombie);
   }
 }

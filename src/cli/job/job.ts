@@ -40,8 +40,9 @@ export class Job {
    */
   async run(program: string, args: readonly string[], leftoverMs: number): Promise<number> {
     const exitCode = await runProgram(program, args, (pid) => {
-      this.#guard.stdin?.write(String(pid));
-      this.#processes = new JobProcesses(pid);
+      const tellGuard = (line: string) => this.#guard.stdin?.write(`${line}\n`);
+      tellGuard(String(pid));
+      this.#processes = new JobProcesses(pid, { onFound: tellGuard });
       const deferred = this.#deferred ?? [];
       this.#deferred = undefined;
       for (const call of deferred) call();

@@ -59,5 +59,7 @@ export async function runProgram(
 }
 
 export function notStarted(program: string, code: string | undefined): DisgoverError {
-  return new DisgoverError('FILE_UNREADABLE', `${quote(program)} cannot be started: ${code}`);
+  // The program itself was found before the wait for the name.
+  const advice = code === 'ENOENT' ? '; check the interpreter in its first line, and its line endings' : '';
+  return new DisgoverError('FILE_UNREADABLE', `${quote(program)} cannot be started: ${code}${advice}`);
 }
