@@ -264,6 +264,20 @@ describe('the services of an agent’s configuration', () => {
   );
 
   it(
+    'take a heartbeat for their TTL check after a probed check has got its number',
+    story(async ({ a, sleep }) => {
+      const [beat, tcp] = [{ ttl: 10 }, { tcp: '127.0.0.1:80' }];
+      await reload(a, [{ ...web, checks: [tcp, beat] }]);
+      await reload(a, [{ ...web, checks: [beat, tcp] }]);
+      for (let round = 0; round < 4; round++) {
+        await a.ask('PUT', '/v1/agent/check/pass/service:web:2');
+        await sleep(5_000);
+        expect(listed(a)).to.deep.equal(['web:80']);
+      }
+    }),
+  );
+
+  it(
     'give a new check no id that the check of a client has',
     story(async ({ a }) => {
       await reload(a, [{ ...web, checks: [] }]);

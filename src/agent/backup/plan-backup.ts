@@ -12,6 +12,7 @@ import type { Sources } from '../config/configure.js';
 import { defaultDataFolder } from '../config/data-folder.js';
 import { DEFAULT_HTTP } from '../config/http-options.js';
 import { ConfigurationError } from '../config/problem.js';
+import { PROTECTIONS_FILE } from '../config/protections.js';
 import { readSettings } from '../config/settings.js';
 import { defined } from '../defined.js';
 import { FILE } from '../store/open-database.js';
@@ -37,11 +38,13 @@ export async function planBackup(given: Sources): Promise<BackupPlan> {
       'an agent with the HTTP port 0 has no data directory without --data',
     );
   const ownLog = join(folder, 'control.db');
+  const protections = join(folder, PROTECTIONS_FILE);
   const { control = existsSync(ownLog) ? 'sqlite' : '' } = settings;
   const originals = defined({
     [FILE]: join(folder, FILE),
     'node.key': settings.key_file ?? join(folder, 'node.key'),
     'control.db': control === 'sqlite' ? ownLog : /^sqlite:(?!:memory:$)(.+)/s.exec(control)?.[1],
+    [PROTECTIONS_FILE]: existsSync(protections) ? protections : undefined,
     'disgover.toml': given.file?.path,
     ...Object.fromEntries(
       configs.slice(given.file ? 1 : 0).map(({ path }) => [join('disgover.d', basename(path)), path]),

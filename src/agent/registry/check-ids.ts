@@ -65,7 +65,7 @@ export function renumbered(record: Declared, next: readonly Check[]): readonly C
   return [...others, ...matched.values()];
 }
 
-/** Whether a report to the id, which no check has, means the only TTL check of a declared service under an earlier number. */
+/** Whether a report that would have no effect at the id means the only TTL check of a declared service under an earlier number. */
 export function meansOnlyTtlCheck(record: Declared, id: string | undefined): boolean {
   const { checks = [], isDeclared = false } = record;
   return isDeclared && isDefaultCheckId(record, id) && checks.filter(({ check }) => check.ttl).length === 1;

@@ -224,7 +224,10 @@ export class Registry implements RowListener {
   report(id: ContactId, given: Report, options: ReportOptions = {}): Promise<boolean> {
     return this.#order.run(id, async () => {
       const record = this.#preconditions.check(id, options);
-      const isRenumbered = record && !stateOf(record, given.check) && meansOnlyTtlCheck(record, given.check);
+      const named = record && stateOf(record, given.check);
+      const hasNoEffect =
+        named === undefined || (named.check.ttl === undefined && given.status !== 'critical');
+      const isRenumbered = record && hasNoEffect && meansOnlyTtlCheck(record, given.check);
       const report = isRenumbered ? { ...given, check: undefined } : given;
       const state = record && stateOf(record, report.check);
       if (state === undefined || (options.needsTtl && state.check.ttl === undefined)) return false;

@@ -63,8 +63,9 @@ export function define(command: Command, context: Context): void {
     if (given.example) return context.output.line(exampleOfConfiguration().trimEnd());
     if (given.print && !given.check) throw new DisgoverError('BAD_OPTION', '--print needs --check');
     const sources = sourcesOf(given, keyNames);
-    const configuration = await configure(sources, { isRunning: given.check === true && 'perhaps' });
-    if (sources.folder !== undefined) await checkStart(configuration, sources.folder.path);
+    const read = await configure(sources, { isRunning: given.check === true && 'perhaps' });
+    const opened = await checkStart(read, sources.folder?.path);
+    const configuration = { ...read, notes: [...read.notes, ...opened] };
     if (!given.check) return run(configuration, sources, context);
     for (const note of configuration.notes) context.output.notice(note);
     const settings = given.print ? settingsInEffect(configuration) : undefined;
@@ -95,7 +96,7 @@ async function run(
     // The agent logs a reload that fails.
     handleHangUp(() => void starting.then(({ reloads }) => reloads.run()).catch(() => {}));
     agent = await starting;
-    await rememberProtections(configuration, sources, options.dataDir, log);
+    await rememberProtections(configuration, options.dataDir, log);
     // Set after the start, which it would slow down.
     setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
     log.watch(agent, settings.expect);
@@ -136,12 +137,11 @@ async function waitToStart(maxMs: number, log: AgentLog, interruption: AbortSign
 
 async function rememberProtections(
   configuration: Configuration,
-  { folder }: Sources,
   dataDir: string | undefined,
   log: AgentLog,
 ): Promise<void> {
-  if (folder === undefined || dataDir === undefined) return;
-  await saveProtections(configuration, folder.path, dataDir).catch(({ message }) =>
+  if (dataDir === undefined) return;
+  await saveProtections(configuration, dataDir).catch(({ message }) =>
     log.warn(`the next start cannot notice an emptied configuration file: ${message}`),
   );
 }
@@ -158,7 +158,7 @@ function reloader(
     const opened = checkReload(inEffect, after);
     await agent.reload(after.options);
     inEffect = after;
-    await rememberProtections(after, sources, first.options.dataDir, log);
+    await rememberProtections(after, first.options.dataDir, log);
     await log.setLevel(after.settings['log.level']);
     const needsRestart = changesForLater(first, after);
     const expiring = warningsOf(agent).filter(({ kind }) => kind === 'certificate');

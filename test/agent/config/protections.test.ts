@@ -7,8 +7,8 @@ import { withDataFolder } from '../../support/data-folder.js';
 
 const PROTECTED = 'require_identity = true\n';
 
-/** The error code of a start after `change`, if the run before was protected by the file that `change` gets. */
-const startAfter = (change: (file: string) => Promise<unknown>) =>
+/** The error code or the notes of a start after `change`, if the run before was protected by the file that `change` gets. */
+const startAfter = (change: (file: string) => Promise<unknown>, hasFolder = true) =>
   withDataFolder(async (data) => {
     const path = join(data, 'conf.d');
     await mkdir(path, { recursive: true });
@@ -16,9 +16,9 @@ const startAfter = (change: (file: string) => Promise<unknown>) =>
     const read = () =>
       configure({ file: undefined, folder: { path, name: '--config-dir' }, environment: {}, flags });
     await writeFile(join(path, 'auth.toml'), PROTECTED);
-    await saveProtections(await read(), path, data);
+    await saveProtections(await read(), data);
     await change(join(path, 'auth.toml'));
-    return checkStart(await read(), path).catch(({ code }) => code);
+    return checkStart(await read(), hasFolder ? path : undefined).catch(({ code }) => code);
   });
 
 describe('the next start of a protected agent', () => {
@@ -27,10 +27,15 @@ describe('the next start of a protected agent', () => {
       expect(await startAfter(change)).to.equal('ERR_CONFIG_NOT_FOUND');
   });
 
-  it('goes ahead if the key is commented out, or has moved to another file', async () => {
+  it('warns if the key is commented out, or if the folder is no longer given', async () => {
+    const warning = ['require_identity is no longer set, so it no longer protects this agent'];
+    expect(await startAfter((file) => writeFile(file, `# ${PROTECTED}`))).to.deep.equal(warning);
+    expect(await startAfter(rm, false)).to.deep.equal(warning);
+  });
+
+  it('says nothing if the key has moved to another file', async () => {
     const move = (file: string) =>
       rm(file).then(() => writeFile(file.replace('auth.toml', 'b.toml'), PROTECTED));
-    for (const change of [(file: string) => writeFile(file, `# ${PROTECTED}`), move])
-      expect(await startAfter(change)).to.equal(undefined);
+    expect(await startAfter(move)).to.deep.equal([]);
   });
 });
