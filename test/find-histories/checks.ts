@@ -245,6 +245,13 @@ export function checkDisplacements(scene: Scene): void {
     const versions = entries.filter((entry) => entry.host === host && entry.values[0] === value);
     if (!isSet(kit.rule) && versions.some((entry) => entries.some((rival) => isRival(rival, entry))))
       continue;
+    // A new holder whose arbiter has never merged takes a contact that includes all others for a winner.
+    const hasNewHolders = ({ from }: Entry<Machine>) =>
+      world.machines.some(({ startedAt, stoppedAt }) =>
+        [startedAt, stoppedAt].some((time) => from < time && time <= at),
+      );
+    const others = entries.filter((entry) => entry.host !== host && entry.values.length > 1);
+    if (scene.history.arbiter === 'covering set' && others.some(hasNewHolders)) continue;
     const all = entries.map((one) => describe(scene, one)).join(', ');
     scene.fail(
       'displaced without a rival',
