@@ -44,6 +44,8 @@ export interface Plot {
 const [WIDTH, HEIGHT] = [460, 230];
 const [LEFT, RIGHT, BELOW] = [60, WIDTH - 30, 44];
 const [LINE, CHARACTER, SAMPLE] = [17, 6.6, 34];
+/** Added to the width of each part of a title, which is bold. */
+const BOLD_EXTRA = 14;
 const BAR = 0.38;
 
 /** The colours are from the palette of Okabe and Ito, for colour-blind readers. */
@@ -75,7 +77,7 @@ export function axisOver(label: string, values: readonly number[]): Axis {
 }
 
 export function svgOf({ title, x, y, series, notes = [] }: Plot): string {
-  const words = flow(title.split(/(?<=,) /), 0, 0);
+  const words = flow(title.split(/(?<=,) /), BOLD_EXTRA, 0);
   const named = series.filter(({ name }) => name);
   const legend = flow(
     named.map(({ name }) => name as string),
