@@ -229,6 +229,20 @@ describe('a relay', () => {
       }
     }));
 
+  it('never decides between two hosts: a move with the same data gets a later version', () =>
+    withBrowser(8, async (nodes, browser) => {
+      const names = ['a', 'b', 'c', 'd'];
+      const next = await nodes.start('next', ['node-0'], { listen: false });
+      for (const [first, second, half] of [
+        [browser, next, names.slice(0, 2)],
+        [next, browser, names.slice(2)],
+      ] as const)
+        for (const name of half) {
+          await first.register({ name });
+          expect((await second.register({ name })).vectorClock).to.equal(1);
+        }
+    }));
+
   it('that is replaced again and again during a partition does not bring it back either', () =>
     withBrowser(12, async (nodes, browser) => {
       const registered = await browser.register({ id, data: 'old home' });

@@ -20,6 +20,8 @@ export interface Overlap {
   isTentative: boolean;
   /** The last version that most holders have refused, and why. */
   refusal: { readonly version: EncodedContact; readonly code: FaultCode } | undefined;
+  /** A contact that ours beats, perhaps only by the addresses of relays. */
+  beaten: EncodedContact | undefined;
 }
 
 export class Overlaps {
@@ -40,6 +42,7 @@ export class Overlaps {
       lastCallApplied: 0,
       isTentative: false,
       refusal: undefined,
+      beaten: undefined,
     };
     if (overlap.runningCalls === 0) this.#byId.set(id, overlap);
     overlap.runningCalls++;
@@ -60,6 +63,12 @@ export class Overlaps {
   onRefused(version: EncodedContact, code: FaultCode): void {
     const overlap = this.#byId.get(version.id);
     if (overlap !== undefined) overlap.refusal = { version, code };
+  }
+
+  /** Tells the running calls for the id, if any, of a contact that ours beats. */
+  onBeaten(contact: EncodedContact): void {
+    const overlap = this.#byId.get(contact.id);
+    if (overlap !== undefined) overlap.beaten = contact;
   }
 
   /** Called when the id is unregistered. Stops earlier `register` calls from registering it again. */

@@ -167,12 +167,24 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   #buildRetryVersion(announcedVersion: EncodedContact): EncodedContact | undefined {
     const { contacts, builder } = this.deps;
     const winner = contacts.versionToBeat(announcedVersion);
-    if (winner === undefined || contacts.leadsMerge(announcedVersion, winner)) return undefined;
+    if (winner === undefined) return this.#versionBeyondTie(announcedVersion);
+    if (contacts.leadsMerge(announcedVersion, winner)) return undefined;
     const nextVersion = builder.nextAgainst(winner, this.input);
     if (!nextVersion.equals(announcedVersion)) return nextVersion;
     // The new version equals the old one. Sending it again helps only if the arbiter prefers whichever contact was
     // registered later.
     return contacts.wouldWinLater(announcedVersion) ? nextVersion : undefined;
+  }
+
+  /**
+   * A first version that was built without knowing its predecessor may have won only the arbiter's tie-break. The
+   * addresses of relays can decide that, and they change. So such a move gets the version after its predecessor.
+   */
+  #versionBeyondTie(announcedVersion: EncodedContact): EncodedContact | undefined {
+    const beaten = this.overlap?.beaten;
+    if (beaten === undefined || this.#attempts > 1 || this.#replacedVersion !== undefined) return undefined;
+    const nextVersion = this.deps.builder.nextAgainst(beaten, this.input);
+    return nextVersion.equals(announcedVersion) ? undefined : nextVersion;
   }
 
   /** Rolls back a new registration that has failed. Also checks whether another host's contact has displaced ours. */
