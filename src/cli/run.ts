@@ -15,6 +15,8 @@ export async function run(args: readonly string[]): Promise<void> {
   if (words[0] === 'agent') deferHangUp();
   // Looks for --json before parsing, so that parse errors are also printed as JSON.
   const output = new Output({ isJson: ownArgs.includes('--json') });
+  if (words[0] === 'claim' && words.length > 2 && ownArgs === args)
+    output.notice('without -- before the command, disgover takes every flag that it knows for its own');
   const program = makeProgram({ output, interruption: interruption() });
 
   /** Prints the error and returns the exit code. */
