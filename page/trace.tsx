@@ -158,7 +158,9 @@ function Asked({ steps, by, live }: AskedProps) {
               <NodeLabel id={step.id} lists={live.listing.lists} />
             </span>
             <span class={`answer ${step.type}`}>{answerOf(step)}</span>
-            <span class="distance">{step.distanceBits} bits away</span>
+            <span class="distance" title="The XOR distance of this node from the name, in bits">
+              distance {step.distanceBits}
+            </span>
             <span class="track">
               <i style={{ insetInlineStart: `${100 * closeness(step.distanceBits, closest)}%` }} />
             </span>
@@ -192,7 +194,7 @@ function NodeLabel({ id = '', lists }: { readonly id?: string | undefined; reado
 function answerOf({ code, found, named = 0, onBehalf }: Step): string {
   if (code !== undefined) return `no response: ${code.replace('ERR_', '')}`;
   if (onBehalf) return found === undefined ? 'asked others without success' : 'asked others and found it';
-  return found === undefined ? `named ${counted(named, 'node')}` : 'has it';
+  return found === undefined ? `named ${counted(named, 'node')}` : 'returned the contact';
 }
 
 /** Short names such as `mail` are valid base64, so an id must end in `=` or be as long as a random id. */

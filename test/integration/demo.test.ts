@@ -67,7 +67,7 @@ describe('disgover demo', () => {
   afterEach(endAll);
 
   it('prints an object for each step and exits with 0, with --once --json', async () => {
-    const { code, stdout, stderr } = await run('demo', '--once', '--json');
+    const { code, stdout, stderr } = await run('demo', '--once', '--failures', '--json');
     expect({ code, stderr }).to.deep.equal({ code: 0, stderr: '' });
     const objects = stdout
       .trimEnd()
@@ -81,7 +81,7 @@ describe('disgover demo', () => {
   });
 
   it('shows the failed steps when an agent is killed, continues, and exits with 1', async () => {
-    const demo = new Command(['demo', '--once']);
+    const demo = new Command(['demo', '--once', '--failures']);
     await demo.line(/Agents:/);
     // The second and the third agent join through oslo.
     const [oslo, ...others] = await nextPids(demo, 3);
@@ -103,7 +103,7 @@ describe('disgover demo', () => {
     let pids: number[];
 
     beforeEach(async () => {
-      demo = new Command(['demo']);
+      demo = new Command(['demo', '--failures']);
       pids = await nextPids(demo, 2);
     });
 

@@ -21,7 +21,8 @@ export function define(command: Command, { output, interruption }: Context): voi
       'Shows actors, names, arbiters and hops. Then it starts five agents, which you can try from a browser and another terminal.',
     )
     .option('--once', 'exit after the tour, with exit code 0 if every step succeeded')
-    .action(async ({ once = false }: { readonly once?: boolean }) => {
+    .option('--failures', 'also show an agent that crashes and returns, and a failing health check')
+    .action(async ({ once = false, failures = false }: Readonly<Record<string, boolean>>) => {
       // The agents need it, and their errors are not shown.
       await loadSqlite();
       const folder = await mkdtemp(join(tmpdir(), 'disgover-demo-'));
@@ -30,7 +31,7 @@ export function define(command: Command, { output, interruption }: Context): voi
       const stage = new Stage(output, bounded(interruption, STORY_MS, 'the tour has not finished'));
       try {
         stage.say(output.colors.bold('disgover: find anything by its name, without a central server'));
-        await runStory(cast, stage);
+        await runStory(cast, stage, failures);
         stage.say(
           '',
           stage.failures === 0 ? 'Every step went right.' : `${stage.failures} steps went wrong.`,
@@ -53,7 +54,7 @@ function invitation({ cairo, quito }: Cast): string[] {
   const { http, dns } = cairo;
   const [dnsHost, dnsPort] = dns.split(':');
   return [
-    'The agents run on. Their page shows the service, its three workers, and the three names:',
+    'The agents run on. Their page shows the service, its three workers, and the names:',
     '',
     `   ${http}/`,
     '',
@@ -65,7 +66,7 @@ function invitation({ cairo, quito }: Cast): string[] {
     '',
     'Or from another terminal, in this directory:',
     '',
-    `   npx disgover find --name shop.example --agent ${http}`,
+    `   npx disgover find --name db.example --agent ${http}`,
     `   npx disgover resolve image-resizer --agent ${http}`,
     `   npx disgover members --watch --agent ${http}`,
     `   npx disgover trace --name mail.example --seed ${quito.address}`,

@@ -33,9 +33,9 @@ export class Scene {
 
   /** Expects a contact that this agent hosts. */
   at(host: DemoProcess): Expected {
-    return ({ transport, vectorClock }) => {
+    return ({ transport }) => {
       const isRight = transportText(transport) === host.address;
-      return isRight ? `at ${host.name}, ${host.endpoint}, clock ${vectorClock}` : undefined;
+      return isRight ? `at ${host.name}, ${host.endpoint}` : undefined;
     };
   }
 

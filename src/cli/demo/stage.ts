@@ -78,7 +78,7 @@ export class Stage {
     const { isJson, colors } = this.#output;
     if (isJson) return this.#output.line(jsonText({ chapter: this.#chapter, ...step, ok: true, ...shown }));
     const { result, from, hops, ms } = shown;
-    const giver = from === undefined ? '' : from === step.who ? 'at home' : `from ${from}`;
+    const giver = from === undefined ? '' : from === step.who ? 'own list' : `from ${from}`;
     const distance = hops === undefined ? '' : `${hops} ${hops === 1 ? 'hop ' : 'hops'}`;
     const end = `${giver.padEnd(WIDTH.from)} ${distance.padStart(WIDTH.hops)} ${milliseconds(ms).padStart(WIDTH.ms)}`;
     const cell = cut(printable(result), WIDTH.result).padEnd(WIDTH.result);

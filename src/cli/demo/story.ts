@@ -18,47 +18,31 @@ const DATABASE = '10.0.7.12:5432';
 const SHOP = { primary: '10.0.7.13:443', standby: '10.0.7.14:443' };
 
 /** Runs the chapters. Each one with agents builds on the state that the previous ones have left. */
-export async function runStory(cast: Cast, stage: Stage): Promise<void> {
+export async function runStory(cast: Cast, stage: Stage, hasFailures: boolean): Promise<void> {
   for (const show of [showActors, showNames, showArbiter, showHops]) await show(stage);
   const scene = new Scene(
     names.map((name) => cast[name]),
     stage,
   );
-  for (const chapter of [meeting, domainNames, service, crash, comeback, failover]) {
+  for (const chapter of [agents, ...(hasFailures ? [crash, comeback, failover] : [])])
     await chapter(cast, stage, scene);
-  }
 }
 
-async function meeting({ oslo, lima, cairo, quito, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
+async function agents({ oslo, lima, cairo, quito, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
   stage.chapter(
     'Agents: for programs in any language',
-    'The nodes above used only the library, and have closed. An agent is an optional process with',
-    'HTTP, DNS and a web page. The first starts alone, and the others know the address of one agent.',
+    'The nodes above used only the library. An agent is an optional process with HTTP, DNS and a web',
+    'page. Five agents meet, register two names and a service of three workers, and answer for all.',
   );
   await scene.starts(oslo);
   await scene.joins(lima, oslo);
   await scene.joins(cairo, oslo);
   await scene.joins(quito, lima);
   await scene.joins(delhi, cairo);
-}
-
-async function domainNames({ lima, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
-  stage.chapter(
-    'Names, and DNS',
-    'The data of a contact says what its name means: here the addresses of two servers.',
-    'Each agent is also a DNS server, so any program can ask for db.example.disgover.',
-  );
   await scene.registers(lima, 'mail.example', { address: MAIL }, `is ${MAIL}`);
   await scene.registers(lima, 'db.example', { address: DATABASE }, `is ${DATABASE}`);
   await scene.asks(delhi, 'db.example', withAddress(DATABASE));
   await scene.resolves(delhi, 'db.example', DATABASE);
-}
-
-async function service({ oslo, cairo, quito, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
-  stage.chapter(
-    'A service of three workers',
-    'Each worker registers as an instance at its own agent, and every agent lists all of them.',
-  );
   const workers = [cairo, quito, delhi];
   for (const [i, worker] of workers.entries())
     await scene.offers(worker, 'image-resizer', `10.0.7.${21 + i}:8080`);

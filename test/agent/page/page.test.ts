@@ -162,7 +162,7 @@ describe('the page of an agent', () => {
     await page.getByLabel('Name or id').and(page.locator(':focus')).waitFor();
     await page.keyboard.type('printer\n');
     await page.getByText('printer was found after 1 hop').waitFor();
-    await page.getByRole('listitem').filter({ hasText: 'south' }).getByText('has it').waitFor();
+    await page.getByRole('listitem').filter({ hasText: 'south' }).getByText('returned the contact').waitFor();
   });
 
   it('shows markup in contacts as text', async () => {

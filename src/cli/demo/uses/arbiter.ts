@@ -22,8 +22,9 @@ const arbiter: ArbiterFunction = (incumbent, candidate) => {
 export function showArbiter(stage: Stage): Promise<void> {
   stage.chapter(
     'Arbiters: your function settles a conflict',
-    'Two hosts register one name. By default the later one wins. These nodes have their own rule:',
-    '(a, b) => (a.data.priority > b.data.priority ? a : b), and a tie-breaker.',
+    'Two hosts register one name. By default the later one wins. These nodes prefer the higher',
+    'priority, with this rule and a tie-breaker:',
+    '(a, b) => (a && (a.data?.priority ?? 0) > (b.data?.priority ?? 0) ? a : b)',
   );
   return withThreeNodes({ arbiter, arbiterName: 'priority' }, async (caller, main, backup) => {
     const registers = (who: string, node: Disgover, priority: number) =>
