@@ -40,6 +40,10 @@ describe('the documents', () => {
     expect(await linesOf(inline(example))).to.deep.equal([shown?.replace(/(port:) \d+/, '$1 6742')]);
   });
 
+  it('show an arbiter that merges two registrations', async () => {
+    expect(await linesOf(inline(sample('readme-arbiter')))).to.deep.equal(["[ 'ada', 'grace' ]"]);
+  });
+
   it('have a program that asks an agent @slow', async () => {
     const agent = new DisgoverCommand(['agent', '--http', '127.0.0.1:0', '--json']);
     try {
