@@ -216,7 +216,7 @@ describe('the documents', () => {
     }
   });
 
-  const documents = ['.', 'docs', 'bench', 'examples', 'test/vectors'].flatMap((folder) =>
+  const documents = ['.', 'docs', 'bench', 'examples', 'test', 'test/vectors'].flatMap((folder) =>
     readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? join(folder, name) : [])),
   );
 
