@@ -38,7 +38,10 @@ describe('the chat example in Chromium', () => {
 
       first.child.kill('SIGTERM');
       expect(await once(first.child, 'exit')).to.deep.equal([0, null]);
-      await runsAt(grace, second);
+      // If Ada's page has reconnected during the drain, her host has passed the room to either of the others.
+      const status = grace.getByText(new RegExp(`in process (${second.child.pid}|${third.child.pid})\\.`));
+      const isAtSecond = (await status.textContent())?.includes(` ${second.child.pid}.`);
+      const [next, last] = isAtSecond ? [second, third] : [third, second];
       await say(grace, 'Still here');
       await grace.getByText('Still here').waitFor();
       expect(await grace.getByRole('listitem').allTextContents()).to.deep.equal([
@@ -46,14 +49,14 @@ describe('the chat example in Chromium', () => {
         'Still here',
       ]);
 
-      second.child.kill('SIGKILL');
-      await ada.goto(third.url as string);
-      await runsAt(ada, third);
+      next.child.kill('SIGKILL');
+      await ada.goto(last.url as string);
+      await runsAt(ada, last);
       expect(await ada.getByRole('listitem').count()).to.equal(2);
 
-      const member = new WebSocket(third.url as string);
+      const member = new WebSocket(last.url as string);
       await once(member, 'message');
-      third.child.kill('SIGTERM');
+      last.child.kill('SIGTERM');
       expect((await once(member, 'close'))[0]).to.equal(1012);
     } finally {
       await browser.close();
