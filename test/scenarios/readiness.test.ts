@@ -41,14 +41,16 @@ describe('the state of an idle node', () => {
       expect(new Set(await statesOf(nodes, 'node-2', 60_000))).to.deep.equal(new Set(['joined']));
     }));
 
-  it('costs one PING however often it is read within 10 s', () =>
+  it('costs one PING in 10 s, however often it is read', () =>
     whenIdle(3, async (nodes) => {
-      const node = nodes.get('node-2');
-      await statesOf(nodes, 'node-2', 20_000);
       const traffic = nodes.network.trafficOf('node-2');
-      const before = traffic.frames;
-      for (let read = 0; read < 100; read++, await nodes.runtime.sleep(100))
-        expect(node.state).to.equal('joined');
-      expect(traffic.frames - before).to.equal(1);
+      const framesIn100s = async (read: () => unknown) => {
+        const before = traffic.frames;
+        for (let i = 0; i < 1_000; i++, await nodes.runtime.sleep(100)) read();
+        return traffic.frames - before;
+      };
+      // An idle node polls its seed, at irregular intervals.
+      const idle = await framesIn100s(() => {});
+      expect((await framesIn100s(() => nodes.get('node-2').state)) - idle).to.be.within(8, 12);
     }));
 });

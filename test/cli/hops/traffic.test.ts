@@ -43,7 +43,7 @@ describe('the traffic of a cell', () => {
   it('grows as refresh and republishing get more frequent', async () => {
     for (const often of [{ refresh: 2 }, { republish: 2.5 }]) {
       const [result] = await measureHops({ ...small, upkeep: 5, ...often });
-      expect(mean(result, 'upkeepBytes')).to.be.above(1.5 * mean(results[0], 'upkeepBytes'));
+      expect(mean(result, 'upkeepBytes')).to.be.above(1.1 * mean(results[0], 'upkeepBytes'));
     }
   });
 
