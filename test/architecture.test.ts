@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
@@ -43,22 +43,17 @@ function targetOf(from: string, specifier: string): string {
   return specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
 }
 
-const files = ['src', 'transports', 'arbiters'].filter((folder) => existsSync(join(root, folder)));
-const sources = files
-  .flatMap((folder) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
-      posix.join(folder, name.replaceAll('\\', '/')),
-    ),
-  )
-  .filter((file) => file.endsWith('.ts'))
-  .map((from) => ({ from, text: readFileSync(join(root, from), 'utf8') }));
-const arrows: Arrow[] = sources.flatMap(({ from, text }) =>
-  importsOf(text).map(({ specifier, isType }) => ({
-    from,
-    to: targetOf(from, specifier),
-    isType,
-  })),
-);
+const sourcesIn = (folder: string) =>
+  readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+    .map((name) => posix.join(folder, name.replaceAll('\\', '/')))
+    .filter((file) => file.endsWith('.ts'))
+    .map((from) => ({ from, text: readFileSync(join(root, from), 'utf8') }));
+const arrowsOf = ({ from, text }: { from: string; text: string }): Arrow[] =>
+  importsOf(text).map(({ specifier, isType }) => ({ from, to: targetOf(from, specifier), isType }));
+
+const folders = ['src', 'transports', 'arbiters'];
+const sources = folders.flatMap(sourcesIn);
+const arrows = sources.flatMap(arrowsOf);
 
 /** A place is a file, or a folder with its slash. */
 const isIn = (path: string, ...places: string[]) =>
@@ -175,6 +170,18 @@ describe('the import graph', () => {
     expect(shown(cyclic(arrows.filter(({ to }) => isOurs(to))))).to.deep.equal([]);
   });
 
+  it('has no cycle among the files of the benchmarks, or among their folders', () => {
+    const ofFiles = readdirSync(join(root, 'bench'), { withFileTypes: true })
+      .filter((entry) => entry.isDirectory() && entry.name !== 'node_modules')
+      .flatMap(({ name }) => sourcesIn(`bench/${name}`))
+      .flatMap(arrowsOf);
+    const ofFolders = ofFiles
+      .map((arrow) => ({ ...arrow, from: posix.dirname(arrow.from), to: posix.dirname(arrow.to) }))
+      .filter(({ from, to }) => from !== to);
+    expect(ofFolders).to.have.length.above(0);
+    expect(shown([...cyclic(ofFiles), ...cyclic(ofFolders)])).to.deep.equal([]);
+  });
+
   it('is read from every form of import, and from no comment', () => {
     const source = `
       import './a.js';
@@ -226,7 +233,7 @@ describe('the known contacts', () => {
 
 describe('ARCHITECTURE.md', () => {
   it('names only files that exist', () => {
-    const paths = [...files, 'test', 'tools'].flatMap((folder) =>
+    const paths = [...folders, 'test', 'tools'].flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true }).map((name) => `/${folder}/${name}`),
     );
     const named = readFileSync(join(root, 'docs/ARCHITECTURE.md'), 'utf8').match(/[\w/.-]+\.ts\b/g) ?? [];

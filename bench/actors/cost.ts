@@ -4,9 +4,9 @@
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdServers } from '../../test/support/etcd-servers.js';
+import type { Figure } from '../lib/figures.js';
 import { cpuMsOf } from '../lib/processor-time.js';
 import { median } from '../lib/stats.js';
-import type { Figure } from '../processes/figures.js';
 import { inFlight, startNodes } from './nodes.js';
 
 const CALLS = 5_000;

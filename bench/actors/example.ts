@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ExampleNode, ExampleProcesses } from '../../test/support/example-processes.js';
-import type { Parameters } from '../actors.js';
+import type { Figure } from '../lib/figures.js';
 import { chooser } from '../lib/random.js';
-import type { Figure } from '../processes/figures.js';
+import type { Parameters } from './flags.js';
 import { inFlight } from './nodes.js';
 
 const HOSTS = 5;

@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../../src/index.js';
-import type { Parameters } from '../actors.js';
 import { Child } from '../lib/child.js';
+import type { Figure } from '../lib/figures.js';
 import { cpuMsOf } from '../lib/processor-time.js';
 import { chooser } from '../lib/random.js';
-import type { Figure } from '../processes/figures.js';
+import type { Parameters } from './flags.js';
 import type { Command } from './million-node.js';
 
 const NODES = 20;

@@ -3,8 +3,8 @@
 import { joinCluster } from '../../src/cluster/index.js';
 import type { Disgover } from '../../src/index.js';
 import { ActorNodes, OWNER_FAULTS } from '../../test/support/actor-nodes.js';
-import type { Parameters } from '../actors.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
+import type { Parameters } from './flags.js';
 
 const REPLICAS = [3, 5, 20];
 /** Races that run at once. During each batch one node joins, and one leaves. */

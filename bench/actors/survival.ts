@@ -1,8 +1,8 @@
 // How many actors of living hosts are missed just after a share of 100 nodes has been killed at once.
 
 import { ActorNodes } from '../../test/support/actor-nodes.js';
-import type { Parameters } from '../actors.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
+import type { Parameters } from './flags.js';
 
 const NODES = 100;
 const HOSTS = 10;

@@ -2,9 +2,9 @@
 
 import type { Disgover } from '../../src/index.js';
 import { ActorNodes } from '../../test/support/actor-nodes.js';
-import type { Parameters } from '../actors.js';
+import type { Figure } from '../lib/figures.js';
 import { summarize } from '../lib/stats.js';
-import type { Figure } from '../processes/figures.js';
+import type { Parameters } from './flags.js';
 
 const IDS = 100;
 const WATCHERS_OF_AN_ID = 3;

@@ -6,13 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startConsul } from '../lib/consul.js';
+import type { Figure } from '../lib/figures.js';
+import { gate } from '../lib/gates.js';
+import { mainOf, packagesOf } from '../lib/released.js';
 import { digits, printTable } from '../lib/report.js';
 import { median } from '../lib/stats.js';
-import type { Figure } from '../processes/figures.js';
-import { mainOf, packagesOf } from '../upgrade/released.js';
 import { AgentProcess, type Launch } from './agent-process.js';
 import { Catalog, type Size } from './catalog.js';
-import { gate } from './gates.js';
 import { type Work, type WorkName, works } from './work.js';
 
 /** The most that an agent may take, as a share of Consul's time. */

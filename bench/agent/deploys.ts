@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { AgentClient } from '../../src/client/index.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
+import { gate } from '../lib/gates.js';
 import { AgentProcess } from './agent-process.js';
-import { gate } from './gates.js';
 
 const AGENTS = 3;
 const READ_MS = 20;

@@ -1,8 +1,8 @@
 // What an agent with nothing to do takes: one of a cluster, so that it is asked and asks.
 
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
+import { gate } from '../lib/gates.js';
 import { AgentProcess } from './agent-process.js';
-import { gate } from './gates.js';
 
 export async function measureIdle(given: { members: number; seconds: number }): Promise<readonly Figure[]> {
   const { members, seconds } = given;

@@ -3,11 +3,11 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Figure } from '../lib/figures.js';
+import { gate } from '../lib/gates.js';
 import { chooser } from '../lib/random.js';
-import type { Figure } from '../processes/figures.js';
 import { AgentProcess, type Launch } from './agent-process.js';
 import { Client } from './client.js';
-import { gate } from './gates.js';
 
 const WRITERS = 16;
 const IDS_A_WRITER = 20;

@@ -3,9 +3,9 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentClient } from '../../src/client/index.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
+import { gate } from '../lib/gates.js';
 import type { AgentProcess } from './agent-process.js';
-import { gate } from './gates.js';
 import { msUntil, withTrio } from './trio.js';
 
 const [INSTANCES, DRAINED] = [100, 10];

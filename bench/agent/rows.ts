@@ -4,12 +4,12 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Figure } from '../lib/figures.js';
+import { gate } from '../lib/gates.js';
 import { digits } from '../lib/report.js';
 import { summarize } from '../lib/stats.js';
-import type { Figure } from '../processes/figures.js';
 import { AgentProcess } from './agent-process.js';
 import { Client } from './client.js';
-import { gate } from './gates.js';
 
 const CLIENTS = 64;
 const PAGES = 100;

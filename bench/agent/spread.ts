@@ -1,9 +1,9 @@
 // How soon a list of servers is the same everywhere: after one is registered at an agent, and after that agent is killed.
 
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
+import { gate } from '../lib/gates.js';
 import { AgentProcess } from './agent-process.js';
 import { Client } from './client.js';
-import { gate } from './gates.js';
 
 const PATIENCE_MS = 30_000;
 

@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Child } from '../lib/child.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
+import { gate } from '../lib/gates.js';
 import { AgentProcess } from './agent-process.js';
 import { Client } from './client.js';
-import { gate } from './gates.js';
 
 const CLIENTS = 64;
 /** The first requests of a process take several times as long. */

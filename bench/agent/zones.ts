@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentClient, resolver } from '../lib/disgover.js';
+import type { Figure } from '../lib/figures.js';
 import { freePort } from '../lib/free-port.js';
-import type { Figure } from '../processes/figures.js';
-import { gate } from './gates.js';
+import { gate } from '../lib/gates.js';
 import { msUntil, withTrio } from './trio.js';
 
 const CALLERS = 8;

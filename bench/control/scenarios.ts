@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdServers } from '../../test/support/etcd-servers.js';
+import type { Figure, Run } from '../lib/figures.js';
 import { chooser } from '../lib/random.js';
 import { summarize } from '../lib/stats.js';
-import type { Figure, Run } from '../processes/figures.js';
 import { Controllers } from './controllers.js';
 import { faultsIn, unexplained } from './operations.js';
 

@@ -3,8 +3,8 @@
 import { Resolver } from 'node:dns/promises';
 import { until } from '../../test/support/until.js';
 import { AgentProcess } from '../agent/agent-process.js';
+import type { Run } from '../lib/figures.js';
 import { median } from '../lib/stats.js';
-import type { Run } from '../processes/figures.js';
 import { startDnsAgent } from './servers.js';
 
 const PATH = '/v1/names/web-1';

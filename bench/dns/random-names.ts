@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { AgentProcess } from '../agent/agent-process.js';
-import type { Run } from '../processes/figures.js';
+import type { Run } from '../lib/figures.js';
 import { dnsperf } from './dnsperf.js';
 import { instancesOf, registerAtAgent, type Server, startDnsAgent } from './servers.js';
 

@@ -1,9 +1,9 @@
 // Answers a second of an agent, beside a bare UDP echo and beside Consul.
 
 import { Resolver } from 'node:dns/promises';
+import type { Figure, Run } from '../lib/figures.js';
 import { digits, printTable } from '../lib/report.js';
 import { median } from '../lib/stats.js';
-import type { Figure, Run } from '../processes/figures.js';
 import { dnsperf } from './dnsperf.js';
 import {
   instancesOf,

@@ -3,7 +3,7 @@
 import { beginOutage } from '../../test/histories/faults.js';
 import { type Choose, names } from '../../test/histories/history.js';
 import { writes } from '../../test/histories/writes.js';
-import type { Firewall } from './firewall.js';
+import type { Firewall } from '../lib/firewall.js';
 import type { RealScene } from './real-scene.js';
 
 export interface Step {

@@ -1,8 +1,8 @@
 // The processes of `finds` and their faults. It tells which processes have reached each other.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Firewall, type Side } from '../faults/firewall.js';
 import { Child } from '../lib/child.js';
+import { Firewall, type Side } from '../lib/firewall.js';
 import type { Calls, Start, Type } from './program.js';
 
 /** The default of `maxAgeMs`. */

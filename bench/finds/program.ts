@@ -2,7 +2,7 @@
 
 import type { Disgover, FindOptions } from '../../src/index.js';
 import { serve } from '../lib/child.js';
-import { exportsOf } from '../upgrade/released.js';
+import { exportsOf } from '../lib/released.js';
 
 export type Type = 'tcp' | 'ws';
 

@@ -2,12 +2,12 @@
 
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Figure } from '../lib/figures.js';
+import { machineTime } from '../lib/machine-time.js';
 import { printTable } from '../lib/report.js';
-import type { Parameters } from '../owners.js';
-import type { Figure } from '../processes/figures.js';
+import type { Parameters } from './flags.js';
 import { Fleet, type Member } from './fleet.js';
 import { type Fault, judge, type Verdict } from './journal.js';
-import { machineTime } from './machine-time.js';
 
 const FIRST_HOSTS = 5;
 const LAST_HOSTS = 2;

@@ -4,13 +4,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Cut, Firewall, type Side } from '../faults/firewall.js';
+import { type Cut, Firewall, type Side } from '../lib/firewall.js';
+import { machineTime } from '../lib/machine-time.js';
 import { chooser, shuffle } from '../lib/random.js';
-import type { Parameters } from '../owners.js';
 import { deal, namesOf } from './claims.js';
+import type { Parameters } from './flags.js';
 import { HostProcess } from './host-process.js';
 import { type Journal, runningIn } from './journal.js';
-import { machineTime } from './machine-time.js';
 
 const SEEDS = 3;
 /** After each step, this many drawn names are found, and as many others are claimed. */

@@ -1,8 +1,8 @@
 // The requests that an idle owner sends and answers. It runs in virtual time.
 
-import type { Parameters } from '../owners.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
 import { namesOf, own } from './claims.js';
+import type { Parameters } from './flags.js';
 import { type Build, current, NodesOfBuilds, releasedBuild } from './simulated.js';
 
 const OWNER = 'node-1';

@@ -4,10 +4,10 @@ import { openSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact, Disgover } from '../../src/index.js';
 import { serve } from '../lib/child.js';
-import { exportsOf } from '../upgrade/released.js';
+import { machineTime } from '../lib/machine-time.js';
+import { exportsOf } from '../lib/released.js';
 import { ActorHost } from './actor-host.js';
 import { forEach, namesOf, own, REPLICAS } from './claims.js';
-import { machineTime } from './machine-time.js';
 
 type Package = typeof import('../../src/index.js') & typeof import('../../transports/tcp/index.js');
 

@@ -3,7 +3,7 @@
 import { Disgover, idOf } from '../../src/index.js';
 import { addressOf, SimulatedNodes } from '../../test/support/simulated-nodes.js';
 import { memory } from '../../transports/memory/index.js';
-import { exportsOf, packagesOf } from '../upgrade/released.js';
+import { exportsOf, packagesOf } from '../lib/released.js';
 import { REPLICAS } from './claims.js';
 
 export const current = { Disgover, memory };

@@ -4,9 +4,9 @@ import { compareDistance } from '../../src/base/id/distance.js';
 import { keyOfId } from '../../src/base/id/key.js';
 import { type Disgover, idOf } from '../../src/index.js';
 import { ActorNodes } from '../../test/support/actor-nodes.js';
-import type { Parameters } from '../owners.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
 import { namesOf, own, REPLICAS } from './claims.js';
+import type { Parameters } from './flags.js';
 import { latencyMs } from './simulated.js';
 
 const NODES = 20;

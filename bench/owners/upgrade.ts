@@ -1,11 +1,11 @@
 // Actors among nodes of two releases, beside the same story with the earlier release alone. It runs in
 // virtual time.
 
+import type { Figure } from '../lib/figures.js';
 import { chooser, shuffle } from '../lib/random.js';
-import type { Parameters } from '../owners.js';
-import type { Figure } from '../processes/figures.js';
 import { ActorHost } from './actor-host.js';
 import { deal, namesOf } from './claims.js';
+import type { Parameters } from './flags.js';
 import { type Entry, judge, runningIn, type Verdict } from './journal.js';
 import { type Build, current, NodesOfBuilds, releasedBuild } from './simulated.js';
 

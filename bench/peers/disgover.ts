@@ -5,8 +5,8 @@ import { createHash, randomBytes } from 'node:crypto';
 import { counted } from '../lib/counting-transport.js';
 import { type Contact, Disgover, Hub, memory, type Transport, tcp, ws } from '../lib/disgover.js';
 import { FaultyTransport } from '../lib/faulty-transport.js';
+import { exportsOf } from '../lib/released.js';
 import { SparingTransport } from '../lib/sparing-transport.js';
-import { exportsOf } from '../upgrade/released.js';
 import type { Address, Library, PeerNode, Pingable, StartOptions } from './peer.js';
 
 const hub = new Hub();

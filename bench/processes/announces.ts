@@ -3,9 +3,9 @@
 
 import { Child } from '../lib/child.js';
 import type { Contact } from '../lib/disgover.js';
+import type { Run } from '../lib/figures.js';
 import { summarize } from '../lib/stats.js';
 import type { AnnouncerCalls } from './announcers.js';
-import type { Run } from './figures.js';
 import { type Host, startHosts } from './host.js';
 
 const PEERS = 16;

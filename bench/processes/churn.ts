@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../lib/disgover.js';
+import type { Figure, Run } from '../lib/figures.js';
 import { chooser } from '../lib/random.js';
 import { median } from '../lib/stats.js';
-import type { Figure, Run } from './figures.js';
 import { type FindsResult, findAll } from './finds.js';
 import { Homes } from './homes.js';
 import { type Host, startHosts, WATCH_MS } from './host.js';

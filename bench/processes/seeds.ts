@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Run } from './figures.js';
+import type { Run } from '../lib/figures.js';
 import { Homes } from './homes.js';
 import { Host } from './host.js';
 import type { Entity } from './program.js';

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../lib/disgover.js';
-import type { Figure, Run } from './figures.js';
+import type { Figure, Run } from '../lib/figures.js';
 import { Homes } from './homes.js';
 import { type Host, startHosts, WATCH_MS } from './host.js';
 

@@ -3,9 +3,9 @@
 import { request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
+import { machineTime } from '../lib/machine-time.js';
 import { chooser } from '../lib/random.js';
-import { machineTime } from '../owners/machine-time.js';
-import type { Parameters } from '../rooms.js';
+import type { Parameters } from './flags.js';
 
 export interface Post {
   readonly room: string;

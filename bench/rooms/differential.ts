@@ -2,9 +2,9 @@
 
 import { fileURLToPath } from 'node:url';
 import { compareWays, explain, type Package } from '../../test/actors/differential/run.js';
-import type { Figure } from '../processes/figures.js';
-import type { Parameters } from '../rooms.js';
-import { exportsOf } from '../upgrade/released.js';
+import type { Figure } from '../lib/figures.js';
+import { exportsOf } from '../lib/released.js';
+import type { Parameters } from './flags.js';
 
 const SHOWN = 20;
 

@@ -2,9 +2,9 @@
 
 import { Pool } from 'undici';
 import { inFlight } from '../actors/nodes.js';
+import type { Figure } from '../lib/figures.js';
 import { cpuMsOf } from '../lib/processor-time.js';
 import { median } from '../lib/stats.js';
-import type { Figure } from '../processes/figures.js';
 import { type RoomProcess, withProcesses } from './processes.js';
 
 const ROOMS = 100;

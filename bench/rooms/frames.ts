@@ -1,7 +1,7 @@
 // The frames that an activation and a takeover take, in a simulation.
 
 import { framesOfActors } from '../../test/support/actor-frames.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
 
 const GATES = [
   { hosts: 5, activation: 17, takeOver: 12 },

@@ -1,7 +1,7 @@
 // Real frameworks through a rolling deploy. A failed request or a middleware that runs twice ends the run.
 
 import { frameworks as deploys } from '../../test/support/frameworks.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
 
 export async function frameworks(): Promise<Figure[]> {
   const figures: Figure[] = [];

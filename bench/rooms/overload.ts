@@ -8,9 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../../src/index.js';
 import { freePort } from '../../test/support/free-port.js';
 import { inFlight } from '../actors/nodes.js';
+import type { Figure } from '../lib/figures.js';
 import { chooser } from '../lib/random.js';
-import type { Figure } from '../processes/figures.js';
-import type { Parameters } from '../rooms.js';
+import type { Parameters } from './flags.js';
 import { type RoomProcess, withProcesses } from './processes.js';
 
 const HOSTS = 5;

@@ -2,8 +2,8 @@
 
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { bundled } from '../../test/support/bundled.js';
-import type { Side } from '../faults/firewall.js';
 import { Child } from '../lib/child.js';
+import type { Side } from '../lib/firewall.js';
 import type { Calls } from './program.js';
 
 const CALL_MS = 300_000;

@@ -10,8 +10,8 @@ import { WebSocketServer } from 'ws';
 import type { Actors } from '../../src/actors/index.js';
 import type { Contact, Disgover } from '../../src/index.js';
 import { serve } from '../lib/child.js';
-import { machineTime } from '../owners/machine-time.js';
-import { exportsOf } from '../upgrade/released.js';
+import { machineTime } from '../lib/machine-time.js';
+import { exportsOf } from '../lib/released.js';
 import { roomsOnRedis } from './on-redis.js';
 import { limitProcessor, usedMs } from './quota.js';
 

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../../src/index.js';
 import { inFlight } from '../actors/nodes.js';
+import type { Figure } from '../lib/figures.js';
+import { machineTime } from '../lib/machine-time.js';
 import { type Journal, judge } from '../owners/journal.js';
-import { machineTime } from '../owners/machine-time.js';
-import type { Figure } from '../processes/figures.js';
-import type { Parameters } from '../rooms.js';
 import { Clients } from './clients.js';
+import type { Parameters } from './flags.js';
 import { type Nginx, startNginx } from './nginx.js';
 import type { RoomProcess } from './processes.js';
 

@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../../src/index.js';
-import { machineTime } from '../owners/machine-time.js';
-import type { Figure } from '../processes/figures.js';
+import type { Figure } from '../lib/figures.js';
+import { machineTime } from '../lib/machine-time.js';
 import { type RoomProcess, withProcesses } from './processes.js';
 
 const WAITING = 20;

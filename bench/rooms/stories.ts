@@ -1,13 +1,13 @@
 // What happens to the hosts behind nginx: a deploy and scaling, or kills and a cut.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Firewall } from '../faults/firewall.js';
+import type { Figure } from '../lib/figures.js';
+import { Firewall } from '../lib/firewall.js';
+import { machineTime } from '../lib/machine-time.js';
 import { median, summarize } from '../lib/stats.js';
 import { runningIn } from '../owners/journal.js';
-import { machineTime } from '../owners/machine-time.js';
-import type { Figure } from '../processes/figures.js';
-import type { Parameters } from '../rooms.js';
 import type { Post } from './clients.js';
+import type { Parameters } from './flags.js';
 import { withProcesses } from './processes.js';
 import { FIRST_HOSTS, type Host, journalOf, Site } from './site.js';
 

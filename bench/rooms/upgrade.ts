@@ -6,12 +6,12 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Figure } from '../lib/figures.js';
 import { chooser } from '../lib/random.js';
+import { packagesOf } from '../lib/released.js';
 import { UsageError } from '../lib/usage-error.js';
 import { judge } from '../owners/journal.js';
-import type { Figure } from '../processes/figures.js';
-import type { Parameters } from '../rooms.js';
-import { packagesOf } from '../upgrade/released.js';
+import type { Parameters } from './flags.js';
 import { type RoomProcess, root, withProcesses } from './processes.js';
 import { type Host, journalOf } from './site.js';
 

@@ -5,8 +5,8 @@ import type { Disgover, DisgoverOptions } from '../../src/index.js';
 import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
 import { inFlight } from '../actors/nodes.js';
 import { serve } from '../lib/child.js';
+import { exportsOf } from '../lib/released.js';
 import { median } from '../lib/stats.js';
-import { exportsOf } from '../upgrade/released.js';
 import { CALLS, type Call, costOf, DATA, sent } from './cost.js';
 
 type Package = typeof import('../../src/index.js') &

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import type * as Client from '../../src/client/index.js';
-import type { Packages } from './released.js';
+import type { Packages } from '../lib/released.js';
 import { holdsSoon, type Member } from './trio.js';
 
 /** The shortest lease. */

@@ -1,7 +1,7 @@
 // Moves, deletes and failing checks between an old and a new agent of one cluster.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasTombstones } from './released.js';
+import { hasTombstones } from '../lib/released.js';
 import type { Entry, Member, Trio } from './trio.js';
 
 /** Longer than the interval of a check: a name that returns has done so by then. */

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentProcess } from '../agent/agent-process.js';
 import { CheckTargets } from '../agent/check-targets.js';
 import { freePort } from '../lib/free-port.js';
-import { mainOf, type Packages, type Version } from './released.js';
+import { mainOf, type Packages, type Version } from '../lib/released.js';
 
 const PATIENCE_MS = 30_000;
 

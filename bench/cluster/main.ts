@@ -1,0 +1,43 @@
+// How soon all members of a cluster hear of one that joins, leaves or is killed, beside Serf on the same machine.
+
+import { file, type Given, integer } from '../lib/parameters.js';
+import { digits, printTable } from '../lib/report.js';
+import { record } from '../lib/results.js';
+import { disgoverCluster } from './disgover-cluster.js';
+import { type Figures, measure } from './measure.js';
+import { hasSerf, serfCluster } from './serf-cluster.js';
+
+export const flags = {
+  members: integer(3, 50, 'members, each in a process', 5),
+  runs: integer(1, 100, 'runs of each', 3),
+  quiet: integer(1, 3_600, 'seconds for which bytes are counted', 20),
+  json: file('where the results are written'),
+};
+
+export async function run(parameters: Given<typeof flags>): Promise<void> {
+  const { members, runs, quiet, json } = parameters;
+  const clusters = hasSerf ? [disgoverCluster, serfCluster] : [disgoverCluster];
+  const results: Record<string, Figures[]> = {};
+  for (let i = 0; i < runs; i++)
+    for (const cluster of clusters) {
+      results[cluster.name] ??= [];
+      results[cluster.name]?.push(await measure(cluster, members, quiet));
+    }
+  console.log(
+    `cluster / ${members} members, until all others have seen it: median of ${runs}, and the longest`,
+  );
+  const head = ['', 'join, ms', 'leave, ms', 'kill, ms', 'B/s sent a member'];
+  const rows = Object.entries(results).map(([name, figures]) => [
+    name,
+    ...(['joinMs', 'leaveMs', 'killMs', 'sentPerSecond'] as const).map((field) => cell(figures, field)),
+  ]);
+  printTable([head, ...rows]);
+  if (!hasSerf) console.log('serf is not installed');
+  record(json, { bench: 'cluster', parameters, results });
+}
+
+function cell(figures: readonly Figures[], field: keyof Figures): string {
+  const values = figures.map((each) => each[field] ?? Number.NaN).sort((a, b) => a - b);
+  const median = values[Math.floor(values.length / 2)] ?? Number.NaN;
+  return `${digits(median, 0)} / ${digits(values.at(-1) ?? Number.NaN, 0)}`;
+}

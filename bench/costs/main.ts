@@ -1,0 +1,89 @@
+// Processor time and memory of disgover's main operations, as ratios to dht-rpc in the same run.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Child } from '../lib/child.js';
+import { file, type Given, integer, text } from '../lib/parameters.js';
+import { packagesOf } from '../lib/released.js';
+import { digits, printTable } from '../lib/report.js';
+import { record } from '../lib/results.js';
+import { median } from '../lib/stats.js';
+import type { Command, Step } from './network.js';
+
+export const flags = {
+  nodes: integer(32, 1_000, 'nodes', 128),
+  rounds: integer(1, 15, 'networks of each library; a figure is their median', 3),
+  silence: integer(0, 600, 'seconds without requests before each cold step', 70),
+  released: text('a built clone of an earlier release, which is measured too'),
+  json: file('where the results are written'),
+};
+
+const ROWS: Readonly<Record<Step, string>> = {
+  join: 'join, cpu µs',
+  memory: 'memory after the joins, KiB',
+  upkeep: 'upkeep until the tables settle, cpu µs',
+  register: 'register, cold, cpu µs',
+  findCold: 'find of an entity, cold, cpu µs',
+  findTrusting: 'the same with maxAgeMs: Infinity, cpu µs',
+  miss: 'absent id, cold, cpu µs',
+  findYoung: 'find, sessions open, young copies, cpu µs',
+  findOld: 'find, sessions open, copies older than 30 s, cpu µs',
+};
+
+/** A silence comes before each group but the first. */
+const GROUPS: readonly (readonly Step[])[] = [
+  ['join', 'memory', 'upkeep'],
+  ['register'],
+  ['findCold'],
+  ['findTrusting'],
+  ['miss', 'findYoung', 'findOld'],
+];
+const STEP_MS = 600_000;
+
+/** One network in a process of its own. */
+interface Network {
+  readonly library: Command['library'];
+  readonly child: Child;
+  readonly figures: Partial<Record<Step, number>>;
+  silentUntil: number;
+}
+
+export async function run(parameters: Given<typeof flags>): Promise<void> {
+  const { nodes, rounds, silence, released, json } = parameters;
+  const folder = released && packagesOf(released, '').old;
+  const libraries: Command['library'][] = ['dht-rpc', 'disgover', ...(folder ? (['released'] as const) : [])];
+  const networks: Network[] = Array.from({ length: rounds }, () => libraries)
+    .flat()
+    .map((library) => {
+      const child = new Child(new URL('network.ts', import.meta.url));
+      return { library, child, figures: {}, silentUntil: 0 };
+    });
+  try {
+    // Only one network works at a time. The others keep their silence meanwhile.
+    for (const group of GROUPS) {
+      console.error(`costs: ${group.join(', ')}`);
+      for (const network of networks) {
+        await sleep(Math.max(0, network.silentUntil - performance.now()));
+        const { library, child, figures } = network;
+        for (const step of group) figures[step] = await child.ask({ step, library, nodes, folder }, STEP_MS);
+        network.silentUntil = performance.now() + 1_000 * silence;
+      }
+    }
+  } finally {
+    for (const { child } of networks) child.end();
+  }
+
+  const medianOf = (name: string, step: Step) =>
+    median(networks.filter(({ library }) => library === name).map(({ figures }) => figures[step] as number));
+  const ours = libraries.slice(1);
+  console.log(`costs / ${nodes} nodes, median of ${rounds}; a ratio is dht-rpc's cost over ours`);
+  printTable([
+    ['for each node or call', 'dht-rpc', ...ours.flatMap((name) => [name, 'ratio'])],
+    ...(Object.entries(ROWS) as [Step, string][]).map(([step, title]) => {
+      const theirs = medianOf('dht-rpc', step);
+      const cells = (figure: number) => [digits(figure, 0), digits(theirs / figure, 2)];
+      return [title, digits(theirs, 0), ...ours.flatMap((name) => cells(medianOf(name, step)))];
+    }),
+  ]);
+  const results = networks.map(({ library, figures }) => ({ library, ...figures }));
+  record(json, { bench: 'costs', parameters, results });
+}

@@ -1,0 +1,119 @@
+// How fast the members of a cluster notice deaths and returns, and what that costs. In virtual time: exact under the seeds.
+
+import {
+  Alarms,
+  areNeighbours,
+  EncodedContact,
+  GossipTimer,
+  hashOf,
+  Members,
+  SeededRandom,
+  TimerHeap,
+  updateBytes,
+} from '../lib/internals.js';
+import { choices, file, type Given, integer, number, seed } from '../lib/parameters.js';
+import { progress } from '../lib/progress.js';
+import { digits, printTable } from '../lib/report.js';
+import { record } from '../lib/results.js';
+import { summarize } from '../lib/stats.js';
+import type { MembersParts } from './parts.js';
+import {
+  measureDeath,
+  measureLoad,
+  measureLoss,
+  measurePartition,
+  measureUpdate,
+  type Size,
+} from './scenarios.js';
+
+const kinds = ['killed', 'silent', 'update', 'loss', 'partition', 'load'] as const;
+type Kind = (typeof kinds)[number];
+
+export const flags = {
+  what: choices(kinds, 'what is measured', kinds),
+  members: integer(2, 10_000, 'in each cluster (update, silent: 1,000; load: 10,000; others: 50)'),
+  clusters: integer(1, 1_000, 'of each kind, each with the next seed', 3),
+  seed: seed(1),
+  loss: number(0, 0.9, 'share of frames that vanish, for loss', 0.3),
+  minutes: integer(1, 1_440, 'how long a partition, or the loss of frames, lasts (5, 60)'),
+  json: file('where the figures are written'),
+};
+
+const parts: MembersParts = {
+  ...{ Members, GossipTimer, Alarms, EncodedContact, SeededRandom, TimerHeap },
+  ...{ updateBytes, areNeighbours, hashOf },
+};
+const usual: Readonly<Record<Kind, number>> = {
+  ...{ killed: 50, silent: 1_000, update: 1_000, loss: 50, partition: 50, load: 10_000 },
+};
+
+interface Row {
+  readonly kind: Kind;
+  readonly members: number;
+  readonly unit: string;
+  /** One of each cluster, or of each of its members. */
+  readonly samples: readonly number[];
+}
+
+export async function run(given: Given<typeof flags>): Promise<void> {
+  const { tell, end } = progress();
+  const rows = given.what.map((kind): Row => {
+    const members = given.members ?? usual[kind];
+    const samples: number[] = [];
+    for (let cluster = 0; cluster < given.clusters; cluster++) {
+      tell(() => `${kind}: ${cluster + 1} of ${given.clusters} clusters`);
+      const found = samplesOf(kind, { members, seed: given.seed + cluster }, given);
+      samples.push(...found);
+      // Members that have not heard of it at all.
+      if (isOfEach(kind))
+        for (let i = found.length; i < members - 1; i++) samples.push(Number.POSITIVE_INFINITY);
+    }
+    return { kind, members, unit: units[kind], samples };
+  });
+  end();
+  print(rows, given.clusters);
+  record(given.json, { rows: rows.map(({ samples, ...row }) => ({ ...row, ...summarize(samples) })) });
+  const falseDeaths = rows.filter(({ kind, samples }) => kind === 'loss' && Math.max(...samples) > 0);
+  if (falseDeaths.length > 0) process.exitCode = 1;
+}
+
+const units: Readonly<Record<Kind, string>> = {
+  killed: 's until a member takes it for dead',
+  silent: 's until a member takes it for dead',
+  update: 'rounds until a member knows it',
+  loss: 'times that a living member is taken for dead',
+  partition: 's until there is one list',
+  load: 'bytes a second, sent and received',
+};
+
+/** Whether there is a sample for each member but one. */
+function isOfEach(kind: Kind): boolean {
+  return kind === 'killed' || kind === 'silent' || kind === 'update';
+}
+
+function samplesOf(kind: Kind, size: Size, { loss, minutes }: Given<typeof flags>): readonly number[] {
+  switch (kind) {
+    case 'killed':
+      return measureDeath(parts, size, 'kill').seenAfter.map((ms) => ms / 1_000);
+    case 'silent':
+      return measureDeath(parts, size, 'stop').seenAfter.map((ms) => ms / 1_000);
+    case 'update':
+      return measureUpdate(parts, size);
+    case 'loss':
+      return [measureLoss(parts, size, loss, minutes ?? 60).falseDeaths];
+    case 'partition':
+      return [measurePartition(parts, size, minutes ?? 5).healedMs / 1_000];
+    case 'load':
+      return [measureLoad(parts, size)];
+  }
+}
+
+function print(rows: readonly Row[], clusters: number): void {
+  console.log(`${clusters} clusters each\n`);
+  const cells = rows.map(({ kind, members, unit, samples }) => {
+    const { mean, p50, p99, max } = summarize(samples);
+    const figures = [mean, p50, p99, max].map((figure) => digits(figure, 2));
+    return [kind, digits(members, 0), digits(samples.length, 0), ...figures, unit];
+  });
+  printTable([['', 'members', 'samples', 'mean', 'median', 'p99', 'max', ''], ...cells]);
+}

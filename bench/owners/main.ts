@@ -1,0 +1,37 @@
+// One owner for each name through deploys, crashes and upgrades, and what that costs.
+
+import { isReached, printFigures, type Run } from '../lib/figures.js';
+import { enterNamespace } from '../lib/namespace.js';
+import { packagesOf } from '../lib/released.js';
+import { record } from '../lib/results.js';
+import { UsageError } from '../lib/usage-error.js';
+import { close } from './close.js';
+import { deploy } from './deploy.js';
+import { PARTS, type Parameters } from './flags.js';
+import { idle } from './idle.js';
+import { quorum } from './quorum.js';
+import { repair } from './repair.js';
+import { takeover } from './takeover.js';
+import { upgrade } from './upgrade.js';
+import { young } from './young.js';
+
+const parts = { deploy, quorum, close, takeover, idle, young, repair, upgrade };
+
+export { flags } from './flags.js';
+
+export async function run(parameters: Parameters): Promise<void> {
+  const { released, lease, cut } = parameters;
+  const chosen = parameters.parts ?? PARTS.filter((name) => name !== 'upgrade' || released !== undefined);
+  if (lease > 0 && lease < 2_000) throw new UsageError('--lease: 0, or at least 2,000');
+  if (released !== undefined)
+    packagesOf(released, ''); // refuses a wrong folder before anything runs
+  else if (chosen.includes('upgrade')) throw new UsageError('--parts: upgrade needs --released');
+  const needsFirewall = chosen.includes('quorum') || (chosen.includes('deploy') && cut > 0);
+  if (needsFirewall && !enterNamespace()) return;
+
+  const runs: Record<string, Run> = {};
+  for (const name of chosen) runs[name] = { figures: await parts[name](parameters) };
+  printFigures(runs);
+  if (!Object.values(runs).every(({ figures }) => figures.every(isReached))) process.exitCode = 1;
+  record(parameters.json, { bench: 'owners', parameters, runs });
+}

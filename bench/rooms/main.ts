@@ -1,0 +1,27 @@
+// `disgover/actors` and waiting claims in real processes: deploys and faults behind nginx, overload, and forwarding.
+
+import { isReached, printFigures, type Run } from '../lib/figures.js';
+import { enterNamespace } from '../lib/namespace.js';
+import { record } from '../lib/results.js';
+import { differential } from './differential.js';
+import type { Parameters } from './flags.js';
+import { forwarding } from './forwarding.js';
+import { frames } from './frames.js';
+import { frameworks } from './frameworks.js';
+import { overload } from './overload.js';
+import { standbys } from './standbys.js';
+import { deploy, faults } from './stories.js';
+import { upgrade } from './upgrade.js';
+
+const parts = { deploy, faults, forwarding, standbys, overload, upgrade, differential, frameworks, frames };
+
+export { flags } from './flags.js';
+
+export async function run(parameters: Parameters): Promise<void> {
+  if (parameters.parts.includes('faults') && !enterNamespace()) return;
+  const runs: Record<string, Run> = {};
+  for (const name of parameters.parts) runs[name] = { figures: await parts[name](parameters) };
+  printFigures(runs);
+  if (!Object.values(runs).every(({ figures }) => figures.every(isReached))) process.exitCode = 1;
+  record(parameters.json, { bench: 'rooms', parameters, runs });
+}

@@ -1,0 +1,125 @@
+// What the calls of a settled group cost, beside an earlier release, etcd, Redis and a bare echo.
+
+import { fileURLToPath } from 'node:url';
+import { Child } from '../lib/child.js';
+import { choices, file, type Given, integer, text } from '../lib/parameters.js';
+import { packagesOf } from '../lib/released.js';
+import { digits, printTable } from '../lib/report.js';
+import { record } from '../lib/results.js';
+import { median } from '../lib/stats.js';
+import { CALLS, type Cost } from './cost.js';
+import { startOthers } from './others.js';
+import type { Commands } from './program.js';
+
+const PARTS = ['calls', 'idle'] as const;
+const WIDTHS = [1, 64];
+const STEP_MS = 600_000;
+
+export const flags = {
+  parts: choices(PARTS, 'calls needs etcd and redis-server', PARTS),
+  released: text('a built clone of release 0.4.0 or later, which is measured too'),
+  calls: integer(100, 100_000, 'calls: of each kind in a round', 1_000),
+  rounds: integer(1, 25, 'calls: a figure is their median', 5),
+  claims: integer(1_000, 150_000, 'idle: claimed names', 50_000),
+  json: file('where the results are written'),
+};
+
+type Parameters = Given<typeof flags>;
+
+/** A version of the package, in a process of its own. */
+class Version extends Child {
+  call<Name extends keyof Commands>(name: Name, ...given: globalThis.Parameters<Commands[Name]>) {
+    return this.ask<Awaited<ReturnType<Commands[Name]>>>({ name, given }, STEP_MS);
+  }
+}
+
+export async function run(parameters: Parameters): Promise<void> {
+  const { released, parts, json } = parameters;
+  const folders = [
+    fileURLToPath(new URL('../..', import.meta.url)),
+    ...(released ? [packagesOf(released, '').old] : []),
+  ];
+  const results: Record<string, string[][]> = {};
+  for (const part of parts) {
+    const versions = folders.map((folder) => new Version(new URL('program.ts', import.meta.url), [folder]));
+    try {
+      results[part] = await { calls, idle }[part](versions, parameters);
+    } finally {
+      for (const version of versions) version.end();
+    }
+    printTable([[part, 'now', ...(released ? ['released', 'ratio'] : [])], ...results[part]]);
+  }
+  record(json, { bench: 'steady', parameters, results });
+}
+
+async function calls(
+  versions: readonly Version[],
+  { calls: count, rounds }: Parameters,
+): Promise<string[][]> {
+  const trips = await Promise.all(versions.map((version) => version.call('roundTrips')));
+  await Promise.all(versions.map((version) => version.call('start')));
+  const others = await startOthers();
+  const samples = new Map<string, Cost[]>();
+  try {
+    // All take turns, so that a slow moment of the machine hits them alike. The first two rounds warm up.
+    for (let round = -2; round < rounds; round++) {
+      const add = (key: string, cost: Cost) =>
+        samples.set(key, [...(round > 0 ? (samples.get(key) ?? []) : []), cost]);
+      for (const width of WIDTHS) {
+        for (const call of CALLS)
+          for (const [i, version] of versions.entries())
+            add(`${call} ${width} ${i}`, await version.call('measure', call, width, count));
+        for (const [name, measure] of Object.entries(others.calls))
+          add(`${name} ${width}`, await measure(width, count));
+      }
+    }
+  } finally {
+    await others.close();
+  }
+  const figure = (key: string, what: keyof Cost) =>
+    median((samples.get(key) ?? []).map((cost) => cost[what]));
+  const ours = (key: string, what: keyof Cost) => versions.map((_, i) => figure(`${key} ${i}`, what));
+  return [
+    ...CALLS.flatMap((call) => [
+      rowOf(
+        `${call}: round trips`,
+        trips.map((of) => of[call]),
+      ),
+      rowOf('  frames', ours(`${call} 1`, 'frames')),
+      rowOf('  bytes', ours(`${call} 1`, 'bytes')),
+      ...WIDTHS.map((width) => rowOf(`  cpu µs, ${width} in flight`, ours(`${call} ${width}`, 'us'))),
+    ]),
+    ...Object.keys(others.calls).flatMap((name) =>
+      WIDTHS.flatMap((width) => {
+        const us = figure(`${name} ${width}`, 'us');
+        return [
+          rowOf(`${name}: cpu µs, ${width} in flight`, [us]),
+          rowOf(
+            "  over a claim's",
+            ours(`claim ${width}`, 'us').map((own) => us / own),
+          ),
+        ];
+      }),
+    ),
+  ];
+}
+
+async function idle(versions: readonly Version[], { claims }: Parameters): Promise<string[][]> {
+  const results = [];
+  for (const version of versions) results.push(await version.call('idle', claims));
+  return [
+    rowOf(
+      'heap of a claimed name in all nodes, bytes',
+      results.map(({ heapBytes }) => heapBytes),
+    ),
+    rowOf(
+      'an idle hour in all nodes, cpu s',
+      results.map(({ hourSeconds }) => hourSeconds),
+    ),
+  ];
+}
+
+function rowOf(title: string, [now = Number.NaN, released]: readonly number[]): string[] {
+  const figures = released === undefined ? [now] : [now, released, now / released];
+  return [title, ...figures.map((value) => digits(value, value < 100 ? 2 : 0))];
+}
