@@ -22,7 +22,7 @@ export function attach(node: Disgover, extension: Extension): NodeExtensionHost 
   }
 }
 
-/** Whether the node only dials, and so may know just its seed. The seed need not be a member. */
+/** Whether the node is client-only, and so may know just its seed. The seed need not be a member. */
 export function mayKnowOnlySeed(node: Disgover): boolean {
   return node.contact.transport === undefined && node.routing.size > 0;
 }

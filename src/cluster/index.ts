@@ -1,4 +1,18 @@
 // The package path `disgover/cluster`.
+//
+// The comments of this folder use the terms of the glossary in docs/CONCEPTS.md. Other terms are defined in
+// the file that introduces them:
+//
+//   row, origin, position      directory/batch.ts
+//   stamp, standby, entry      directory/row-state.ts
+//   run, run number            list/runs.ts
+//   living, ended (members)    members/state.ts
+//   update, incarnation        members/member-update.ts
+//   comparison                 gossip/anti-entropy.ts
+//   twin                       twins/twins.ts
+//   decision, epoch            control/decisions.ts
+//   guest                      control/gate.ts
+//   greeting, pass             control/greeting.ts
 
 export type { Authority, AuthorityHost, ControlHealth, JoinRequest, Standing } from './control/authority.js';
 export type { ControlView } from './control/control-view.js';

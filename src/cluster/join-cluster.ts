@@ -40,17 +40,17 @@ import { WantedRoles } from './wanted-roles.js';
 
 export type ClusterOptions = JoinOptions<Cluster>;
 
-/** What an agent has stored about its last run. */
+/** What an agent has stored about its last run, that is, about the process before its restart. */
 export interface LastRun {
   readonly formerMembers?: readonly ContactId[];
   /** It differs from the node's id if the agent has a new key. */
   readonly formerId?: ContactId | undefined;
 }
 
-/** How many members of its last run an agent asks at once. One that answers brings the others. */
+/** How many former members a restarted agent asks at once. One that responds tells it of the others. */
 const RECALLED = 8;
 
-/** Codes of seeds that accept only members. */
+/** The error codes with which a seed refuses a node that is not a member. */
 const TURNED_AWAY: ReadonlySet<unknown> = new Set(['ERR_NOT_ADMITTED', 'ERR_GUEST'] satisfies ErrorCode[]);
 
 export class Cluster {
@@ -391,7 +391,10 @@ export class Cluster {
     await this.#ask(hasJoined);
   }
 
-  /** Makes this member's rows end the grace period of its former id. A copy of a running agent finds none. */
+  /**
+   * Tells the members that this agent replaces its former id, whose grace period then ends when the new rows
+   * arrive. If the former id is still running, this agent is a copy and there is no grace period to end.
+   */
   #replace(id: ContactId): void {
     const { runs } = this.#list;
     const grace = runs.graces.running(id);

@@ -22,12 +22,14 @@ export interface JoinOptions<Cluster> {
   readonly automatic?: boolean;
   /**
    * Time between two probes of other members. Milliseconds, 100 to 60000, default 1000. A shorter time finds
-   * dead members sooner, costs proportionally more traffic, and may take slow members for dead.
+   * dead members sooner, costs proportionally more traffic, and may declare slow members dead.
    */
   readonly probeMs?: number;
   /** The interval of anti-entropy with a random member. Milliseconds, 1000 to 3600000, default 30000. */
   readonly compareMs?: number;
-  /** Keeps the list through restarts, so that only changes are fetched. By default the whole list is. */
+  /**
+   * Stores the list, so that only changes are fetched after a restart. By default the whole list is fetched.
+   */
   readonly store?: DirectoryStore;
   /**
    * Registers the entities again that this member had before its restart. Called when the list of the others

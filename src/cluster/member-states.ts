@@ -9,14 +9,16 @@ interface Stated {
   readonly endedAt?: number;
 }
 
-/** An ended member has a row for this time, if it is among the latest `MAX_ENDED_ROWS`. */
+/**
+ * A dead or left member gets a line in the table for this time, if it is among the latest `MAX_ENDED_ROWS`.
+ */
 const RECENT_MS = 600_000;
 const MAX_ENDED_ROWS = 5;
 
 export interface SummedUp<Item> {
   /** In the given order. */
   readonly rows: readonly Item[];
-  /** `190 dead and 5 left`. Undefined if each member has a row. */
+  /** `190 dead and 5 left`. Undefined if each member has a line of its own. */
   readonly rest: string | undefined;
 }
 

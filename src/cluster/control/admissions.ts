@@ -76,7 +76,9 @@ export class Admissions {
   #founding: Founding | undefined;
   /** Whether the node has looked for members and knows whether it is admitted. */
   #hasLooked = false;
-  /** The proof of this node's last admission. It outlasts its row, which the epoch after a restore may lack. */
+  /**
+   * The receipt of this node's last admission. It is kept here because a restored log may lack the admission.
+   */
   #admitted: Pick<Admitted, 'member' | 'receipt'> | undefined;
 
   constructor(deps: AdmissionsDeps) {
@@ -201,7 +203,8 @@ export class Admissions {
   turnedAway(code: ErrorCode): void {
     const { joinRequester } = this.#running ?? {};
     if (!this.#hasLooked || (code === 'ERR_NOT_ADMITTED' && this.gate.isOpen)) return;
-    // Without a pass, the node gets sessions again, and with them the new epoch.
+    // The node stops showing its outdated pass, so that peers accept its sessions and can send it the new
+    // epoch.
     if (code === 'ERR_EPOCH_MISMATCH') this.gate.isCurrent = false;
     joinRequester?.resume();
   }
@@ -255,7 +258,8 @@ export class Admissions {
   #isControlled(): boolean {
     const { host, decisions, authority } = this.#deps;
     if (decisions.system === undefined && authority === undefined && !this.gate.isOpen) return true;
-    // Nodes that have lost their leader, and answer nobody, wait for admission themselves. They need a founder.
+    // Peers that have lost their leader wait for admission themselves. A controller that can found a control
+    // plane must not wait for them.
     const mayFound = authority !== undefined && decisions.system === undefined;
     const counts = (pass: Pass | undefined) => pass !== undefined && !(mayFound && pass.isLeaderless);
     return host()
@@ -297,11 +301,12 @@ export class Admissions {
   #onAnswer(peer: ContactId, answer: Contact): void {
     const { decisions, authority, members, forgetDecisions, judge } = this.#deps;
     const { gate } = this;
-    // A restore may lose the denial.
+    // Drops the receipt. Otherwise it would readmit this node if a restored backup lacked the denial.
     if (answer.standing === 'refused') this.#admitted = undefined;
     const theirs = positionIn(answer.position);
     const lineage = theirs ?? gate.passOf(peer);
-    // A member that is alone with its stored decisions has no pass. A controller without any needs them.
+    // A member that is alone, and has its decisions only from its store, shows no pass. A controller that has
+    // no decisions trusts that member anyway, in order to get them.
     const isLastMember = answer.standing === 'member' && authority !== undefined && !decisions.system;
     if (lineage === undefined) return isLastMember && gate.isGuest(peer) ? this.#trust(peer) : undefined;
     // The stored decisions are those of a cluster that this node has left.

@@ -27,7 +27,9 @@ export interface AuthorityHost {
   readonly runtime: Runtime;
   /** All members, including those that ended within the last day. */
   members(): readonly Member[];
-  /** Whether the decisions that this node knows have the node as a member. They may be of a lost log. */
+  /**
+   * Whether the decisions that this node knows list the node as a member. Their log may have been lost since.
+   */
   isAdmitted(node: ContactId): boolean;
   /** Waiting nodes that have asked this node. The leader has all of them. */
   guests(): readonly Guest[];
@@ -52,7 +54,10 @@ export interface AuthorityHost {
 }
 
 export interface Authority {
-  /** Whether a node may be kept out. Then nodes without a pass are guests even before the control plane begins. */
+  /**
+   * Whether the controller may refuse some nodes. If so, nodes without a pass (see greeting.ts) are guests
+   * even before the control plane begins.
+   */
   readonly isSelective?: boolean;
   /** Resolves when the decisions were read, or the store cannot be reached. */
   start(host: AuthorityHost): Promise<void>;

@@ -1,4 +1,7 @@
 // The decisions of the control plane at each member: a row for the cluster, and a row for each admitted node.
+//
+// A decision is an entry of the controllers' log, such as the admission of a node. An epoch is a generation
+// of that log. A new epoch begins when, for example, a backup is restored, and supersedes the earlier ones.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import { Refusal } from '../../base/errors.js';
@@ -30,7 +33,7 @@ export interface System extends Lineage {
   readonly readers?: boolean | undefined;
 }
 
-/** The last decision that a node knows. */
+/** A position in the log: it identifies the last decision that a node knows. */
 export interface LogPosition extends Lineage {
   readonly entry: number;
   /** The time of the entry. It tells apart two entries with one number, from before and after a restore. */
@@ -98,7 +101,7 @@ export class Decisions {
     if (this.#system === undefined) return undefined;
     const { cluster, former } = this.#system;
     const upTo = this.#upTo();
-    // An entry of which rows are missing does not count.
+    // The last log entry whose rows have all arrived.
     const whole = Math.floor((upTo + 1) / ROWS_OF_ONE) - 1;
     const at = this.#last?.number === upTo ? this.#last.contact?.contact.at : undefined;
     const [epoch, entry] = [Math.floor(whole / 2 ** 32), whole % 2 ** 32];

@@ -18,7 +18,7 @@ const WAIT_MS = 2_000;
 /** The wait if latecomers need an approval. Members without a leader dial their seeds at least each 4.5 s. */
 const SELECTIVE_WAIT_MS = 6_000;
 const POLL_MS = 200;
-/** The start of the node does not wait longer than this for silent seeds and other controllers. */
+/** The start of the node does not wait longer than this for unresponsive seeds and other controllers. */
 const TIMEOUT_MS = 15_000;
 const RETRY_MS = 1_000;
 

@@ -64,7 +64,10 @@ export class Gate {
     return decisions.system === undefined || decisions.admitted(node) !== undefined || this.#isTrusted(node);
   }
 
-  /** Whether the peer is kept from the lists. Before decisions are known, any peer with a pass is let in. */
+  /**
+   * Whether the peer is denied the lists. Until decisions are known, any peer with a pass (see greeting.ts)
+   * is let in.
+   */
   isGuest(peer: ContactId): boolean {
     if (this.isOpen || this.#isTrusted(peer)) return false;
     if (this.#deps.decisions.system === undefined) return this.passOf(peer) === undefined;
@@ -137,7 +140,10 @@ export class Gate {
     return this.isReader(peer) ? 'reader' : 'NOT_ADMITTED';
   }
 
-  /** A guest asks for admission when it sees a pass. So a session without one ends once we have a pass. */
+  /**
+   * Whether the session began before this controller had a pass. A guest asks for admission only when it sees
+   * a pass, so such a session is closed as soon as there is one.
+   */
   #isUninformed(greeting: Uint8Array): boolean {
     if (this.#hasPass) return this.#early.has(greeting);
     if (this.#deps.isController) this.#early.add(greeting);
@@ -153,7 +159,7 @@ export class Gate {
       const isOld = pass.epoch < system.epoch && now() - epochSince >= GRACE_MS;
       return isOld && !this.#accepted.has(greeting) ? 'EPOCH_MISMATCH' : undefined;
     }
-    // A controller may take over members that have lost theirs.
+    // A controller may take over the members of another cluster that has lost its controllers.
     const mayTakeOver = (pass.isController && !isLed()) || (isController && pass.isLeaderless);
     return mayTakeOver || areRelated(system, pass) ? undefined : 'CLUSTER_MISMATCH';
   }

@@ -1,4 +1,4 @@
-// A member's part of HELLO: the version of its messages, and its pass if it belongs to a control plane.
+// A member's greeting, which is its part of the HELLO message: the version of its messages, and its pass.
 
 import { textOf, utf8 } from '../../base/id/bytes.js';
 import type { Lineage } from './decisions.js';
@@ -9,7 +9,10 @@ export const VERSION = 1;
 const CONTROLLER = 'c';
 const LEADERLESS = 'l';
 
-/** A pass proves nothing. It lets nodes of separate clusters or epochs recognize each other early. */
+/**
+ * A pass names the cluster and the epoch of the control plane that a member belongs to. It is no credential
+ * and proves nothing. It only lets nodes of separate clusters or epochs recognize each other early.
+ */
 export interface Pass extends Lineage {
   readonly isController: boolean;
   /** The member knows no controller that can decide. */

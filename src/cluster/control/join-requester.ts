@@ -44,7 +44,7 @@ export class JoinRequester {
   #isAsking = false;
   /** Set during a long pause. */
   #later: Alarm | undefined;
-  /** The best informed answer that has not admitted this node. */
+  /** Of the answers that have not admitted this node, the one with the latest decisions. */
   #lastDenial: Contact | undefined;
   #last: Contact | undefined;
   /** The peer that has last answered for a leader. */
@@ -116,7 +116,7 @@ export class JoinRequester {
     this.#isAsking = answered !== 'member';
     if (this.#isAsking) this.#askAfter(answered === 'guest' ? RETRY_MS : LATER_MS);
     else this.#lastDenial = undefined;
-    // Only a leader takes a refusal back.
+    // A refused node stays refused, unless it is a leader that tells it to wait as a guest.
     const isStillRefused =
       this.#standing === 'refused' && answered === 'guest' && this.#last?.leader === undefined;
     if (answered !== undefined && !isStillRefused) this.#standing = answered;

@@ -1,7 +1,7 @@
 // Brings a member that has lost its leader back under a controller.
 //
-// The member keeps the position that it had at the loss, and shows it to the next controller. That controller
-// may have an older log, or a new one. It then begins an epoch above the position.
+// The member remembers its position in the log when it loses the leader, and sends that position to the next
+// controller. If the controller's log is older or is a different one, the controller begins a higher epoch.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { ExtensionHost } from '../../base/contracts/extension.js';

@@ -44,7 +44,7 @@ const idOfPage = (name: string, page: number) => idOf(`disgover page ${page} ${n
 const PAGE_LENGTH = limits.contactBytes - 256;
 
 /**
- * The contacts of an order's rows. Lists that are too long for one contact become a text, which is cut into
+ * The contacts of an order's rows. Lists that are too long for one contact become a string, which is cut into
  * pages. The order's own row comes last, and has the last page.
  */
 export function orderContacts(fields: OrderFields): readonly EncodedContact[] {

@@ -1,5 +1,6 @@
-// The log positions of this member that no controller has confirmed yet. They are stored because later rows
-// hide them: after a restore, the member may hold rows of two logs while its position is in the new one.
+// The log positions of this member that no controller has confirmed yet. They are stored separately because
+// they cannot be derived from the rows: after a restore, the member may hold rows of two logs, while its
+// current position refers only to the new log.
 
 import { type ContactId, idOf } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';

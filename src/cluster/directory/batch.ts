@@ -1,15 +1,23 @@
-// Rows of the directory, and the batches that carry them. Each origin is a node and numbers its own rows.
+// Rows of the directory, and the batches that carry them.
+//
+// A row is one registration as the cluster replicates it. Its origin is the member that hosts it. Only the
+// origin writes its rows, and it gives each change a higher number. So one number, the position in that
+// origin, says how much of it a node knows. A deleted registration is sent as an ended row, which has no
+// contact.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isWithheld, type RowState } from './row-state.js';
+import { isSentAsDeleted, type RowState } from './row-state.js';
 
 export interface Row {
   readonly number: number;
   readonly id: ContactId;
   /** Absent if the registration has ended. */
   readonly contact?: EncodedContact;
-  /** Only in the rows of an agent's records. Rows without it belong to a program. */
+  /**
+   * Only in the rows of an agent's records. Other rows come from a program that registers through the
+   * library.
+   */
   readonly state?: RowState;
 }
 
@@ -26,7 +34,10 @@ export interface Batch {
   readonly part?: 'more' | 'last';
   /** The origin is an agent, and no member on the way has dropped the states of its rows. */
   readonly hasStates?: true;
-  /** The origin has ended, and the sender has kept only its position. */
+  /**
+   * The origin is dead or has left, and the sender has dropped its rows to make room. Only its position is
+   * known.
+   */
   readonly isEvicted?: true;
 }
 
@@ -65,10 +76,12 @@ function rowBytes({ number, id, contact }: Row, before: number): number {
   return bytes + (contact === undefined ? idBytes(id) : contact.bytes.length);
 }
 
-/** An upper bound for flags, stamp and reason. A withheld row has its id in addition to its contact. */
+/**
+ * An upper bound for flags, stamp and reason. A row that is sent as deleted has both its id and its contact.
+ */
 function stateBytes({ id, state }: Row): number {
   if (state === undefined) return 1;
-  return 9 + 3 * (state.health?.reason.length ?? 0) + (isWithheld(state) ? 2 + idBytes(id) : 0);
+  return 9 + 3 * (state.health?.reason.length ?? 0) + (isSentAsDeleted(state) ? 2 + idBytes(id) : 0);
 }
 
 /** Size of an id with its length byte. An upper bound, since it counts the padding. */

@@ -1,5 +1,5 @@
-// The table of all registrations, which every member has: rows by origin. For each id, readers see the
-// arbiter's merge of the rows of all visible origins.
+// The directory is the table of all registrations. Every member has a copy, with the rows grouped by origin
+// (see batch.ts). For each id, readers see the arbiter's merge of the rows of all visible origins.
 
 import { sha256 } from '#platform';
 import { utf8 } from '../../base/id/bytes.js';
@@ -148,8 +148,8 @@ export class Directory {
   }
 
   /**
-   * Adds rows to the first table of this node. Local readers see them. The position stays 0, so other members
-   * and the store get none of them.
+   * Adds rows as a draft, while this node is still building its first table. Local readers see them. The
+   * position stays 0, so other members and the store get none of them.
    */
   draft(id: ContactId, rows: readonly Row[]): void {
     const batch = { origin: id, after: 0, upTo: 0, rows };
@@ -194,8 +194,9 @@ export class Directory {
   }
 
   /**
-   * The origin is no longer a member. An agent may still return with its records, so its rows stay for
-   * deletes and moves to end them. They are no longer compared with other members.
+   * Call it when the origin is no longer a member. The rows of an agent are kept, but no longer compared with
+   * other members: the agent may return with its records, so a delete or a move must still be able to find
+   * them.
    */
   retire(id: ContactId): void {
     const origin = this.#origins.get(id);
@@ -241,7 +242,10 @@ export class Directory {
     return this.#merged.listings(id);
   }
 
-  /** Evicts hidden origins until the batch fits. Programs go first, since their rows never get tombstones. */
+  /**
+   * Evicts hidden origins until the batch fits. Agents go last, because a delete needs their rows to make
+   * tombstones.
+   */
   #makeRoom({ origin: id, rows, part }: Batch): boolean {
     const replaced = part === undefined ? 0 : (this.#origins.get(id)?.size ?? 0);
     const fits = () => this.#size - replaced + rows.length <= limits.rowsMost;

@@ -14,14 +14,15 @@ export interface Change {
   readonly contact: EncodedContact | undefined;
 }
 
-/** A registration in the directory. */
+/** A row together with its origin, and whether readers see it. */
 export interface Listing {
   readonly origin: ContactId;
   readonly contact: EncodedContact;
   readonly state: RowState | undefined;
   /**
-   * `counts`: it goes to the arbiter. `waiting`: it is a standby, and another row counts. `hidden`: its run
-   * has ended. `deleted`: it has a tombstone. `refused`: the arbiter's admission keeps it out.
+   * `counts`: the row is one of those that the arbiter merges. `waiting`: it is a standby, and another row
+   * counts. `failing`: it is critical or in maintenance. `hidden`: its origin is hidden, usually because it
+   * is dead or has left. `deleted`: it has a tombstone. `refused`: the arbiter's admission keeps it out.
    */
   readonly status: 'counts' | 'waiting' | 'failing' | 'hidden' | 'deleted' | 'refused';
 }

@@ -42,7 +42,7 @@ export class OriginRows {
     return [...this.#rows.values()].filter(({ contact }) => contact !== undefined);
   }
 
-  /** Living rows whose ids are not in the given list. */
+  /** The rows that have a contact, except those whose ids are in the given list. */
   livingBeside(rows: readonly Row[]): readonly Row[] {
     if (this.#living === 0) return [];
     const named = new Set(rows.map(({ id }) => id));
@@ -72,7 +72,7 @@ export class OriginRows {
     this.#living = 0;
   }
 
-  /** Ended rows up to this number are incomplete. */
+  /** Records that ended rows up to this number may have been dropped. */
   forgetUpTo(number: number): void {
     this.#forgottenUpTo = Math.max(this.#forgottenUpTo, number);
   }

@@ -2,20 +2,28 @@
 
 import { limits } from '../../base/limits.js';
 
-/** The health of an entry that does not simply pass. Lists leave out `critical` and `maintenance`. */
+/**
+ * The health of an entry (a registration at an agent) that does not simply pass. Lists leave out `critical`
+ * and `maintenance`.
+ */
 export interface Health {
   readonly status: 'warning' | 'critical' | 'maintenance';
   readonly reason: string;
 }
 
 export interface RowState {
-  /** Rises with each put that creates, changes or moves the registration. Tombstones refer to it. */
+  /**
+   * A timestamp that orders the writes of an id. It rises with each put that creates, changes or moves the
+   * registration. A tombstone deletes the writes up to a stamp.
+   */
   readonly stamp: number;
   /** Absent while the entry passes. */
   readonly health?: Health | undefined;
-  /** The row counts only while no other row of its id does, apart from other standbys. */
+  /**
+   * A standby is a fallback: it is listed only while no other row of its id is, apart from other standbys.
+   */
   readonly isStandby?: boolean | undefined;
-  /** The entry has a maintenance of its own, whether or not its agent has one. Absent in 0.3.0. */
+  /** The entry itself was put into maintenance, whether or not its whole agent was. Absent in 0.3.0. */
   readonly isDrained?: boolean | undefined;
 }
 
@@ -28,7 +36,11 @@ export function isFailing(health: Health | undefined): boolean {
   return health !== undefined && health.status !== 'warning';
 }
 
-/** Whether members of releases without states must see the row as ended. */
-export function isWithheld(state: RowState | undefined): boolean {
+/**
+ * Whether a batch shows the row as deleted, and carries its contact with the state instead. Members of
+ * releases without states would otherwise list a failing row or a standby. docs/PROTOCOL.md calls such a row
+ * "withheld".
+ */
+export function isSentAsDeleted(state: RowState | undefined): boolean {
   return state !== undefined && (state.isStandby === true || isFailing(state.health));
 }

@@ -10,7 +10,7 @@ import { firstIndex } from './first-index.js';
 export interface Tombstone {
   readonly id: ContactId;
   readonly origin: ContactId;
-  /** The origin's registrations of the id have ended up to this stamp. */
+  /** The origin's registrations of the id are deleted up to this stamp (see `RowState.stamp`). */
   readonly stamp: number;
   /** When it was made, in seconds since the Unix epoch. */
   readonly at: number;
@@ -18,7 +18,7 @@ export interface Tombstone {
   readonly proof?: EncodedContact;
 }
 
-/** Members compare their tombstones by a hash for each of this many groups. */
+/** The tombstones are spread over this many buckets (`groups`). Members compare one hash for each bucket. */
 export const GROUPS = 256;
 
 interface Entry extends Cursor {
@@ -29,7 +29,7 @@ interface Entry extends Cursor {
 const NONE: readonly Tombstone[] = Object.freeze([]);
 
 export class Tombstones {
-  /** The XOR of the hashes in each group. */
+  /** The XOR of the hashes in each bucket. */
   readonly hashes: Uint32Array = new Uint32Array(GROUPS);
   readonly #wallClock: () => number;
   readonly #onChange: (id: ContactId) => void;
@@ -77,7 +77,7 @@ export class Tombstones {
       this.#onChange(this.#remove(0));
   }
 
-  /** Yields the tombstones in groups whose hashes differ, newest first. `before` ends the previous page. */
+  /** Yields the tombstones in buckets whose hashes differ, newest first. `before` ends the previous page. */
   *differing(hashes: Uint32Array, before: Cursor | undefined): Generator<Tombstone> {
     const end = before && this.#indexOf(before);
     for (let index = (end ?? this.#oldestFirst.length) - 1; index >= 0; index--) {

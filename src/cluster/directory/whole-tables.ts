@@ -1,5 +1,6 @@
-// Collects the parts of an origin's whole table. The table is applied only when it is complete, because a
-// missing row can mean that it has ended or that its part has not arrived.
+// Collects the parts of an origin's whole table: a snapshot of all its rows, as opposed to a list of changes.
+// The table is applied only when it is complete, because a missing row can mean that it was deleted or that
+// its part has not arrived.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';

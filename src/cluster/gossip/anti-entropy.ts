@@ -1,6 +1,6 @@
 // Anti-entropy (push-pull): two members compare their lists and exchange the differences, which repairs lost
-// gossip. For equal lists, each side sends only a digest. Otherwise members are compared by hashes of groups,
-// and rows by the last known number of each origin.
+// gossip. One such exchange is called a comparison. For equal lists, each side sends only a digest. Otherwise
+// members are compared by the hashes of buckets, and rows by the last known number of each origin.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { ExtensionHost } from '../../base/contracts/extension.js';
@@ -28,7 +28,7 @@ import { TombstoneSync } from './tombstone-sync.js';
 const ANSWER_MS = 2_000;
 /** The limit on positions in a question and in its answer. */
 const POSITIONS = 60;
-/** Groups of members in the digest. */
+/** The number of member buckets in the digest. */
 const DIGEST_GROUPS = 4;
 /** Number of nodes that are asked at the same time whether they are members. */
 const MAX_PARALLEL = 8;
@@ -77,7 +77,7 @@ export class AntiEntropy {
   readonly #partners: ProbeOrder;
   /** Whether this node has once had the members and rows of another one. */
   #hasLists = false;
-  /** The leader, from `spare` until the rows have arrived. */
+  /** The leader, which is asked for rows last. Set from the call of `spare` until the rows have arrived. */
   #spared: ContactId | undefined;
   #turn: Alarm | undefined;
 
@@ -153,7 +153,7 @@ export class AntiEntropy {
     }
   }
 
-  /** Counts news that travels outside of an answer. */
+  /** Counts updates and rows that were exchanged in other messages than those of the comparison. */
   count(peer: ContactId, way: keyof Compared, news: number): void {
     const rows = this.#rowCounts.get(peer);
     if (rows !== undefined) rows[way] += news;
@@ -179,7 +179,7 @@ export class AntiEntropy {
 
   /** The peer knows an origin up to a number. Asks it for rows that are missing here. */
   has(peer: ContactId, position: Position): void {
-    // The comparison brings these rows from other members.
+    // Skips the leader while the comparison can get these rows from other members.
     if (position.origin !== CONTROL && peer === this.#spared && this.#unspared().length > 0) return;
     const [other] = this.#withoutOwn([position]);
     if (other !== undefined && other.number > this.#deps.directory.upTo(other.origin))
@@ -253,10 +253,10 @@ export class AntiEntropy {
     const { members, directory, place } = this.#deps;
     if (isOptional && this.#hasLists && members.list.size > SHORT_LIST && this.#isPartner(contact.id))
       return true;
-    const wasWithheld = members.list.standIn !== undefined;
+    const wasHeldBack = members.list.standIn !== undefined;
     if (!equalBytes(digest, this.#digest())) await this.#compareMembers(contact, count);
     if ((await place?.()) === false) return false;
-    if (wasWithheld) await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
+    if (wasHeldBack) await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
     // Both sides now know the same members, including those that ended within the last day.
     directory.settle((origin) => members.list.get(origin) !== undefined);
     if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.#spared = undefined;
@@ -292,7 +292,8 @@ export class AntiEntropy {
   /** The grace periods that run or have ended early. Two members with equal lists may differ in these. */
   #graces(): Item[] {
     const { runs, members } = this.#deps;
-    // Each member waits for the rows of one that is back.
+    // An expired grace period is not sent if its member is back: each member waits for the new rows by
+    // itself.
     const isBack = ({ id, incarnation }: Grace) => (members.list.get(id)?.incarnation ?? 0) > incarnation;
     return runs.graces
       .recent()

@@ -133,7 +133,9 @@ export class Deliveries {
     wanted.alarm = this.#patience(() => this.#askAgain(origin));
   }
 
-  /** No rows have come for a while. Gossip tells of a number only once, so this node has to ask again. */
+  /**
+   * No rows have come for a while. Gossip announces a row number only once, so this node has to ask again.
+   */
   #askAgain(origin: ContactId): void {
     const wanted = this.#wanted.get(origin);
     if (wanted?.hasNews && this.#deps.directory.upTo(origin) < wanted.number)

@@ -65,7 +65,10 @@ export class Exchange implements Extension {
   readonly antiEntropy: AntiEntropy;
   readonly twins: Twins;
   readonly network: SessionNetwork;
-  /** How long the others keep the rows after `leave`. Default: the rest of the last run's grace period. */
+  /**
+   * How long the others keep the rows after `leave`. Default: the rest of the grace period that this member
+   * had when it restarted.
+   */
   graceMs: number | undefined;
   readonly alarms: Alarms;
   readonly isQuiet: boolean;

@@ -94,7 +94,10 @@ export class Inbox {
     return rows.length;
   }
 
-  /** Whether the rows come from a twin that the listed process has overruled by raising its run. */
+  /**
+   * Whether the rows come from the losing twin. The winner has raised its run number (see `runOf`) above
+   * them.
+   */
   #isOverruled({ origin, upTo }: Batch): boolean {
     const { members, directory } = this.#deps;
     const member = members.list.get(origin);

@@ -44,7 +44,10 @@ export class Meetings {
     });
   }
 
-  /** A dead member is back. Of those that return during a comparison, the last one is asked next. */
+  /**
+   * A dead member is back. If several return during a comparison, the next comparison is with the last of
+   * them.
+   */
   returned(member: EncodedContact): void {
     const { antiEntropy, living } = this.#deps;
     if (living() <= SHORT_LIST) return void antiEntropy.with(member);

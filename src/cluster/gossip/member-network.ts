@@ -40,7 +40,8 @@ export class SessionNetwork implements MemberNetwork {
   /** Why the last pings of some members have failed. */
   readonly failures = new LatestMap<ContactId, DisgoverError>(MAX_FAILURES);
   readonly #deps: MemberNetworkDeps;
-  // When a member's node has greeted as a plain one. Such a process answers pings, too.
+  // When a member's node has greeted as a plain node. That process responds to pings, although it is no
+  // member.
   readonly #plainSince = new WeakMap<MemberUpdate, number>();
 
   constructor(deps: MemberNetworkDeps) {
@@ -102,7 +103,7 @@ export class SessionNetwork implements MemberNetwork {
     const answer = readItems(bytes);
     if (isOurs(answer, isKnown) === false) return 'refused';
     hear(contact.id, bytes);
-    // The member has restarted and does not know this one. An ordinary link introduces them.
+    // The member has restarted and does not know this one. Unlike a visit, an ordinary ping introduces them.
     return answer.some(({ type }) => type === 'update') ? 'answered' : this.#ping(contact, how);
   }
 

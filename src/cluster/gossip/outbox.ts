@@ -1,4 +1,6 @@
 // Sends gossip: piggybacked on the node's messages, or in messages of its own while there is news.
+//
+// News is the updates and rows that this member still has to pass on.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';

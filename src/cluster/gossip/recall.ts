@@ -1,5 +1,6 @@
-// Asks a missing member whether it still belongs to this cluster. It may have moved to another one, with its
-// id and its address. The question travels over a visit, so that it introduces neither side to the other.
+// A recall asks a missing member whether it still belongs to this cluster. It may have moved to another one,
+// with its id and its address. The request is sent over a visit, a link that puts neither node into the
+// other's routing table, so that it cannot join two clusters by accident.
 
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -13,7 +14,7 @@ export const NAMED = 8;
 
 /** The evidence of which cluster a node belongs to, besides its member list. */
 export interface Ties {
-  /** The members of its last run. */
+  /** The members that the node knew before its restart. */
   readonly formerMembers: readonly ContactId[];
   /** The seeds that have answered, even with a refusal. */
   answeredSeeds(): readonly { readonly id?: string }[];
@@ -29,7 +30,7 @@ export function companyOf(
   living: readonly ContactId[],
   { formerMembers, answeredSeeds }: Ties,
 ): ContactId[] | undefined {
-  // Without an answer from a seed, the node cannot have moved since its last run.
+  // Without a response from a seed, the node cannot have moved to another cluster since its restart.
   if (formerMembers.includes(asker) && answeredSeeds().length === 0) return [];
   // A node that has not joined yet belongs to the cluster of its seeds.
   const present = living.length > 0 ? living : answeredSeeds().map(({ id }) => id as ContactId | undefined);
@@ -48,10 +49,11 @@ export function isOurs(answer: readonly Item[], isKnown: (id: ContactId) => bool
 }
 
 /**
- * Returns the check for seeds from an earlier run: it rejects a node that has moved to another cluster.
+ * Returns the check for seeds that were stored before a restart: it rejects a node that has moved to another
+ * cluster.
  *
- * A node that is still starting cannot say which cluster it is in, so it is asked again later. We accept it only
- * while we are starting too, because members that restart together would otherwise wait for each other.
+ * A node that is still starting cannot say which cluster it is in, so it is asked again later. We accept it
+ * only while we are starting too, because members that restart together would otherwise wait for each other.
  */
 export function recalling(formerMembers: readonly ContactId[], isStarting: () => boolean): Fallback {
   return {

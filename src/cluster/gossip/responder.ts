@@ -1,4 +1,6 @@
 // Handles the cluster's items in an incoming message: checks what the peer may read, and responds to its question.
+//
+// A question is an item (see ../wire/codec.ts) that asks for a response.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { ContactId } from '../../base/id/contact-id.js';

@@ -48,7 +48,7 @@ export class RowQueue {
     });
   }
 
-  /** The member has ended and no longer counts as informed. */
+  /** The member is dead or has left, so it is removed from the members that know the news. */
   ended(member: ContactId): void {
     for (const { knownBy } of this.#news.values()) knownBy.delete(member);
   }

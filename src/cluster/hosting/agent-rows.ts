@@ -24,7 +24,10 @@ export interface AgentRows {
   readonly describe: (
     fields: { readonly [Name in 'maintenance' | 'storeError']?: string | undefined },
   ) => void;
-  /** Lists the members of the last run that no member knows as dead, and asks some whether they run. */
+  /**
+   * Adds the members from before a restart as dead, if the cluster has forgotten them, and pings some of
+   * them.
+   */
   readonly remember: (members: readonly Contact[]) => void;
   /** Why the last pings of some members have failed. */
   readonly failures: () => Iterable<readonly [member: ContactId, error: DisgoverError]>;
@@ -34,7 +37,9 @@ export interface AgentRows {
   readonly hasCompared: () => boolean;
   /** Compares the lists with several other members. */
   readonly compareWithSeveral: () => Promise<void>;
-  /** Whether the others still count down the grace period of this member's last run. */
+  /**
+   * Whether the others still count down the grace period that began when this member's previous process left.
+   */
   readonly isInGrace: () => boolean;
   /** Sets how long the others keep this member's rows after it has left. */
   readonly setGrace: (ms: number) => void;

@@ -1,7 +1,9 @@
-// Keeps list and node in agreement on a program's registrations that have lost to another contact.
+// Keeps the list and the node in agreement on displaced registrations. A program's registration is displaced
+// when the arbiter prefers a rival: a conflicting contact with the same id from another host.
 //
-// Such a row usually stays: the arbiter leaves it out at each member, and it counts again when its rival
-// ends. It is ended only if the list would show it, as when the rival's host is no member.
+// The row of such a registration usually stays. The arbiter leaves it out at each member, and it is listed
+// again when its rival is gone. The row is deleted only if the list would show it, as when the rival's host
+// is no member.
 
 import type { NodeExtensionHost, Staleness } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -68,7 +70,7 @@ export class Displacements {
     const row = ownRows.get(id);
     if (own === undefined || row?.state !== undefined) return void this.#displaced.delete(id);
     const listed = directory.find(id);
-    // Only a signed version still binds after its withdrawal.
+    // A rival that was withdrawn still matters only if it was signed.
     const met = host.versions.rival(id, isSigned(id));
     const isOutranked = row !== undefined && listed !== undefined && !listed.equals(own);
     const rival = isOutranked ? listed : met && EncodedContact.from(met);
@@ -77,7 +79,7 @@ export class Displacements {
     if (rival !== undefined && !rival.equals(own) && vet(rival) === undefined) {
       entry.rival = rival;
       if (isOutranked && met !== undefined) return;
-      // Nobody tells a host of a successor that came while the cluster took it for dead.
+      // A host is not told of a rival that was registered while the cluster considered the host dead.
       if (!isOutranked) ownRows.set({ id });
       else if (hasWaited) this.#deps.lookUp(id);
       return this.#plan(id, REVIEW_MS);

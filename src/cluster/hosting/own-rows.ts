@@ -13,11 +13,14 @@ export interface OwnRowsDeps {
   readonly origin: ContactId;
   readonly directory: Directory;
   readonly registrations: Registrations;
-  /** The number from which this process counts its rows. */
+  /** The run number, from which this process counts its rows. See ../list/runs.ts. */
   readonly run: number;
   /** Whether this node is an agent. */
   readonly hasStates?: boolean;
-  /** No rows are written until `release`. The others keep the rows of an earlier run meanwhile. */
+  /**
+   * No rows are written until `release`. Meanwhile the others keep the rows of this member's previous
+   * process.
+   */
   readonly isHeld?: boolean;
   /** Whether a registration of the node may become a row. Default: all may. */
   readonly isAdmitted?: (contact: EncodedContact) => boolean;
@@ -43,7 +46,7 @@ export class OwnRows {
   #hasPast: boolean;
   #run: number;
   #number: number;
-  /** The run in which the draft has begun. After a raise of the run, its rows need new numbers. */
+  /** The run number when the draft began. If it has been raised since, the drafted rows need new numbers. */
   #draftRun: number | undefined;
 
   constructor(deps: OwnRowsDeps) {
@@ -71,8 +74,8 @@ export class OwnRows {
   }
 
   /**
-   * Lists the waiting registrations at this node alone, while the rows are held. An agent calls it after each
-   * page of its records, because listing 100,000 at the release would block the event loop for a second.
+   * Lists the waiting registrations at this node alone, until `release` is called. An agent calls it after
+   * each page of its records, because listing 100,000 at the release would block the event loop for a second.
    */
   draft(): void {
     const { directory, origin } = this.#deps;
@@ -140,7 +143,7 @@ export class OwnRows {
     return row?.contact && row;
   }
 
-  /** The first batch of a run is a whole table, which ends the rows of the run before. */
+  /** The first batch of a run is a whole table, which replaces all rows of the previous run. */
   #writeTable(): void {
     const { directory, origin } = this.#deps;
     const present = directory.origin(origin)?.living() ?? [];

@@ -181,7 +181,11 @@ export class ClusterList {
     return latest;
   }
 
-  /** An entry whose host may not confirm it, and keeps its id: it is unhealthy, or in a grace period. */
+  /**
+   * The contact of an id that is withheld from claims: the id is taken, although its host may not confirm
+   * that, because the entry is unhealthy or its agent is in a grace period. Implements the extension hook
+   * `withheld`.
+   */
   withheld(id: ContactId): Contact | undefined {
     const isKept = ({ origin, status }: Listing) =>
       status !== 'deleted' && status !== 'refused' && this.runs.isKept(origin);
@@ -194,7 +198,8 @@ export class ClusterList {
     if (directory.find(copy.id)?.equals(copy) || this.#deps.known().get(copy.id)) return undefined;
     const listings = directory.listings(copy.id).filter(({ contact }) => contact.equals(copy));
     if (listings.some(({ status }) => status === 'counts')) return undefined;
-    // A node outside the cluster may host the same contact at the address of an ended run.
+    // A hidden row does not prove the replica stale: a plain node may now host the same contact at that
+    // address.
     if (listings.some(({ status }) => status !== 'hidden' && status !== 'refused')) return 'ended';
     return listings.length > 0 || (isCurrent && directory.isComplete && runs.isOfMember(copy))
       ? 'doubtful'
@@ -288,7 +293,7 @@ export class ClusterList {
   }
 
   #onOffice(): void {
-    // A removed member does not hear of its successor.
+    // A member that the control plane has removed is not told when another herald replaces it.
     const isOutside = this.#control.state === 'guest' || this.#control.state === 'refused';
     const office = isOutside ? undefined : this.orders.officeOf(this.#deps.host().contact.id as ContactId);
     const before = this.#office;

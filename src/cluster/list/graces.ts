@@ -52,7 +52,10 @@ export class Graces {
     this.#onOver = onOver;
   }
 
-  /** Starts a countdown. A known one can only get shorter, and one that has ended does not begin again. */
+  /**
+   * Starts a countdown. A known countdown can only get shorter, and one that has expired does not begin
+   * again.
+   */
   take({ id, incarnation, ms: given }: Grace): void {
     const runtime = this.#runtime();
     const ms = Math.min(given, limits.graceMs);

@@ -53,7 +53,10 @@ export class RowRules {
     return this.#idRules.ruleOf(id);
   }
 
-  /** An agent keeps its stamps when it gets a new key, so the exact stamp is deleted at every origin. */
+  /**
+   * Whether a tombstone covers the row. A tombstone of another origin does so if the stamps are equal,
+   * because an agent keeps its stamps when it gets a new key.
+   */
   isDeleted(origin: ContactId, contact: EncodedContact, stamp: number, id = contact.id): boolean {
     return this.tombstones.of(id).some((tombstone) => {
       const isCovered = tombstone.origin === origin ? tombstone.stamp >= stamp : tombstone.stamp === stamp;

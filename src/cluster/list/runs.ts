@@ -1,5 +1,7 @@
-// Shows and hides the rows of members. Rows belong to a run: the lifetime of one process of a member.
-// The rows of a run that has ended with a grace period stay visible until the next run replaces them.
+// Shows and hides the rows of members.
+//
+// A run is the lifetime of one process of a member, so each restart begins a new run. Every row belongs to a
+// run. If a member leaves with a grace period, its rows stay visible until its next run replaces them.
 
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { Timer } from '../../base/contracts/runtime.js';
@@ -19,7 +21,10 @@ const CATCH_UP_MS = 3_000;
 /** The time in which the rows of an agent with a new key reach the other members, once one has them. */
 const SPREAD_MS = 10_000;
 
-/** The number from which the member's process counts its rows. Members of earlier releases name none. */
+/**
+ * The run number: the number from which the member's process counts its rows. It comes from the clock, so a
+ * later run normally has a higher one. Members of earlier releases send none.
+ */
 export function runOf(member: Pick<Member, 'contact'> | undefined): number | undefined {
   const run = member?.contact.contact.run;
   return typeof run === 'number' ? run : undefined;
@@ -64,7 +69,7 @@ export class Runs {
   isHidden(origin: ContactId): boolean {
     if (this.#returning.has(origin)) return true;
     const kept = this.#kept.get(origin);
-    // The agent may have left before all of its rows had told of the maintenance.
+    // Hides all rows of an agent in maintenance, which may have left before it had updated each of them.
     if (kept !== undefined) return kept.contact.maintenance !== undefined;
     return this.#living(origin) === undefined || this.#restarted.has(origin);
   }
@@ -121,7 +126,7 @@ export class Runs {
     const place = placeOf(member.contact);
     const wasOver = !isLiving(before);
     const run = runOf(member) ?? 0;
-    // An older member or a store has dropped the states, so failing rows would count.
+    // A member of an earlier release or a store has dropped the states, so failing rows would be listed.
     if (hasStates(member) && !directory.origin(id)?.hasStates && directory.upTo(id) >= run)
       directory.forget(id);
     if (isLiving(member) || !this.#places.has(place)) this.#places.set(place, id);
@@ -209,7 +214,10 @@ export class Runs {
     directory.turned(id);
   }
 
-  /** A run has ended. The copies of its contacts end with it, unless another member has its address now. */
+  /**
+   * Tells the node that a run is over. Replicas of its contacts are then stale, unless another member has its
+   * address now.
+   */
   #vacate(former: EncodedContact): void {
     const host = this.#deps.host();
     const place = placeOf(former);
@@ -224,7 +232,7 @@ export class Runs {
     const { directory } = this.#deps;
     if (directory.origin(id)?.isEvicted) directory.forget(id);
     const upTo = directory.upTo(id);
-    // With a clock that was set back, the run is lower until the process hears of its former rows.
+    // If the clock was set back, the run number is too low until the process hears of its former rows.
     const needed = run > 0 && run < formerRun && upTo > 0 ? upTo + 1 : run;
     this.#restarted.delete(id);
     if (upTo < needed) this.#restarted.set(id, needed);

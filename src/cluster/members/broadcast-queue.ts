@@ -59,7 +59,7 @@ export class BroadcastQueue {
     return this.#news.has(id);
   }
 
-  /** The member has ended and no longer counts as informed. */
+  /** The member is dead or has left, so it is removed from the members that know the news. */
   ended(id: ContactId): void {
     for (const { knownBy } of this.#news.values()) knownBy.delete(id);
   }

@@ -21,7 +21,7 @@ export class LocalHealth {
     this.#score = Math.max(0, this.#score - 1);
   }
 
-  /** Counts signs of a fault on this side: silent helpers, or a suspicion of this node. */
+  /** Counts signs of a fault on this side: unresponsive helpers, or a suspicion of this node. */
   worse(signs: number): void {
     this.#score = Math.min(WORST, this.#score + signs);
   }

@@ -13,9 +13,11 @@ import { hasEnded, isLiving } from './state.js';
 /** How long ended members are remembered, so that an old update cannot revive them. */
 const REMEMBERED_SECONDS = 86_400;
 
-/** Average number of members in a group of `hashes`. */
+/**
+ * Average number of members in a bucket of `hashes`. The code and the wire format call the buckets `groups`.
+ */
 const GROUP = 16;
-/** Numbers of groups for which the hashes are kept: those of the digest, of this list, and of two peers. */
+/** Bucket counts for which the hashes are kept: those of the digest, of this list, and of two peers. */
 const KEPT_HASHES = 4;
 
 export interface Member extends MemberUpdate {
@@ -38,7 +40,7 @@ export class MemberList implements Iterable<Member> {
   readonly #members = new Map<ContactId, Member>();
   /** Members that were forgotten on request. They are kept for a day, for peers that missed the request. */
   readonly #forgotten = new LatestMap<ContactId, Member>(limits.members);
-  /** The results of `hashes` by group count. Each change updates them, so comparisons need no scan. */
+  /** The results of `hashes` by bucket count. Each change updates them, so comparisons need no scan. */
   readonly #hashes = new LatestMap<number, Uint32Array>(KEPT_HASHES);
   #over = 0;
   /** While this is set, comparisons use the cluster's update about this id instead of this member's own. */
@@ -106,7 +108,7 @@ export class MemberList implements Iterable<Member> {
     if (member.endedAt === LONG_AGO) this.#forgotten.set(id, { ...member, since: this.#runtime.now() });
   }
 
-  /** One hash per group of members. Equal hashes mean equal lists. */
+  /** One hash per bucket of members. Equal hashes mean equal lists. */
   hashes(groups: number = Math.min(limits.memberGroups, Math.floor(this.size / GROUP) + 1)): Uint32Array {
     let kept = this.#hashes.get(groups);
     if (kept === undefined) {
@@ -119,7 +121,10 @@ export class MemberList implements Iterable<Member> {
     return hashes;
   }
 
-  /** Returns the members of differing groups, group by group, so that a partial result completes some. */
+  /**
+   * Returns the members of differing buckets, bucket by bucket, so that a truncated result still completes
+   * some.
+   */
   differing(hashes: Uint32Array): Member[] {
     const own = this.hashes(hashes.length);
     const groups = new Map<number, Member[]>();
@@ -166,7 +171,7 @@ function hashOfMember({ contact }: MemberUpdate): number {
   return hash;
 }
 
-/** Updates the hashes of groups for a member that comes, changes or goes. */
+/** Updates the hashes of buckets for a member that comes, changes or goes. */
 function replace(
   hashes: Uint32Array,
   before: MemberUpdate | undefined,
@@ -180,7 +185,7 @@ function replace(
   hashes[group] = (hashes[group] as number) + change;
 }
 
-/** The group of an id, from its hash. */
+/** The bucket of an id, from its hash. */
 function groupOf(hash: number, groups: number): number {
   return mixed(hash) % groups;
 }

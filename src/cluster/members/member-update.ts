@@ -1,4 +1,5 @@
-// A member update: one member's knowledge about another one. Joining two updates gives the same result in any order.
+// An update is what one member knows about another: its contact, state and incarnation. Joining (merging) two
+// updates gives the same result in any order.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -9,7 +10,10 @@ import { hasEnded, type MemberState } from './state.js';
 export interface MemberUpdate {
   readonly contact: EncodedContact;
   readonly state: MemberState;
-  /** Only the member itself raises it, to refute an update or to change its contact. Integer below 2^48. */
+  /**
+   * The version of the update, as in SWIM. Only the member itself raises it, to refute an update or to change
+   * its contact. Integer below 2^48.
+   */
   readonly incarnation: number;
   /** Up to 3 members that suspect this one. Empty in other states. */
   readonly suspectedBy: readonly ContactId[];

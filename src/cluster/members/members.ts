@@ -90,7 +90,7 @@ export class Members {
       helpers: (count, id) => this.#helpers(count, id),
       onSilent: (id, isRefused) => this.#suspect(id, isRefused),
     });
-    // The clock gives a restarted process a higher incarnation than its earlier run.
+    // The clock gives a restarted process a higher incarnation than its predecessor.
     this.#take(alive(contact, Math.floor(wallClock(runtime))));
   }
 
@@ -106,8 +106,11 @@ export class Members {
     this.#alarms.clear();
   }
 
-  /** Keeps this member out of comparisons, and collects updates about its id instead of refuting them. */
-  withhold(): void {
+  /**
+   * Keeps this member's own update out of comparisons until `announce`. Meanwhile, updates about its id are
+   * collected instead of refuted, because they may be about a twin that is still running.
+   */
+  holdBackOwnUpdate(): void {
     this.#list.standIn = { id: this.#id, member: undefined };
   }
 
@@ -116,7 +119,7 @@ export class Members {
     return this.#list.standIn?.member;
   }
 
-  /** Ends `withhold`, and overrules the collected update. */
+  /** Ends `holdBackOwnUpdate`, and gossips an update that supersedes the collected one. */
   announce(): void {
     const { predecessor, me } = this;
     this.#list.standIn = undefined;
@@ -140,7 +143,10 @@ export class Members {
     this.#take({ ...member, state, suspectedBy: [], endedAt: this.#seconds() });
   }
 
-  /** Lists an unknown member of an earlier run as dead. Any update about it is newer, if it is still known. */
+  /**
+   * Lists a member from before a restart as dead, unless it is known. Any other update about it supersedes
+   * this.
+   */
   remember(contact: EncodedContact): void {
     if ((this.#list.get(contact.id) ?? this.#list.forgotten(contact.id)) !== undefined) return;
     this.#take({ contact, state: 'dead', incarnation: 1, suspectedBy: [], endedAt: this.#seconds() });

@@ -129,7 +129,7 @@ class Probe {
 
   #fail(): void {
     this.end();
-    // If helpers are also silent, or there are none, the fault may be on this side.
+    // If helpers are also unresponsive, or there are none, the fault may be on this side.
     this.#deps.health.worse(this.#asked === 0 ? 1 : this.#silent);
     this.#deps.onSilent(this.#contact.id, false);
   }

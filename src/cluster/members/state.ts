@@ -1,4 +1,6 @@
 // The states of a member. This file imports nothing, so that the CLI and the web page can use it.
+//
+// A member is living while it is alive or suspect. It has ended when it is dead or has left.
 
 export type MemberState = 'alive' | 'suspect' | 'dead' | 'left';
 

@@ -10,7 +10,9 @@ import { itemBytes } from '../wire/codec.js';
 import { isDialable, mayBeTwins, startOf } from './process.js';
 import { ANSWER_MS } from './twins.js';
 
-/** A younger process has just looked for its predecessor itself, so its update is taken at once. */
+/**
+ * A process that is younger than this has just looked for a twin itself, so its update is applied at once.
+ */
 const FRESH_MS = 3_000;
 
 export interface ChallengesDeps {

@@ -4,8 +4,8 @@ import { addressesOf, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 /**
- * The start of the process, in milliseconds since the Unix epoch: `born` if present, else derived from `run`.
- * Members of the first release send neither, and get 0.
+ * The start of the process, in milliseconds since the Unix epoch: `born` if present, else derived from its
+ * run number (see ../list/runs.ts). Members of the first release send neither, and get 0.
  */
 export function startOf({ contact: { born, run } }: EncodedContact): number {
   if (typeof born === 'number') return born;

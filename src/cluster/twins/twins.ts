@@ -1,9 +1,9 @@
-// Twins are two living processes with one id. The first keeps its place in the cluster. The second refuses
-// its peers and waits until the first has ended.
+// Twins are two living processes with one id. The first is placed, which means that it is the member with
+// that id. The second refuses its peers and waits until the first has exited.
 //
-// A new process withholds its update until it has the cluster's update about its id. If that names another
-// address, it asks there. Twins that can dial each other compare their ranks in the handshake. Others learn
-// of each other by their updates.
+// A new process holds back its own update until it has the cluster's update about its id. If that update
+// names another address, the process dials it to see whether a twin runs there. Twins that can dial each
+// other decide in the handshake which is the first. Others learn of each other by their updates.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Admission, NodeExtensionHost } from '../../base/contracts/extension.js';
@@ -25,18 +25,24 @@ import { isDialable, mayBeTwins, startOf } from './process.js';
 export const ANSWER_MS = 500;
 /** Time between two questions of the second process to the first. */
 const POLL_MS = 1_000;
-/** Silence of the first process after which the second asks the cluster. A quick restart keeps the place. */
+/**
+ * If the first process is unresponsive for this time, the second asks the cluster about it. The delay lets
+ * the first process keep its id through a quick restart.
+ */
 const SILENT_MS = 5_000;
 /** Time after which the second process goes on alone, if the first has ended and no member answers. */
 const ALONE_MS = 60_000;
-/** Silence after which the first process counts as ended. Before that, it may be paused or cut off. */
+/**
+ * After this time without a response, the first process counts as gone. Until then it may be paused or cut
+ * off.
+ */
 const GIVEN_UP_MS = 600_000;
 /** How long the first process reports a twin that it no longer hears of. */
 const REPORTED_MS = 10_000;
-/** More than the rows that a twin writes in a run. */
+/** More than the rows that a twin writes in the lifetime of its process. */
 const ROWS_OF_TWIN = 10_000_000;
 
-/** In the order of their rank. The position is the number in a greeting. */
+/** The states of a process. Between twins, the earlier state wins. A greeting carries the index. */
 const standings = ['placed', 'new', 'second'] as const;
 const GREETING_BYTES = 10;
 
@@ -71,14 +77,14 @@ export class Twins {
   #placing: Promise<void> | undefined;
   /** The member that the second process asks at the moment. */
   #asked: ContactId | undefined;
-  /** The process that this one has last overruled, and the incarnation that it had. */
+  /** The process whose update this one has last refuted, and the incarnation that it had. */
   #overruled: { readonly start: number; readonly incarnation: number } | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
   constructor(deps: TwinsDeps) {
     this.#deps = deps;
-    deps.members.withhold();
+    deps.members.holdBackOwnUpdate();
   }
 
   get isPlaced(): boolean {
@@ -145,7 +151,7 @@ export class Twins {
     if (incarnation < members.me.incarnation) return;
     const start = startOf(contact);
     if (start < startOf(this.#own)) {
-      // Only a living process answers the update that has overruled it.
+      // If the other process has refuted our refutation, it is alive.
       const hasAnswered = this.#overruled?.start === start && incarnation > this.#overruled.incarnation;
       if (hasAnswered && isLiving(update)) this.#yieldTo(contact);
       else this.#overruled = { start, incarnation };
@@ -170,7 +176,7 @@ export class Twins {
     return this.#deps.host.runtime.now();
   }
 
-  /** Counts this process's rows from above all that a twin writes in its run. */
+  /** Makes this process number its rows above all that the twin with this run number can write. */
   #outnumber(run: number): void {
     const { host, countAbove } = this.#deps;
     countAbove(Math.max(run + ROWS_OF_TWIN, Math.floor(wallClock(host.runtime)) * 1_000));
@@ -183,7 +189,8 @@ export class Twins {
       this.#follow(former.contact);
       this.#overruled = { start: startOf(former.contact), incarnation: former.incarnation };
       const checked = this.#check(former.contact);
-      // A restart does not wait for a process that the cluster already misses.
+      // A restarted process does not wait for the result if the cluster already lists the other as suspect or
+      // dead.
       if (former.state === 'alive') await checked;
     }
     if (this.#standing !== 'new' || this.#isStopped) return;
@@ -212,7 +219,7 @@ export class Twins {
     this.#standing = 'second';
     this.#other = { contact: first, heardAt: this.#now };
     if (wasSecond) return;
-    members.withhold();
+    members.holdBackOwnUpdate();
     this.#follow(first);
     this.#report(first);
     host.judge();
@@ -279,7 +286,7 @@ export function whyOutside({ twin }: { readonly twin: Twin | undefined }): strin
   return twin?.isFirst === false ? twinText(twin) : undefined;
 }
 
-/** Names the id and both addresses, and says which process has the place. */
+/** Names the id and both addresses, and says which process is the member. */
 export function twinText({ id, isFirst, transport, otherTransport }: Twin): string {
   const [own, other] = [transport, otherTransport].map((transport) =>
     addressOf({ id, transport } as Contact),

@@ -36,7 +36,7 @@ export type Item =
   | { readonly type: 'batch'; readonly batch: Batch }
   /** Digest of the sender's lists. Equal digests mean equal lists. */
   | { readonly type: 'digest'; readonly digest: Uint8Array }
-  /** Hashes of groups of members. The receiver answers with its updates in the groups that differ. */
+  /** Hashes of buckets of members. The receiver responds with its updates in the buckets that differ. */
   | { readonly type: 'groups'; readonly hashes: Uint32Array }
   /** The sender's positions in the origins after `after`. `isLast`: no more origins follow. */
   | {
@@ -68,7 +68,7 @@ export type Item =
   | { readonly type: 'tombstone'; readonly tombstone: Tombstone }
   /** The digest of the sender's tombstones. A receiver with another digest asks with `tombstoneGroups`. */
   | { readonly type: 'tombstoneDigest'; readonly digest: number }
-  /** Asks for the tombstones in groups whose hashes differ, as in `Tombstones.differing`. */
+  /** Asks for the tombstones in buckets whose hashes differ, as in `Tombstones.differing`. */
   | { readonly type: 'tombstoneGroups'; readonly hashes: Uint32Array; readonly before?: Cursor | undefined };
 
 /** `states` follows a batch with states, and `evicted` replaces a batch. Both are decoded as batches. */

@@ -8,7 +8,7 @@ import { utf8 } from '../../base/id/bytes.js';
 import { bytesOfContactId } from '../../base/id/contact-id.js';
 import type { ByteReader } from '../../base/wire/byte-reader.js';
 import type { Batch, Row } from '../directory/batch.js';
-import { type Health, isWithheld, type RowState, unhealthy } from '../directory/row-state.js';
+import { type Health, isSentAsDeleted, type RowState, unhealthy } from '../directory/row-state.js';
 import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
 
 // The wire format has the indexes in these lists.
@@ -29,7 +29,7 @@ export function writeBatch({ origin, after, upTo, rows, part }: Batch): void {
   for (const { number, id, contact, state } of rows) {
     writeDistance(number - last);
     last = number;
-    if (contact === undefined || isWithheld(state)) writer.u16(0).short(bytesOfContactId(id));
+    if (contact === undefined || isSentAsDeleted(state)) writer.u16(0).short(bytesOfContactId(id));
     else writer.long(contact.bytes);
   }
 }
@@ -69,7 +69,7 @@ export function writeStates({ rows }: Batch): void {
     writer.u8(flags | statuses.indexOf(health?.status));
     writeNumber(stamp, 7);
     if (health !== undefined) writer.short(utf8(health.reason));
-    if (isWithheld(state)) writer.long(contact.bytes);
+    if (isSentAsDeleted(state)) writer.long(contact.bytes);
   }
 }
 
@@ -87,7 +87,7 @@ export function readStates(reader: ByteReader, batch: Batch): Batch {
       ...(flags & STANDBY && { isStandby: true }),
       ...(flags & DRAINED && { isDrained: true }),
     };
-    const contact = isWithheld(state) ? readContact(reader) : row.contact;
+    const contact = isSentAsDeleted(state) ? readContact(reader) : row.contact;
     if (contact?.id !== row.id) throw new Refusal('BAD_FRAME', 'a state without its contact');
     return { number: row.number, id: row.id, contact, state };
   });
