@@ -215,7 +215,7 @@ class StoredController implements Controller {
   }
 
   maySucceed({ at = Number.NEGATIVE_INFINITY }: LogPosition): boolean {
-    // A control plane that has run beside the other one is no replacement.
+    // A control plane can replace another only if it was founded after the other's last decision.
     return (this.log?.known(0, 1)[0]?.at ?? Number.NEGATIVE_INFINITY) > at;
   }
 
@@ -345,13 +345,14 @@ class StoredController implements Controller {
 
   /**
    * The leader admits itself. At the beginning of an epoch it also admits the running members, and then
-   * arranges the orders. Members hear of the epoch only after that, so that none of them loses its place.
+   * arranges the orders. Members hear of the epoch only after that, so that none of them loses its
+   * membership.
    */
   async #openEpoch(): Promise<void> {
     const { host, log, arranger } = this.#started();
     if (!log.isLeader || this.#isOpening) return;
     this.#isOpening = true;
-    // A place in the list is no admission: a member without decisions lets every node in.
+    // Being in the member list does not prove an admission: a member without decisions lets every node in.
     const mayStay = (id: ContactId) => !this.isSelective || host.isAdmitted(id);
     try {
       if (memberOf(log.decided, host.own.node) === undefined) await this.#letIn(host.own);
@@ -391,7 +392,7 @@ class StoredController implements Controller {
       const member = memberOf(log.decided, id);
       if (member !== undefined) await this.#end('remove', member);
     }
-    // A leader may have ended between the two entries of a denial.
+    // A leader may have stopped between the two log entries of a denial, `deny` and `remove`.
     for (const member of [...log.decided.members.values()])
       if (log.decided.denied.has(member.node)) await this.#end('remove', member);
     for (const member of gone) await this.#end('leave', member);
@@ -399,7 +400,8 @@ class StoredController implements Controller {
 
   async #end(type: Leave['type'], { number, node, roles, approved }: ControlMember): Promise<void> {
     const { log } = this.#started();
-    // Such a member was admitted at an epoch's start or by an earlier release. Approval lets it return.
+    // A member that `admit` would make wait was admitted at an epoch's start or by an earlier release. The
+    // approval lets it return.
     if (approved || (await this.#wouldWait({ node, roles })))
       await log.append((state) =>
         state.members.has(number) && !state.approved.has(node) && !state.denied.has(node)

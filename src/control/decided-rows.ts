@@ -19,7 +19,7 @@ import type { ControlState } from './log/state.js';
 
 /**
  * The rows of the entries after a number. After 0, this is the whole state, which replaces all earlier rows.
- * All rows have numbers of the current epoch. So a new epoch outranks everything that members know.
+ * All rows have numbers of the current epoch. So a new epoch supersedes everything that members know.
  */
 export function rowsAfter(
   after: number,

@@ -7,7 +7,7 @@ import type { ControlMember } from './log/state.js';
 /** The time until a membership ends. A member that left may be restarting; a dead one may be cut off. */
 const LEFT_MS = 10_000;
 const DEAD_MS = 600_000;
-/** Time until an order stops counting on a member. */
+/** A member that has been away for this time is lost: its order no longer relies on it. */
 const LOST_MS = 25_000;
 
 export class Departures {
@@ -33,7 +33,7 @@ export class Departures {
       .map(({ member }) => member);
   }
 
-  /** The members that orders should not count on. None while this node is alone: others may be starting. */
+  /** The lost members (see `LOST_MS`). None while this node is alone, because the others may be starting. */
   lost(): ReadonlySet<number> {
     if (this.#since.size === 0) return new Set();
     const away = this.#away().map(({ member }) => member);

@@ -1,4 +1,7 @@
 // The package path `disgover/control`.
+//
+// The comments of this folder use the terms of the glossary in docs/CONCEPTS.md. For decisions, epochs and
+// positions, see ../cluster/control/decisions.ts. For rows, see ../cluster/directory/batch.ts.
 
 export type {
   Change,

@@ -1,5 +1,5 @@
-// Notices decisions at members that the log does not have, and begins an epoch above them. This happens after
-// a backup was restored, or the store was lost.
+// Notices when members know decisions that the log does not have, and begins a higher epoch, which supersedes
+// those decisions. This happens after a backup was restored, or the store was lost.
 
 import { limits } from '../base/limits.js';
 import type { Alarms } from '../base/runtime/alarms.js';
@@ -9,9 +9,9 @@ import type { ControlLog } from './log/control-log.js';
 
 /** Time between two checks during a conflict. Usually the log has caught up before the first one. */
 const CHECK_MS = 1_000;
-/** How long an epoch waits for this node to join the members. */
+/** How long a new epoch is postponed while this node is still joining the members. */
 const JOINING_MS = 8_000;
-/** Time after which a working controller beside this one must have another store. */
+/** If another controller keeps working for this time during a conflict, it must be using another store. */
 const RIVAL_MS = 10_000;
 
 export interface SuccessionDeps {
@@ -106,7 +106,8 @@ export class Succession {
       .controllers()
       .filter(({ health }) => health === 'normal' || position.cluster !== log.cluster);
     const isWorking = rivals.some(({ health, isSuspect }) => health === 'normal' && !isSuspect);
-    // One that returns to this store looks healthy until it has read it.
+    // A controller that reconnects to this store looks healthy until it has read the store, so wait
+    // `RIVAL_MS`.
     if (!isWorking) this.#unrivalledAt = now;
     if (log.supersededIn !== undefined) this.#giveWay();
     // The epoch admits the running members, so this node should know them first.
@@ -134,7 +135,8 @@ export class Succession {
   #includes({ cluster, former, epoch, entry, at }: LogPosition): boolean {
     const { log } = this.#deps;
     const { decided } = log;
-    // A restore may lose a take-over, whose members would then be strangers.
+    // A restored log may not record that it took over another cluster, and would then refuse that cluster's
+    // members.
     const isLost = (id: string) => id !== decided.cluster && !decided.former.includes(id);
     if (decided.former.length < limits.formerClusters && former.some(isLost)) return false;
     if (cluster !== decided.cluster) return decided.former.includes(cluster) && epoch < decided.epoch;

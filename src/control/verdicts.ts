@@ -1,5 +1,5 @@
-// Decisions of operators about single nodes. Any controller accepts them and passes them to the leader
-// through the store. The leader writes them to the log.
+// A verdict is an operator's decision about one node, such as an approval or a denial. Any controller accepts
+// it and passes it to the leader through the store. The leader writes it to the log.
 
 import { DisgoverError } from '../base/errors.js';
 import { parseContactId } from '../base/id/contact-id.js';

@@ -9,7 +9,7 @@ export function checkCommit({ puts = [], deletes = [] }: Commit): void {
   if (keys.length > controlLimits.changeKeys)
     throw refuse(`at most ${controlLimits.changeKeys} keys at once, got ${keys.length}`);
   if (new Set(keys).size < keys.length) throw refuse('a key is written or deleted twice');
-  // SQLite would cut the text at U+0000.
+  // SQLite would cut the string at U+0000.
   if ([...keys, ...puts.map(({ value }) => value)].some((text) => text.includes('\0')))
     throw refuse('keys and values are strings without U+0000');
 }

@@ -1,13 +1,13 @@
-// Repeats transactions until they are answered, but lets them take effect only once. Each transaction also
-// writes a mark, on condition that the mark is unchanged. So at most one of several attempts takes effect,
-// even if a server processes the others much later.
+// Retries transactions until they get a response, but lets them take effect only once. Each transaction also
+// writes a mark, a key that serves as an idempotency token, on condition that the mark is unchanged. So at
+// most one of several attempts takes effect, even if a server processes the others much later.
 
 import { DisgoverError } from '../../base/errors.js';
 import type { Revision } from './backend.js';
 import type { EtcdGateway } from './etcd-gateway.js';
 import { decode, encode, type Header, type KeyValue } from './etcd-keys.js';
 
-/** Lease of the marks, so that marks of ended processes vanish. */
+/** The lease of the marks, so that they are deleted after their process has exited. */
 const MARK_SECONDS = 600;
 const MARK_MS = 300_000;
 

@@ -21,7 +21,7 @@ import {
 const ANSWER_MS = 1_000;
 /** Longest silence within an answer, or before a stream. The whole answer may take any time. */
 const SILENCE_MS = 1_500;
-/** Tokens for one request. A change of any user or role makes even a new one invalid. */
+/** The most tokens that one request tries. A change of any user or role makes even a new token invalid. */
 const MAX_TOKENS = 3;
 
 export class EtcdServer {
@@ -97,7 +97,10 @@ export class EtcdServer {
     });
   }
 
-  /** Asks without a token, because a server without a majority issues none. A demand for one means "up". */
+  /**
+   * Asks without a token, because a server without a majority issues none. A server that demands a token is
+   * up.
+   */
   isUp(): Promise<boolean> {
     return this.#inTime(async (stop) => this.receive(await this.#post('maintenance/status', {}, stop))).then(
       () => true,

@@ -1,5 +1,5 @@
-// A watch that survives failures of servers. A server that is stopped or cut off leaves the stream open and
-// silent, so it is also asked a question regularly.
+// A watch that survives failures of servers. A server that is stopped or cut off leaves the stream open but
+// sends nothing, so the watch also sends it a request regularly.
 
 import { DisgoverError } from '../../base/errors.js';
 import { AbortScope, onAbort } from '../../base/runtime/abort.js';
@@ -72,7 +72,7 @@ export class EtcdWatch {
 
   /**
    * Whether etcd still has the history that was yielded. It may be compacted, or a backup may have been
-   * restored and have passed the known revision since. The question also renews an expired token for the
+   * restored and have passed the known revision since. The request also renews an expired token for the
    * stream.
    */
   async #canContinue(): Promise<boolean> {
@@ -97,7 +97,7 @@ export class EtcdWatch {
     };
     const answers = server.stream<WatchAnswer>('watch', request, stop, () => this.#arrivals++);
     for await (const { result } of answers) {
-      // Without `compact_revision`, the token or the permission is gone. The next question finds out which.
+      // Without `compact_revision`, the token or the permission is gone. The next request finds out which.
       if (result?.compact_revision !== undefined) this.#known = 0;
       if (result === undefined || result.canceled) return;
       // Either only this server is behind, or a backup was restored just now.

@@ -58,7 +58,7 @@ export class SqliteStore {
           'CONTROL_FILE_UNREADABLE',
           `the file has version ${version}, this release reads ${VERSION}`,
         );
-      // libsql would abort the process when it reads such a text.
+      // libsql would abort the process when it reads such a string.
       for (const table of ['entries', 'changes']) {
         const texts = `select cast(group_concat(key || ' ' || coalesce(value, '')) as blob) as bytes from ${table}`;
         if (this.#all<{ bytes: ArrayBuffer | null }>(texts).some(({ bytes }) => bytes && !isUtf8(bytes)))

@@ -242,7 +242,7 @@ class SqliteBackend implements ControlBackend {
 
   /**
    * Processes have no reliable common clock. So each one measures how long the number of renewals has been
-   * unchanged. The holder counts from before its renewal, so it always notices the end first.
+   * unchanged. The owner of the lease counts from before its renewal, so it always notices the expiry first.
    */
   #hasEnded({ id, ttlMs, renewals }: StoredLease, now: number): boolean {
     const observed = this.#observed.get(id);

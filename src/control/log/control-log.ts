@@ -67,7 +67,7 @@ export class ControlLog {
   /** Runs appends one at a time, in the order of the calls. */
   readonly #turns = new Semaphore(1, controlLimits.appends, 'appends');
   #running: Promise<unknown> = Promise.resolve();
-  /** Ends the pause before the next beat early. */
+  /** Ends the pause before the next heartbeat early. */
   #hurry = new AbortScope();
   /** When the last successful request to the store was sent. */
   #reachedAt = Number.NEGATIVE_INFINITY;

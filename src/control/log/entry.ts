@@ -136,7 +136,7 @@ function isOrder(order: Arranged | null): boolean {
 export function encodeEntry(entry: LogEntry): string {
   const text = JSON.stringify(entry);
   const limit = entry.type === 'arrange' ? controlLimits.ordersBytes : controlLimits.entryBytes;
-  // A UTF-16 unit takes at most three bytes in UTF-8, so short texts need not be encoded to measure them.
+  // A UTF-16 unit takes at most three bytes in UTF-8, so short strings need not be encoded to measure them.
   if (text.length * 3 > limit && utf8(text).length > limit)
     throw new DisgoverError('BAD_ENTRY', `an entry has at most ${limit} bytes`);
   return text;

@@ -54,14 +54,17 @@ export function arrange(
   }));
 }
 
-/** The number of orders. Each may lack one member before one is dissolved, so restarts move nothing. */
+/**
+ * The number of orders. None is dissolved while each could still have `size - 1` members, so that a restart
+ * of a member moves nothing.
+ */
 function ordersFor(members: number, current: number, { size, most }: OrderSizes): number {
   const grown = Math.floor(members / size);
   const shrunk = Math.floor(members / Math.max(1, size - 1));
   return Math.max(1, Math.min(most, Math.max(grown, Math.min(current, shrunk))));
 }
 
-/** A group that has only lost members exchanges one of them with the group that can best spare a member. */
+/** An order whose members are all lost swaps one of them with the order that can best spare a member. */
 function replaceLost(
   groups: readonly number[][],
   stays: ReadonlySet<number>,
