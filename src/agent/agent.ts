@@ -164,7 +164,7 @@ export async function startAgentOn(
   /** They stop the periodic work. */
   const stops: (() => void)[] = [];
   const store = dataDir === undefined ? noStore : await openStore(dataDir, runtime, log);
-  /** After a failed start, `graceMs` is absent, and the grace period of the last run goes on. */
+  /** After a failed start, `graceMs` is absent, and the grace period of the previous process goes on. */
   const end = async (graceMs?: number) => {
     if (graceMs !== undefined) rows?.setGrace(graceMs);
     state = 'closing';
@@ -201,7 +201,8 @@ export async function startAgentOn(
           if (graceMs > 0) await catchUp(host, rows as AgentRows, formerMembers);
           signal?.throwIfAborted();
           await registry?.restore();
-          // Other members get the rows only afterwards, so they never see a service of an earlier file.
+          // Other members get the rows only afterwards, so they never see a service of an earlier
+          // configuration.
           declared = new Declared({ node: host, registry: registry as Registry, store, log });
           await declared.apply(options.services ?? []);
         },
@@ -329,7 +330,7 @@ function defaultName({ port }: HttpOptions): string {
   return port === 0 || port === 8642 ? hostname() : `${hostname()}:${port}`;
 }
 
-/** Adds the stored key, so that the node keeps its id, and the members of the last run as seeds. */
+/** Adds the stored key, so that the node keeps its id, and the members from before the restart as seeds. */
 async function withStore(
   { node, dataDir }: AgentOptions,
   store: Store,

@@ -20,7 +20,7 @@ export interface AgentDeps {
   /** Absent if this agent is not a controller. */
   readonly controller: Controller | undefined;
   readonly registry: Registry;
-  /** The list of servers. */
+  /** The list of servers (see registry/instances.ts). */
   readonly instances: Instances;
   readonly store: Store;
   readonly dataDir: string | undefined;

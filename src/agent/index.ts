@@ -1,4 +1,7 @@
 // The package path `disgover/agent`.
+//
+// The comments of this folder use the terms of the glossary in docs/CONCEPTS.md, and those of the cluster,
+// which ../cluster/index.ts lists. For records, see registry/record.ts.
 
 export { type Agent, type AgentOptions, startAgent } from './agent.js';
 export type { DnsAddress, DnsOptions } from './dns/options.js';

@@ -1,4 +1,6 @@
 // Stores the other members, so that a restarted agent finds its cluster even without seeds.
+//
+// The former members are those that the agent's last run, the process before its restart, has stored.
 
 import type { BootstrapSource } from '../base/contracts/bootstrap-source.js';
 import type { Timer } from '../base/contracts/runtime.js';
@@ -71,7 +73,7 @@ type Deps = Pick<AgentDeps, 'node' | 'cluster' | 'store' | 'runtime' | 'registry
  */
 export function keepPeers(deps: Deps, rows: AgentRows): () => void {
   const { node, cluster, store, runtime } = deps;
-  /** They stay stored until the cluster has had the chance to remember them. */
+  /** The former members stay stored until the cluster has had the chance to list them again. */
   let former = store.peers();
   let stored = JSON.stringify(former);
   let hasOthers = false;

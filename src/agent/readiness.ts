@@ -13,7 +13,7 @@ const NOT_ADMITTED: Partial<Record<Cluster['control']['state'], string>> = {
   refused: 'the control plane has refused this agent',
 };
 
-/** With these errors, a node runs and will not have this agent. */
+/** These errors mean that a node is running, but refuses this agent. */
 const REFUSALS =
   /^ERR_(?:BAD_SECRET|KEY_REQUIRED|TLS_REQUIRED|TLS_FAILED|NOT_ADMITTED|(?:GROUP|VERSION|CLUSTER)_MISMATCH)$/;
 /** Each DNS query asks for the readiness, so the refusals are read only this often. */
@@ -53,7 +53,10 @@ export function readiness(deps: ReadinessDeps): () => DisgoverError | undefined 
   };
 }
 
-/** For an agent without other members. If it has had some, one node that refuses it may be the wrong one. */
+/**
+ * Why an agent without other members is refused, if it is. An agent that has been in a cluster needs two
+ * refusals, because a single node that refuses it may itself be misconfigured.
+ */
 function whyRefused({ cluster, rows, expectsNone }: ReadinessDeps): string | undefined {
   if (expectsNone) return undefined;
   const isRefusal = (error: { readonly code: string } | undefined) => REFUSALS.test(error?.code ?? '');

@@ -35,7 +35,7 @@ export function warningsOf(deps: AgentDeps): readonly AgentWarning[] {
   );
 }
 
-/** Logs each new warning that no call has caused. Returns a function that stops it. */
+/** Logs each new warning, except those about reloads and services. Returns a function that stops it. */
 export function logWarnings(deps: AgentDeps): () => void {
   let logged: readonly string[] = [];
   const check = () => {

@@ -72,7 +72,7 @@ async function readTokens(path: string): Promise<readonly Token[]> {
   return parseTokens(text, quote(path));
 }
 
-/** The first limit of each pair must not exceed the second. Its default gives way. */
+/** The first limit of each pair must not exceed the second. If only its default does, it is lowered. */
 const pairs: readonly (readonly [keyof HttpLimits, keyof HttpLimits])[] = [
   ['headersMs', 'requestMs'],
   ['connectionsPerClient', 'connections'],

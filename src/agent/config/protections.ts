@@ -1,8 +1,10 @@
-// A full disk or a package manager can empty or rename a configuration file. That must not open an agent to everyone.
+// A full disk or a package manager can empty or rename a configuration file. That must not open an agent to
+// everyone.
 //
-// So a protecting key may disappear only from a file that is still there and not empty, and never without a warning. A
-// reload compares with the configuration in effect. A start compares with a list that the last run has left in the data
-// directory. A start is refused only for a file of its configuration folder: the operator may have dropped any other.
+// So a key that protects the agent, such as `secret_file`, may disappear only from a file that is still there
+// and not empty, and never without a warning. A reload compares with the configuration in effect. A start
+// compares with a list that the previous process has left in the data directory. A start is refused only if
+// the file was in the configuration folder, because the operator may have dropped any other file on purpose.
 
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';

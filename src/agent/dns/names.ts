@@ -111,7 +111,8 @@ export class Names {
       endpoints.length > 0 || exists() ? endpoints : undefined;
     const endpoints = resolveName(source, name);
     if (!(endpoints instanceof Promise)) return found(endpoints);
-    // A resolver that minimises names must reach the listed names below this one.
+    // With QNAME minimisation (RFC 9156), a resolver asks for this name on its way to the listed names below
+    // it.
     return endpoints.then(found, (error) => (exists() ? [] : Promise.reject(error)));
   }
 }

@@ -77,7 +77,7 @@ export class Zones {
       const [first] = found ?? [];
       if (found === undefined || first?.target === undefined) return answerOf(zone, type, found);
       if (type === types.CNAME) return answerOf(zone, type, [first]);
-      // A resolver that minimises names asks for A first, and would then ask the target for SRV.
+      // A resolver with QNAME minimisation asks for A first, and would then ask the target for SRV.
       if (name.startsWith('_')) return answerOf(zone, type, []);
       return aliases.length > 0 ? this.#follow([...aliases, first], type) : this.#choose(found, type);
     };
@@ -85,7 +85,10 @@ export class Zones {
     return found instanceof Promise ? found.then(answer) : answer(found);
   }
 
-  /** Those of the nearest endpoints. Far addresses come before no answer, and before a near CNAME. */
+  /**
+   * The records of the nearest endpoints. Addresses of distant endpoints are preferred to an empty answer,
+   * and to the CNAME of a near one.
+   */
   #recordsOf({ records }: Zone, endpoints: readonly Endpoint[], type: number): DnsRecord[] {
     const { index, random } = this.#deps;
     const near = records.of(index.nearest(endpoints), type, random);

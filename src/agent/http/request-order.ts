@@ -23,7 +23,7 @@ export class RequestOrder {
       if (earlier !== undefined) await earlier;
       if (body !== undefined && !(await body)) return;
       if (!isRead(incoming)) await route();
-      // A watch would wait for a `close` that is over.
+      // Skips a response that is already closed. A watch would wait for its `close` event for ever.
       else if (!outgoing.destroyed && !outgoing.writableEnded) void route();
     };
     const last = inTurn().then(() => {

@@ -1,7 +1,7 @@
-// The ids of a declared service's checks that the configuration gives none.
+// Gives ids to the checks of a declared service (see declared.ts) that have none in the configuration.
 //
-// Such an id comes from the check's position, as in Consul, so one file gives the same ids on every machine. When a
-// reload adds or removes a check, the others may get new ids. They keep their states.
+// Such an id comes from the check's position, as in Consul, so one file gives the same ids on every machine.
+// When a reload adds or removes a check, the others may get new ids. They keep their states.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Contact } from '../../base/contracts/contact.js';
@@ -65,7 +65,10 @@ export function renumbered(record: Declared, next: readonly Check[]): readonly C
   return [...others, ...matched.values()];
 }
 
-/** Whether a report that would have no effect at the id means the only TTL check of a declared service under an earlier number. */
+/**
+ * Whether a report to this default check id may be redirected to the only TTL check of a declared service.
+ * The client may still use the id that the check had before a reload renumbered it.
+ */
 export function meansOnlyTtlCheck(record: Declared, id: string | undefined): boolean {
   const { checks = [], isDeclared = false } = record;
   return isDeclared && isDefaultCheckId(record, id) && checks.filter(({ check }) => check.ttl).length === 1;

@@ -6,7 +6,8 @@ import type { CheckState } from './check-state.js';
 type Checks = readonly CheckState[] | undefined;
 
 export class CheckIndex {
-  // Bounded by the checks of the records. Most checks have one holder, and a set for each would take 200 bytes.
+  // Bounded by the checks of the records. Most checks belong to one record, and a set for each would take 200
+  // bytes.
   readonly #holders = new Map<string, ContactId | Set<ContactId>>();
 
   get(checkId: string): Iterable<ContactId> {

@@ -12,7 +12,10 @@ export interface CheckState {
   readonly result?: Health | undefined;
   /** The text of the last report. */
   readonly output?: string | undefined;
-  /** When a report has last reached other members and watchers. Absent if the result is from no report. */
+  /**
+   * When a report was last passed on to other members and watchers. Absent if the result is not from a
+   * report.
+   */
   readonly toldAt?: number | undefined;
   /** When a TTL check fails without a renewal. */
   readonly dueAt?: number | undefined;
@@ -66,7 +69,9 @@ export function extended(state: CheckState, now: number): CheckState {
   return ttl === undefined ? state : changed(state, { dueAt: now + 1_000 * ttl });
 }
 
-/** Only its next probe can pass a probed check, so that takes only a report of a failure. */
+/**
+ * Applies a client's report. A probed check accepts only reports of failure: only a probe can make it pass.
+ */
 export function reported(state: CheckState, { status, output }: Report, now: number): CheckState {
   if (state.check.ttl === undefined && status !== 'critical') return state;
   const isQuiet =
@@ -126,7 +131,7 @@ export function remainingMs({ check, criticalAt }: CheckState, now: number): num
 }
 
 /**
- * The time until the check's timer rings; `undefined` if it needs none. A check that is about to end its
+ * The time until the check's timer fires; `undefined` if it needs none. A check that is about to end its
  * registration is probed once more at that moment. `share`: the part of the interval to wait.
  */
 export function timerMs(state: CheckState, now: number, share = 1): number | undefined {

@@ -1,4 +1,4 @@
-// Keeps the services of the agent's configuration registered.
+// Keeps the declared services registered. These are the services that the agent's configuration lists.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Contact } from '../../base/contracts/contact.js';
@@ -73,7 +73,10 @@ export class Declared {
   problem: string | undefined;
   readonly #deps: Pick<AgentDeps, 'node' | 'registry' | 'log'>;
   #last: Promise<unknown> = Promise.resolve();
-  /** They are repeated when the store works again. Bounded by the services of two lists. */
+  /**
+   * The writes that have failed. They are retried when the store works again. Bounded by the services of two
+   * lists.
+   */
   #failed: readonly Write[] = [];
   #isFirstList = true;
 
@@ -120,7 +123,8 @@ export class Declared {
         record?.isDeclared &&
         record.digest === digestOf(contact) &&
         isDeepStrictEqual(this.#checksOf(contact.id), checks);
-      // The first list is put whole, to outrank the deletes that the agent has missed while it was off.
+      // At the start every service is put, to supersede the deletes that the agent has missed while it was
+      // off.
       return !isSame || this.#isFirstList;
     });
     this.#isFirstList = false;
@@ -150,7 +154,7 @@ export class Declared {
       .filter((check) => isDeclared && !declaredChecks.includes(check.id));
   }
 
-  /** A repeated write gives way to what a client has written since the first attempt. */
+  /** Makes a write whose retries are dropped if a client has written the id since the first attempt. */
   #yielding({ id, data }: Contact, write: (options: WriteOptions) => Promise<unknown>): Write {
     const stampNow = () => this.#deps.registry.record(id)?.stamp;
     let first: { readonly stamp: number | undefined } | undefined;

@@ -1,5 +1,5 @@
-// The handle that clients get for a registration. It has enough fields to detect a successor after the record
-// is gone.
+// A handle is a token that a put returns. A client sends it with later writes, so that they act only on that
+// registration. It has enough fields to detect, even after the record is gone, that another has replaced it.
 
 import { DisgoverError, quote } from '../../base/errors.js';
 import type { Terms } from './record.js';

@@ -1,5 +1,5 @@
-// The list of servers: the application that runs at each address. The newest entry of an address wins under
-// any arbiter, because every entry is an entity of its own.
+// The list of servers is a simple registry that says which application runs at each address. The newest entry
+// of an address wins under any arbiter, because every entry is an entity of its own.
 
 import { createHash } from 'node:crypto';
 import { limits } from '../../base/limits.js';

@@ -1,4 +1,5 @@
-// Counts the time in which the agent was paused or could not store. Clients are not to blame for that time.
+// Counts the agent's outages: the time in which it was paused or could not store. Clients could not renew
+// then, so that time is excused, which means that it does not count against their leases and checks.
 
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import type { Store } from '../store/store.js';

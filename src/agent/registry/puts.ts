@@ -51,7 +51,10 @@ export interface PutOptions extends WriteOptions {
   readonly isDeclared?: boolean;
   /** The registration begins in this maintenance. */
   readonly maintenance?: Health | undefined;
-  /** Its error refuses a handle whose record is gone, because a successor may not be known yet. */
+  /**
+   * Why the agent does not know the list yet. A handle whose record is gone is then refused, because the
+   * registration that has replaced it may not be known here.
+   */
   readonly whyNotReady?: () => DisgoverError | undefined;
   /** Whether the client has stopped waiting for the answer. */
   readonly isAbandoned?: () => boolean;
@@ -176,7 +179,10 @@ export class Puts {
     if (outside.contact !== undefined) await this.#rivals.until(() => this.#isListed(id), GOSSIP_MS);
   }
 
-  /** Lets the conditions see the contact outside. @throws DisgoverError `ERR_HOSTED_ELSEWHERE` for a standby. */
+  /**
+   * Tests the put's conditions on the contact that a node outside the cluster hosts. @throws DisgoverError
+   * `ERR_HOSTED_ELSEWHERE` for a standby.
+   */
   #againstOutside(id: ContactId, { contact }: Outside, options: PutOptions): PutOptions {
     if (contact === undefined || this.#isListed(id)) return options;
     if (options.standby && !this.#rivals.isPart(EncodedContact.from(contact)))
@@ -220,7 +226,7 @@ export class Puts {
     // Clients repeat a registration to renew it. A new version each time would cause traffic to all members.
     const isRepeated =
       before?.digest === digest && (isStandby || !this.#rivals.winnerOver({ ...before, isStandby }));
-    // A standby and a table of the configuration replace the record, whatever the arbiter prefers.
+    // A standby and a declared service replace the record, whatever the arbiter prefers.
     const incumbent = isStandby || isDeclared ? undefined : before;
     const contact = before && isRepeated ? before.contact : this.#versionOf(given, incumbent);
     if (before === undefined) this.#rivals.checkOwner(contact);
@@ -231,7 +237,7 @@ export class Puts {
       this.#preconditions.checkAdmitted();
     const next = this.#records.nextStamp(id);
     const same = before?.contact === contact ? before : undefined;
-    // A renewal keeps its stamp and is not gossiped. Other puts must outrank tombstones in flight.
+    // A renewal keeps its stamp and is not gossiped. Other puts need a stamp above the tombstones in flight.
     const isRenewal = isHeartbeat && (ttl !== undefined || checked.checks.some((check) => check.ttl));
     const isSame = same && isRenewal && same.isStandby === isStandby && tombstones.length === 0;
     const stamp = isSame ? same.stamp : next;
@@ -321,7 +327,10 @@ function othersOf(
   return others;
 }
 
-/** A client that takes a declared service over has it only until the next reload, so the list goes on. */
+/**
+ * Keeps `declaredChecks` when a client overwrites a declared service, because the next reload declares it
+ * again.
+ */
 function declaredTerms(
   isDeclared: boolean | undefined,
   before: RegistrationRecord | undefined,

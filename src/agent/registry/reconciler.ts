@@ -95,7 +95,10 @@ export class Reconciler {
     });
   }
 
-  /** A tombstone may be for the id that one of them had under an earlier key. Those of one moment share a scan. */
+  /**
+   * Reviews the Consul services that a tombstone has deleted. It may name the id that a service had under an
+   * earlier key of this agent, so all records are scanned. Tombstones that arrive together share one scan.
+   */
   reviewConsulServices(): void {
     const { records, rivals, rows } = this.#deps;
     if (this.#isReviewDue) return;

@@ -1,4 +1,7 @@
 // The record of a registration, and the pure function that changes it: leases, checks and maintenance.
+//
+// A record is all that an agent keeps about one of its own registrations. Other members see only its row (see
+// ../../cluster/directory/batch.ts), which has the contact, the stamp and the health.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -40,7 +43,7 @@ export interface Terms {
   readonly isStandby?: boolean | undefined;
   /** The id is a `consulId`, so it changes with the key of the agent. */
   readonly isOfConsul?: boolean | undefined;
-  /** It comes from the agent's configuration, and ends when that lacks it. */
+  /** The service is declared in the agent's configuration, and is deleted when it is removed from there. */
   readonly isDeclared?: boolean | undefined;
   /** The ids of the checks that the configuration replaces: all but those that clients have added singly. */
   readonly declaredChecks?: readonly (string | undefined)[] | undefined;
@@ -101,7 +104,10 @@ export type RecordEvent =
 
 interface Restored {
   readonly type: 'restored';
-  /** The agent may have been restarting for this long, so that clients could not renew. */
+  /**
+   * The time that does not count against leases, because the agent was restarting and clients could not
+   * renew.
+   */
   readonly excusedMs?: number | undefined;
   /** The same for the reports of TTL checks, if that is less. */
   readonly excusedReportMs?: number | undefined;
@@ -128,7 +134,7 @@ export interface Effects {
   readonly store?: 'first' | 'later' | undefined;
   /** The lease ends after this time. */
   readonly leaseMs?: number | undefined;
-  /** For each check, the time after which its timer rings. Without one, its timer stays as it is. */
+  /** For each check, the time after which its timer fires. Without one, its timer stays as it is. */
   readonly checkMs?: readonly (number | undefined)[] | undefined;
 }
 
@@ -265,12 +271,16 @@ function maintained(
   maintenance: Health | undefined,
 ): RegistrationRecord | undefined {
   if (maintenance !== undefined) return { ...record, maintenance };
-  // Without another maintenance, the operator means the reported failure.
+  // If the record is in no maintenance of its own, this clears the reported failure, which readers see as
+  // one.
   const hasFailed = record.maintenance && record.hasFailed;
   return record.isLapsed ? undefined : { ...record, maintenance, hasFailed };
 }
 
-/** A program that has missed its renewals must not come back without the maintenance. */
+/**
+ * The lease has expired. A record in maintenance is kept, so that a client that returns is still in
+ * maintenance.
+ */
 function lapsed(record: RegistrationRecord, now: number): Transition {
   if (record.maintenance === undefined || record.isLapsed) return { record: undefined, store: 'later' };
   const next = { ...record, isLapsed: true, expiresAt: now + LAPSED_MS };
@@ -300,7 +310,8 @@ function changedChecks(
     }
     const isUnchanged = kept.remote === remote && isDeepStrictEqual(kept.check, check);
     const state = isUnchanged ? kept : withResult({ ...kept, check, remote }, kept.result, now);
-    // The configuration is no sign of life. But it would put an ended record back, so that time begins again.
+    // A declared put does not show that the service runs, so it passes no check. It does restart the time of
+    // `endAfterCritical`, because it would register the service again if that time had run out.
     if (isDeclared) return postponed(isUnchanged ? state : extended(state, now), Infinity, now);
     if (!isHeartbeat) return extended(state, now);
     const isRenewal = stamp === before?.stamp && check.status !== 'passing';
@@ -319,7 +330,7 @@ function changedChecks(
   return checks.length === 0 ? {} : { checks, checkMs };
 }
 
-/** A known failure outranks the initial status of a check that replaces the failing one. */
+/** A known failure overrides the initial status of a check that replaces the failing one. */
 function failureOf(record: RegistrationRecord | undefined, id: string | undefined): Health | undefined {
   return record?.checks?.find((state) => state.check.id === id && isCritical(state))?.result;
 }
@@ -347,7 +358,7 @@ function renewed(record: RegistrationRecord, checks: RegistrationRecord['checks'
   return { record: next.isLapsed ? { ...next, isLapsed: undefined } : next, leaseMs, checkMs };
 }
 
-/** The timer of a check has rung, and `state` is the outcome. */
+/** The timer of a check has fired, and `state` is the outcome. */
 function checked(record: RegistrationRecord, outcome: CheckState, now: number): Transition {
   const state = spared(record, outcome, now);
   if (remainingMs(state, now) <= 0) return { record: undefined, store: 'later' };
@@ -360,12 +371,15 @@ function checked(record: RegistrationRecord, outcome: CheckState, now: number): 
   return isSame ? { record: next, checkMs } : { record: next, checkMs, store: 'later' };
 }
 
-/** No check ends a record in maintenance. Its time begins again. */
+/**
+ * A critical check does not delete a record in maintenance. The time of `endAfterCritical` starts again
+ * instead.
+ */
 function spared({ maintenance }: RegistrationRecord, state: CheckState, now: number): CheckState {
   return maintenance && remainingMs(state, now) <= 0 ? postponed(state, Infinity, now) : state;
 }
 
-/** Restarts the times that only a client can restart, unless they ran out more than `excusedMs` ago. */
+/** Restarts the lease and the times of the TTL checks, unless they ran out more than `excusedMs` ago. */
 function excused(
   record: RegistrationRecord,
   { excusedMs: ms = 0, excusedReportMs = ms }: Restored,

@@ -56,7 +56,7 @@ export class Records {
   // Ids whose record or tombstones may differ on the disk. Bounded by these, and by the writes that failed.
   readonly #unsaved = new Set<ContactId>();
   readonly #unsavedTombstones = new Set<ContactId>();
-  /** Makes the stamps of agents differ that write in the same millisecond. */
+  /** Gives different stamps to agents that write in the same millisecond. */
   readonly #stampOffset: number;
   #lastStamp: number;
   /** When the first probe of the last restored record is due. */
@@ -116,7 +116,10 @@ export class Records {
     return this.#unsaved.has(id);
   }
 
-  /** Microseconds since the Unix epoch, raised above this agent's and the id's known stamps. */
+  /**
+   * The stamp of the next write (see `RowState.stamp`): microseconds since the Unix epoch, raised above this
+   * agent's and the id's known stamps.
+   */
   nextStamp(id: ContactId): number {
     const { runtime, rows } = this.#deps;
     let stamp = 1_000 * Math.floor(wallClock(runtime));
@@ -305,7 +308,7 @@ export class Records {
   }
 }
 
-/** A check that waits for its first probe is no news. */
+/** The health to log. A check that only waits for its first probe is not logged as failing. */
 function loggedHealth(record: RegistrationRecord | undefined): Health | undefined {
   const health = healthOf(record);
   return health?.reason === NOT_PROBED ? undefined : health;

@@ -1,8 +1,12 @@
-// An agent that has lost its data directory gets its clients' puts again, under a new key. These puts end the
-// rows of the former key, but must not end the records of a backup. So each leaves a second tombstone, a mark.
-// Unlike rows, tombstones outlast a power cut and a forgotten member.
+// Lets an agent that is restored from a backup keep its records.
 //
-// A record was only repeated if its mark is the latest tombstone of the id.
+// An agent that has lost its data directory starts with a new key, and its clients send the same puts again.
+// Such a put is a repetition. It leaves a tombstone for the row of the former key, which would also delete
+// the record if a backup were restored later. So a repetition leaves a second tombstone, a mark, which says
+// that the record was only repeated. Marks are tombstones because those, unlike rows, outlast a power cut and
+// a forgotten member.
+//
+// A mark is valid only while it is the latest tombstone of its id.
 
 import { idOf } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';

@@ -104,7 +104,7 @@ async function restoreRecord(deps: RestoreDeps, stored: StoredRecord, hasNewFiel
     host.versions.retract(contact);
 }
 
-/** Restores a record of a backup that the agent has put again under a later key, in place of that put. */
+/** Restores a record from a backup, and replaces its repetition under a later key (see repetitions.ts). */
 export async function takeBack(
   { host, records, rivals }: Pick<RestoreDeps, 'host' | 'records' | 'rivals'>,
   record: RegistrationRecord,

@@ -1,4 +1,6 @@
-// Queries the cluster's list for rivals: the other registrations of an id, which a write ends or loses to.
+// Queries the cluster's list for rivals: registrations of the same id at other hosts. A write either replaces
+// a rival or loses to it. Standbys are no rivals, and neither are parts: the contacts that the arbiter merges
+// into one set.
 
 import { quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -39,10 +41,13 @@ export class Rivals {
   readonly #ownIds: readonly ContactId[];
   /** In seconds since the Unix epoch. */
   readonly #startedAt: number;
-  /** Ids that a record has shared with other hosts. A lone part that is left may not show that it is one. */
+  /**
+   * Ids for which this agent's record was one part of a set. If only one part is left, it may look like a
+   * rival.
+   */
   readonly #shared = new LatestMap<ContactId, true>(MAX_SHARED);
 
-  /** `formerIds`: those with which the data directory has run. */
+  /** `formerIds`: the node ids that this agent had under earlier keys. */
   constructor(rows: AgentRows, formerIds: readonly ContactId[] = []) {
     this.#rows = rows;
     this.#self = rows.host.contact.id as ContactId;
@@ -92,7 +97,10 @@ export class Rivals {
       .some(({ origin }) => origin !== this.#self && this.#ownIds.includes(origin));
   }
 
-  /** Whether the record has ended only because this agent has put it again, in a run that has ended. */
+  /**
+   * Whether the record was deleted only by a repetition (see repetitions.ts), whose process has since
+   * stopped.
+   */
   isRepeated(record: RegistrationRecord): boolean {
     const rows = this.of(record.contact);
     if (rows.length === 0) return isMarked(this.#rows, record);

@@ -1,5 +1,5 @@
-// Loads the tombstones of the last run. An agent that has moved to another cluster must not bring them along,
-// so they wait until it meets a member of that run.
+// Loads the stored tombstones after a restart. An agent that has moved to another cluster must not bring them
+// along, so they wait until it meets a member that it knew before the restart.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';

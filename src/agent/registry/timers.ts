@@ -16,7 +16,7 @@ export interface TimersDeps {
   readonly onEvent: (id: ContactId, event: () => TimerEvent) => void;
 }
 
-/** Keeps timers from ringing again and again while the disk fails. */
+/** Keeps timers from firing again and again while the disk fails. */
 const MIN_EXCUSED_MS = 1_000;
 
 interface CheckTimer {
@@ -106,7 +106,7 @@ export class Timers {
     return { cancel: () => alarm.cancel() };
   }
 
-  /** `since`: an earlier total of the outages. */
+  /** The time of the agent's outages (see outages.ts) since their total was `since`. */
   #excusedMs(since: number): number {
     const ms = this.#deps.outages.totalMs() - since;
     return ms > 0 ? Math.max(ms, MIN_EXCUSED_MS) : 0;

@@ -46,10 +46,10 @@ export interface Store {
   onRecovered(listener: () => void): void;
   /** The store for the rows of other members. `own`: the id of this node. */
   directory(own: ContactId): DirectoryStore | undefined;
-  /** The members of the last run, the living ones first. */
+  /** The members that the agent knew before its restart, the living ones first. */
   peers(): readonly Contact[];
   keepPeers(peers: readonly Contact[]): Promise<void>;
-  /** The latest ids with which the agent has run, the last one last. */
+  /** The node ids that the agent has had most recently, the newest last. */
   nodeIds(): readonly ContactId[];
   keepNodeId(id: ContactId): Promise<void>;
   /** The reason for the maintenance of the whole agent, while it lasts. */

@@ -8,7 +8,7 @@ export const CONSUL_PATH =
 
 /**
  * Moves `?token=` from a URL of Consul's API to the headers, so that no route can show it. As in Consul, it
- * outranks a token in the headers, and an empty one counts as none.
+ * overrides a token in the headers, and an empty one counts as none.
  */
 export function moveConsulToken(incoming: IncomingMessage): void {
   const { url = '', headers } = incoming;

@@ -68,7 +68,7 @@ function checkToken(token: Token, where: string): Token {
 
 type Named = { readonly id?: unknown; readonly service?: unknown };
 
-/** The holder of a token, and its rights. */
+/** The client that presents a token, and its rights. */
 export class Caller {
   /** A digest of the token, used as a key for counters. */
   readonly key: string;

@@ -1,4 +1,6 @@
 // Members and registrations as Consul's API sees them: nodes, and instances with their checks.
+//
+// A native registration is one that was not made through Consul's API.
 
 import type { Health } from '../../../../cluster/directory/row-state.js';
 import type { Member } from '../../../../cluster/index.js';

@@ -19,7 +19,9 @@ export function recordOf(deps: Deps, serviceId: string): RegistrationRecord | un
   return deps.registry.record(contactIdOfService(deps, serviceId));
 }
 
-/** The registrations that have a check. One without an id of its own is `service:ID` or `service:ID:N`. */
+/**
+ * The registrations that have the check. A check without an id of its own is `service:ID` or `service:ID:N`.
+ */
 export function holdersOf(deps: Deps, checkId: string): ReadonlySet<ContactId> {
   const holders = deps.registry.withCheck(checkId);
   if (holders.size > 0) return holders;

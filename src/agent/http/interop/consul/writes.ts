@@ -95,7 +95,7 @@ export function addWrites(add: AddRoute, deps: AgentDeps): void {
       throw new DisgoverError('CONTACT_NOT_FOUND', `CheckID ${quote(check)} does not have associated TTL`);
   }
 
-  /** Released agents take `service:ID` for a service with one check of any id, or without a check. */
+  /** Earlier releases accept `service:ID` for a service with one check of any id, or without a check. */
   async function reportOfService(check: string, report: Report, rights: WriteOptions): Promise<boolean> {
     const serviceId = check.slice(defaultCheckId('').length);
     const numbered = recordOf(deps, serviceId) ?? recordOf(deps, serviceId.replace(/:\d+$/, ''));
@@ -110,8 +110,8 @@ export function addWrites(add: AddRoute, deps: AgentDeps): void {
 }
 
 /**
- * Writes to those holders of a check that the token may change. All writes begin at once, so that each keeps its
- * place among the writes of its id. Resolves to false if none has the check.
+ * Writes to the registrations that have the check, as far as the token may change them. All writes begin at
+ * once, so that each keeps its place among the writes of its id. Resolves to false if none has the check.
  * @throws DisgoverError `ERR_FORBIDDEN` only if nothing has changed.
  */
 async function writeEach(
