@@ -1,5 +1,6 @@
 // Faults in which the nodes see different things: broken links, a slow node, a machine that sleeps, and a late network.
 
+import { localViewOf } from '../../src/base/local-view.js';
 import type { Choose } from '../histories/history.js';
 import { claim, passivate } from './calls.js';
 import { absenteesOf, beginAbsence, listenersOf, takeOver } from './changes.js';
@@ -12,6 +13,8 @@ const BROKEN_MS = 45_000;
 const LATE_NETWORK_MS = 4_000;
 /** A claim waits for one round trip of a slow voter, and may have to vote again. */
 const SLOWEST_CLAIM_MS = 7_500;
+/** Among fast nodes, the timeout of a request stays at its floor of 500 ms. */
+const LONGEST_TIMEOUT_MS = 1_000;
 const SLOW_MS = 20_000;
 const TURNS_MS = 10_000;
 const MOST_SHARE_OF_TURNS = 0.8;
@@ -70,6 +73,9 @@ async function claimBesideSlowNode(scene: Scene, hosts: readonly Machine[]): Pro
     const claim = await host.node.claim({ name: `at ${from}` }, { leaseMs: 5_000 }).catch(() => undefined);
     if (scene.now - from > SLOWEST_CLAIM_MS)
       scene.fail('a slow node delays the others', host, `its claim takes ${scene.now - from} ms`);
+    const { requestTimeoutMs } = localViewOf(host.node);
+    if (requestTimeoutMs > LONGEST_TIMEOUT_MS)
+      scene.fail('a slow node stretches the timeouts of the others', host, `to ${requestTimeoutMs} ms`);
     claim?.release().catch(() => {});
     await scene.runtime.sleep(500);
   }
