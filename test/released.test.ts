@@ -77,7 +77,7 @@ describe('compatibility with release 0.1.0', () => {
   });
 });
 
-for (const commit of ['0232e7f', 'd9944e82'])
+for (const commit of ['0232e7f', 'd9944e82', 'cda70e31'])
   describe(`compatibility with commit ${commit}`, () => {
     const { keys, routes, clientMethods, limits: limitNames } = readJson(`${commit}/interface.json`);
     itKeepsInterfaceOf(commit);
