@@ -1,8 +1,8 @@
-// Processor time and memory of disgover's main operations, as ratios to dht-rpc in the same run.
+// Processor time and memory of disgover's main operations, beside those of other libraries in the same run.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Child } from '../lib/child.js';
-import { file, type Given, integer, text } from '../lib/parameters.js';
+import { choices, file, type Given, integer, text } from '../lib/parameters.js';
 import { packagesOf } from '../lib/released.js';
 import { digits, printTable } from '../lib/report.js';
 import { record } from '../lib/results.js';
@@ -11,6 +11,8 @@ import type { Command, Step } from './network.js';
 
 export const flags = {
   nodes: integer(32, 1_000, 'nodes', 128),
+  entities: integer(4, 100, 'entities of each node', 10),
+  peers: choices(['dht-rpc', 'libp2p'], 'the libraries to compare with', ['dht-rpc']),
   rounds: integer(1, 15, 'networks of each library; a figure is their median', 3),
   silence: integer(0, 600, 'seconds without requests before each cold step', 70),
   released: text('a built clone of an earlier release, which is measured too'),
@@ -20,7 +22,10 @@ export const flags = {
 const ROWS: Readonly<Record<Step, string>> = {
   join: 'join, cpu µs',
   memory: 'memory after the joins, KiB',
+  table: 'routing table after the joins, entries',
   upkeep: 'upkeep until the tables settle, cpu µs',
+  settledMemory: 'memory when settled and silent, KiB',
+  settledTable: 'routing table then, entries',
   register: 'register, cold, cpu µs',
   findCold: 'find of an entity, cold, cpu µs',
   findTrusting: 'the same with maxAgeMs: Infinity, cpu µs',
@@ -31,8 +36,8 @@ const ROWS: Readonly<Record<Step, string>> = {
 
 /** A silence comes before each group but the first. */
 const GROUPS: readonly (readonly Step[])[] = [
-  ['join', 'memory', 'upkeep'],
-  ['register'],
+  ['join', 'memory', 'table', 'upkeep'],
+  ['settledMemory', 'settledTable', 'register'],
   ['findCold'],
   ['findTrusting'],
   ['miss', 'findYoung', 'findOld'],
@@ -48,9 +53,9 @@ interface Network {
 }
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
-  const { nodes, rounds, silence, released, json } = parameters;
+  const { nodes, entities, peers, rounds, silence, released, json } = parameters;
   const folder = released && packagesOf(released, '').old;
-  const libraries: Command['library'][] = ['dht-rpc', 'disgover', ...(folder ? (['released'] as const) : [])];
+  const libraries: Command['library'][] = ['disgover', ...peers, ...(folder ? (['released'] as const) : [])];
   const networks: Network[] = Array.from({ length: rounds }, () => libraries)
     .flat()
     .map((library) => {
@@ -64,7 +69,8 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
       for (const network of networks) {
         await sleep(Math.max(0, network.silentUntil - performance.now()));
         const { library, child, figures } = network;
-        for (const step of group) figures[step] = await child.ask({ step, library, nodes, folder }, STEP_MS);
+        for (const step of group)
+          figures[step] = await child.ask({ step, library, nodes, entities, folder }, STEP_MS);
         network.silentUntil = performance.now() + 1_000 * silence;
       }
     }
@@ -74,14 +80,16 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
 
   const medianOf = (name: string, step: Step) =>
     median(networks.filter(({ library }) => library === name).map(({ figures }) => figures[step] as number));
-  const ours = libraries.slice(1);
-  console.log(`costs / ${nodes} nodes, median of ${rounds}; a ratio is dht-rpc's cost over ours`);
+  const others = libraries.slice(1);
+  console.log(
+    `costs / ${nodes} nodes, median of ${rounds}; a ratio is the other library's figure over disgover's`,
+  );
   printTable([
-    ['for each node or call', 'dht-rpc', ...ours.flatMap((name) => [name, 'ratio'])],
+    ['for each node or call', 'disgover', ...others.flatMap((name) => [name, 'ratio'])],
     ...(Object.entries(ROWS) as [Step, string][]).map(([step, title]) => {
-      const theirs = medianOf('dht-rpc', step);
-      const cells = (figure: number) => [digits(figure, 0), digits(theirs / figure, 2)];
-      return [title, digits(theirs, 0), ...ours.flatMap((name) => cells(medianOf(name, step)))];
+      const ours = medianOf('disgover', step);
+      const cells = (figure: number) => [digits(figure, 0), digits(figure / ours, 2)];
+      return [title, digits(ours, 0), ...others.flatMap((name) => cells(medianOf(name, step)))];
     }),
   ]);
   const results = networks.map(({ library, figures }) => ({ library, ...figures }));

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { serve } from '../lib/child.js';
 import { closest } from '../lib/closest.js';
 import { chooser, shuffle } from '../lib/random.js';
+import { meanOf } from '../lib/stats.js';
 import { used } from '../peers/measure-memory.js';
 import { settled, startNetwork } from '../peers/network.js';
 import type { Library, PeerNode } from '../peers/peer.js';
@@ -12,8 +13,10 @@ export type Step = keyof typeof steps;
 
 export interface Command {
   readonly step: Step;
-  readonly library: 'dht-rpc' | 'disgover' | 'released';
+  readonly library: 'dht-rpc' | 'libp2p' | 'disgover' | 'released';
   readonly nodes: number;
+  /** Of each node. */
+  readonly entities: number;
   /** The package of the earlier release. */
   readonly folder?: string | undefined;
 }
@@ -29,7 +32,6 @@ interface Find {
 const REHEARSED = 4;
 /** Finds by each node in a cold step. More would reuse the sessions of the first ones. */
 const COLD_FINDS = 2;
-const ENTITIES_EACH = 10;
 /** Copies need a confirmation after 30 s, and idle sessions close after 60 s. */
 const AGING_MS = 31_000;
 
@@ -39,7 +41,7 @@ let heapBefore: number;
 /** The finds of entities, by node. */
 const finds = new Map<PeerNode, Find[]>();
 
-/** Memory is in KiB for each node. The other figures are µs of processor time for each node or call. */
+/** Memory is in KiB, and a table in entries, for each node. The other figures are µs of processor time for each node or call. */
 const steps = {
   async join(command: Command): Promise<number> {
     library = await load(command);
@@ -50,19 +52,22 @@ const steps = {
     });
   },
 
-  async memory(): Promise<number> {
-    return ((await used(0)).heap - heapBefore) / nodes.length / 1_024;
-  },
+  memory,
+
+  table,
 
   upkeep: () => timed(nodes.length, () => settled(nodes)),
 
-  async register(): Promise<number> {
+  settledMemory: memory,
+
+  settledTable: table,
+
+  async register({ entities }: Command): Promise<number> {
     const ids: string[] = [];
     const figure = await timed(nodes.length, async () => {
       for (const node of nodes) ids.push(await node.register());
     });
-    while (ids.length < ENTITIES_EACH * nodes.length)
-      for (const node of nodes) ids.push(await node.register());
+    while (ids.length < entities * nodes.length) for (const node of nodes) ids.push(await node.register());
     planFinds(ids);
     return figure;
   },
@@ -85,8 +90,17 @@ const steps = {
   },
 };
 
+async function memory(): Promise<number> {
+  return ((await used(0)).heap - heapBefore) / nodes.length / 1_024;
+}
+
+async function table(): Promise<number> {
+  return meanOf(nodes.map((node) => node.tableSize()));
+}
+
 async function load({ library: name, folder }: Command): Promise<Library> {
   if (name === 'dht-rpc') return (await import('../peers/dht-rpc.js')).dhtRpcStore;
+  if (name === 'libp2p') return (await import('../peers/libp2p.js')).libp2pStore;
   const { overTcp, ofPackage } = await import('../peers/disgover.js');
   return name === 'released' ? ofPackage(folder as string) : overTcp;
 }

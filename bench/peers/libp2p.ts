@@ -1,10 +1,13 @@
 // libp2p with its kad-dht finds nodes, by peer id; both ends of every connection prove their ids.
+// `libp2pStore` finds entities instead, which are records of the DHT.
 
 import { createHash, randomBytes } from 'node:crypto';
 import { installed } from '../lib/installed.js';
 import type { Address, Library, PeerNode, StartOptions } from './peer.js';
 
 const PROTOCOL = '/bench/kad/1.0.0';
+/** The keys of records begin with this. */
+const RECORDS = '/bench/';
 /** More in flight, and more nodes in one process, than its defaults foresee. */
 const PLENTY = 10_000;
 /** A process full of nodes is slow to shake hands. */
@@ -24,10 +27,20 @@ interface Multiaddr {
   toString(): string;
 }
 
+interface Dht {
+  readonly routingTable: { readonly size: number };
+  put(key: Uint8Array, value: Uint8Array): AsyncIterable<QueryEvent>;
+  get(key: Uint8Array): AsyncIterable<QueryEvent>;
+}
+
+interface QueryEvent {
+  readonly record?: { readonly value: Uint8Array };
+}
+
 interface Libp2p {
   readonly peerId: PeerId;
   readonly services: {
-    readonly dht: { readonly routingTable: { readonly size: number } };
+    readonly dht: Dht;
     readonly ping: { ping(to: Multiaddr): Promise<number> };
   };
   readonly peerRouting: {
@@ -71,10 +84,19 @@ export const libp2p: Library = {
   k: 20,
   keyOf: (id) => createHash('sha256').update(peerIdFromString(id).toMultihash().bytes).digest(),
   unusedId,
-  start,
+  start: async (options) => nodeOf(await start(options)),
 };
 
-async function start({ seeds }: StartOptions): Promise<PeerNode> {
+export const libp2pStore: Library = {
+  name: 'libp2p-store',
+  finds: 'entities',
+  k: 20,
+  keyOf: (id) => (id.startsWith(RECORDS) ? createHash('sha256').update(id).digest() : libp2p.keyOf(id)),
+  unusedId: unusedKey,
+  start: async (options) => storeOf(await start(options)),
+};
+
+async function start({ seeds }: StartOptions): Promise<Libp2p> {
   const node = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
@@ -89,10 +111,20 @@ async function start({ seeds }: StartOptions): Promise<PeerNode> {
     services: {
       identify: identify(),
       ping: ping({ maxInboundStreams: PLENTY, maxOutboundStreams: PLENTY }),
-      dht: kadDHT({ protocol: PROTOCOL, peerInfoMapper: passthroughMapper, clientMode: false }),
+      dht: kadDHT({
+        protocol: PROTOCOL,
+        peerInfoMapper: passthroughMapper,
+        clientMode: false,
+        validators: { bench: async () => undefined },
+        selectors: { bench: () => 0 },
+      }),
     },
   });
   for (const seed of seeds) await node.dial(endOf(seed));
+  return node;
+}
+
+function nodeOf(node: Libp2p): PeerNode {
   const id = node.peerId.toString();
   const own = node.getMultiaddrs();
   return {
@@ -130,6 +162,31 @@ async function start({ seeds }: StartOptions): Promise<PeerNode> {
     },
     close: () => node.stop(),
   };
+}
+
+/** An entity is the host's address, stored at the k nodes closest to its key. A find ends at the first copy. */
+function storeOf(peer: Libp2p): PeerNode {
+  const node = nodeOf(peer);
+  const { dht } = peer.services;
+  const find = async (key: string) => {
+    for await (const { record } of dht.get(Buffer.from(key)))
+      if (record !== undefined) return Buffer.from(record.value).toString();
+    return undefined;
+  };
+  return {
+    ...node,
+    register: async () => {
+      const key = unusedKey();
+      for await (const _event of dht.put(Buffer.from(key), Buffer.from(node.address.where)));
+      return key;
+    },
+    find,
+    misses: async (key) => (await find(key)) === undefined,
+  };
+}
+
+function unusedKey(): string {
+  return RECORDS + randomBytes(20).toString('hex');
 }
 
 /** The id of an Ed25519 key is the key itself, after six bytes that say so. */
