@@ -19,7 +19,7 @@ export const limits = Object.freeze({
   contactsInAnnounce: 512,
   partsInFrame: 16,
   partsBytes: 4_096,
-  /** Extension bytes in a HELLO (whose own fields take up to 3,671 bytes), and in any other message. */
+  /** Extension bytes in a HELLO (whose own fields take less than 3,700 bytes), and in any other message. */
   greetingBytes: 128,
   extensionBytes: 1_024,
   addressesInContact: 4,

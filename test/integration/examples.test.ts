@@ -33,7 +33,7 @@ const printed: Readonly<Record<string, readonly string[]>> = {
     'registered again:  https://10.0.0.9',
   ],
   'two-nodes.ts': [
-    "billing: { url: 'http://10.0.0.7:8080' } hosted at { host: '127.0.0.1', port: 6742, type: 'tcp' }",
+    "billing: { url: 'http://10.0.0.7:8080' } from the node at { host: '127.0.0.1', port: 6742, type: 'tcp' }",
   ],
 };
 
