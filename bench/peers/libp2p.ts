@@ -12,6 +12,7 @@ const RECORDS = '/bench/';
 const PLENTY = 10_000;
 /** A process full of nodes is slow to shake hands. */
 const PATIENCE_MS = 60_000;
+const QUERY_MS = 15_000;
 
 interface PeerId {
   toString(): string;
@@ -29,8 +30,12 @@ interface Multiaddr {
 
 interface Dht {
   readonly routingTable: { readonly size: number };
-  put(key: Uint8Array, value: Uint8Array): AsyncIterable<QueryEvent>;
-  get(key: Uint8Array): AsyncIterable<QueryEvent>;
+  put(key: Uint8Array, value: Uint8Array, options: Abortable): AsyncIterable<QueryEvent>;
+  get(key: Uint8Array, options: Abortable): AsyncIterable<QueryEvent>;
+}
+
+interface Abortable {
+  readonly signal: AbortSignal;
 }
 
 interface QueryEvent {
@@ -168,21 +173,33 @@ function nodeOf(node: Libp2p): PeerNode {
 function storeOf(peer: Libp2p): PeerNode {
   const node = nodeOf(peer);
   const { dht } = peer.services;
-  const find = async (key: string) => {
-    for await (const { record } of dht.get(Buffer.from(key)))
-      if (record !== undefined) return Buffer.from(record.value).toString();
-    return undefined;
-  };
+  const find = (key: string) =>
+    retried(async (options) => {
+      for await (const { record } of dht.get(Buffer.from(key), options))
+        if (record !== undefined) return Buffer.from(record.value).toString();
+      return undefined;
+    });
   return {
     ...node,
     register: async () => {
       const key = unusedKey();
-      for await (const _event of dht.put(Buffer.from(key), Buffer.from(node.address.where)));
+      await retried(async (options) => {
+        for await (const _event of dht.put(Buffer.from(key), Buffer.from(node.address.where), options));
+      });
       return key;
     },
     find,
     misses: async (key) => (await find(key)) === undefined,
   };
+}
+
+/** Now and then, a query in a process full of nodes waits until its timeout. It is then sent once more. */
+async function retried<Result>(query: (options: Abortable) => Promise<Result>): Promise<Result> {
+  const attempt = () => query({ signal: AbortSignal.timeout(QUERY_MS) });
+  return attempt().catch((fault: Error) => {
+    console.error(`libp2p: a query is repeated after ${fault.name}`);
+    return attempt();
+  });
 }
 
 function unusedKey(): string {
