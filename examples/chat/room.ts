@@ -12,7 +12,7 @@ const KEPT_MESSAGES = 100;
 /** The close code that asks a client to reconnect. */
 const SERVICE_RESTART = 1012;
 
-export async function openRoom(name: string, { signal, stopping }: ActivateContext) {
+export async function openRoom(name: string, { stillOwns, stopping }: ActivateContext) {
   await mkdir(folder, { recursive: true });
   const file = join(folder, createHash('sha256').update(name).digest('hex'));
   const saved = await readFile(file, 'utf8').catch((error) =>
@@ -28,7 +28,7 @@ export async function openRoom(name: string, { signal, stopping }: ActivateConte
   /** A message is saved before anyone sees it, so none that was shown is lost in a crash. */
   async function add(text: string): Promise<void> {
     // The file may already belong to the room's next host.
-    if (signal.aborted) return;
+    if (!stillOwns()) return;
     const next = [...messages, text].slice(-KEPT_MESSAGES);
     await writeFile(`${file}.${process.pid}`, JSON.stringify(next));
     await rename(`${file}.${process.pid}`, file);

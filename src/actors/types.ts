@@ -11,6 +11,8 @@ export interface ActivateContext {
   readonly signal: AbortSignal;
   /** Aborts when the actor's stop begins. End its long polls and streams then, and close its sockets. */
   readonly stopping: AbortSignal;
+  /** Whether this host owns the name. Call it before a write: after a pause, `signal` may abort too late. */
+  stillOwns(this: void): boolean;
 }
 
 export interface ActorsOptions<Actor, Data extends object = object> {

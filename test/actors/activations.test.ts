@@ -92,6 +92,25 @@ describe('an actor', () => {
   );
 
   it(
+    'learns from stillOwns that it has lost its name, in a timer that fires first after a pause',
+    withHosts(async (_hosts, _log, nodes) => {
+      const process = nodes.network.startProcess('node-4');
+      const seen: boolean[] = [];
+      const one = hostAt(nodes, 'node-4', [], {
+        activate(_name, { signal, stillOwns }) {
+          seen.push(stillOwns());
+          process.setTimer(1, () => seen.push(signal.aborted, stillOwns()));
+          void Promise.resolve().then(() => nodes.runtime.setTimer(20_000, process.pause()));
+          return 'node-4';
+        },
+      });
+      await one.locate('a');
+      await nodes.runtime.sleep(21_000);
+      expect(seen).to.deep.equal([true, false, false]);
+    }),
+  );
+
+  it(
     'is one for all Unicode forms of its name',
     withHosts(async ([one], log) => {
       await Promise.all(['NFC', 'NFD'].map((form) => one.locate('café'.normalize(form))));
