@@ -31,7 +31,7 @@ if (runsAll) process.env.DISGOVER_TEST_FULL = '1';
 /** Tests of sockets and processes, the longest first. They mostly wait, so several share a core. */
 const realTime = [
   ...['integration', 'agent', 'control/backends', 'control/log', 'compliance', 'cli', 'client'],
-  ...['hostile', 'transports', 'sources', 'resolve', 'actors/http', 'io'],
+  ...['hostile', 'transports', 'sources', 'resolve', 'actors/differential', 'actors/http', 'io'],
 ];
 const files = runsAll ? allFiles : quickFiles;
 const waiting = realTime.flatMap((folder) => files.filter((file) => file.startsWith(`test/${folder}/`)));

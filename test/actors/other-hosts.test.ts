@@ -27,7 +27,7 @@ describe('a host that looks for another one to take an actor', () => {
     expect(await hostWithLatePeer(1).pick()).to.equal(offer);
   });
 
-  it('finds the only other host of a large group, although its routing table lacks that node', () => {
+  it('finds the only other host of a large group, although its routing table lacks that node @slow', () => {
     const nodes = new SimulatedNodes(1, { k: 4 });
     return nodes.run(async () => {
       await nodes.startMany(60);

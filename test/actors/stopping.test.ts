@@ -93,7 +93,7 @@ describe('the stop of an actor', () => {
 
   for (const workMs of [20, 700, 6_000])
     it(
-      `ends under steady calls of ${workMs} ms, and fails none`,
+      `ends under steady calls of ${workMs} ms, and fails none${workMs === 20 ? ' @slow' : ''}`,
       story(async ({ runtime, start }) => {
         const [one] = await start();
         await one.locate('a');

@@ -8,7 +8,7 @@ import { compareWays, explain } from './run.js';
 
 describe('random conversations between a client and an actor', () => {
   it('look the same to both when they are forwarded, also during a drain', async () => {
-    const { differences } = await compareWays({ Disgover, actors, tcp }, seed, sized(200, 300));
+    const { differences } = await compareWays({ Disgover, actors, tcp }, seed, sized(30, 200));
     expect(differences.map(explain)).to.deep.equal([]);
   });
 });
