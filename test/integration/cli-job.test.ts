@@ -72,7 +72,8 @@ describe('disgover claim', () => {
   };
   const endings = {
     SIGTERM: (owner: Command) => owner.signal('SIGTERM'),
-    SIGKILL: (owner: Command) => owner.signal('SIGKILL'),
+    // The guard learns of the job a moment after its start, so let that moment pass.
+    SIGKILL: (owner: Command) => tryOnce().then(() => owner.signal('SIGKILL')),
     'a lost claim': () =>
       startNodeQuickly('--no-cluster', ...target.slice(-2), '--register', '{"name": "job"}'),
   };
