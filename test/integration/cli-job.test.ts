@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { built, Command } from '../support/command.js';
+import { built, Command, run } from '../support/command.js';
 import { needs, skip, suiteNeeds } from '../support/needs.js';
 import { endAll, runQuickly, startNodeQuickly } from '../support/quick-command.js';
 import { sized } from '../support/size.js';
@@ -11,7 +11,7 @@ describe('disgover claim', () => {
   let target: string[];
   const start = (script: string, ...flags: string[]) =>
     new Command(['claim', ...target, ...flags, '--', 'sh', '-c', script, 'sh', '--json', '--help']);
-  const tryOnce = () => runQuickly('claim', ...target, '--no-wait', '--', 'true');
+  const tryOnce = () => run('claim', ...target, '--no-wait', '--', 'true');
 
   suiteNeeds('sleep');
   before(built);
@@ -62,6 +62,13 @@ describe('disgover claim', () => {
     expect(await owner.ended).to.include({ code: null });
   });
 
+  it('takes the command along when it is killed just as it starts the command', async () => {
+    for (let i = 0; i < 5; i++) {
+      target[0] = `job-${i}`;
+      expect(await start('kill -9 $PPID; exec sleep 600').ended).to.include({ code: null });
+    }
+  });
+
   // Each step holds stdout, so `ended` resolves only when it is gone.
   const step = `sh -c 'trap "" TERM; echo started; exec sleep 600'`;
   const detached = `require('child_process').spawn('sh', ['-c', 'echo started; exec sleep 600'], { detached: true, stdio: 'inherit' })`;
@@ -72,8 +79,7 @@ describe('disgover claim', () => {
   };
   const endings = {
     SIGTERM: (owner: Command) => owner.signal('SIGTERM'),
-    // The guard learns of the job a moment after its start, so let that moment pass.
-    SIGKILL: (owner: Command) => tryOnce().then(() => owner.signal('SIGKILL')),
+    SIGKILL: (owner: Command) => owner.signal('SIGKILL'),
     'a lost claim': () =>
       startNodeQuickly('--no-cluster', ...target.slice(-2), '--register', '{"name": "job"}'),
   };

@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Launch, Report } from './program.js';
 
-const { program, args, released } = workerData as Launch;
+const { program, args, env, released } = workerData as Launch;
 const report = (message: Report) => parentPort?.postMessage(message);
 
-const child = spawn(program, args, { detached: true, stdio: 'inherit' });
+const child = spawn(program, args, { detached: true, stdio: 'inherit', env });
 child.once('error', ({ code }: NodeJS.ErrnoException) => report({ error: code }));
 child.once('exit', (code, signal) => report({ code, signal }));
 if (child.pid !== undefined) {

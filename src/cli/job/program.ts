@@ -11,9 +11,13 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import { exitCodes } from '../output/exit-codes.js';
 import { fatalSignalOf } from './process-table.js';
 
-export interface Launch {
+interface Invocation {
   readonly program: string;
   readonly args: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+}
+
+export interface Launch extends Invocation {
   /** The thread waits while this holds 0. */
   readonly released: Int32Array;
 }
@@ -24,13 +28,10 @@ export type Report =
   | { readonly code: number | null; readonly signal: NodeJS.Signals | null };
 
 /** Resolves to the exit code, as a shell reports it. @throws DisgoverError `ERR_FILE_UNREADABLE`. */
-export async function runProgram(
-  program: string,
-  args: readonly string[],
-  onStart: (pid: number) => void,
-): Promise<number> {
+export async function runProgram(invocation: Invocation, onStart: (pid: number) => void): Promise<number> {
+  const { program } = invocation;
   const released = new Int32Array(new SharedArrayBuffer(4));
-  const workerData: Launch = { program, args, released };
+  const workerData: Launch = { ...invocation, released };
   const parent = new Worker(new URL('./parent-worker.js', import.meta.url), { workerData });
   let pid: number | undefined;
   let fatalSignal: number | undefined;
