@@ -1,6 +1,7 @@
 // `node --import ./tools/typescript.mjs` runs the TypeScript of this repository. The tests use it in place of
 // tsx, which names each closure when it is created, and so slows simulations down.
-import { existsSync, readFileSync } from 'node:fs';
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { register } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
@@ -20,20 +21,43 @@ export function resolve(specifier, context, next) {
   return url === undefined ? next(specifier, context) : { url: url.href, shortCircuit: true };
 }
 
+/** Each test process loads about a thousand files, so they share the compiled ones. There is one entry for each file. */
+const cache = new URL('../node_modules/.cache/typescript/', import.meta.url);
+const lockFile = new URL('../package-lock.json', import.meta.url);
+const hashOf = (...texts) => createHash('sha256').update(texts.join('\0')).digest('hex');
+const hasSources = Boolean(process.env.NODE_V8_COVERAGE);
+const compiler = hashOf(readFileSync(new URL(import.meta.url)), readFileSync(lockFile), hasSources);
+
 export async function load(url, context, next) {
   const [, loader] = /\.(tsx?)$/.exec(url) ?? [];
   if (loader === undefined) return next(url, context);
-  const { transform } = await import('esbuild');
   const sourcefile = fileURLToPath(url);
-  const { code } = await transform(readFileSync(sourcefile), {
+  const text = readFileSync(sourcefile, 'utf8');
+  const entry = fileURLToPath(new URL(hashOf(url), cache));
+  const stamp = `// ${hashOf(compiler, text)}\n`;
+  let source = existsSync(entry) ? readFileSync(entry, 'utf8') : '';
+  if (!source.startsWith(stamp)) {
+    source = stamp + (await compile(text, loader, sourcefile));
+    mkdirSync(cache, { recursive: true });
+    // Another process may be reading the entry.
+    const draft = `${entry}.${randomUUID()}`;
+    writeFileSync(draft, source);
+    renameSync(draft, entry);
+  }
+  return { format: 'module', source: source.slice(stamp.length), shortCircuit: true };
+}
+
+async function compile(text, loader, sourcefile) {
+  const { transform } = await import('esbuild');
+  const { code } = await transform(text, {
     loader,
     sourcefile,
     target: 'node20',
     sourcemap: 'inline',
-    sourcesContent: Boolean(process.env.NODE_V8_COVERAGE),
+    sourcesContent: hasSources,
     tsconfigRaw: {
       compilerOptions: { verbatimModuleSyntax: true, jsx: 'react-jsx', jsxImportSource: 'preact' },
     },
   });
-  return { format: 'module', source: code, shortCircuit: true };
+  return code;
 }

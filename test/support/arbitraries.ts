@@ -13,6 +13,7 @@ import {
   SILENCES,
   UNSURE,
 } from '../../src/base/wire/messages.js';
+import { character } from './characters.js';
 
 const forbidden = ['__proto__', 'constructor', 'prototype'];
 
@@ -32,7 +33,7 @@ export const nearKey: fc.Arbitrary<Key> = fc
     return keyOfBytes(bytes);
   });
 
-const text = fc.string({ unit: 'grapheme', maxLength: 12 });
+const text = fc.string({ unit: character, maxLength: 12 });
 const field = fc.oneof(
   { weight: 8, arbitrary: text },
   { weight: 1, arbitrary: fc.constantFrom('toString', 'hasOwnProperty', 'length', '', '1', '10', '2', 'é') },
@@ -128,7 +129,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       minVersion: requestId,
       maxVersion: requestId,
       nonce: fc.uint8Array({ minLength: 16, maxLength: 16 }),
-      group: fc.string({ maxLength: 21, unit: 'binary' }).filter((name) => Buffer.byteLength(name) <= 64),
+      group: fc.string({ maxLength: 21, unit: character }).filter((name) => Buffer.byteLength(name) <= 64),
       expectedId: idBytes,
       contact: encodedContact,
     },

@@ -5,6 +5,7 @@ import type { Batch, Row } from '../../src/cluster/directory/batch.js';
 import { type RowState, unhealthy } from '../../src/cluster/directory/row-state.js';
 import type { Tombstone } from '../../src/cluster/directory/tombstones.js';
 import { contactId, encodedContact } from './arbitraries.js';
+import { character } from './characters.js';
 import { hexOf } from './vectors.js';
 
 type Entry = Omit<Row, 'number'>;
@@ -12,7 +13,7 @@ type Entry = Omit<Row, 'number'>;
 export const u32 = fc.nat({ max: 2 ** 32 - 1 });
 
 const reason = fc.oneof(
-  fc.string({ unit: 'binary', maxLength: 100, size: 'max' }),
+  fc.string({ unit: character, maxLength: 100, size: 'max' }),
   fc.constant('€'.repeat(80)),
 );
 const state = fc

@@ -2,13 +2,14 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { parse, stringify } from 'smol-toml';
 import { linesOfToml } from '../../../src/agent/config/toml-lines.js';
+import { character } from '../../support/characters.js';
 
 const value = fc.letrec((tie) => ({
   value: fc.oneof(
     { maxDepth: 3 },
     fc.integer(),
     fc.boolean(),
-    fc.string({ unit: 'binary', maxLength: 8 }),
+    fc.string({ unit: character, maxLength: 8 }),
     fc.array(tie('table'), { maxLength: 3 }),
     fc.array(fc.string({ maxLength: 4 }), { maxLength: 3 }),
     tie('table'),

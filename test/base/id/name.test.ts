@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { nameOf } from '../../../src/base/id/name.js';
 import { contactIdOfBytes, idOf } from '../../../src/index.js';
 import { contactId } from '../../support/arbitraries.js';
+import { character } from '../../support/characters.js';
 
 describe('nameOf', () => {
   for (const name of ['db', 'a/b c', ' padded ', 'Größe', '打印机', '🖨️', '\ufeffmarked', 'x'.repeat(255)])
@@ -29,7 +30,7 @@ describe('nameOf', () => {
 
   it('gives only a name that leads to the same id', () => {
     const ofText = fc
-      .string({ unit: 'binary', minLength: 1, maxLength: 8 })
+      .string({ unit: character, minLength: 1, maxLength: 8 })
       .map((text) => contactIdOfBytes(Buffer.from(text)));
     fc.assert(
       fc.property(fc.oneof(contactId, ofText), (id) => {
