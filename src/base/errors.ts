@@ -362,7 +362,7 @@ const remedies: Partial<Record<FaultCode, string>> = {
   TLS_REQUIRED: 'it requires encrypted links: see the option `tls`',
   SELF_CONNECT: 'it is this node itself, or another with the same key',
   NOT_ADMITTED:
-    'it admits only members of its cluster, or its hook `admit` says no: ask an agent, or give its controllers the option `readers`',
+    'it admits only members of its cluster, or its hook `admit` says no: join the cluster, or ask an agent. To allow only reading, give its controllers the option `readers`',
   CLUSTER_MISMATCH: 'it belongs to another control plane: give all controllers one store',
   VERSION_MISMATCH: 'it speaks a different version of the protocol: upgrade the older node',
   TOO_MANY_SESSIONS: 'it has too many sessions: try again later',

@@ -36,6 +36,7 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
   TOO_MANY_CONTACTS: `most holders have no room: they need more heldBytes, or the id has ${limits.partsOfContact} hosts`,
   SET_FULL:
     'its set is full, so finds lack elements of this host; split it among several names, or raise maxEntries or maxBytes if its arbiter has them',
+  GUEST: 'its cluster has a control plane, which has not admitted this node',
   ID_KEY_MISMATCH: 'the id belongs to another key',
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };

@@ -99,6 +99,16 @@ describe('a control plane with readers', () => {
   );
 
   it(
+    'tells a plain node why its claim is not decided',
+    recovering(async (world) => {
+      await world.begin('ab', { ...MANUAL, readers: true });
+      const reader = await world.start('r', ['b']);
+      await expectCode(reader.claim({ name: 'job' }), 'ERR_CLAIM_UNDECIDED');
+      expect(reader.snapshot().warnings.map(({ code }) => code)).to.include('ERR_GUEST');
+    }),
+  );
+
+  it(
     'makes a reader that joins wait for its approval',
     recovering(async (world) => {
       const control = await world.begin('ab', { ...MANUAL, readers: true });

@@ -132,6 +132,9 @@ describe('disgover with a control plane', () => {
     expect(code).to.equal(77);
     expect(stderr).to.match(/NOT_ADMITTED.*--agent.*--readers/);
     expect((await runQuickly('members', '--seed', open.seed)).stdout).to.include(open.id);
+    const claim = await runQuickly('claim', 'job', '--seed', open.seed, '--', 'true');
+    expect(claim.code).to.equal(77);
+    expect(claim.stderr).to.match(/^GUEST: /m);
   });
 
   it('fails over to another controller of the same file when the leader is killed', () =>

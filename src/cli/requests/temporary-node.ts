@@ -4,6 +4,7 @@ import { tcp } from '../../../transports/tcp/index.js';
 import { ws } from '../../../transports/ws/index.js';
 import type { FaultCode } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { Disgover, DisgoverError } from '../../index.js';
 import type { Context } from '../context.js';
 import type { GroupFlags } from '../input/group-flags.js';
@@ -25,6 +26,9 @@ export interface Call {
   readonly timeoutMs: number;
 }
 
+const READ_ONLY =
+  'this cluster has a control plane, and lets a command with --seed only read: register at an agent, or claim in another --group';
+
 /** @throws DisgoverError `ERR_MISSING_ARGUMENT` without seeds; otherwise as `withTemporaryNode`. */
 export function askNetwork<Answer>(
   flags: ClientFlags,
@@ -38,7 +42,7 @@ export function askNetwork<Answer>(
 
 /**
  * @throws SeedsRefused where no seed lets the command in; what `Disgover.start` and `ask` throw;
- * DisgoverError `ERR_TIMEOUT`; the reason of the interruption.
+ * DisgoverError `ERR_TIMEOUT`, `ERR_GUEST`; the reason of the interruption.
  */
 export async function withTemporaryNode<Answer>(
   { seed, timeout = limits.lookupMs, ...flags }: ClientFlags,
@@ -51,12 +55,17 @@ export async function withTemporaryNode<Answer>(
   // Addresses of a seed → its last error. Bounded by the seeds.
   const seedErrors = new Map<string, FaultCode>();
   let sourceError: string | undefined;
+  // This node never joins a cluster, so it would wait for its admission for ever.
+  const notAdmitted = withResolvers<never>();
   const logger = seedErrorLogger(
     ({ seed, code }) => seedErrors.set(JSON.stringify(seed), code),
     (source, message) => {
       sourceError = `source ${source}: ${message}`;
     },
-    (warning) => warning.startsWith('QUORUM_') && output.notice(`warning: ${warning}`),
+    (warning) => {
+      if (warning.startsWith('QUORUM_')) output.notice(`warning: ${warning}`);
+      if (warning.startsWith('GUEST')) notAdmitted.reject(new DisgoverError('GUEST', READ_ONLY));
+    },
   );
   const node = await Disgover.start(
     { transport: [tcp(dialOnly), ws(dialOnly)], seeds: seedsOption(seed), logger, ...options },
@@ -64,7 +73,8 @@ export async function withTemporaryNode<Answer>(
   );
   try {
     const left = timeout - (performance.now() - startedAt);
-    return await ask(node, { signal: interruption, timeoutMs: Math.max(1, Math.ceil(left)) });
+    const call = { signal: interruption, timeoutMs: Math.max(1, Math.ceil(left)) };
+    return await Promise.race([ask(node, call), notAdmitted.promise]);
   } catch (error) {
     if (!(error instanceof DisgoverError)) throw error;
     // A dial whose packets are dropped can outlast the question.

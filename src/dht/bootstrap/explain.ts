@@ -33,7 +33,7 @@ const hintsByFault: Partial<Record<FaultCode, string>> = {
   KEY_REQUIRED: 'the seed requires a node with a key: leave out the option `id`, or give `identity`',
   VERSION_MISMATCH: 'the seed uses another version of the protocol: upgrade the older node',
   NOT_ADMITTED:
-    'the seed admits only members of its cluster, or its hook `admit` refuses: ask an agent, or give its controllers the option `readers`',
+    'the seed admits only members of its cluster, or its hook `admit` refuses: join the cluster, or ask an agent. To allow only reading, give its controllers the option `readers`',
   GUEST: "the control plane of the seed's cluster has not admitted this node yet",
   CLUSTER_MISMATCH: 'the seed has another control plane: leave it out, or give all controllers one store',
   TLS_REQUIRED: 'the seed requires encrypted links: see the option `tls`',

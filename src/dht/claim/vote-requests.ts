@@ -1,6 +1,6 @@
 // Asks voters to reserve ids. The ballots of one group (`pacer.ts`) share one FIND-NODE request to each voter.
 
-import { type DisgoverError, isConnectionRefused } from '../../base/errors.js';
+import { DisgoverError, isConnectionRefused } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { microtask } from '../../base/microtask.js';
@@ -10,7 +10,7 @@ import { batchesOf } from '../../base/wire/frames.js';
 import type { Nodes, Reserve, Vote } from '../../base/wire/messages.js';
 import type { NodeDeps } from '../deps.js';
 
-export type VoteRequestsDeps = Pick<NodeDeps, 'findNode'>;
+export type VoteRequestsDeps = Pick<NodeDeps, 'findNode' | 'reports'>;
 
 /** A node's vote, or why there is none. `gone`: the node refuses connections, or another node has its address. */
 export type Answer = (Vote & Pick<Nodes, 'isNew' | 'unsure'>) | 'gone' | 'silent';
@@ -30,6 +30,8 @@ const RESERVATION_BYTES = 8;
 
 /** Stands in for the vote of a node whose release does not support claims. */
 const NO_VOTE: Vote = Object.freeze({ verdict: 'abstains', knowsCloser: false, stamp: 0 });
+
+const ONLY_MEMBERS_CLAIM = 'this cluster has a control plane, so only its admitted members can claim a name';
 
 export class VoteRequests {
   readonly #deps: VoteRequestsDeps;
@@ -68,7 +70,9 @@ export class VoteRequests {
       for (const [i, { onAnswer }] of batch.entries())
         onAnswer({ ...(votes?.[i] ?? NO_VOTE), ...(isNew && { isNew }), ...(unsure && { unsure }) });
     } catch (error) {
-      const isGone = isConnectionRefused(error) || (error as DisgoverError).code === 'ERR_ID_MISMATCH';
+      const { code } = error as DisgoverError;
+      if (code === 'ERR_GUEST') this.#deps.reports.warn(new DisgoverError('GUEST', ONLY_MEMBERS_CLAIM));
+      const isGone = isConnectionRefused(error) || code === 'ERR_ID_MISMATCH';
       for (const { onAnswer } of batch) onAnswer(isGone ? 'gone' : 'silent');
     }
   }
