@@ -5,7 +5,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { AgentClient } from '../../src/client/index.js';
 import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import type { AgentProcess } from './agent-process.js';
 import { msUntil, withTrio } from './trio.js';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startConsul } from '../lib/consul.js';
 import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import { mainOf, packagesOf } from '../lib/released.js';
 import { digits, printTable } from '../lib/report.js';
 import { median } from '../lib/stats.js';

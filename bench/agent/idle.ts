@@ -1,7 +1,7 @@
 // What an agent with nothing to do takes: one of a cluster, so that it is asked and asks.
 
 import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import { AgentProcess } from './agent-process.js';
 
 export async function measureIdle(given: { members: number; seconds: number }): Promise<readonly Figure[]> {

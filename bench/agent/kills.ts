@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import { chooser } from '../lib/random.js';
 import { AgentProcess, type Launch } from './agent-process.js';
 import { Client } from './client.js';

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentClient } from '../../src/client/index.js';
 import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import type { AgentProcess } from './agent-process.js';
 import { msUntil, withTrio } from './trio.js';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import { digits } from '../lib/report.js';
 import { summarize } from '../lib/stats.js';
 import { AgentProcess } from './agent-process.js';

@@ -1,7 +1,7 @@
 // How soon a list of servers is the same everywhere: after one is registered at an agent, and after that agent is killed.
 
 import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import { AgentProcess } from './agent-process.js';
 import { Client } from './client.js';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Child } from '../lib/child.js';
 import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import { AgentProcess } from './agent-process.js';
 import { Client } from './client.js';
 

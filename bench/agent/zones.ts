@@ -6,8 +6,8 @@ import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentClient, resolver } from '../lib/disgover.js';
 import type { Figure } from '../lib/figures.js';
+import { gate } from '../lib/figures.js';
 import { freePort } from '../lib/free-port.js';
-import { gate } from '../lib/gates.js';
 import { msUntil, withTrio } from './trio.js';
 
 const CALLERS = 8;

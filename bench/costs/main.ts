@@ -56,7 +56,12 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   const { nodes, entities, peers, rounds, silence, released, json } = parameters;
   const folder = released && packagesOf(released, '').old;
   const libraries: Command['library'][] = ['disgover', ...peers, ...(folder ? (['released'] as const) : [])];
-  const networks: Network[] = Array.from({ length: rounds }, () => libraries)
+  // Each round begins with another library, so that no library is always the first to work after a silence.
+  const orderOf = (round: number) => {
+    const first = round % libraries.length;
+    return [...libraries.slice(first), ...libraries.slice(0, first)];
+  };
+  const networks: Network[] = Array.from({ length: rounds }, (_, round) => orderOf(round))
     .flat()
     .map((library) => {
       const child = new Child(new URL('network.ts', import.meta.url));

@@ -1,6 +1,6 @@
 // What the agent's DNS server does in a second, and how soon it answers a change.
 
-import { isReached, printFigures, type Run } from '../lib/figures.js';
+import { printFigures, type Run } from '../lib/figures.js';
 import { choices, file, type Given, integer } from '../lib/parameters.js';
 import { record } from '../lib/results.js';
 import { measureChanges } from './changes.js';
@@ -27,6 +27,5 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   const results: Record<string, Run> = {};
   for (const name of given.what) results[name] = await measures[name](given);
   printFigures(results);
-  if (!Object.values(results).every(({ figures }) => figures.every(isReached))) process.exitCode = 1;
   record(given.json, { bench: 'dns', parameters: given, results });
 }

@@ -1,7 +1,7 @@
 // The cost of 30 hosts that add to one merged counter at once, beside that of 5.
 
 import { addToCounter } from '../../test/support/merged-counter.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 
 const ADDS = 5;
 

@@ -5,7 +5,7 @@ import { type History, historyOf, titleOf } from '../../test/find-histories/hist
 import { commandOf, runScene } from '../../test/find-histories/run.js';
 import { shrink } from '../../test/histories/history.js';
 import type { Print } from '../../test/histories/scene.js';
-import { isReached, printFigures } from '../lib/figures.js';
+import { printFigures } from '../lib/figures.js';
 import { exportsOf, packagesOf } from '../lib/released.js';
 import { printTable } from '../lib/report.js';
 import { record } from '../lib/results.js';
@@ -85,7 +85,6 @@ export async function runMixed(parameters: Parameters, folder: string): Promise<
     },
   ];
   printFigures({ histories: { figures } });
-  if (!figures.every(isReached)) process.exitCode = 1;
   record(parameters.json, { bench: 'histories', parameters, figures, wrong });
 }
 

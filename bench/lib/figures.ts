@@ -16,6 +16,7 @@ export interface Run {
   readonly figures: readonly Figure[];
 }
 
+/** If a figure misses its gate, the process will exit with 1. */
 export function printFigures(runs: Readonly<Record<string, Run>>): void {
   const rows = Object.entries(runs).flatMap(([run, { figures }]) =>
     figures.map((figure, i) => [
@@ -25,6 +26,14 @@ export function printFigures(runs: Readonly<Record<string, Run>>): void {
     ]),
   );
   printTable([['run       figure', 'reached', 'gate'], ...rows]);
+  if (!Object.values(runs).every(({ figures }) => figures.every(isReached))) process.exitCode = 1;
+}
+
+/** Prints the figures of one run under a title, and returns them for the record. */
+export function gate(title: string, figures: readonly Figure[]): readonly Figure[] {
+  console.log(title);
+  printFigures({ '': { figures } });
+  return figures;
 }
 
 /** What is no number was not reached. */

@@ -1,6 +1,6 @@
 // One owner for each name through deploys, crashes and upgrades, and what that costs.
 
-import { isReached, printFigures, type Run } from '../lib/figures.js';
+import { printFigures, type Run } from '../lib/figures.js';
 import { enterNamespace } from '../lib/namespace.js';
 import { packagesOf } from '../lib/released.js';
 import { record } from '../lib/results.js';
@@ -32,6 +32,5 @@ export async function run(parameters: Parameters): Promise<void> {
   const runs: Record<string, Run> = {};
   for (const name of chosen) runs[name] = { figures: await parts[name](parameters) };
   printFigures(runs);
-  if (!Object.values(runs).every(({ figures }) => figures.every(isReached))) process.exitCode = 1;
   record(parameters.json, { bench: 'owners', parameters, runs });
 }

@@ -1,6 +1,6 @@
 // Real processes over TCP, as operators have them: killed, stopped, flooded, and left without seeds.
 
-import { isReached, printFigures, type Run } from '../lib/figures.js';
+import { printFigures, type Run } from '../lib/figures.js';
 import { choices, file, type Given, integer, seed } from '../lib/parameters.js';
 import { record } from '../lib/results.js';
 import { announces } from './announces.js';
@@ -32,7 +32,5 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
     results[name] = await runs[name](parameters);
   }
   printFigures(results);
-  const figures = Object.values(results).flatMap((result) => result.figures);
-  if (!figures.every(isReached)) process.exitCode = 1;
   record(parameters.json, { bench: 'processes', parameters, results });
 }

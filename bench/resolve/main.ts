@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { Agent } from 'undici';
 import type { Resolver } from '../../src/resolve/index.js';
 import { AgentClient, resolver, startAgent, tcp } from '../lib/disgover.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import { choices, file, type Given, integer } from '../lib/parameters.js';
 import { digits, printTable } from '../lib/report.js';
 import { record } from '../lib/results.js';

@@ -13,7 +13,7 @@ import { startTraefik, type Traefik } from '../../test/support/consul-programs.j
 import { freePort } from '../../test/support/free-port.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { AgentProcess } from '../agent/agent-process.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import { choices, file, type Given, integer } from '../lib/parameters.js';
 import { record } from '../lib/results.js';
 

@@ -1,6 +1,6 @@
 // `disgover/actors` and waiting claims in real processes: deploys and faults behind nginx, overload, and forwarding.
 
-import { isReached, printFigures, type Run } from '../lib/figures.js';
+import { printFigures, type Run } from '../lib/figures.js';
 import { enterNamespace } from '../lib/namespace.js';
 import { record } from '../lib/results.js';
 import { differential } from './differential.js';
@@ -22,6 +22,5 @@ export async function run(parameters: Parameters): Promise<void> {
   const runs: Record<string, Run> = {};
   for (const name of parameters.parts) runs[name] = { figures: await parts[name](parameters) };
   printFigures(runs);
-  if (!Object.values(runs).every(({ figures }) => figures.every(isReached))) process.exitCode = 1;
   record(parameters.json, { bench: 'rooms', parameters, runs });
 }

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type KillFigures, killWhileWriting } from '../agent/kills.js';
-import { gate } from '../lib/gates.js';
+import { gate } from '../lib/figures.js';
 import { choices, file, type Given, integer, seed, text } from '../lib/parameters.js';
 import { chooser } from '../lib/random.js';
 import { mainOf, type Packages, packagesOf } from '../lib/released.js';
