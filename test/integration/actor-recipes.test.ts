@@ -21,20 +21,28 @@ import { until } from '../support/until.js';
 
 describe('the recipes for actors', () => {
   let stored: Map<string, unknown>;
+  let failingSaves: number;
   let site: ActorSite | undefined;
   const database = {
     load: (name: string) => sleep(1).then(() => stored.get(name)),
-    save: (name: string, value: unknown) => sleep(1).then(() => stored.set(name, value)),
+    async save(name: string, value: unknown) {
+      await sleep(1);
+      if (failingSaves-- > 0) throw new Error('the database is down');
+      stored.set(name, value);
+    },
   };
   const textAt = (url: string) => fetch(url).then((response) => response.text());
 
   beforeEach(() => {
     stored = new Map();
+    failingSaves = 0;
   });
   afterEach(() => site?.close());
 
   async function start(recipe: string, result: string): Promise<ActorSite> {
-    site = new ActorSite((place) => runRecipe(recipe, { ...place, ...database }, result));
+    site = new ActorSite((place) =>
+      runRecipe(recipe, { ...place, ...database, console: { error() {} } }, result),
+    );
     return site.add(3);
   }
 
@@ -77,7 +85,7 @@ describe('the recipes for actors', () => {
     expect(site.serving.reduce((sum, { rooms }) => sum + rooms.counters.active, 0)).to.be.at.most(256);
   });
 
-  it('keep every edit of a Yjs document through a deploy', async () => {
+  it('keep every edit of a Yjs document through a deploy, a malformed frame and failed saves', async () => {
     const site = await start('actors-hocuspocus', 'documents');
     /** It connects wherever a load balancer would send it. */
     class Balanced extends WebSocket {
@@ -102,6 +110,13 @@ describe('the recipes for actors', () => {
               sleep(20).then(() => text.insert(0, String(edits++ % 10))),
         ),
       );
+      await until(() => editors.every(({ text }) => text.length === edits));
+      const faulty = new Balanced();
+      await once(faulty, 'open');
+      faulty.send(Buffer.of(0xff), { binary: false });
+      await once(faulty, 'close');
+      failingSaves = 2;
+      editors[0]?.text.insert(0, String(edits++ % 10));
       await until(() => editors.every(({ text }) => text.length === edits));
       await Promise.all(site.serving.map(({ rooms }) => rooms.drain()));
       const saved = new Doc();
