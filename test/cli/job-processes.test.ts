@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { expect } from 'chai';
 import { JobProcesses } from '../../src/cli/job/job-processes.js';
-import { listByPs, processesWith } from '../../src/cli/job/process-table.js';
+import { listByPs } from '../../src/cli/job/process-table.js';
 import { skip } from '../support/needs.js';
 
 const IDLE = 'console.log(process.pid); setTimeout(() => {}, 600_000)';
@@ -22,19 +22,4 @@ describe('the processes of a job, as ps lists them on systems without /proc', ()
     await Promise.all([once(leader, 'close'), processes.kill()]);
     expect(processes.signal(0)).to.equal(false);
   });
-});
-
-describe('the processes with a variable', () => {
-  for (const source of ['/proc', '/bin/ps'])
-    it(`are found through ${source}`, async function () {
-      if (!existsSync(source)) skip(this, `no ${source}`);
-      const job = spawn(process.execPath, ['-e', IDLE], { env: { MARK: `of-${process.pid}.` } });
-      try {
-        await once(job.stdout, 'data');
-        expect(processesWith(`MARK=of-${process.pid}.`, source === '/proc')).to.deep.equal([job.pid]);
-      } finally {
-        job.kill('SIGKILL');
-        await once(job, 'close');
-      }
-    });
 });

@@ -65,8 +65,19 @@ describe('disgover claim', () => {
   it('takes the command along when it is killed just as it starts the command', async () => {
     for (let i = 0; i < 5; i++) {
       target[0] = `job-${i}`;
-      expect(await start('kill -9 $PPID; exec sleep 600').ended).to.include({ code: null });
+      const owner = start('echo started; exec sleep 600');
+      await owner.line(/started/);
+      owner.signal('SIGKILL');
+      expect(await owner.ended).to.include({ code: null });
     }
+  });
+
+  it('stops the command, and releases the name, if the guard is killed', async () => {
+    const owner = start('trap "kill -9 $PPID" USR2; echo started; sleep 600 & wait; exec sleep 600');
+    await owner.line(/started/);
+    owner.signal('SIGUSR2');
+    expect((await owner.ended).stderr).to.match(/^INTERNAL: .*job-guard/m);
+    expect(await tryOnce()).to.include({ code: 0 });
   });
 
   // Each step holds stdout, so `ended` resolves only when it is gone.

@@ -1,19 +1,54 @@
-// A process that kills a job when `disgover claim` is killed.
+// A process that starts a job, and kills it when `disgover claim` is killed.
 //
-// No handler runs at SIGKILL, but the system closes the pipes of a killed process. So the guard reads the id of the job's
-// program from a pipe, then the processes that `claim` has seen, and kills the job when that pipe closes.
-//
-// `claim` may be killed after it has started the program, and before it has written the id. The guard then finds the job
-// by a variable in its environment, whose value is the guard's argument.
+// No handler runs at SIGKILL, but the system closes the channel of a killed process, and the guard notices that. The
+// guard starts the program itself, so that there is no moment when the job runs and the guard does not know its id.
 
-import { text } from 'node:stream/consumers';
-import { JOB_VARIABLE, JobProcesses } from './job-processes.js';
-import { processesWith } from './process-table.js';
+import { asDisgoverError, detailOf, type FaultCode } from '../../base/errors.js';
+import { JobProcesses } from './job-processes.js';
+import { type Invocation, runProgram } from './program.js';
+
+/** First the program, and then each process of the job that `claim` has seen. */
+export type ToGuard = Invocation | { readonly found: string };
+
+export type FromGuard =
+  | { readonly isReady: true }
+  | { readonly pid: number }
+  | { readonly exitCode: number }
+  | { readonly fault: FaultCode; readonly detail: string };
 
 // `killall node` and `pkill disgover` must spare the guard.
 process.title = 'job-guard';
 for (const name of ['SIGHUP', 'SIGINT', 'SIGTERM', 'SIGUSR1']) process.on(name, () => {});
-process.stdout.on('error', () => {}).write('ready\n');
-const [leader, ...found] = (await text(process.stdin)).split('\n');
-const leaders = leader ? [Number(leader)] : processesWith(`${JOB_VARIABLE}=${process.argv[2]}`);
-await Promise.all(leaders.map((pid) => new JobProcesses(pid, { found }).kill()));
+
+// The callback takes the error if `claim` is gone.
+const report = (message: FromGuard) => process.send?.(message, () => {});
+const found: string[] = [];
+let leader: Promise<number | undefined> | undefined;
+
+/** Resolves to the program's id, or to `undefined` if it cannot be started. */
+function start(invocation: Invocation): Promise<number | undefined> {
+  return new Promise((resolve) => {
+    runProgram(invocation, (pid) => {
+      resolve(pid);
+      report({ pid });
+    }).then(
+      (exitCode) => report({ exitCode }),
+      (thrown) => {
+        const error = asDisgoverError(thrown);
+        resolve(undefined);
+        report({ fault: error.fault, detail: detailOf(error) });
+      },
+    );
+  });
+}
+
+process.on('message', (message: ToGuard) => {
+  if ('found' in message) found.push(message.found);
+  else leader = start(message);
+});
+process.once('disconnect', async () => {
+  const pid = await leader;
+  if (pid !== undefined) await new JobProcesses(pid, { found }).kill();
+  process.exit();
+});
+report({ isReady: true });

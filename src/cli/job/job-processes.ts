@@ -7,9 +7,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { listProcesses, type ProcessEntry } from './process-table.js';
 
-/** Marks the processes of a job for its guard. An agent would take a name with `DISGOVER_` for a setting. */
-export const JOB_VARIABLE = 'JOB_GUARD_ID';
-
 /** Only a parent is told when a process exits, so the others are polled. */
 const POLL_MS = 20;
 /** A process in a system call that hangs, or one of another user, outlasts SIGKILL. */

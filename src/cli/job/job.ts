@@ -1,38 +1,37 @@
 // A program and all that it starts. None of it outlives this process.
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import { JOB_VARIABLE, JobProcesses } from './job-processes.js';
-import { notStarted, runProgram } from './program.js';
+import { DisgoverError } from '../../base/errors.js';
+import type { FromGuard, ToGuard } from './guard-worker.js';
+import { JobProcesses } from './job-processes.js';
+import { type Invocation, notStarted } from './program.js';
+
+const GUARD_GONE = 'the process job-guard was killed, so the command cannot go on';
 
 export class Job {
   readonly #guard: ChildProcess;
-  readonly #id: string;
   /** Absent unless the job is running. The system may reuse its ids afterwards. */
   #processes: JobProcesses | undefined;
   /** What was asked for while the program was being started. Bounded by the signals of that moment. */
   #deferred: (() => void)[] | undefined = [];
   #hasGotSigterm = false;
 
-  private constructor(guard: ChildProcess, id: string) {
+  private constructor(guard: ChildProcess) {
     this.#guard = guard;
-    this.#id = id;
   }
 
   /** Resolves when the guard is ready. Call `close` in the end. @throws DisgoverError `ERR_FILE_UNREADABLE`. */
   static prepare(): Promise<Job> {
     // The guard has a session of its own, so a signal to our group spares it. The options of Node.js are meant for the job.
     const script = fileURLToPath(new URL('./guard-worker.js', import.meta.url));
-    const id = randomUUID();
-    const guard = spawn(process.execPath, [...process.execArgv, script, id], {
+    const guard = spawn(process.execPath, [...process.execArgv, script], {
       detached: true,
-      stdio: ['pipe', 'pipe', 'ignore'],
+      stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
       env: { ...process.env, NODE_OPTIONS: undefined },
     });
     return new Promise((resolve, reject) => {
-      guard.stdout?.once('data', () => resolve(new Job(guard, id)));
-      guard.stdin?.on('error', () => {});
+      guard.once('message', () => resolve(new Job(guard)));
       guard.once('error', ({ code }: NodeJS.ErrnoException) => reject(notStarted(script, code)));
       guard.once('exit', (code, signal) => reject(notStarted(script, signal ?? `exit code ${code}`)));
     });
@@ -40,20 +39,39 @@ export class Job {
 
   /**
    * Runs the program, and then stops the processes that it has left, within `leftoverMs`. Resolves to the program's
-   * exit code. @throws as `runProgram`.
+   * exit code. @throws as `runProgram`; DisgoverError `ERR_INTERNAL` if the guard is killed.
    */
   async run(program: string, args: readonly string[], leftoverMs: number): Promise<number> {
-    const env = { ...process.env, [JOB_VARIABLE]: this.#id };
-    const exitCode = await runProgram({ program, args, env }, (pid) => {
-      const tellGuard = (line: string) => this.#guard.stdin?.write(`${line}\n`);
-      tellGuard(String(pid));
-      this.#processes = new JobProcesses(pid, { onFound: tellGuard });
-      const deferred = this.#deferred ?? [];
-      this.#deferred = undefined;
-      for (const call of deferred) call();
+    try {
+      return await this.#runInGuard({ program, args, env: process.env });
+    } finally {
+      await this.stop(leftoverMs);
+    }
+  }
+
+  #runInGuard(invocation: Invocation): Promise<number> {
+    return new Promise((resolve, reject) => {
+      const onGuardGone = () => reject(new DisgoverError('INTERNAL', GUARD_GONE));
+      if (!this.#guard.connected) return onGuardGone();
+      this.#guard.once('disconnect', onGuardGone).on('message', (message: FromGuard) => {
+        if ('pid' in message) this.#onStart(message.pid);
+        else if ('exitCode' in message) resolve(message.exitCode);
+        else if ('fault' in message) reject(new DisgoverError(message.fault, message.detail));
+      });
+      this.#tellGuard(invocation);
     });
-    await this.stop(leftoverMs);
-    return exitCode;
+  }
+
+  #onStart(pid: number): void {
+    this.#processes = new JobProcesses(pid, { onFound: (found) => this.#tellGuard({ found }) });
+    const deferred = this.#deferred ?? [];
+    this.#deferred = undefined;
+    for (const call of deferred) call();
+  }
+
+  #tellGuard(message: ToGuard): void {
+    // The callback takes the error if the guard is gone.
+    this.#guard.send(message, () => {});
   }
 
   signal(signal: NodeJS.Signals): void {

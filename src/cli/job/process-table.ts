@@ -58,13 +58,13 @@ function listInProc(): ProcessEntry[] {
   });
 }
 
-function ps(...args: string[]): string {
-  return execFileSync('/bin/ps', args, { encoding: 'latin1', env: {}, maxBuffer: 2 ** 26 });
-}
-
 export function listByPs(): ProcessEntry[] {
   const columns = ['pid', 'ppid', 'pgid', 'stat', 'lstart'].flatMap((name) => ['-o', `${name}=`]);
-  const text = ps('-A', ...columns);
+  const text = execFileSync('/bin/ps', ['-A', ...columns], {
+    encoding: 'latin1',
+    env: {},
+    maxBuffer: 2 ** 26,
+  });
   return Array.from(
     text.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S+) +(.*)$/gm),
     ([, pid, parent, group, state, startedAt = '']) => ({
@@ -72,26 +72,6 @@ export function listByPs(): ProcessEntry[] {
       ...{ startedAt, isZombie: state?.startsWith('Z') === true },
     }),
   );
-}
-
-/** The ids of the processes that were started with `variable`, as `NAME=VALUE`. Empty if the system does not tell. */
-export function processesWith(variable: string, hasProc = process.platform === 'linux'): number[] {
-  if (hasProc)
-    return listProcesses().flatMap(({ pid }) => (environmentOf(pid).includes(variable) ? pid : []));
-  try {
-    const lines = ps('axeww', '-o', 'pid=', '-o', 'command=').split('\n');
-    return lines.filter((line) => line.includes(variable)).map((line) => Number.parseInt(line, 10));
-  } catch {
-    return [];
-  }
-}
-
-function environmentOf(pid: number): string[] {
-  try {
-    return readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');
-  } catch {
-    return [];
-  }
 }
 
 /** On Linux: the number of the signal that has killed a zombie, or 0 if none has. `undefined` while the process runs. */

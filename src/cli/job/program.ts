@@ -11,7 +11,7 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import { exitCodes } from '../output/exit-codes.js';
 import { fatalSignalOf } from './process-table.js';
 
-interface Invocation {
+export interface Invocation {
   readonly program: string;
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
