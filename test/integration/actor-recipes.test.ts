@@ -1,8 +1,9 @@
-// The code blocks of docs/GUIDE-ACTORS.md. That of Socket.IO runs in `actor-frameworks.test.ts`.
+// The code blocks of docs/GUIDE-ACTORS.md. That of Socket.IO also runs in `actor-frameworks.test.ts`.
 
 import { spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -83,6 +84,15 @@ describe('the recipes for actors', () => {
     for (const expected of ['1', '2'])
       for (let i = 0; i < 400; i++) expect(await textAt(`${site.url}/${i}`)).to.equal(expected);
     expect(site.serving.reduce((sum, { rooms }) => sum + rooms.counters.active, 0)).to.be.at.most(256);
+  });
+
+  it('survive a Socket.IO request whose path changes when it is normalized', async () => {
+    const { port } = new URL((await start('actors-socket-io', 'rooms')).url);
+    const [response] = await once(
+      get({ host: '127.0.0.1', port, path: '/socket.io/../?EIO=4&transport=polling' }),
+      'response',
+    );
+    expect(response.resume().statusCode).to.equal(400);
   });
 
   it('keep every edit of a Yjs document through a deploy, a malformed frame and failed saves', async () => {

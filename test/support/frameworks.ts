@@ -177,10 +177,6 @@ async function withSocketIo(hosts: number): Promise<Outcome> {
       '{ rooms, io }',
     );
     const { engine } = host.io;
-    // Socket.IO would wait 30 s for the next poll of a client that has moved on, and keep the process alive.
-    engine.prependListener('connection', ({ transport }) =>
-      Object.assign(transport, { closeTimeout: 1_000 }),
-    );
     engines.push(engine);
     return host.rooms;
   };
