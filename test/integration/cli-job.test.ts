@@ -76,7 +76,7 @@ describe('disgover claim', () => {
     const owner = start('trap "kill -9 $PPID" USR2; echo started; sleep 600 & wait; exec sleep 600');
     await owner.line(/started/);
     owner.signal('SIGUSR2');
-    expect((await owner.ended).stderr).to.match(/^INTERNAL: .*job-guard/m);
+    expect((await owner.ended).stderr).to.match(/^CLOSED: .*job-guard/m);
     expect(await tryOnce()).to.include({ code: 0 });
   });
 

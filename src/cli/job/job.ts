@@ -7,7 +7,7 @@ import type { FromGuard, ToGuard } from './guard-worker.js';
 import { JobProcesses } from './job-processes.js';
 import { type Invocation, notStarted } from './program.js';
 
-const GUARD_GONE = 'the process job-guard was killed, so the command cannot go on';
+const GUARD_GONE = 'the process job-guard was killed, so the command is stopped';
 
 export class Job {
   readonly #guard: ChildProcess;
@@ -39,7 +39,7 @@ export class Job {
 
   /**
    * Runs the program, and then stops the processes that it has left, within `leftoverMs`. Resolves to the program's
-   * exit code. @throws as `runProgram`; DisgoverError `ERR_INTERNAL` if the guard is killed.
+   * exit code. @throws as `runProgram`; DisgoverError `ERR_CLOSED` if the guard is killed.
    */
   async run(program: string, args: readonly string[], leftoverMs: number): Promise<number> {
     try {
@@ -51,7 +51,7 @@ export class Job {
 
   #runInGuard(invocation: Invocation): Promise<number> {
     return new Promise((resolve, reject) => {
-      const onGuardGone = () => reject(new DisgoverError('INTERNAL', GUARD_GONE));
+      const onGuardGone = () => reject(new DisgoverError('CLOSED', GUARD_GONE));
       if (!this.#guard.connected) return onGuardGone();
       this.#guard.once('disconnect', onGuardGone).on('message', (message: FromGuard) => {
         if ('pid' in message) this.#onStart(message.pid);
