@@ -2,6 +2,7 @@
 //
 // No handler runs at SIGKILL, but the system closes the channel of a killed process, and the guard notices that. The
 // guard starts the program itself, so that there is no moment when the job runs and the guard does not know its id.
+// `claim` learns the id a moment later. If the guard is killed in that moment, nothing stops the job.
 
 import { asDisgoverError, detailOf, type FaultCode } from '../../base/errors.js';
 import { JobProcesses } from './job-processes.js';
