@@ -20,6 +20,8 @@ export const flags = {
   only: integers(0, 1_000, 'run only the steps with these numbers', []),
   shrink: integer(0, 1_000, 'wrong histories that are shrunk and told; with --plain, one of each kind', 3),
   trace: flag('print each step, and between them the logs, and the checks or the control state'),
+  save: file('where the history of --seed is saved; only this history runs'),
+  replay: text('a file of --save, which runs instead of random histories'),
   json: file('where the figures are written'),
 };
 

@@ -9,11 +9,13 @@ import { UsageError } from '../lib/usage-error.js';
 import type { Parameters } from './flags.js';
 import { runMixed } from './mixed.js';
 import { checkFigures, runPlain } from './plain.js';
+import { runSaved } from './saved.js';
 
 export { flags } from './flags.js';
 
 export async function run(given: Parameters): Promise<void> {
   const parameters = { ...given, seed: given.from ?? given.seed };
+  if (parameters.save !== undefined || parameters.replay !== undefined) return runSaved(parameters);
   if (parameters.released !== undefined) {
     if (!parameters.plain) throw new UsageError('--released: only with --plain');
     return runMixed(parameters, parameters.released);

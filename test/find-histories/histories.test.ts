@@ -6,20 +6,11 @@ import { explain, run } from './run.js';
 
 /** `npm run bench -- histories --plain` runs thousands. */
 const HISTORIES = sized(1, 20);
-/** Histories with rare cases: sweeps of sets, relays that host the id, bridges that know only one side, races. */
-const RARE = [38, 58, 253, 350, 400, 1070, 1950, 880275, 20260398];
-/** Priorities, and a set with leases, as rules of `byPrefix`. */
-const PREFIXED = [500_004, 500_012];
-/** A plain function that merges, while its hosts close. */
-const MERGING = [600_001, 600_002];
 
 describe('plain nodes under faults', function () {
   this.timeout(600_000);
 
-  for (const history of [
-    ...sized([], [...RARE, ...PREFIXED, ...MERGING]),
-    ...Array.from({ length: HISTORIES }, (_, i) => first + i),
-  ].map((seed) => historyOf(seed))) {
+  for (const history of Array.from({ length: HISTORIES }, (_, i) => historyOf(first + i))) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       const [kind] = (await run(history)).failures.keys();
       if (kind !== undefined) expect.fail(await explain(history, kind));

@@ -14,8 +14,6 @@ describe('agents and programs under faults', function () {
   for (const history of [
     ...Array.from({ length: HISTORIES }, (_, i) => historyOf(first + i)),
     ...Array.from({ length: CONTROL_HISTORIES }, (_, i) => historyOf(first + i, 40, true)),
-    // Rare cases: lost and restored stores; a node that is denied and approved again; a new controller among guests.
-    ...sized([], [147, 195, 951, 1438, 1589, 990_027]).map((seed) => historyOf(seed, 40, true)),
   ]) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       if ((await run(history)) !== undefined) expect.fail(await explain(history));

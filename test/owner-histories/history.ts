@@ -21,17 +21,17 @@ const changes = {
   split: 2,
 };
 
-/** These are drawn apart, so that they leave the other steps of a seed as they are. */
-const laterChanges = { 'broken link': 3, sleep: 2, 'slow node': 2, 'quick turns': 2 };
+/** Faults in which the nodes see different things. Most need a quiet group, so a history has one, first or last. */
+const unevenFaults = { 'broken link': 3, sleep: 2, 'slow node': 2, 'quick turns': 2 };
 
 export type Operation = keyof typeof operations;
 export type Change = keyof typeof changes;
-export type LaterChange = keyof typeof laterChanges;
+export type UnevenFault = keyof typeof unevenFaults;
 
 export interface Step {
   /** The position in the whole history. */
   readonly index: number;
-  readonly kind: Operation | Change | LaterChange;
+  readonly kind: Operation | Change | UnevenFault;
   /** Seeds the choices of the step: hosts, names, options. */
   readonly seed: number;
   /** The time until the next step. Meanwhile hosts find and claim names. */
@@ -74,42 +74,27 @@ function roundOf(choose: Choose): Pick<Step, 'kind' | 'waitMs'>[] {
 }
 
 export function historyOf(seed: number): History {
-  const history = basicHistoryOf(seed);
-  const choose = chooser(seed + 0.5e9);
-  const index = 500;
-  const step = {
-    index,
-    kind: choose(weighted(laterChanges)),
-    seed: 1_000 * seed + index,
-    waitMs: choose([20_000, 70_000]),
-  };
-  const { nodes, hasDialOnly, mayBeAlone, hasLeases } = history;
-  return {
-    ...history,
-    hasLeases: hasLeases || step.kind === 'broken link' || step.kind === 'sleep',
-    steps: history.steps.toSpliced(choose([0, 0, history.steps.length]), 0, step),
-    // With the default of k replicas, ballots count their votes by another rule.
-    ...(choose([false, false, false, true]) && { replicas: K }),
-    startsTogether: choose([false, true]) && nodes <= K && !hasDialOnly && !mayBeAlone,
-  };
-}
-
-export function basicHistoryOf(seed: number): History {
   const choose = chooser(seed);
   const arbiter = choose(weighted({ 'vector-clock': 6, 'last-write-wins': 1, signed: 1 }));
   // Signatures make a large group slow.
   const nodes = choose(arbiter === 'signed' ? [5, 8, 12, 22] : [2, 2, 5, 12, 22, 22, 24, 26]);
+  const hasDialOnly = choose([false, false, false, true]) && nodes > 5;
+  const mayBeAlone = nodes <= 5;
+  const rounds = Array.from({ length: CHANGES }, () => roundOf(choose)).flat();
+  const uneven = { kind: choose(weighted(unevenFaults)), waitMs: choose([20_000, 70_000]) };
   return {
     seed,
     nodes,
-    replicas: choose([3, 3, 3, 5, 5]),
+    // With the default of k replicas, ballots count their votes by another rule.
+    replicas: choose([3, 3, 3, 3, 5, 5, K, K]),
     arbiter,
     hasSkew: choose([false, true]) && arbiter !== 'vector-clock',
-    hasDialOnly: choose([false, false, false, true]) && nodes > 5,
-    hasLeases: choose([false, false, true]),
-    mayBeAlone: nodes <= 5,
-    steps: Array.from({ length: CHANGES }, () => roundOf(choose))
-      .flat()
+    hasDialOnly,
+    hasLeases: choose([false, false, true]) || uneven.kind === 'broken link' || uneven.kind === 'sleep',
+    mayBeAlone,
+    startsTogether: choose([false, true]) && nodes <= K && !hasDialOnly && !mayBeAlone,
+    steps: rounds
+      .toSpliced(choose([0, 0, rounds.length]), 0, uneven)
       .map((step, index) => ({ index, ...step, seed: 1_000 * seed + index })),
   };
 }

@@ -7,17 +7,17 @@ import type { Print } from '../histories/scene.js';
 import { changes } from './changes.js';
 import { isRunning } from './facts.js';
 import { type History, type Step, titleOf } from './history.js';
-import { laterChanges, startTogether } from './later-changes.js';
 import { SETTLE_MS } from './model.js';
 import { type Action, load, operations, useLateNames } from './operations.js';
 import { type Machine, Scene } from './scene.js';
+import { startTogether, unevenFaults } from './uneven-faults.js';
 
 /** How often each running owner is asked whether it should have stopped. */
 const WATCH_MS = 500;
 /** No claim or find takes longer. */
 const CALL_MS = 45_000;
 
-const actions: Record<Step['kind'], Action> = { ...operations, ...changes, ...laterChanges };
+const actions: Record<Step['kind'], Action> = { ...operations, ...changes, ...unevenFaults };
 
 function watchOwners(scene: Scene): void {
   for (const { claim, machine } of scene.actors) {

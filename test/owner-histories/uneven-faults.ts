@@ -4,7 +4,7 @@ import { localViewOf } from '../../src/base/local-view.js';
 import type { Choose } from '../histories/history.js';
 import { claim, passivate } from './calls.js';
 import { absenteesOf, beginAbsence, listenersOf, takeOver } from './changes.js';
-import { type LaterChange, names } from './history.js';
+import { names, type UnevenFault } from './history.js';
 import { type Action, claimAll, slotsOf, some } from './operations.js';
 import { type Machine, type Scene, urlOf } from './scene.js';
 
@@ -81,7 +81,7 @@ async function claimBesideSlowNode(scene: Scene, hosts: readonly Machine[]): Pro
   }
 }
 
-export const laterChanges: Record<LaterChange, Action> = {
+export const unevenFaults: Record<UnevenFault, Action> = {
   /** An owner loses its links to just so many nodes that a minority is half of the rest. Then that minority is cut off. */
   'broken link'(scene, choose) {
     const { runtime, network } = scene;
