@@ -4,7 +4,7 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { Server as TlsServer } from 'node:tls';
 import { WebSocketServer } from 'ws';
-import { markNodeListener } from '../../src/io/sockets/node-upgrades.js';
+import { ServerEvents } from '../../src/io/sockets/server-events.js';
 import { checkPort, isWildcard, quote, type TransportInfo, unmapped } from '../../src/plugin.js';
 import { closed } from '../sockets/open-sockets.js';
 import { refuseOption } from '../sockets/option-checks.js';
@@ -56,8 +56,7 @@ export class WsListener {
    * @throws DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`, `ERR_BAD_OPTION`, `ERR_CLOSED`.
    */
   async listen(): Promise<TransportInfo> {
-    markNodeListener(this.#onUpgrade, this.#options.path);
-    this.#server.on('upgrade', this.#onUpgrade);
+    ServerEvents.of(this.#server).reserve(this.#options.path, this.#onUpgrade);
     this.#binding = this.#own?.bind(this.#options) ?? this.#sharedListens;
     await this.#binding;
     if (this.#isClosed) throw closed();
@@ -81,7 +80,7 @@ export class WsListener {
   /** Stops accepting, and closes the transport's own server. It does not close the links. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#server.off('upgrade', this.#onUpgrade);
+    ServerEvents.of(this.#server).release(this.#onUpgrade);
     // Wait for the bind: a server that is closed earlier would still bind its port.
     await this.#binding?.catch(() => undefined);
     await this.#own?.close();
@@ -89,9 +88,6 @@ export class WsListener {
 
   readonly #onUpgrade = (request: IncomingMessage, socket: Socket, head: Buffer): void => {
     const { path, origins, advertise } = this.#options;
-    // On a shared server, leave other paths to the other `upgrade` listeners, if there are any.
-    const isOurs = this.#own !== undefined || this.#server.listenerCount('upgrade') === 1;
-    if (request.url !== path && !isOurs) return;
     socket.on('error', () => undefined);
     const refusal = judgeUpgrade(request, {
       path,

@@ -1,7 +1,5 @@
-// Takes the requests and upgrades of a server before any of its listeners.
-//
-// Wrapping the listener for requests would not do. Socket.IO and others replace the listeners with their own, and would
-// then run at whichever host the client has reached. So the server's `emit` is replaced, once for all kinds of actor.
+// Takes the requests and upgrades of a server before any of its listeners, which would otherwise run at whichever host
+// the client has reached. All kinds of actor on a server share one interceptor.
 
 import {
   type IncomingMessage,
@@ -15,7 +13,7 @@ import {
 import type { Duplex } from 'node:stream';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, shown } from '../../base/errors.js';
-import { nodeListenerOf } from '../../io/sockets/node-upgrades.js';
+import { type Emit, ServerEvents } from '../../io/sockets/server-events.js';
 import { badOption, type Settings } from '../options.js';
 import type { Reports } from '../reports.js';
 import type { Destination } from '../types.js';
@@ -61,7 +59,7 @@ export function attach(server: Server, attachment: Attachment): () => void {
   if (typeof nameOf !== 'function') throw badOption('nameOf', 'a function', nameOf);
   if (settings.url === undefined)
     throw new DisgoverError('BAD_OPTION', 'actors: attach needs the option url');
-  if (!attachmentsOf.has(server)) intercept(server);
+  if (!attachmentsOf.has(server)) ServerEvents.of(server).intercept((emit) => interceptorOf(server, emit));
   const keep = (isKept: (other: Attachment) => boolean) => attachmentsOf.get(server)?.filter(isKept) ?? [];
   // New actors take the place of drained ones with the same prefix.
   const others = keep((other) => !other.router.isLeaving || other.settings.prefix !== settings.prefix);
@@ -73,14 +71,11 @@ export function attach(server: Server, attachment: Attachment): () => void {
     );
 }
 
-function intercept(server: Server): void {
-  const emit = server.emit.bind(server) as (event: string, ...given: unknown[]) => boolean;
-  server.emit = (event: string, ...given: unknown[]) => {
+function interceptorOf(server: Server, emit: Emit): Emit {
+  return (event, ...given) => {
     const attachments = attachmentsOf.get(server) as Attachment[];
     if (!EVENTS.has(event) || attachments.length === 0) return emit(event, ...given);
     const [request, response, firstBytes] = given as [IncomingMessage, ServerResponse & Duplex, Uint8Array];
-    const nodeListener = event === 'upgrade' ? nodeListenerOf(server, request) : undefined;
-    if (nodeListener !== undefined) return nodeListener(...given) ?? true;
     // A listener may pass its request on to another event, as from `checkContinue` to `request`.
     if (seen.has(request)) return emit(event, ...given);
     if (event !== 'request') seen.add(request);

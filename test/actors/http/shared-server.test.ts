@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
+import { WebSocket, WebSocketServer } from 'ws';
 import { actors } from '../../../src/actors/index.js';
 import { Disgover } from '../../../src/index.js';
 import { ws } from '../../../transports/ws/index.js';
@@ -34,4 +35,44 @@ describe('actors on the server that their node shares', () => {
       await Promise.all([first.close(), second.close()]);
     }
   });
+});
+
+describe('a node on a server with other WebSockets', () => {
+  for (const order of [
+    ['node', 'sockets'],
+    ['sockets', 'node'],
+    ['node', 'attach', 'sockets'],
+    ['sockets', 'attach', 'node'],
+    ['node', 'sockets', 'attach', 'detach'],
+    ['attach', 'node', 'detach', 'sockets'],
+  ] as const)
+    it(`gets its own upgrades and no others, after: ${order.join(', ')}`, async () => {
+      const server = createServer();
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+      const peer = await Disgover.start({ transport: ws(), expect: 1 });
+      const rooms = actors(peer, { prefix: 'room/', url, activate: () => ({}) });
+      const seen = new Set<string | undefined>();
+      let node!: Disgover;
+      let detach = () => {};
+      const steps = {
+        node: async () => (node = await Disgover.start({ transport: ws({ server }) })),
+        sockets: () =>
+          new WebSocketServer({ server }).on('connection', (socket, request) => {
+            seen.add(request.url);
+            socket.close();
+          }),
+        attach: () => (detach = rooms.attach(server, (request) => void seen.add(request.url))),
+        detach: () => detach(),
+      };
+      for (const step of order) await steps[step]();
+      try {
+        expect(await peer.ping(node.contact)).to.include({ id: node.id });
+        await once(new WebSocket(`${url}/chat`), 'close');
+        expect([...seen]).to.deep.equal(['/chat']);
+      } finally {
+        await Promise.all([node.close(), peer.close()]);
+        server.close();
+      }
+    });
 });

@@ -212,6 +212,29 @@ describe('ws', () => {
       expect((await raw.ask(upgradeRequest(port, { path: '/other' }))).status).to.equal(404);
     });
 
+    it('answers 404 at other paths when several nodes share the server', async () => {
+      const { server, port } = await serve(createServer());
+      for (const path of ['/a', '/b']) await listen({ server, path });
+      const raw = await RawWebSocket.connect(port);
+      expect((await raw.ask(upgradeRequest(port, { path: '/other' }))).status).to.equal(404);
+    });
+
+    it('gives a path to the oldest open node, and to the application after the last', async () => {
+      const { server, port } = await serve(createServer());
+      const takers: string[] = [];
+      server.on('upgrade', (_, socket) => {
+        takers.push('application');
+        socket.end('HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n');
+      });
+      const nodes = { older: make({ server }), newer: make({ server }) };
+      for (const [name, node] of Object.entries(nodes)) await node.listen(() => takers.push(name));
+      for (const closing of [undefined, nodes.older, nodes.newer]) {
+        await closing?.close();
+        await (await RawWebSocket.connect(port)).ask(upgradeRequest(port));
+      }
+      expect(takers).to.deep.equal(['older', 'newer', 'application']);
+    });
+
     it('leaves the server as it was when it is closed', async () => {
       const { server } = await serve(createServer());
       const before = server.eventNames().map((name) => [name, server.listenerCount(name)]);

@@ -1,0 +1,70 @@
+// Takes events of an application's HTTP server before any of its listeners.
+//
+// A listener could not do that: it cannot hide an event from the other listeners, and Socket.IO and others replace
+// the listeners with their own. So the server's `emit` is replaced, once for the WebSocket transports and the actors.
+//
+// Invariant: an upgrade at a reserved path reaches one handler, and neither the interceptor nor a listener. That holds
+// in whatever order they are added and removed, because they share one `emit`.
+
+import type { IncomingMessage, Server } from 'node:http';
+import type { Socket } from 'node:net';
+
+export type Emit = (event: string, ...given: unknown[]) => boolean;
+type UpgradeHandler = (request: IncomingMessage, socket: Socket, head: Buffer) => void;
+
+const eventsOfServers = new WeakMap<Server, ServerEvents>();
+
+export class ServerEvents {
+  readonly #server: Server;
+  /** The path of each handler, oldest first. One for each node on the server. */
+  readonly #paths = new Map<UpgradeHandler, string>();
+  #emit: Emit;
+
+  static of(server: Server): ServerEvents {
+    const events = eventsOfServers.get(server) ?? new ServerEvents(server);
+    eventsOfServers.set(server, events);
+    return events;
+  }
+
+  /** The new `emit` stays for good, since the application may wrap it in turn. */
+  private constructor(server: Server) {
+    this.#server = server;
+    const own = Object.hasOwn(server, 'emit') ? server.emit : undefined;
+    // A tracing library may still replace the `emit` of the prototype.
+    this.#emit = (...given) => (own ?? Object.getPrototypeOf(server).emit).apply(server, given);
+    server.emit = (event: string, ...given: unknown[]) =>
+      (event === 'upgrade' && this.#takeUpgrade(...(given as Parameters<UpgradeHandler>))) ||
+      this.#emit(event, ...given);
+  }
+
+  /** Passes all events but the reserved upgrades to the function that `wrap` returns. `emit` runs the listeners. */
+  intercept(wrap: (emit: Emit) => Emit): void {
+    this.#emit = wrap(this.#emit);
+  }
+
+  /**
+   * Gives the handler all upgrades at the path, once no older handler has that path. If the application does not
+   * listen for upgrades, the oldest handler also gets those at other paths, which would otherwise stay open.
+   */
+  reserve(path: string, handler: UpgradeHandler): void {
+    // Node.js emits `upgrade` only if it has a listener. Ours comes first, while a `once` listener still counts.
+    if (this.#paths.size === 0) this.#server.prependListener('upgrade', this.#onOtherUpgrade);
+    this.#paths.set(handler, path);
+  }
+
+  release(handler: UpgradeHandler): void {
+    this.#paths.delete(handler);
+    if (this.#paths.size === 0) this.#server.off('upgrade', this.#onOtherUpgrade);
+  }
+
+  #takeUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): boolean {
+    const [handler] = [...this.#paths].find(([, path]) => path === request.url) ?? [];
+    handler?.(request, socket, head);
+    return handler !== undefined;
+  }
+
+  readonly #onOtherUpgrade: UpgradeHandler = (...upgrade) => {
+    const [oldest] = this.#paths.keys();
+    if (this.#server.listenerCount('upgrade') === 1) oldest?.(...upgrade);
+  };
+}
