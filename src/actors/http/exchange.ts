@@ -1,6 +1,6 @@
 // One attempt to send a request to a host, over a connection that is already open.
 
-import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
+import { type Agent, ClientRequest, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -52,7 +52,9 @@ export class Exchange implements Watched {
     this.#socket = socket;
     this.#message = message;
     const agent = { keepAlive: true, addRequest: (outgoing: ClientRequest) => outgoing.onSocket(socket) };
-    this.outgoing = request({
+    // OpenTelemetry and Datadog wrap `http.request`, and copy `headers` as if it were an object. That garbles a list,
+    // and only a list keeps the order and spelling of repeated headers.
+    this.outgoing = new ClientRequest({
       agent: agent as unknown as Agent,
       method,
       path,
