@@ -22,7 +22,9 @@ export function lines(): Transport {
     };
     const link = new MessageLink(`port ${socket.remotePort}`, carrier, () => links.delete(link));
     links.add(link);
-    createInterface(socket).on('line', (line) => link.receive(Buffer.from(line, 'base64')));
+    // The reader repeats the socket's errors, such as a reset. An error without a listener would end the process.
+    const reader = createInterface(socket).on('error', () => {});
+    reader.on('line', (line) => link.receive(Buffer.from(line, 'base64')));
     socket.on('close', () => link.lose('the other end has closed')).on('error', () => {});
     return link;
   }
