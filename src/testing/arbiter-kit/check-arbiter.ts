@@ -8,6 +8,7 @@ import { badOption, checkBoolean, checkFields, checkInteger } from '../check.js'
 import type { Fields } from './fields.js';
 import { lawsOfOrder } from './laws.js';
 import { type ArbiterReport, reportOf } from './report.js';
+import { dropsNewKeys } from './reshaping.js';
 import { brokenOf, type Found, type SearchOptions, search } from './search.js';
 import type { Subject } from './subject.js';
 import { subjectsOf } from './subjects.js';
@@ -109,6 +110,7 @@ function suggestWriteOnce(subject: Subject, found: Found, settings: SearchOption
   return [...paths]
     .filter((path) => isWrittenOnce(subject.givenSamples, path))
     .slice(0, MAX_SUGGESTIONS)
+    .sort((a, b) => Number(dropsNewKeys(subject, a)) - Number(dropsNewKeys(subject, b)))
     .find(
       (writeOnce) => brokenOf(search(subject, { ...settings, writeOnce })).length === 0 && !settings.isLate(),
     );

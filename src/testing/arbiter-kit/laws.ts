@@ -132,7 +132,7 @@ function lawOfOrder(
   };
 }
 
-const idempotent = lawOfOrder(
+export const idempotent = lawOfOrder(
   {
     name: 'idempotent',
     rule: 'A contact that arrives again changes nothing.',

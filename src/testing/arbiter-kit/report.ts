@@ -17,7 +17,7 @@ export interface ArbiterReport {
   /** The fields by which the arbiter orders versions, such as `vectorClock`. */
   readonly clocks: readonly string[];
   readonly broken: readonly Counterexample[];
-  /** Violations that need equal or missing clocks, or differences outside the set of `writeOnce`. */
+  /** Violations that need equal or missing clocks, or differences outside the set of `writeOnce`; merges that drop fields. */
   readonly notes: readonly Counterexample[];
   /** The whole report as readable text. */
   readonly text: string;
@@ -126,6 +126,7 @@ function noteOf(
   const clock = clocks.join(', ');
   const where =
     among === 'equal clocks' ? `Of two contacts with the same ${clock}` : `Where a contact has no ${clock}`;
+  if (among === 'reshaped') return 'A merge drops or changes fields, even if both contacts agree on them.';
   if (among === 'outside the set')
     return 'Outside the set, the outcome depends on the order or repetition of contacts.';
   if (first?.returned === second?.returned) return `${where}, the outcome depends on what else was heard.`;
@@ -139,6 +140,8 @@ const BY_CONTENT =
 
 function consequenceOf({ law, among }: Finding, clocks: readonly string[]): string {
   if (among === 'any') return law.consequence;
+  if (among === 'reshaped')
+    return 'Nodes do not merge a contact with itself, so it stays as registered until it meets another. After that, finds return only the fields that the merge keeps.';
   if (among === 'outside the set')
     return 'The sets converge, but nodes may disagree on other fields, such as the transport of a contact that several hosts register. gSet() decides these fields too.';
   const differ =

@@ -3,7 +3,17 @@
 import { SeededRandom } from '../seeded-random.js';
 import { areVersions, clocksOf, haveClocks, newer, versionsBy } from './clocks.js';
 import type { Fields } from './fields.js';
-import { associative, broken, type Law, lawOfParts, lawsOfOrder, lawsOfResults, type Step } from './laws.js';
+import {
+  associative,
+  broken,
+  idempotent,
+  type Law,
+  lawOfParts,
+  lawsOfOrder,
+  lawsOfResults,
+  type Step,
+} from './laws.js';
+import { keepsSampleData, settlesAfterOneMerge } from './reshaping.js';
 import { shrink } from './shrink.js';
 import { grownSets, spreadSets } from './sizes.js';
 import { NODES, type Subject } from './subject.js';
@@ -12,7 +22,7 @@ import { Variation } from './variation.js';
 import { setAt, withAgreeingSets, withSameRest } from './write-once.js';
 
 /** The contacts that a violation needs. All kinds but `any` are reported as notes. */
-export type Among = 'any' | 'equal clocks' | 'no clock' | 'outside the set';
+export type Among = 'any' | 'equal clocks' | 'no clock' | 'outside the set' | 'reshaped';
 
 export interface Finding {
   readonly law: Law;
@@ -74,7 +84,10 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
     'equal clocks': (contacts) => haveClocks(contacts, clocks),
     'no clock': (contacts) => !haveClocks(contacts, clocks),
     'outside the set': (contacts) => areVersions(contacts, clocks),
+    reshaped: () => true,
   };
+  const keepsData = keepsSampleData(subject, writeOnce);
+  let hasReshaped = false;
 
   function withClocks(contacts: readonly Fields[], among: Among): readonly Fields[] {
     if (among === 'no clock') return contacts;
@@ -124,7 +137,11 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
       if (contacts === undefined || (lawsOfOrder.includes(law) && !isMeant[among](contacts)))
         return undefined;
       const steps = broken(law, arbiter, contacts);
-      return steps && { contacts, steps };
+      if (steps === undefined) return undefined;
+      const isReshaped =
+        law === idempotent && keepsData && settlesAfterOneMerge(arbiter, contacts[0] as Text);
+      hasReshaped ||= isReshaped;
+      return isReshaped === (among === 'reshaped') ? { contacts, steps } : undefined;
     };
     for (const { given, contacts } of sets) {
       if (isLate()) return false;
@@ -168,6 +185,7 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
   if (findings.length === 0) lookAtSizes();
 
   const isKept = (law: Law) => !findings.some((finding) => finding.law === law && finding.among === 'any');
+  if (hasReshaped && findings.length === 0) look(idempotent, 'reshaped', versions);
   if (writeOnce !== undefined)
     lawsOfOrder.filter(isKept).some((law) => look(law, 'outside the set', versions));
   if (clocks.length > 0) {

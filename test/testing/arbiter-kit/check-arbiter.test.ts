@@ -219,6 +219,49 @@ describe('checkArbiter', () => {
     });
   });
 
+  describe('with a merge into a new `{ id, data }`', () => {
+    type Counts = Record<string, number>;
+    const countsOf = ({ data }: Contact): Counts =>
+      Object.fromEntries(
+        Object.entries<number>(Object(Object(data).workers)).filter(([, count]) => Number.isInteger(count)),
+      );
+    const mergeBy =
+      (merge: (a: Counts, b: Counts) => Counts): ArbiterFunction =>
+      (a, b) =>
+        a ? { id: a.id, data: { workers: merge(countsOf(a), countsOf(b)) } } : b;
+    const eachKeyBy = (join: (a: number, b: number) => number) =>
+      mergeBy((a, b) => {
+        const joined = Object.entries(b).map(([key, n]) => [
+          key,
+          Object.hasOwn(a, key) ? join(a[key] as number, n) : n,
+        ]);
+        return { ...a, ...Object.fromEntries(joined) };
+      });
+    const growOnly = mergeBy((a, b) => ({ ...a, ...b }));
+    const plain = { runs, samples: [{ name: 'pool', data: { workers: { ada: 1 } } }] };
+    const writtenOnce = { ...plain, writeOnce: 'data.workers' };
+
+    it('passes a set and a counter, with a note on the dropped fields', () => {
+      const reports = [checkArbiter(growOnly, writtenOnce), checkArbiter(eachKeyBy(Math.max), plain)];
+      for (const { ok, notes, text } of reports)
+        expect([ok, notes.map(({ law }) => law)], text).to.deep.equal([true, ['idempotent']]);
+    });
+
+    it('suggests writeOnce for the set', () => {
+      expect(checkArbiter(growOnly, plain).text).to.include('--write-once data.workers,');
+    });
+
+    for (const [fault, arbiter] of Object.entries({
+      'adds the counts': eachKeyBy((a, b) => a + b),
+      'adds only large counts': eachKeyBy((a, b) => (a > 1 && b > 1 ? a + b : Math.max(a, b))),
+      'loses the set': mergeBy(() => ({})),
+    }))
+      it(`catches one that ${fault}`, () => {
+        for (const options of [plain, writtenOnce])
+          expect(checkArbiter(arbiter, options).broken.map(({ law }) => law)).to.include('idempotent');
+      });
+  });
+
   it('refuses an invalid arbiter, and samples that could not be registered', () => {
     const refused: [unknown, object][] = [
       [undefined, {}],
