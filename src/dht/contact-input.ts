@@ -50,6 +50,39 @@ export function withId(contact: unknown): unknown {
   return Object.create(Object.prototype, { ...properties, ...descriptorsOf({ id: idOf(name) }) });
 }
 
+/** Whether the contact has an address without a `type`, such as `{ host, port }`. */
+export function lacksAddressType(contact: unknown): boolean {
+  const transport = ownValue(contact, 'transport');
+  if (!Array.isArray(transport)) return lacksType(transport);
+  return Object.keys(transport).some((index) => lacksType(ownValue(transport, index)));
+}
+
+/** Gives `type` to each address that has none. An invalid contact stays invalid, so that encoding reports it. */
+export function withAddressType(contact: unknown, type: string): unknown {
+  if (!lacksAddressType(contact)) return contact;
+  const typed = (address: unknown) =>
+    lacksType(address) ? withFields(address as object, { type }) : address;
+  const given = ownValue(contact, 'transport');
+  const transport = Array.isArray(given)
+    ? Object.keys(given).map((index) => typed(ownValue(given, index)))
+    : typed(given);
+  return withFields(contact as object, { transport });
+}
+
+function lacksType(address: unknown): boolean {
+  const isObject = typeof address === 'object' && address !== null && !Array.isArray(address);
+  return isObject && ownValue(address, 'type') === undefined;
+}
+
+function ownValue(value: unknown, key: string): unknown {
+  if (typeof value !== 'object' || value === null) return undefined;
+  return Object.getOwnPropertyDescriptor(value, key)?.value;
+}
+
+function withFields(object: object, fields: Fields): object {
+  return Object.create(Object.getPrototypeOf(object), { ...descriptorsOf(object), ...descriptorsOf(fields) });
+}
+
 /**
  * Copies plain data, because the application may change its object later. Returns `undefined` if the value is not
  * plain data. The caller must then copy it by encoding it, which costs far more (bench: `memory --loop`).

@@ -5,10 +5,11 @@ import { DisgoverError, Refusal } from '../../base/errors.js';
 import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../../base/id/contact-id.js';
 import { idOfName, looksLikeName } from '../../base/id/name.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isSameJson } from '../../base/wire/json.js';
-import { checkObject, descriptorsOf, givenId, withId } from '../contact-input.js';
+import { checkObject, descriptorsOf, givenId, lacksAddressType, withId } from '../contact-input.js';
 import type { Relays } from '../relay/relays.js';
+import { contains, differsOnlyInDefaults, isSame } from './contact-match.js';
 import type { RegistrarDeps } from './deps.js';
 
 const RANDOM_ID_BYTES = 20;
@@ -72,7 +73,41 @@ export class ContactBuilder {
   readWithdrawal(contact: unknown): EncodedContact {
     const input = checkObject(withId(contact));
     if (!Object.hasOwn(input, 'id')) throw new DisgoverError('BAD_CONTACT', 'id is missing');
-    return this.fill(this.#encode(descriptorsOf(input)).draft(), undefined);
+    // An address without a type cannot come from a node. `register` ignores it, so it tells no versions apart.
+    const ignored = lacksAddressType(input) ? descriptorsOf({ transport: undefined }) : {};
+    return this.#encode({ ...descriptorsOf(input), ...ignored });
+  }
+
+  /**
+   * The version that `unregister(input)` shows to the arbiter. The arbiter's defaults make a first version of a contact
+   * that has none. But a registration that follows an ended one has a later version, without ever being updated. So a
+   * contact that equals our registration, apart from what the node fills in, stands for it.
+   */
+  versionToEnd(input: EncodedContact): EncodedContact {
+    const { contacts } = this.#deps;
+    const filled = this.fill(input.draft(), undefined);
+    const registration = contacts.registrations.get(input.id);
+    if (registration === undefined || !contacts.hasNewerRegistration(filled)) return filled;
+    return this.#standsFor(input, filled, registration) ? registration : filled;
+  }
+
+  #standsFor(input: EncodedContact, filled: EncodedContact, registration: EncodedContact): boolean {
+    const { arbitration } = this.#deps;
+    // A contact to which we had nothing to add may be another host's. Otherwise we ignore its address, as `register` does.
+    if (input.equals(filled) && !haveSameAddresses(input, registration)) return false;
+    // Our registration of a set without leases also has the elements of our earlier calls.
+    const isAddition =
+      input.contact.data !== undefined &&
+      arbitration.isKnownToMerge(filled) &&
+      !arbitration.isLeasedSet(filled) &&
+      contains(registration.contact.data, filled.contact.data);
+    // `withId` has replaced the name with the id.
+    const ignored = { transport: null, name: null, ...(isAddition && { data: null }) };
+    return differsOnlyInDefaults(
+      { data: {}, ...input.contact, ...ignored },
+      { ...filled.contact, ...ignored },
+      { ...registration.contact, ...ignored },
+    );
   }
 
   /**
@@ -98,6 +133,47 @@ export class ContactBuilder {
     const withNewVersion = this.fill(this.#withoutArbiterFields(input, previousVersion), previousVersion);
     // An arbiter that does not increment versions may have filled in a lower one. Then keep the copied version.
     return this.#deps.arbitration.prefersStored(previousVersion, withNewVersion) ? asWritten : withNewVersion;
+  }
+
+  /**
+   * Gives an edited copy of `original` the version after `latest`. Returns `undefined` if the copy must keep its
+   * version: the application has set it, or the latest version is not our own. `nextOf` then applies.
+   */
+  nextOfCopy(original: Contact, input: EncodedContact, latest: EncodedContact): EncodedContact | undefined {
+    const { contacts, arbitration } = this.#deps;
+    const { id } = input;
+    const registration = contacts.registrations.get(id);
+    if (original.id !== id || registration === undefined || hasMetadataCopiedFrom(latest, input))
+      return undefined;
+    if (!haveSameAddresses(latest, registration) || contacts.hasNewerVersion(registration)) return undefined;
+    const unversioned = this.#withoutArbiterFields(input, latest);
+    const versionFields = Object.keys(input.contact).filter((name) => !Object.hasOwn(unversioned, name));
+    if (versionFields.length === 0 || !haveSameFields(versionFields, input, EncodedContact.from(original)))
+      return undefined;
+    const next = this.fill(unversioned, latest);
+    return arbitration.prefersStored(latest, next) ? undefined : next;
+  }
+
+  /** Warns if we have just registered `update`, but the arbiter has kept the content of our `previous` registration. */
+  warnIfDropped(update: EncodedContact, previous: EncodedContact): void {
+    if (!this.#isDropped(update, previous)) return;
+    const detail =
+      "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
+      'pass { id, data } without an old version, or unregister(id) first';
+    this.#deps.reports.warn(new DisgoverError('SUPERSEDED', detail));
+  }
+
+  #isDropped(update: EncodedContact, previous: EncodedContact): boolean {
+    const { contacts, arbitration } = this.#deps;
+    const result = contacts.registrations.get(update.id);
+    if (result === undefined || result.equals(update)) return false;
+    if (!arbitration.isKnownToMerge(update)) return result.equals(previous);
+    // A full set has its own warning.
+    if (contains(result.contact.data, update.contact.data) || arbitration.hasNoRoomFor(result, update))
+      return false;
+    const isOldVersion =
+      !haveSameFields(metadataNamesOf(update), update, result) && contacts.hasNewerRegistration(update);
+    return isOldVersion || haveSameFields(['data'], result, previous);
   }
 
   #withoutArbiterFields(input: EncodedContact, previousVersion: EncodedContact): Contact {
@@ -199,8 +275,12 @@ export class ContactBuilder {
 
 /** Whether `input` has fields besides its id and data, and all of them have the same values in `original`. */
 function hasMetadataCopiedFrom(original: EncodedContact, input: EncodedContact): boolean {
-  const metadataNames = Object.keys(input.contact).filter((name) => name !== 'id' && name !== 'data');
+  const metadataNames = metadataNamesOf(input);
   return metadataNames.length > 0 && haveSameFields(metadataNames, input, original);
+}
+
+function metadataNamesOf({ contact }: EncodedContact): string[] {
+  return Object.keys(contact).filter((name) => name !== 'id' && name !== 'data');
 }
 
 function haveSameFields(
@@ -208,5 +288,5 @@ function haveSameFields(
   { contact: a }: EncodedContact,
   { contact: b }: EncodedContact,
 ): boolean {
-  return fields.every((name) => isSameJson(a[name] ?? null, b[name] ?? null));
+  return fields.every((name) => isSame(a[name], b[name]));
 }

@@ -14,6 +14,7 @@ import type { StampOptions } from '../../contacts/contacts.js';
 import type { Caller } from '../announce-queue.js';
 import { Call, type CallDeps, type Outcome } from './call.js';
 import type { Overlap } from './overlaps.js';
+import { originalOf, rememberReturned } from './returned-contacts.js';
 import { UnregisterCall } from './unregister-call.js';
 
 export interface RegisterRequest extends Caller {
@@ -71,6 +72,8 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   readonly claimSettings: ClaimSettings | undefined;
   /** The application's contact. It is replaced by its encoded form on first use. */
   #input: unknown;
+  /** The result of an earlier call, if the application's contact is a copy of it. */
+  readonly #original: Contact | undefined;
   /** The state that all running calls for this id share. Set when this call begins. */
   protected overlap: Overlap | undefined;
   #sequenceNumber = 0;
@@ -88,6 +91,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     super(deps, signal);
     this.claimSettings = claimSettings;
     this.#input = contact;
+    this.#original = originalOf(contact);
     const hasDefaultLifetime = ttlMs === undefined || ttlMs === limits.registrationMs;
     this.lifetimeSeconds = hasDefaultLifetime ? undefined : Math.ceil(ttlMs / 1_000);
   }
@@ -230,13 +234,27 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
     const predecessor = this.#predecessor(id);
     // An update replaces only the data. The other fields are read now, since the call may have waited behind another.
     if (this.#isUpdateOfClaim) this.#input = { ...predecessor?.contact, data: this.input.contact.data };
-    const firstVersion = builder.nextOf(predecessor, this.input);
+    const firstVersion = this.#buildFirstVersion(predecessor);
     const isOverruledByLaterCall = overlap.lastCallApplied > this.#sequenceNumber;
     if (isOverruledByLaterCall) return this.#currentContact(firstVersion);
     this.#replacedVersion = contacts.registrations.get(id);
     overlap.lastCallApplied = this.#sequenceNumber;
-    if (this.#replacedVersion !== undefined) return this.#announce(firstVersion);
-    return this.publishNew(firstVersion, predecessor);
+    if (this.#replacedVersion === undefined) return this.publishNew(firstVersion, predecessor);
+    this.#announce(firstVersion);
+    // The update of a claim rejects instead, as does a call at a closed node.
+    if (this.claimSettings === undefined && this.deps.calls.closeError === undefined)
+      builder.warnIfDropped(firstVersion, this.#replacedVersion);
+    return undefined;
+  }
+
+  #buildFirstVersion(predecessor: EncodedContact | undefined): EncodedContact {
+    const { builder } = this.deps;
+    const update =
+      this.#original && predecessor && builder.nextOfCopy(this.#original, this.input, predecessor);
+    if (update === undefined) return builder.nextOf(predecessor, this.input);
+    // A retry, or a move to other relays, must not go back to the copied version.
+    this.#input = update.contact;
+    return update;
   }
 
   /** Announces the first version of a registration that this node did not have. */
@@ -284,6 +302,7 @@ export class RegisterCall extends Call<Contact> implements RegisterRequest {
   #currentContact(version: EncodedContact): Contact {
     const current = this.deps.contacts.registeredValue(version.id) ?? version;
     const { contact } = current;
+    rememberReturned(contact);
     current.forgetParsed(); // saves memory with many registrations (bench: `memory`)
     return contact;
   }

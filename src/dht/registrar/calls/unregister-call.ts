@@ -54,8 +54,10 @@ export class UnregisterCall extends Call<boolean> {
   protected firstStep(): boolean | undefined {
     const { contacts, builder, overlaps, signedNames } = this.deps;
     const idOrContact = this.#idOrContact;
-    if (idOrContact instanceof EncodedContact) return this.#withdraw(idOrContact, 'unlessOutdated');
-    if (!isIdAlone(idOrContact)) return this.#withdraw(builder.readWithdrawal(idOrContact), 'unlessOutdated');
+    if (!isIdAlone(idOrContact)) {
+      const input = idOrContact instanceof EncodedContact ? idOrContact : builder.readWithdrawal(idOrContact);
+      return this.#withdraw(builder.versionToEnd(input), 'unlessOutdated');
+    }
     const id = contactIdOf(idOrContact);
     const ourContact = contacts.registrations.get(id);
     if (ourContact !== undefined) return this.#withdraw(ourContact, 'always');
