@@ -114,8 +114,8 @@ export async function contacts(found: Contact<Service>): Promise<void> {
   const input: ContactInput = found;
   // @ts-expect-error: what is given may lack its id
   const back: Contact = input;
-  // @ts-expect-error: a transport says its type
-  await node.register({ id, transport: { host: '127.0.0.1', port: 6742 } });
+  // @ts-expect-error: a port is a number
+  await node.register({ id, transport: { host: '127.0.0.1', port: '6742' } });
   // @ts-expect-error: a contact is an object
   await node.register('Zg==');
   // @ts-expect-error: contacts are not changed, but registered anew
@@ -126,6 +126,23 @@ export async function contacts(found: Contact<Service>): Promise<void> {
   const next = advance(found);
   holds<Equals<(typeof next)['vectorClock'], VectorClock>>();
   holds<Equals<(typeof next)['data'], Service | undefined>>();
+}
+
+// An address needs no type, and a found one needs no narrowing.
+
+export async function addresses(): Promise<void> {
+  const contact = { id: 'Zm9v', data: 'foo', transport: { host: '127.0.0.1', port: 6742 } };
+  await Disgover.start({ transport: tcp(), seeds: [contact] });
+  node.setSeeds([contact]);
+  await node.register(contact);
+  await node.claim(contact);
+  await node.ping(contact);
+  node.add(contact);
+  node.unreachable(contact);
+  await node.unregister(contact);
+  const found = await node.find(contact.id);
+  found?.transport?.port satisfies number | undefined;
+  if (found?.transport) found.transport.host satisfies string | undefined;
 }
 
 // An arbiter is spread into the options, or written in place, with the type of one's own contacts.

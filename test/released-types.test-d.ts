@@ -174,3 +174,12 @@ type FakedMember =
   | 'detach';
 type Host = import('disgover').ExtensionHost;
 export const asHost = (fake: Pick<Host, FakedMember>): Host => fake;
+
+/** Programs read and write `transport` as one address or a list. */
+type Address = import('disgover').TransportInfo;
+type Found = import('disgover').Contact;
+export const moved = ({ id }: Found, transport: Address | readonly Address[]): Found => ({ id, transport });
+export const listOf = ({ transport = [] }: Found): Address[] => [transport].flat();
+export const firstOf = ({ transport = [] }: Found): Address | undefined =>
+  'type' in transport ? transport : transport[0];
+export const withId = (given: import('disgover').GivenContact, { id }: Found): Found => ({ ...given, id });

@@ -84,7 +84,7 @@ function targetOf(seed: Seed, defaultTransport: string): DialTarget {
 }
 
 function addressesOfSeed(seed: Exclude<Seed, string>, defaultTransport: string): TransportInfo[] {
-  const addresses: readonly (TransportInfo | undefined)[] = [seed.transport].flat();
+  const addresses: readonly (Partial<TransportInfo> | undefined)[] = [seed.transport].flat();
   const [first] = addresses;
   if (typeof first !== 'object' || first === null)
     throw new DisgoverError('BAD_SEED', 'a seed needs a transport: { transport: { host, port } }');

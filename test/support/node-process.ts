@@ -2,15 +2,26 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import type { ContactArgument } from '../../src/base/contracts/contact.js';
 import { type Cluster, joinCluster } from '../../src/cluster/index.js';
-import { type Contact, type ContactInput, Disgover } from '../../src/index.js';
+import { type Contact, Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { ws } from '../../transports/ws/index.js';
 import { bundled } from './bundled.js';
+import { plainArbiters } from './plain-arbiters.js';
+
+interface Settings {
+  readonly type?: 'tcp' | 'ws';
+  readonly port?: number;
+  readonly arbiter?: keyof typeof plainArbiters;
+}
 
 interface Calls {
   /** Starts the node; to be the first. `seeds`: contacts. */
-  start(seeds: readonly ContactInput[]): Promise<Contact>;
-  register(contact: ContactInput): Promise<Contact>;
+  start(settings: Settings & { readonly seeds: readonly ContactArgument[] }): Promise<Contact>;
+  register(contact: ContactArgument): Promise<Contact>;
+  unregister(contact: ContactArgument): Promise<boolean>;
+  ping(contact: ContactArgument): Promise<Contact | undefined>;
   find(query: { readonly id: string; readonly fresh: boolean }): Promise<Contact | undefined>;
   joinCluster(): Promise<void>;
   list(): Promise<List>;
@@ -41,15 +52,16 @@ export class NodeProcess {
   }
 
   /** A process with a running node. */
-  static async start(seeds: readonly Contact[] = []): Promise<NodeProcess> {
+  static async start(seeds: readonly ContactArgument[] = [], settings: Settings = {}): Promise<NodeProcess> {
     const node = new NodeProcess(
       fork(await bundled(file), {
-        execArgv: [],
+        // The plain arbiters declare no sets, and the node warns of that.
+        execArgv: settings.arbiter ? ['--no-warnings'] : [],
         // Another process transforms the sources another way: their coverage cannot be added up.
         env: { ...process.env, NODE_V8_COVERAGE: '' },
       }),
     );
-    node.#contact = (await node.#ask(['start', seeds])) as Contact;
+    node.#contact = (await node.#ask(['start', { ...settings, seeds }])) as Contact;
     return node;
   }
 
@@ -57,8 +69,16 @@ export class NodeProcess {
     return this.#contact as Contact;
   }
 
-  async register(contact: ContactInput): Promise<Contact> {
+  async register(contact: ContactArgument): Promise<Contact> {
     return (await this.#ask(['register', contact])) as Contact;
+  }
+
+  async unregister(contact: ContactArgument): Promise<boolean> {
+    return (await this.#ask(['unregister', contact])) as boolean;
+  }
+
+  async ping(contact: ContactArgument): Promise<Contact | undefined> {
+    return (await this.#ask(['ping', contact])) as Contact | undefined;
   }
 
   async find(id: string, { fresh = false } = {}): Promise<Contact | undefined> {
@@ -115,11 +135,14 @@ function serve(): void {
   let node: Disgover;
   let cluster: Cluster;
   const calls: Calls = {
-    async start(seeds) {
-      node = await Disgover.start({ transport: tcp(), seeds });
+    async start({ seeds, type = 'tcp', port = 0, arbiter }) {
+      const transport = { tcp, ws }[type]({ port });
+      node = await Disgover.start({ transport, seeds, ...(arbiter && plainArbiters[arbiter]) });
       return node.contact;
     },
     register: (contact) => node.register(contact),
+    unregister: (contact) => node.unregister(contact),
+    ping: (contact) => node.ping(contact),
     find: ({ id, fresh }) => node.find(id, { fresh }),
     async joinCluster() {
       cluster = await joinCluster(node);

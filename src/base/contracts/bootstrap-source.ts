@@ -1,14 +1,14 @@
 // A bootstrap source supplies seeds for as long as the node runs. Applications can write their own.
 
 import type { DisgoverError } from '../errors.js';
-import type { Contact, GivenContact } from './contact.js';
+import type { Contact, ContactArgument } from './contact.js';
 import type { Runtime } from './runtime.js';
 
 /**
  * A node to join through: an address (`tcp://[::1]:6742`, `wss://node.example:443/path`) or a contact. If the
  * seed has no id, the node accepts any id at that address.
  */
-export type Seed = string | GivenContact;
+export type Seed = string | ContactArgument;
 
 /** The complete current list of seeds. Each update replaces the previous one. */
 export interface SeedUpdate {

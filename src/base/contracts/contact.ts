@@ -19,9 +19,12 @@ export interface Contact<Data = unknown> {
   /** Application data. Keep it small: a contact says where to find something and does not store it. */
   readonly data?: Data;
   /** The hosting node's addresses. Absent for a node that only dials, and for plain data such as a set. */
-  readonly transport?: TransportInfo | readonly TransportInfo[];
+  readonly transport?: TransportInfo | AddressList;
   readonly [field: string]: unknown;
 }
+
+/** Several addresses. The list has no `host` or `port`, but declares them so that they can be read without narrowing. */
+type AddressList = readonly TransportInfo[] & { readonly host?: undefined; readonly port?: undefined };
 
 /** The contact of a call that was given `data`. */
 export interface ContactWithData<Data = unknown> extends Contact<Data> {
@@ -41,3 +44,12 @@ export interface ContactInput<Data = unknown, Id = string> {
  * Without an `id`, the id is derived from `name`. Without both, `register` generates a random id.
  */
 export type GivenContact<Data = unknown> = ContactInput<Data, string | Uint8Array>;
+
+/** What calls accept: a `GivenContact` whose addresses need no `type`. */
+export interface ContactArgument<Data = unknown, Id = string | Uint8Array> {
+  readonly id?: Id;
+  readonly data?: Data;
+  /** An address without a `type` belongs to the node's first transport. */
+  readonly transport?: Partial<TransportInfo> | readonly Partial<TransportInfo>[];
+  readonly [field: string]: unknown;
+}
