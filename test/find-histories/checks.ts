@@ -63,7 +63,25 @@ function viewOf(scene: Scene, finder: Machine, name: string, from: number, asked
     isTrusted: ({ host }) =>
       !world.canDial(finder, host) && scene.entriesOf(name).some((rival) => !world.canDial(rival.host, host)),
     isHandedOver: (entry) => world.isGentle(entry.from),
+    isStillHeld: (entry) => isStillHeld(scene, name, entry),
   };
+}
+
+function isStillHeld(scene: Scene, name: string, entry: Entry<Machine>): boolean {
+  const { world, kit, now } = scene;
+  const others = scene.entriesOf(name).filter(({ host }) => host !== entry.host);
+  const hasMerged = others.some(
+    (one) => Math.max(one.sureAt, entry.sureAt) < Math.min(one.endingAt, entry.endingAt) - SLACK_MS,
+  );
+  // An arbiter that declares nothing shows a set only by merging.
+  if (kit.isCustom && !hasMerged) return false;
+  const lasts = (one: Entry) =>
+    one.endingAt === Infinity || (one.leftBehind === 'surely' && one.from + one.ttlMs > now);
+  const isSuccessor = ({ from, host }: Entry<Machine>) =>
+    from > entry.from && (host.key === entry.host.key || host.address === entry.host.address);
+  if (!others.filter(isSuccessor).every(lasts)) return false;
+  const [before, holders] = [world.holdersOf(name, entry.endingAt - SLACK_MS), world.holdersOf(name, now)];
+  return holders.filter((one) => before.includes(one)).length > holders.length / 2;
 }
 
 function describe(scene: Scene, { host, values, rank, from, endedAt }: Entry<Machine>): string {

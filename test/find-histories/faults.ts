@@ -3,9 +3,9 @@
 import type { Choose } from '../histories/history.js';
 import { find } from './checks.js';
 import type { Fault } from './history.js';
-import { type Action, end, registering } from './operations.js';
+import { type Action, end, hostsOf, quietestName, registering } from './operations.js';
 import type { Scene } from './scene.js';
-import type { Machine, Place } from './world.js';
+import { type Machine, type Place, SETTLE_MS } from './world.js';
 
 const MAX_NODES = 64;
 const durations = [2_000, 5_000, 15_000, 15_000, 40_000, 70_000, 120_000];
@@ -23,7 +23,10 @@ function victimOf({ world, registrations }: Scene, choose: Choose): Machine | un
 async function stop(scene: Scene, machine: Machine, how: Stop): Promise<void> {
   if (!scene.world.running.includes(machine)) return;
   scene.note(machine, how);
-  for (const one of scene.registrations) if (one.host === machine) scene.registrations.delete(one);
+  for (const one of [...scene.registrations].filter(({ host }) => host === machine)) {
+    if (how !== 'closes') one.entry.leftBehind = one.isBusy ? 'perhaps' : 'surely';
+    scene.registrations.delete(one);
+  }
   const entries = scene.entries.filter(({ host }) => host === machine);
   for (const entry of entries) entry.endingAt = Math.min(entry.endingAt, scene.now);
   const close = () => machine.node.close({ withdraw: how === 'closes' });
@@ -79,6 +82,29 @@ export const faults: Record<Fault, Action> = {
       const machine = await join(scene, { ...old, key, address });
       for (const register of calls) void register(machine);
     });
+  },
+
+  /** Hosts add to a set. Then its hosts restart in turn at their addresses, and add nothing or something new. */
+  async 'restart writers'(scene, choose) {
+    const { world } = scene;
+    const name = quietestName(scene);
+    // The restart of a seed is an upheaval, after which the model demands less.
+    const mayRestart = (one: Machine) => world.running.includes(one) && !world.isSeed(one);
+    const writers = Array.from({ length: choose([1, 2, 2, 3]) }, () => choose(world.up.filter(mayRestart)));
+    for (const host of new Set(writers)) if (host !== undefined) void registering(scene, choose, name)(host);
+    const addsAgain = choose([[false], [false], [true, false], [true]]);
+    await world.runtime.sleep(5_000);
+    for (const old of hostsOf(scene, name)) {
+      if (!mayRestart(old)) continue;
+      await stop(scene, old, choose<Stop>(['is killed', 'closes without withdrawals']));
+      const machine = await join(scene, { ...old, key: choose([old, world.newPlace()]).key });
+      await world.runtime.sleep(choose([0, 0, 45_000]));
+      if (choose(addsAgain)) void registering(scene, choose, name)(machine);
+      await world.runtime.sleep(5_000);
+    }
+    await world.runtime.sleep(SETTLE_MS);
+    for (const finder of new Set([choose(world.running), choose(world.running)]))
+      if (finder) void scene.call(finder, `find ${name}`, () => find(scene, finder, name, {}));
   },
 
   join: (scene) => scene.during(() => join(scene)),

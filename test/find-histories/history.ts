@@ -2,15 +2,17 @@
 // is a history.
 
 import { type Choose, chooser } from '../histories/history.js';
-import { type ArbiterName, arbiterNames } from './arbiters.js';
+import { type ArbiterName, arbiterNames, kits } from './arbiters.js';
 
 /** How often each kind of step comes. */
 const operations = { register: 6, change: 3, move: 3, race: 2, unregister: 4, unreachable: 2 };
 const faults = { kill: 4, close: 4, restart: 9, join: 3, pause: 4, cut: 8, loss: 2, replace: 1, resize: 2 };
+/** The steps that not every release can take. One may come before each other step. */
+const recentSteps = { claim: 8, watch: 4, toggle: 1, 'update copies': 1, none: 14 };
 
-export type Operation = keyof typeof operations | 'crowd' | 'cover';
+export type Operation = keyof typeof operations | 'crowd' | 'cover' | 'toggle' | 'update copies';
 export type DirectoryOperation = 'claim' | 'watch';
-export type Fault = keyof typeof faults;
+export type Fault = keyof typeof faults | 'restart writers';
 
 export interface Step {
   /** The position in the whole history. */
@@ -55,12 +57,15 @@ const calmWaits = [0, 50, 1_000, 4_000, 12_000, 33_000];
 const faultWaits = [0, 0, 5, 20, 300, 1_000, 4_000, 12_000, 36_000];
 
 /** Operations in a calm network, then faults among operations, then the comparison at every node. */
-function roundOf(choose: Choose): Pick<Step, 'kind' | 'waitMs'>[] {
+function roundOf(choose: Choose, arbiter: ArbiterName): Pick<Step, 'kind' | 'waitMs'>[] {
   const some = (counts: number[], make: () => Pick<Step, 'kind' | 'waitMs'>[]) =>
     Array.from({ length: choose(counts) }, make).flat();
   const operation = (waits: number[]) => [{ kind: choose(weighted(operations)), waitMs: choose(waits) }];
   return [
     ...some([3, 5, 7], () => operation(calmWaits)),
+    ...(kits[arbiter].rule === 'set'
+      ? some([0, 1, 1], () => [{ kind: 'restart writers', waitMs: 1_000 }])
+      : []),
     ...some([0, 1, 1, 2, 2, 4], () => [
       ...some([0, 1], () => operation([0, 5, 20])),
       { kind: choose(weighted(faults)), waitMs: choose(faultWaits) },
@@ -70,15 +75,15 @@ function roundOf(choose: Choose): Pick<Step, 'kind' | 'waitMs'>[] {
   ];
 }
 
-/** `hasDirectory`: whether nodes claim and watch, and may have fewer replicas. Earlier releases cannot. */
-export function historyOf(seed: number, hasDirectory = true): History {
+/** `isCurrent`: whether all nodes run this release. Only then are there `recentSteps`, and fewer replicas than k. */
+export function historyOf(seed: number, isCurrent = true): History {
   const history = Math.floor(seed / 100_000) === 6 ? mergingHistoryOf(seed) : plainHistoryOf(seed);
-  if (!hasDirectory) return history;
+  if (!isCurrent) return history;
   const choose = chooser(seed + 0.5e9);
   const steps = history.steps.flatMap((step) => {
-    const kind = choose(['claim', 'claim', 'watch', undefined, undefined, undefined, undefined] as const);
+    const kind = choose(weighted(recentSteps));
     const index = 500 + step.index;
-    return kind
+    return kind !== 'none'
       ? [{ index, kind, seed: 1_000 * seed + index, waitMs: choose([0, 0, 20, 1_000]) }, step]
       : step;
   });
@@ -91,8 +96,8 @@ export function historyOf(seed: number, hasDirectory = true): History {
 }
 
 /**
- * The seeds 600,000 to 699,999 have a plain function that merges, and a calm network whose hosts close one by one. Only
- * there does the model know that a set must keep the elements of former hosts.
+ * The seeds 600,000 to 699,999 have a plain function that merges, and a calm network whose hosts close or restart one
+ * by one. Only in such a network does the model know that a set must keep the elements of former hosts.
  */
 function mergingHistoryOf(seed: number): History {
   const choose = chooser(seed);
@@ -107,6 +112,7 @@ function mergingHistoryOf(seed: number): History {
     change: 1,
     unregister: 1,
     close: 3,
+    'restart writers': 2,
     join: 1,
   });
   const round = () => [
@@ -137,7 +143,7 @@ function plainHistoryOf(seed: number): History {
     hasDialOnly: oneIn(4),
     hasKeys,
     hasBulk: seed % 9 === 4 && !hasKeys,
-    steps: Array.from({ length: rounds }, () => roundOf(choose))
+    steps: Array.from({ length: rounds }, () => roundOf(choose, arbiter))
       .flat()
       .map((step, index) => ({ index, ...step, seed: 1_000 * seed + index })),
   };

@@ -30,6 +30,7 @@ function allowed(rule: Rule, entries: Entry[], view: Partial<View> = {}) {
     isDenied: () => false,
     isTrusted: () => false,
     isHandedOver: () => true,
+    isStillHeld: () => true,
     ...view,
   });
 }
@@ -75,6 +76,14 @@ describe('the model of finds', () => {
 
   it('does not demand a signed version that is older than an ended one', () => {
     expect(allowed('signed', [entry(1, 10), entry(2, 20, ended)]).canMiss).to.equal(true);
+  });
+
+  it('keeps a set whose hosts have restarted without withdrawing, unless it has leases', () => {
+    const entries = [{ ...entry(1, 0, ended), leftBehind: 'surely' as const }];
+    const restarted = { isDenied: () => true };
+    expect(faultOf(entries, allowed('set', entries, restarted), undefined)).to.equal('set has vanished');
+    expect(faultOf(entries, allowed('set', entries, restarted), [1])).to.equal(undefined);
+    expect(allowed('set with leases', entries, restarted).may).to.deep.equal([]);
   });
 
   it('keeps the member of a dead host in a set, but not in a set with leases', () => {

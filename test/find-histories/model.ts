@@ -11,7 +11,7 @@ export const SLACK_MS = 2_000;
 /** One version of one host's registration. A time is `Infinity` until it has come. */
 export interface Entry<Host = unknown> {
   readonly host: Host;
-  /** The value of a single contact, or the host's members of a set. No two calls have the same value. */
+  /** The value of a single contact, or the host's members of a set. Only a repeated call has the same value. */
   readonly values: readonly number[];
   rank: number;
   ttlMs: number;
@@ -23,6 +23,8 @@ export interface Entry<Host = unknown> {
   /** The end of the last `register` that kept or made the entry. It bounds the order of registration. */
   calledAt: number;
   readonly isClaim?: boolean;
+  /** Its process has ended without withdrawing it. `perhaps`: a call for the id was running. */
+  leftBehind?: 'surely' | 'perhaps';
 }
 
 /** One find, and the state of the network as its node has seen it. */
@@ -41,6 +43,8 @@ export interface View<Host = unknown> {
   isTrusted(entry: Entry<Host>): boolean;
   /** The holders of the entry's time have had the time to hand over what they held. */
   isHandedOver(entry: Entry<Host>): boolean;
+  /** Most holders have had the ended entry as a part of a set, and no later process of its host has ended that part. */
+  isStillHeld(entry: Entry<Host>): boolean;
 }
 
 export interface Expected {
@@ -100,17 +104,34 @@ export function expected<Host>(rule: Rule, entries: readonly Entry<Host>[], view
   if (rule === 'set with leases')
     return { canMiss, may: valuesOf([...confirmed, ...silent]), must, kept: [] };
   // No host can confirm a merge. It lasts as long as any copy, also one whose withdrawal a holder has missed.
+  // A process cannot deny what an earlier one has left behind.
   const hasCopy =
-    confirmed.length > 0 || unexpired.some((entry) => !view.isDenied(entry) || !view.isHandedOver(entry));
+    confirmed.length > 0 ||
+    unexpired.some((entry) => entry.leftBehind || !view.isDenied(entry) || !view.isHandedOver(entry));
+  const outlivesHost = (entry: Entry<Host>) =>
+    entry.leftBehind === 'surely' &&
+    entry.sureAt < entry.endingAt - SLACK_MS &&
+    entry.from + entry.ttlMs > view.to &&
+    view.isHandedOver(entry) &&
+    view.isStillHeld(entry);
+  const left = view.isCalm && !(view.isAlive && canMiss) ? entries.filter(outlivesHost) : [];
   const isMerged = (entry: Entry<Host>) =>
     view.isHandedOver(entry) &&
     sure.some((one) => Math.max(one.sureAt, entry.sureAt) < Math.min(horizon, entry.endingAt - SLACK_MS));
-  return { canMiss, may: hasCopy ? valuesOf(entries) : [], must, kept: valuesOf(entries.filter(isMerged)) };
+  return {
+    canMiss: canMiss && left.length === 0,
+    may: hasCopy ? valuesOf(entries) : [],
+    must,
+    kept: valuesOf([...entries.filter(isMerged), ...left]),
+  };
 }
 
 /** The kind of fault in the values of a result, if any. `undefined` values are a miss. */
 export function faultOf(entries: readonly Entry[], want: Expected, values: readonly number[] | undefined) {
-  if (values === undefined) return want.canMiss ? undefined : 'miss of a living id';
+  if (values === undefined) {
+    if (want.canMiss) return undefined;
+    return want.must.length === 0 && want.kept.length > 0 ? 'set has vanished' : 'miss of a living id';
+  }
   const wrong = values.find((value) => !want.may.includes(value));
   if (wrong !== undefined) {
     const entry = entries.findLast((one) => one.values.includes(wrong));

@@ -1,6 +1,6 @@
-// The calls of applications. Each runs beside the next steps, so that faults and other calls overlap with it.
+// The calls of applications. Most run beside the next steps, so that faults and other calls overlap with them.
 
-import type { GivenContact } from '../../src/index.js';
+import type { Contact, GivenContact } from '../../src/index.js';
 import type { Choose } from '../histories/history.js';
 import { workersOf } from './arbiters.js';
 import { checkRegistered, checkRejection, find } from './checks.js';
@@ -21,23 +21,26 @@ export function end(scene: Scene, entry: Entry): void {
   scene.wroteAt = scene.now;
 }
 
-/**
- * Returns the call, so that its choices are made at the step even if it starts later.
- *
- * @param copied Other hosts' members of a custom set, which the host registers as its own.
- */
+interface Origin {
+  /** Other hosts' members of a custom set, which the host registers as its own. */
+  readonly copied?: readonly number[];
+  /** An earlier result of `register`, of which the host replaces only the data. */
+  readonly base?: Contact;
+}
+
+/** Returns the call, so that its choices are made at the step even if it starts later. */
 export function registering(
   scene: Scene,
   choose: Choose,
   name: string,
-  copied: readonly number[] = [],
+  { copied = [], base }: Origin = {},
 ): (host: Machine) => Promise<void> {
   const { kit } = scene;
   const value = scene.newValue(choose(numbers));
   const rank = kit.isVersioned || isSet(kit.rule) ? 0 : choose([0, 1, 1, 2, 3]);
   const ttlMs = choose([10_000, 30_000, ...Array<number>(8).fill(HOUR_MS)]);
   const fields = copied.length > 0 ? workersOf([...copied, value]) : kit.fieldsOf(value, rank);
-  const given = { name, ...fields } as GivenContact;
+  const given = { ...(base ?? { name }), ...fields } as GivenContact;
 
   async function register(host: Machine): Promise<void> {
     const known = scene.registrationOf(host, name);
@@ -50,14 +53,17 @@ export function registering(
     // The arbiter also decides between a process's registration and its next one.
     const isTieLost = kit.rule === 'greatest' && old?.rank === rank && (old.values[0] as number) > value;
     const entry = old !== undefined && !kit.isVersioned && (old.rank > rank || isTieLost) ? old : next;
-    const registration = Object.assign(known ?? { name, host, wasDisplaced: false }, { entry, isBusy: true });
+    const registration: Registration = Object.assign(known ?? { name, host, wasDisplaced: false }, {
+      entry,
+      isBusy: true,
+    });
     if (entry === next) scene.entriesOf(name).push(entry);
     entry.ttlMs = Math.max(entry.ttlMs, ttlMs);
     entry.calledAt = Infinity;
     scene.wroteAt = from;
     scene.registrations.add(registration);
     const details = `${kit.isVersioned || isSet(kit.rule) ? '' : `, rank ${rank}`}${ttlMs < HOUR_MS ? `, ttlMs ${ttlMs}` : ''}`;
-    scene.note(host, `registers ${name} ${value}${details}`);
+    scene.note(host, `registers ${name} ${value}${details}${base ? ', in a copy of its first contact' : ''}`);
     for (let i = 0; i < BULK && scene.history.hasBulk; i++)
       host.node.register({ name: `${i} of ${host.slot}`, ...kit.fieldsOf(value, rank) }).catch(() => {});
     if (scene.history.isPrefixed) host.node.register({ name: `signed/${host.slot}` }).catch(() => {});
@@ -75,20 +81,33 @@ export function registering(
     }
     entry.sureAt = Math.min(entry.sureAt, scene.now);
     if (!result) return;
+    registration.lastCall = { given, result };
     scene.note(host, `register ${name} ${value} gives ${kit.valuesOf(result)}, rank ${kit.rankOf(result)}`);
     checkRegistered(scene, name, entry, from, result);
   }
   return (host) => scene.call(host, `register ${name}`, () => register(host));
 }
 
-function unregister(scene: Scene, registration: Registration, isByContact: boolean): Promise<void> {
+/** Whether another process has ever had a version that the arbiter might prefer to one of this rank. */
+function hasRival(scene: Scene, { name, host }: Registration, rank: number): boolean {
+  const mayWin = (one: Entry) => one.rank >= rank || (one.sureAt === Infinity && one.endedAt === Infinity);
+  return !isSet(scene.kit.rule) && scene.entriesOf(name).some((one) => one.host !== host && mayWin(one));
+}
+
+type Argument = 'name' | 'contact' | 'given object';
+
+function unregister(scene: Scene, registration: Registration, by: Argument): Promise<void> {
   const { name, host } = registration;
   return scene.call(host, `unregister ${name}`, async () => {
     if (!idle(scene).includes(registration)) return;
     const { entry } = registration;
-    const contact = isByContact ? registration.contact : undefined;
+    const contact = {
+      name: undefined,
+      contact: registration.contact,
+      'given object': registration.lastCall?.given,
+    }[by];
     const from = scene.now;
-    scene.note(host, `unregisters ${name} ${entry.values}${contact ? ' by its contact' : ''}`);
+    scene.note(host, `unregisters ${name} ${entry.values}${contact ? ` by its ${by}` : ''}`);
     registration.isBusy = true;
     entry.endingAt = scene.wroteAt = from;
     const hasEnded = await host.node
@@ -99,6 +118,8 @@ function unregister(scene: Scene, registration: Registration, isByContact: boole
     if (hasEnded === false) {
       scene.note(host, `keeps ${name}: the arbiter prefers another contact`);
       entry.endingAt = Infinity;
+      if (by === 'given object' && !hasRival(scene, registration, entry.rank))
+        scene.fail('unregister refuses the registered object', host, `${name} ${entry.values}`);
     } else {
       entry.endedAt = from;
       scene.registrations.delete(registration);
@@ -108,6 +129,22 @@ function unregister(scene: Scene, registration: Registration, isByContact: boole
 
 function idle({ registrations }: Scene): Registration[] {
   return [...registrations].filter(({ host, isBusy }) => !isBusy && !host.process.isPaused);
+}
+
+export function hostsOf({ registrations }: Scene, name: string): Machine[] {
+  return [...registrations].filter((one) => one.name === name).map(({ host }) => host);
+}
+
+/** The name with the fewest hosts. */
+export function quietestName(scene: Scene): string {
+  return names.reduce((a, b) => (hostsOf(scene, b).length < hostsOf(scene, a).length ? b : a));
+}
+
+/** Waits for the call, and a moment more. Resolves to false if it hangs, as the call of a killed process does. */
+async function completes({ world }: Scene, call: Promise<void>): Promise<boolean> {
+  const hasEnded = await Promise.race([call.then(() => true), world.runtime.sleep(5_000).then(() => false)]);
+  await world.runtime.sleep(1_000);
+  return hasEnded;
 }
 
 export const operations: Record<Operation, Action> = {
@@ -132,7 +169,7 @@ export const operations: Record<Operation, Action> = {
       choose,
       old.name,
     )(host).then(async () => {
-      if (isReleased) await unregister(scene, old, false);
+      if (isReleased) await unregister(scene, old, 'name');
     });
   },
 
@@ -159,19 +196,46 @@ export const operations: Record<Operation, Action> = {
     const { name, host } = own;
     const members = scene.entriesOf(name).flatMap(({ values }) => values);
     const [register, isLeaving] = [
-      registering(scene, choose, name, [...new Set(members)]),
+      registering(scene, choose, name, { copied: [...new Set(members)] }),
       choose([true, false]),
     ];
     scene.during(async () => {
       await register(host);
       await scene.world.runtime.sleep(2 * SLACK_MS);
-      if (isLeaving) await unregister(scene, own, false);
+      if (isLeaving) await unregister(scene, own, 'name');
     });
   },
 
   unregister(scene, choose) {
     const registration = choose(idle(scene));
-    if (registration !== undefined) void unregister(scene, registration, choose([false, false, true]));
+    if (registration !== undefined)
+      void unregister(scene, registration, choose<Argument>(['name', 'name', 'contact']));
+  },
+
+  /** A host gives one object to `register` and to `unregister`, twice. */
+  async toggle(scene, choose) {
+    const name = choose(names);
+    const host = choose(scene.world.running.filter((one) => !scene.registrationOf(one, name)));
+    if (host === undefined) return;
+    const register = registering(scene, choose, name);
+    for (let round = 0; round < 2 && !scene.registrationOf(host, name); round++) {
+      const own = (await completes(scene, register(host))) && scene.registrationOf(host, name);
+      if (!own || !(await completes(scene, unregister(scene, own, 'given object')))) return;
+    }
+  },
+
+  /** The only host of a name keeps the first result of `register`, and registers copies of it with new data. */
+  async 'update copies'(scene, choose) {
+    const { kit, world } = scene;
+    // The contact of a host that only dials has the relays of its time.
+    const [name, host] = [quietestName(scene), choose(world.running.filter((one) => !one.isClientOnly))];
+    if (host === undefined || !kit.isVersioned || hostsOf(scene, name).length > 0) return;
+    await completes(scene, registering(scene, choose, name)(host));
+    const own = scene.registrationOf(host, name);
+    const base = own?.lastCall?.result;
+    if (own === undefined || base === undefined) return;
+    for (let round = 0; round < 3 && !hasRival(scene, own, kit.rankOf(base)); round++)
+      if (!(await completes(scene, registering(scene, choose, name, { base })(host)))) return;
   },
 
   /** A call to the entity has failed, so the caller reports the contact and asks again. */

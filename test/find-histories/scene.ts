@@ -1,6 +1,6 @@
 // The state of one history while it runs: the world, the entries of the model, the story and the failures.
 
-import { type Contact, type DisgoverOptions, idOf } from '../../src/index.js';
+import { type Contact, type DisgoverOptions, type GivenContact, idOf } from '../../src/index.js';
 import type { Print } from '../histories/scene.js';
 import { besideSignedNames, type Kit, kits } from './arbiters.js';
 import { type Build, current } from './build.js';
@@ -15,6 +15,8 @@ export interface Registration {
   entry: Entry<Machine>;
   /** The last contact that `arbiterDefaults` has made of the entry. */
   contact?: Contact;
+  /** The argument and the result of the last `register` that has succeeded. */
+  lastCall?: { readonly given: GivenContact; readonly result: Contact };
   /** Whether a call of `register` or `unregister` runs. */
   isBusy: boolean;
   wasDisplaced: boolean;

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { type Disgover, type DisgoverOptions, idOf } from '../../src/index.js';
 import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
+import { positionOf } from '../owner-histories/facts.js';
 import { canDial } from '../support/mixed-nodes.js';
 import { renamed } from '../support/renamed.js';
 import { SimulatedProcess } from '../support/simulated-process.js';
@@ -224,6 +225,17 @@ export class World {
   isGentle(from: number): boolean {
     const isRough = this.#disturbances.some(({ type, at }) => type === 'upheaval' && at > from - SETTLE_MS);
     return !isRough && this.#cuts.size === 0 && !this.#history.isMixed;
+  }
+
+  /** The listening nodes that were closest to the name at that time, in a network of one transport. */
+  holdersOf(name: string, at: number): Machine[] {
+    const { k, replicas = k } = this.#history;
+    const target = positionOf(name);
+    const distanceOf = ({ node }: Machine) => positionOf(Buffer.from(node.id, 'base64')) ^ target;
+    return this.machines
+      .filter(({ startedAt, stoppedAt, isClientOnly }) => startedAt <= at && at < stoppedAt && !isClientOnly)
+      .sort((a, b) => Number(distanceOf(a) - distanceOf(b)))
+      .slice(0, replicas);
   }
 
   canDial(from: Place, to: Place): boolean {
