@@ -140,6 +140,12 @@ export function compose(options: ComposeOptions): Arbiter {
     return answers.includes(true) || (answers.includes(undefined) ? undefined : false);
   }
 
+  arbiter.mergeFields = (earlier: Contact | undefined, latest: Contact): Contact => {
+    const [current, arriving] = [carrierOf(earlier ?? latest), carrierOf(latest)];
+    if (current instanceof Refusal || arriving instanceof Refusal) return arbiter(undefined, latest);
+    const bare = rest.arbiter.mergeFields?.(current.bare, arriving.bare) ?? arriving.bare;
+    return merge({ ...current, bare }, { ...arriving, bare });
+  };
   arbiter.countDropped = (merged: Contact, part: Contact) =>
     parts.reduce(
       (sum, { path, rule }) => sum + (rule.countDropped?.(read(merged, path), read(part, path)) ?? 0),

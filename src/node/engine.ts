@@ -27,11 +27,13 @@ import { reannouncePastTombstones } from '../dht/confirm/released.js';
 import { Admission } from '../dht/contacts/admission.js';
 import { Arbitration } from '../dht/contacts/arbitrate.js';
 import { Contacts } from '../dht/contacts/contacts.js';
+import { arbitrateNode } from '../dht/contacts/node-conflicts.js';
 import { GroupSize } from '../dht/liveness/group-size.js';
 import { IndirectProbes } from '../dht/liveness/indirect-probes.js';
 import { Liveness } from '../dht/liveness/liveness.js';
 import { Quorum } from '../dht/liveness/quorum.js';
 import { UnevenPartitions } from '../dht/liveness/uneven-partitions.js';
+import { CacheConflicts } from '../dht/lookup/cache-conflicts.js';
 import { Finder } from '../dht/lookup/find.js';
 import { LookupRunner } from '../dht/lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../dht/options.js';
@@ -116,7 +118,7 @@ export class Engine extends WithOptions {
     replicas: this.options.replicas,
     runtime: this.options.runtime,
     alarms: this.alarms,
-    arbitrate: (incumbent, candidate) => this.arbitration.decide(incumbent, candidate),
+    arbitrate: (entry, latest) => arbitrateNode(this.arbitration, entry, latest),
     isDialable: (contact) => this.self.canDial(contact),
     hintBytes: this.options.hintBytes,
     refreshMs: this.options.refreshMs,
@@ -138,6 +140,7 @@ export class Engine extends WithOptions {
   readonly hostChecks: HostChecks = new HostChecks(this);
   readonly confirmer: Confirmer = new Confirmer(this);
   readonly notices: Notices = new Notices(this);
+  readonly cacheConflicts: CacheConflicts = new CacheConflicts(this);
   readonly finder: Finder = new Finder(this);
   readonly registrar: Registrar = new Registrar(this);
 

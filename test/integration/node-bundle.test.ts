@@ -19,11 +19,11 @@ async function run(program: string, env: NodeJS.ProcessEnv = {}): Promise<string
 describe('the bundle for Node', () => {
   before(built);
 
-  it('loads few files and no package for a node over TCP', async () => {
+  it('loads few files and only lru-cache for a node over TCP', async () => {
     const program = `import 'disgover'; import 'disgover/transports/tcp';`;
     const { files, packages } = await loadedBy((env) => run(program, env));
     expect(files).to.include('chunks/engine.js').and.to.have.length.at.most(7);
-    expect(packages).to.have.members([]);
+    expect(packages).to.have.members(['lru-cache']);
   });
 
   it('loads no engine for the client of an agent', async () => {

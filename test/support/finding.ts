@@ -45,6 +45,7 @@ export class Finding extends LookupNetwork {
       contacts,
       arbitration,
       confirmer,
+      cacheConflicts: { rivalOf: () => undefined, resolve: async (_cached, found) => found },
       extensions: new Extensions(() => {}),
       lookupRunner: this.lookupRunner,
       unreachable: this.unreachable,

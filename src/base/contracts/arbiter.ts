@@ -32,6 +32,8 @@ export type ArbiterFunction = {
   prefixes?: readonly string[];
   /** Set by `compose`: how many elements of one host's contact a merge has left out, because its set is full. */
   countDropped?: (merged: Contact, part: Contact) => number;
+  /** Set by `compose`: merges the fields of a restarted node's two contacts, without keeping the rest of the old one. */
+  mergeFields?: (earlier: Contact | undefined, latest: Contact) => Contact;
   /** Mistakes in the arbiter's options. A node reports them when it starts. */
   warnings?: readonly string[];
 };

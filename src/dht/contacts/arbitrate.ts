@@ -76,6 +76,13 @@ export class Arbitration {
     return this.#callArbiter(state, incumbent, candidate);
   }
 
+  /** Like `decide`, for the contacts that two processes of one node have sent. Their versions cannot be compared. */
+  decideAfterRestart(earlier: EncodedContact, latest: EncodedContact): EncodedContact {
+    const state = this.#stateFor(latest.id);
+    if (this.#now() < state.pausedUntil) return earlier;
+    return this.#callArbiter(state, earlier, latest, state.arbiter.mergeFields);
+  }
+
   /** Whether the two contacts differ, and the arbiter picks `stored` without merging anything into it. */
   prefersStored(stored: EncodedContact, contact: EncodedContact): boolean {
     if (stored.equals(contact)) return false;
@@ -139,13 +146,14 @@ export class Arbitration {
     state: ArbiterState,
     incumbent: EncodedContact | undefined,
     candidate: EncodedContact,
+    arbiter: ArbiterFunction = state.arbiter,
   ): EncodedContact {
     // An arbiter that might modify its arguments gets clones, which `draft` makes.
     const incumbentArgument = state.isReadOnly ? incumbent?.contact : incumbent?.draft();
     const candidateArgument = state.isReadOnly ? candidate.contact : candidate.draft();
     let result: unknown;
     try {
-      result = state.arbiter(incumbentArgument, candidateArgument);
+      result = arbiter(incumbentArgument, candidateArgument);
     } catch (cause) {
       const refusal = new Refusal('ARBITER_THREW', quoteThrown(cause));
       return this.#recordFault(state, refusal, incumbent, candidate, cause);
@@ -211,6 +219,12 @@ export class Arbitration {
     this.#onFault(faultOf(refusal, incumbent, candidate, cause));
     return incumbent ?? candidate;
   }
+}
+
+/** An arbiter's result with the `transport` of `original`. It is unchanged if that would make it too large. */
+export function withTransportOf(result: EncodedContact, original: EncodedContact): EncodedContact {
+  const encoded = EncodedContact.encode({ ...result.contact, transport: original.contact.transport });
+  return encoded instanceof Refusal ? result : encoded;
 }
 
 /** Builds the event that tells the application that its arbiter or admission function has failed. */

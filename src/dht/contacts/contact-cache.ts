@@ -1,5 +1,7 @@
-// Caches the results of finds. An entry never outlives the replica that it came from.
+// The LRU cache of find results. An entry is served only while it is young. It then stays as the incumbent for the next
+// search's result (`lookup/cache-conflicts.ts`), but never counts for longer than the replica that it came from.
 
+import { LRUCache } from 'lru-cache';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -9,10 +11,11 @@ import type { Copy } from './copy.js';
 
 export class ContactCache {
   readonly #now: () => number;
-  // The least recently used entry makes room for a new one.
-  readonly #found = new LatestMap<ContactId, { readonly copy: Copy; readonly until: number }>(
-    limits.cacheEntries,
-  );
+  // The option `max` would allocate all slots at once, so the entries are counted as sizes.
+  readonly #found = new LRUCache<ContactId, { readonly copy: Copy; readonly servedUntil: number }>({
+    maxSize: limits.cacheEntries,
+    sizeCalculation: () => 1,
+  });
   // The negative cache: when each id was not found.
   readonly #notFound = new LatestMap<ContactId, number>(limits.misses);
 
@@ -28,21 +31,26 @@ export class ContactCache {
     return this.#notFound.size;
   }
 
+  /** The id's copy, if it is young enough to be served. */
   get(id: ContactId): Copy | undefined {
     const entry = this.#found.get(id);
-    if (entry === undefined) return undefined;
-    if (entry.until < this.#now()) return void this.#found.delete(id);
-    this.#found.set(id, entry);
-    return entry.copy;
+    return entry !== undefined && entry.servedUntil >= this.#now() ? entry.copy : undefined;
   }
 
-  /** Replaces the id's entry. The new one lasts for `maxMs`, or until the copy expires if that is sooner. */
+  /** The id's unexpired copy, even if it is too old for `get`. */
+  incumbent(id: ContactId): Copy | undefined {
+    const copy = this.#found.peek(id)?.copy;
+    return copy !== undefined && copy.expiresAt > this.#now() ? copy : undefined;
+  }
+
+  /** Replaces the id's entry. The new one is served for `maxMs`, or until the copy expires if that is sooner. */
   set(copy: Copy, maxMs: number): void {
     const { id } = copy.contact;
     const now = this.#now();
-    const until = Math.min(copy.expiresAt, now + maxMs);
-    this.delete(id);
-    if (until > now) this.#found.set(id, { copy, until });
+    const servedUntil = Math.min(copy.expiresAt, now + maxMs);
+    this.#notFound.delete(id);
+    if (servedUntil > now) this.#found.set(id, { copy, servedUntil });
+    else this.#found.delete(id);
   }
 
   delete(id: ContactId): void {
@@ -52,7 +60,7 @@ export class ContactCache {
 
   /** Drops the contacts of a host that is gone, because other hosts may have registered its ids since. */
   forgetHost(host: EncodedContact): void {
-    for (const [id, { copy }] of this.#found)
+    for (const [id, { copy }] of [...this.#found])
       if (haveSameAddresses(copy.contact, host)) this.#found.delete(id);
   }
 

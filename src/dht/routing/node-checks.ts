@@ -11,7 +11,7 @@ import { Verifier } from './verifier.js';
 
 /** The operations of `Routing` that the checks need. `Routing` documents them. */
 export interface CheckedTable {
-  storedContactOf(contact: EncodedContact): EncodedContact | undefined;
+  has(contact: EncodedContact): boolean;
   isNeighbour(contact: EncodedContact): boolean;
   newNeighbours(listedNodes: readonly EncodedContact[]): readonly EncodedContact[];
   add(contact: EncodedContact): void;
@@ -150,8 +150,7 @@ export class NodeChecks {
    * to the error if that verification fails, and to `undefined` in all other cases.
    */
   async #checkLiveness(contact: EncodedContact): Promise<unknown> {
-    const isInTable = this.#table.storedContactOf(contact)?.equals(contact);
-    if (!isInTable) return this.#checkAddress(contact);
+    if (!this.#table.has(contact)) return this.#checkAddress(contact);
     // A neighbour gets FIND-NODE instead of PING. Its reply reveals new nodes near us, without a separate lookup.
     if (this.#table.isNeighbour(contact)) return this.askForNeighbours(contact);
     try {

@@ -19,7 +19,10 @@ export interface TableEntry {
   /** The first 32 bits of the key. */
   readonly prefix: number;
   readonly bucket: number;
+  /** The arbiter's result. */
   readonly contact: EncodedContact;
+  /** The contact that the node itself has sent. It differs from `contact` if the arbiter has merged or changed it. */
+  readonly sent: EncodedContact;
   /** When the node last answered. */
   verifiedAt: number;
   /** Consecutive unanswered requests. */
@@ -33,7 +36,7 @@ export interface RoutingTableOptions {
   /** The size of a full bucket. */
   readonly k: number;
   /** Decides between the contact in the table and a newly verified one. */
-  readonly arbitrate: (incumbent: EncodedContact | undefined, candidate: EncodedContact) => EncodedContact;
+  readonly arbitrate: (incumbent: TableEntry | undefined, candidate: EncodedContact) => EncodedContact;
   /** Whether the contact has an address that this node can dial. */
   readonly isDialable: (contact: EncodedContact) => boolean;
 }
@@ -67,6 +70,11 @@ interface Buckets {
 
 /** An entry that answers again within this time is not moved to the end of its bucket. Moving is slow. */
 const MIN_REORDER_INTERVAL_MS = 1_000;
+
+/** Whether the arbiter has already seen or returned this contact for the entry. */
+export function isEntryOf(entry: TableEntry | undefined, contact: EncodedContact): boolean {
+  return entry !== undefined && (entry.contact.equals(contact) || entry.sent.equals(contact));
+}
 
 export class RoutingTable {
   readonly #options: RoutingTableOptions;
@@ -116,6 +124,7 @@ export class RoutingTable {
       prefix: prefixOf(key),
       bucket,
       contact: contactToStore,
+      sent: contact,
       verifiedAt: now,
       failures: 0,
       failedAt: 0,
@@ -124,10 +133,10 @@ export class RoutingTable {
     return this.#lastAddOutcome ?? { type: 'kept', incumbent: incumbent as EncodedContact };
   }
 
-  /** Records a response from the node, if the table has exactly this contact. */
+  /** Records a response from the node, if the table knows it by this contact. */
   recordResponse(contact: EncodedContact, now: number): void {
     const entry = this.getByKey(contact.key);
-    if (!entry?.contact.equals(contact)) return;
+    if (entry === undefined || !isEntryOf(entry, contact)) return;
     const shouldMoveToEnd = now - entry.verifiedAt >= MIN_REORDER_INTERVAL_MS;
     entry.verifiedAt = now;
     entry.failures = 0;
@@ -228,16 +237,12 @@ export class RoutingTable {
   /** The arbiter for `k-bucket`: chooses between an entry and a newly verified one of the same node. */
   #chooseEntry(incumbent: TableEntry, candidate: TableEntry): TableEntry {
     if (incumbent === candidate) return incumbent;
-    const storedContact = incumbent.contact;
-    const latestContact = candidate.contact;
-    if (storedContact.equals(latestContact)) return { ...candidate, contact: storedContact };
-    // If the address is unchanged, the node's latest contact wins. Otherwise the arbiter chooses.
-    const winner = haveSameAddresses(storedContact, latestContact)
-      ? latestContact
-      : this.#options.arbitrate(storedContact, latestContact);
-    return winner === storedContact
-      ? incumbent
-      : { ...candidate, contact: this.#dialableOr(winner, latestContact) };
+    const { contact, sent } = incumbent;
+    if (isEntryOf(incumbent, candidate.sent)) return { ...candidate, contact, sent };
+    const winner = this.#options.arbitrate(incumbent, candidate.sent);
+    // A response at a new address does not verify the old one.
+    if (winner === contact && !haveSameAddresses(sent, candidate.sent)) return incumbent;
+    return { ...candidate, contact: this.#dialableOr(winner, candidate.sent) };
   }
 
   /** Returns `winner`, the arbiter's result, or `verifiedContact` if `winner` has no address that we can dial. */

@@ -24,7 +24,7 @@ import { type AddressCheckFailure, type CheckedTable, NodeChecks } from './node-
 import { Quarantine } from './quarantine.js';
 import { RefreshState } from './refresh-state.js';
 import { ReplacementCache } from './replacement-cache.js';
-import { RoutingTable, type TableEntry } from './routing-table.js';
+import { isEntryOf, RoutingTable, type TableEntry } from './routing-table.js';
 import { checkIntervalMs, MAINTENANCE_INTERVAL_MS, nextToCheck, refreshIntervalMs } from './schedule.js';
 
 /** How many nodes a lookup asks in its first round of requests. */
@@ -165,8 +165,7 @@ export class Routing implements CheckedTable {
    */
   verify(contact: EncodedContact, isOnPeersMachine = false): void {
     if (this.#isClosed || !this.#deps.isDialable(contact)) return;
-    const wasJustVerified =
-      this.storedContactOf(contact)?.equals(contact) && this.#hasRespondedRecently(contact);
+    const wasJustVerified = this.has(contact) && this.#hasRespondedRecently(contact);
     const isWaitingForRoom = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
     // A node that we dial checks us by dialling back. Without this return, the two checks would repeat for ever.
     if (wasJustVerified || isWaitingForRoom) return;
@@ -183,7 +182,7 @@ export class Routing implements CheckedTable {
     if (this.#isClosed || bucket === undefined || !this.#deps.isDialable(contact)) return;
     const entry = this.#table.getByKey(contact.key);
     if (entry !== undefined) {
-      const hasFailedOrChanged = entry.failures > 0 || !entry.contact.equals(contact);
+      const hasFailedOrChanged = entry.failures > 0 || !isEntryOf(entry, contact);
       if (hasFailedOrChanged) this.verify(contact, isOnPeersMachine);
     } else if (this.#table.sizeOf(bucket) >= this.#deps.k) {
       const needsReplacements = this.#replacements.countInBucketOf(contact.key) < REPLACEMENTS_WANTED;
@@ -220,6 +219,11 @@ export class Routing implements CheckedTable {
 
   get(id: ContactId): EncodedContact | undefined {
     return this.#table.get(id)?.contact;
+  }
+
+  /** Whether the table has this very contact, or the arbiter's result for it. */
+  has(contact: EncodedContact): boolean {
+    return isEntryOf(this.#table.getByKey(contact.key), contact);
   }
 
   /** The table's contact for the same node, which may differ from the argument. Unlike `get`, hashes no id. */
@@ -296,7 +300,7 @@ export class Routing implements CheckedTable {
   /** Removes a contact that this node is forbidden or unable to dial. The other node is not quarantined. */
   removeUndiallable(contact: EncodedContact): void {
     this.#hints.forget(contact.key);
-    if (this.storedContactOf(contact)?.equals(contact)) this.remove(contact.id);
+    if (this.has(contact)) this.remove(contact.id);
   }
 
   /** Whether the node was the last to answer at the address, within the last hour. */

@@ -72,7 +72,7 @@ describe('RoutingTable', () => {
     });
 
     it('keeps the entry when the arbiter prefers it, and returns the incumbent', () => {
-      const table = tableOf({ arbitrate: (incumbent, candidate) => incumbent ?? candidate });
+      const table = tableOf({ arbitrate: (incumbent, candidate) => incumbent?.contact ?? candidate });
       const incumbent = encodedNodeOf('a');
       table.add(incumbent, 0);
       const moved = encodedNodeOf('a', { transport: { type: 'memory', host: 'b', port: 1 } });

@@ -5,6 +5,8 @@ import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { addressesOf } from '../../../src/base/wire/addresses.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import { Arbitration } from '../../../src/dht/contacts/arbitrate.js';
+import { arbitrateNode } from '../../../src/dht/contacts/node-conflicts.js';
 import type { RoutingDeps, RoutingPeers } from '../../../src/dht/routing/deps.js';
 import { Routing } from '../../../src/dht/routing/routing.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
@@ -396,7 +398,7 @@ describe('Routing', () => {
 
   context('when the arbiter keeps another contact of the same node', () => {
     const setUp = () => {
-      const table = new Table({ arbitrate: (incumbent, candidate) => incumbent ?? candidate });
+      const table = new Table({ arbitrate: (incumbent, candidate) => incumbent?.contact ?? candidate });
       const [there, newcomer] = [encodedNodeOf('a'), elsewhere('a')];
       table.add(there);
       return { table, there, newcomer };
@@ -492,8 +494,13 @@ describe('Routing', () => {
 
   it('takes the contact with which a node answers at its address, although the arbiter prefers the former', async () => {
     const said = encodedNodeOf('a', { data: 'latest' });
+    const keepsFormer = new Arbitration(
+      (incumbent, candidate) => incumbent ?? candidate,
+      () => 0,
+      () => expect.fail(),
+    );
     const table = new Table({
-      arbitrate: (incumbent, candidate) => incumbent ?? candidate,
+      arbitrate: (entry, latest) => arbitrateNode(keepsFormer, entry, latest),
       peers: { pingAddress: async () => said },
     });
     table.add(encodedNodeOf('a'));
