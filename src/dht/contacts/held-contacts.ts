@@ -252,7 +252,10 @@ export class HeldContacts {
   }
 }
 
-/** Packs one or more copies for storage. Byte arrays that `oldList` already stores are reused, not copied. */
+/**
+ * Packs one or more copies for storage. An unchanged contact keeps the byte array that it has in `oldList`, because
+ * `Values` recognises the inputs of its earlier merges by these arrays.
+ */
 function toLinkedList(
   copies: readonly Copy[],
   distance: number,
@@ -262,7 +265,9 @@ function toLinkedList(
   for (let entry = oldList; entry !== undefined; entry = entry.next) storedBytes.push(entry.bytes);
   let next: PackedCopy | undefined;
   for (const { contact, expiresAt, status, seenAt, stamp, host, leaseMs, isMerge } of copies.toReversed()) {
-    const bytes = storedBytes.includes(contact.bytes) ? contact.bytes : keptCopyOf(contact.bytes);
+    const bytes = storedBytes.includes(contact.bytes)
+      ? contact.bytes
+      : (storedBytes.find((stored) => equalBytes(stored, contact.bytes)) ?? keptCopyOf(contact.bytes));
     const { lifetimeSeconds } = contact;
     next = {
       bytes,

@@ -97,6 +97,14 @@ export class Values {
     return isMerge === true || this.#deps.arbitration.mayBeSet(contact);
   }
 
+  /** Whether the copies make up a set without leases, whose elements outlast the processes that added them. */
+  isGrowOnlySet(copies: readonly Copy[]): boolean {
+    const { arbitration } = this.#deps;
+    if (!copies.some((copy) => this.mayBeSet(copy))) return false;
+    const value = this.arbitrate(copies) as Copy;
+    return this.isSet(value) && !arbitration.isLeasedSet(value.contact);
+  }
+
   /** The copy that the arbiter ranks last. `undefined` if it merges the copies. */
   worstOf(copies: readonly Copy[]): Copy | undefined {
     if (this.arbitrate(copies)?.isMerge) return undefined;

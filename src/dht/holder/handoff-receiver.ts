@@ -32,6 +32,8 @@ export interface HandoffReceiverDeps {
   readonly askHost: (copy: HostCopy) => Promise<Confirmation>;
   /** Asks the host to confirm the copy, but stops waiting after `waitMs`. */
   readonly askHostWithin: (copy: HostCopy, waitMs: number) => Promise<Confirmation>;
+  /** Called for a copy that nobody can confirm, because its host has exited. */
+  readonly onHostExited?: (copy: HostCopy) => void;
   readonly store: (copy: HostCopy) => void;
 }
 
@@ -322,7 +324,9 @@ export class HandoffReceiver {
     }
     host.silentSince = undefined;
     if (confirmation.type === 'confirmed' && !this.#isClosed) this.#deps.store(copyToStore(confirmation));
-    if (host.unconfirmedCopies.get(id) === copy) this.#forgetCopy(host, id);
+    if (host.unconfirmedCopies.get(id) !== copy) return true;
+    if (confirmation.type === 'silent' && !this.#isClosed) this.#deps.onHostExited?.(copy);
+    this.#forgetCopy(host, id);
     return true;
   }
 

@@ -29,6 +29,7 @@ import { DisgoverError } from '../../base/errors.js';
 import { type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
 import { microtask } from '../../base/microtask.js';
 import type { Patience } from '../../base/runtime/patience.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
 import { isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isDigestOf } from '../../base/wire/digests.js';
@@ -36,7 +37,7 @@ import type { Digest, Question } from '../../base/wire/messages.js';
 import { isBridging } from '../../base/wire/reach.js';
 import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { Session } from '../../net/session/session.js';
-import type { HostCopy } from '../contacts/copy.js';
+import { type HostCopy, NO_STAMP } from '../contacts/copy.js';
 import { Relays } from '../relay/relays.js';
 import { times } from '../times.js';
 import { Announcer } from './announcer.js';
@@ -62,6 +63,8 @@ export class Registrar {
   readonly #deps: CallDeps;
   readonly #publisher: Publisher;
   readonly #startedAt: number;
+  /** No registration of this process has an earlier stamp. */
+  readonly #startStamp: number;
 
   constructor(node: RegistrarDeps) {
     this.#node = node;
@@ -93,6 +96,7 @@ export class Registrar {
     this.winners = winners;
     this.#publisher = publisher;
     this.#startedAt = runtime.now();
+    this.#startStamp = Math.floor(wallClock(runtime));
     this.versions = new ExactVersions(this.#deps, node);
     this.triggers = new RepublishTriggers({
       runtime,
@@ -176,8 +180,10 @@ export class Registrar {
       this.winners.recheckStaleWinner(id);
     }
     const isStarting = contact === undefined && this.#mayRegisterSoon(id);
+    // This process knows nothing of earlier ones at its address. But if it has withdrawn the id, that covers theirs too.
+    const deniesSince = contacts.registrations.hasEnded(id) ? NO_STAMP : this.#startStamp;
     const confirmation = {
-      stamp: contact?.stamp ?? 0,
+      stamp: contact === undefined ? deniesSince : (contact.stamp ?? NO_STAMP),
       host: self.contact.id,
       isStarting,
       isClaiming: claims?.needsReservations(id),
