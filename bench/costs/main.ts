@@ -32,6 +32,7 @@ const ROWS: Readonly<Record<Step, string>> = {
   miss: 'absent id, cold, cpu µs',
   findYoung: 'find, sessions open, young copies, cpu µs',
   findOld: 'find, sessions open, copies older than 30 s, cpu µs',
+  findCached: 'find from the cache, cpu ns',
 };
 
 /** A silence comes before each group but the first. */
@@ -40,7 +41,7 @@ const GROUPS: readonly (readonly Step[])[] = [
   ['settledMemory', 'settledTable', 'register'],
   ['findCold'],
   ['findTrusting'],
-  ['miss', 'findYoung', 'findOld'],
+  ['miss', 'findYoung', 'findOld', 'findCached'],
 ];
 const STEP_MS = 600_000;
 
@@ -93,7 +94,8 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
     ['for each node or call', 'disgover', ...others.flatMap((name) => [name, 'ratio'])],
     ...(Object.entries(ROWS) as [Step, string][]).map(([step, title]) => {
       const ours = medianOf('disgover', step);
-      const cells = (figure: number) => [digits(figure, 0), digits(figure / ours, 2)];
+      const cells = (figure: number) =>
+        figure === 0 ? ['', ''] : [digits(figure, 0), digits(figure / ours, 2)];
       return [title, digits(ours, 0), ...others.flatMap((name) => cells(medianOf(name, step)))];
     }),
   ]);

@@ -32,6 +32,7 @@ interface Find {
 const REHEARSED = 4;
 /** Finds by each node in a cold step. More would reuse the sessions of the first ones. */
 const COLD_FINDS = 2;
+const CACHED_FINDS = 500_000;
 /** Copies need a confirmation after 30 s, and idle sessions close after 60 s. */
 const AGING_MS = 31_000;
 
@@ -87,6 +88,22 @@ const steps = {
   async findOld(): Promise<number> {
     await sleep(AGING_MS);
     return find(some());
+  },
+
+  /** In nanoseconds. 0 for a library without a cache. */
+  async findCached(): Promise<number> {
+    if (nodes[0]?.findCached === undefined) return 0;
+    const planned = some();
+    const findAll = async () => {
+      for (let i = 0; i < CACHED_FINDS; i++) {
+        const { asker, id } = planned[i % planned.length] as Find;
+        await asker.findCached?.(id);
+      }
+    };
+    // These fill the caches with young copies, and warm up the code.
+    await find(planned, 0);
+    await findAll();
+    return 1_000 * (await timed(CACHED_FINDS, findAll));
   },
 };
 

@@ -78,6 +78,7 @@ async function start(
       const contact = await node.find(id, { fresh: true, ...('claim' in node && { maxAgeMs }) });
       return contact && whereOf(contact);
     },
+    findCached: (id) => node.find(id),
     misses: async (id) => (await node.find(id)) === undefined,
     findClosest: async (id) => {
       const { steps } = await node.trace(id);

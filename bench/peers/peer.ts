@@ -37,6 +37,8 @@ export interface PeerNode extends Pingable {
   find(id: string, maxAgeMs?: number): Promise<string | undefined>;
   /** Looks for an id that nobody has, as an application does, and resolves to whether that ends with nothing. Absent: by `findClosest`, or `find`. */
   misses?(id: string): Promise<boolean>;
+  /** A find that may use the cache. Absent if the library has none. */
+  findCached?(id: string): Promise<unknown>;
   /** Looks for an id that nobody has, and resolves to the ids of the nodes that it ends with. Absent: it ends with nobody in particular. */
   findClosest?(id: string): Promise<readonly string[]>;
   /** As a process that is stopped: what is open stays open, what comes is accepted, nothing is answered. */
