@@ -26,7 +26,14 @@ export type {
   SeedUpdate,
   SourceContext,
 } from './base/contracts/bootstrap-source.js';
-export type { Contact, ContactInput, ContactWithData, GivenContact, Json } from './base/contracts/contact.js';
+export type {
+  Contact,
+  ContactArgument,
+  ContactInput,
+  ContactWithData,
+  GivenContact,
+  Json,
+} from './base/contracts/contact.js';
 export type { Admission, Extension, ExtensionHost, NodeExtensionHost } from './base/contracts/extension.js';
 export type { Logger } from './base/contracts/logger.js';
 export type { Metrics } from './base/contracts/metrics.js';

@@ -1,6 +1,6 @@
 // The client of an agent: one method for each request of its HTTP interface.
 
-import type { ContactInput } from '../base/contracts/contact.js';
+import type { ContactArgument } from '../base/contracts/contact.js';
 import { DisgoverError, quote, shown } from '../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { isWholeId } from '../base/id/whole-id.js';
@@ -184,12 +184,12 @@ export class AgentClient {
    * process has died. It does not keep the process running. A later registration of the id supersedes it, and
    * `ended` rejects.
    */
-  register(contact: ContactInput, options: RegisterOptions = {}): Promise<Registration> {
+  register(contact: ContactArgument<unknown, string>, options: RegisterOptions = {}): Promise<Registration> {
     return Registration.begin(this.#connection, contact, options);
   }
 
   /** Registers a contact until `deregister`. It outlives this program, and a restart with a data directory. */
-  async put(contact: ContactInput, options: PutOptions = {}): Promise<Entry> {
+  async put(contact: ContactArgument<unknown, string>, options: PutOptions = {}): Promise<Entry> {
     return (await put(this.#connection, contact, options)).contact;
   }
 

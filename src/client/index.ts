@@ -1,6 +1,6 @@
 // The package path `disgover/client`: asks an agent from Node.js or from a web page.
 
-export type { Contact, ContactInput } from '../base/contracts/contact.js';
+export type { Contact, ContactArgument, ContactInput } from '../base/contracts/contact.js';
 export { DisgoverError, type ErrorCode } from '../base/errors.js';
 export { type ContactId, type IdInput, idOf } from '../base/id/contact-id.js';
 export type { Office, Order } from '../cluster/control/orders.js';

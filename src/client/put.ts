@@ -1,6 +1,6 @@
 // The request that registers a contact, and the types of its checks.
 
-import type { ContactInput } from '../base/contracts/contact.js';
+import type { ContactArgument } from '../base/contracts/contact.js';
 import type { CallOptions, Connection } from './connection.js';
 import type { Entry } from './entry.js';
 import { Deadline } from './timing.js';
@@ -100,7 +100,7 @@ const HANDLE = 'x-disgover-handle';
 /** `headers`: those of the registration that this one repeats. @throws as `Connection.json`. */
 export async function put(
   connection: Connection,
-  input: ContactInput,
+  input: ContactArgument<unknown, string>,
   { check, checks, standby, signal, timeoutMs = connection.timeoutMs }: PutOptions,
   headers: Registered['headers'] = {},
 ): Promise<Registered> {

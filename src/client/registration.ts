@@ -1,6 +1,6 @@
 // A registration that lasts as long as the program: the agent grants a lease, and this file renews it.
 
-import type { ContactInput } from '../base/contracts/contact.js';
+import type { ContactArgument } from '../base/contracts/contact.js';
 import { onAbort } from '../base/runtime/abort.js';
 import { AgentError, isTransient } from './agent-error.js';
 import type { Connection } from './connection.js';
@@ -31,7 +31,7 @@ export class Registration {
    */
   readonly ended: Promise<void>;
   readonly #connection: Connection;
-  readonly #input: ContactInput;
+  readonly #input: ContactArgument<unknown, string>;
   readonly #options: RegisterOptions;
   readonly #released = new AbortController();
   #registered: Registered;
@@ -40,7 +40,7 @@ export class Registration {
   /** @throws as `Connection.json`. */
   static async begin(
     connection: Connection,
-    input: ContactInput,
+    input: ContactArgument<unknown, string>,
     given: RegisterOptions,
   ): Promise<Registration> {
     // As in the HTTP interface, `ttl`, `check` and `checks` may be fields of the contact. They set the
@@ -61,7 +61,7 @@ export class Registration {
 
   private constructor(
     connection: Connection,
-    input: ContactInput,
+    input: ContactArgument<unknown, string>,
     options: RegisterOptions,
     registered: Registered,
   ) {
@@ -152,7 +152,7 @@ export class Registration {
 
 function register(
   connection: Connection,
-  input: ContactInput,
+  input: ContactArgument<unknown, string>,
   { ttlMs = DEFAULT_TTL_MS, ...options }: RegisterOptions,
   headers?: Registered['headers'],
 ): Promise<Registered> {

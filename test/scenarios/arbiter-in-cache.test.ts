@@ -22,7 +22,8 @@ const withPrimaryCutOff = (
     async (nodes) => {
       const [primary, reader, standby, ...others] = nodes.byDistance().reverse() as [string, string, string];
       if (call === 'register') await nodes.get(standby).register({ name, data: 1 });
-      await nodes.get(primary)[call]({ name, data: 9 });
+      const [host, contact] = [nodes.get(primary), { name, data: 9 }];
+      await (call === 'claim' ? host.claim(contact) : host.register(contact));
       const read = async (options?: FindOptions) => (await nodes.get(reader).find({ name }, options))?.data;
       expect(await read()).to.equal(9);
       nodes.network.partition([primary], [standby, ...others]);

@@ -1,7 +1,7 @@
 // `checkArbiter` tests an arbiter against the laws that make nodes converge.
 
 import type { ArbiterFunction, SharedArbiter } from '../../base/contracts/arbiter.js';
-import type { ContactInput } from '../../base/contracts/contact.js';
+import type { ContactArgument } from '../../base/contracts/contact.js';
 import { DisgoverError, shown } from '../../base/errors.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { badOption, checkBoolean, checkFields, checkInteger } from '../check.js';
@@ -19,7 +19,7 @@ export interface ArbiterCheckOptions {
    * Contacts like those that your application registers; the generated contacts resemble them. Give several
    * if fields are optional or only certain strings are valid. Default: guessed from what the arbiter reads.
    */
-  readonly samples?: readonly ContactInput[];
+  readonly samples?: readonly ContactArgument<unknown, string>[];
   /** The same seed generates the same contacts. An integer from 0, default 1. */
   readonly seed?: number;
   /** How many sets of three contacts are tried for each id. Default 200. */

@@ -3,10 +3,11 @@
 
 import { arbiterFor } from '../../base/arbiter/rules.js';
 import type { ArbiterFunction, SharedArbiter } from '../../base/contracts/arbiter.js';
-import type { ContactInput } from '../../base/contracts/contact.js';
+import type { ContactArgument } from '../../base/contracts/contact.js';
 import { typeName } from '../../base/errors.js';
 import { type ContactId, idOf, parseContactId } from '../../base/id/contact-id.js';
 import { idOfName } from '../../base/id/name.js';
+import { withAddressType } from '../../dht/contact-input.js';
 import { badOption, checkArray, checkFunction } from '../check.js';
 import { type Sample, Subject } from './subject.js';
 
@@ -17,7 +18,7 @@ const MAX_BORROWED = 32;
 /** @throws DisgoverError `ERR_BAD_OPTION`, and the codes of contacts for samples. */
 export function subjectsOf(
   given: ArbiterFunction | Partial<SharedArbiter>,
-  contacts: readonly ContactInput[] | undefined,
+  contacts: readonly ContactArgument<unknown, string>[] | undefined,
 ): Subject[] {
   const options = typeof given === 'function' ? { arbiter: given } : Object(given);
   const { arbiter, arbiterDefaults, arbiterParts } = options as SharedArbiter;
@@ -46,11 +47,14 @@ export function subjectsOf(
 }
 
 /** A sample without an id or a name gets the first id of the others. */
-function readSamples(given: readonly ContactInput[]): (Sample & { readonly id: ContactId })[] {
+function readSamples(
+  given: readonly ContactArgument<unknown, string>[],
+): (Sample & { readonly id: ContactId })[] {
   const samples = checkArray('samples', given).map((sample, index) => {
     if (typeName(sample) !== 'object')
       throw badOption(`samples[${index}] must be a contact, got ${typeName(sample)}`);
-    const { id, ...fields } = sample as ContactInput;
+    // A node would fill in the type of its transport.
+    const { id, ...fields } = withAddressType(sample, 'tcp') as ContactArgument<unknown, string>;
     const named = typeof fields.name === 'string' ? idOfName(fields.name) : undefined;
     return { index, fields, id: id === undefined || id === null ? named : parseContactId(id) };
   });

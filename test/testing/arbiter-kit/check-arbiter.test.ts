@@ -86,6 +86,11 @@ describe('checkArbiter', () => {
     });
   }
 
+  it('accepts a sample whose address has no type', () => {
+    const samples = [{ id: 'Zm9v', data: 'foo', transport: { host: '127.0.0.1', port: 6742 } }];
+    expect(checkArbiter(vectorClock(), { samples, runs: 5 }).ok).to.equal(true);
+  });
+
   it('advises an arbiter that merges to declare its sets, unless it does', () => {
     const [arbiter, samples] = lawfulMerges['a last-write-wins map'] as Case;
     const declared = withSets<ArbiterFunction, Contact>(
