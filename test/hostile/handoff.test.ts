@@ -1,6 +1,7 @@
 // A neighbour hands over contacts that this node should hold.
 
 import { expect } from 'chai';
+import { gSet } from '../../arbiters/g-set.js';
 import type { Contact } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
 import { frames, RawPeer } from '../support/raw-peer.js';
@@ -69,6 +70,20 @@ describe('a neighbour that hands over contacts', () => {
     await handOff(ended, real);
     await victim.until(() => victim.sizes.held === 1);
     expect(await heldOf(ended.id)).to.equal(undefined);
+  });
+
+  it('cannot plant a set, or add to one, in the name of a host that has exited', async () => {
+    neighbour.close();
+    await victim.close();
+    victim = await Victim.start({ ...gSet({ path: 'workers' }), expect: 1 });
+    neighbour = await RawPeer.greeted(victim.address);
+    const real = await victim.node.register({ id: idOf('real'), data: { workers: { ada: 1 } } });
+    const forged = { data: { workers: { eve: 1 } }, transport: { ...host.address, port: 1 } };
+    await handOff({ ...forged, id: real.id }, { ...forged, id: idOf('made up') });
+    await victim.until(() => victim.sizes.unconfirmed === 0);
+    expect(await victim.node.find(idOf('made up'), { fresh: true })).to.equal(undefined);
+    expect((await heldOf(real.id))?.contact).to.deep.equal(real);
+    expect(victim.sizes.held).to.equal(0);
   });
 
   it('cannot plant a contact whose host does not answer', async () => {

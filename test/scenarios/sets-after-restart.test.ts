@@ -22,7 +22,7 @@ async function restart(nodes: OwnerNodes, host: string, how = 'close') {
   else await nodes.take(host).close({ withdraw: false });
   nodes.network.restart(host);
   await nodes.start(host, [...nodes.byName.keys()].slice(0, 1));
-  await nodes.runtime.sleep(5_000);
+  await nodes.runtime.sleep(1_000);
 }
 
 async function expectEverywhere(nodes: OwnerNodes, elements: readonly string[]) {

@@ -168,7 +168,9 @@ export class HandoffReceiver {
       this.#enqueueIfWanted(copy, handedOver[i + 1], isFromClosingNode);
       copy.contact.forgetParsed();
     }
-    const shouldWaitForMore = this.#deps.isJoining?.() && this.#queuedBytes < GATHER_BELOW_BYTES;
+    // A set without running hosts can be fetched only while half of its holders have it, and the next may restart soon.
+    const hasSet = handedOver.some((copy, i) => mayBeMerge(copy, handedOver[i + 1]));
+    const shouldWaitForMore = !hasSet && this.#deps.isJoining?.() && this.#queuedBytes < GATHER_BELOW_BYTES;
     if (shouldWaitForMore) this.#askQueuedHostsLater();
     else this.#askQueuedHosts();
     return true;

@@ -10,7 +10,7 @@
 // - After a crash, the surviving holders send their copies to the next closest node (`fellow-holders.ts`,
 //   `reconciler.ts`).
 // - The receiver has each copy confirmed by its host, because any peer can hand off any contact
-//   (`handoff-receiver.ts`).
+//   (`handoff-receiver.ts`). What exited hosts have added to a set comes from a find (`set-completion.ts`).
 //
 // Invariant: a node says "not found" or grants a claim only if it would have the id's copy. Otherwise it
 // marks its response as `unsure`, and finds and claims retry while most responses carry that mark.
@@ -35,8 +35,7 @@ import type { Unsure } from '../../base/wire/messages.js';
 import type { Reach } from '../../base/wire/reach.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
 import type { HostChecks } from '../confirm/host-checks.js';
-import { isInGrowOnlySet } from '../confirm/questions.js';
-import { asConfirmed, asOutranked, type HostCopy, isSameHost } from '../contacts/copy.js';
+import type { HostCopy } from '../contacts/copy.js';
 import { times } from '../times.js';
 import { Departure, type DepartureDeps, NEIGHBOURS_TO_NOTIFY } from './departure.js';
 import { FellowHolders } from './fellow-holders.js';
@@ -101,7 +100,7 @@ export class Handoff {
       onPossibleMerge: (contact) => this.#setCompletion.onPossibleMerge(contact),
       askHost: (copy) => this.#deps.hostChecks.ask(copy),
       askHostWithin: (copy, waitMs) => this.#deps.hostChecks.askWithin(copy, waitMs, maxFailureAgeMs),
-      onHostExited: (copy) => this.#keepElementsOf(copy),
+      onHostExited: (copy) => this.#setCompletion.onHostExited(copy),
       store: (copy) => this.#storeConfirmed(copy),
     });
   }
@@ -200,22 +199,6 @@ export class Handoff {
     }
     // The sender keeps running, so joining nodes can fetch the copy there. We forward it only if we are closing.
     this.#departure?.onCopyArrived(id);
-  }
-
-  /**
-   * Keeps what an exited host has added to a set without leases. A find returns a set without running hosts only if half
-   * of the holders have it, so the set would otherwise vanish halfway through a rolling restart.
-   */
-  #keepElementsOf(copy: HostCopy): void {
-    const { contacts, options } = this.#deps;
-    const { id } = copy.contact;
-    // The sender may have missed the host's withdrawal, or its last change.
-    const mayBeOutdated =
-      contacts.held.tombstones.get(id) !== undefined ||
-      contacts.copiesOf(id).some((other) => isSameHost(other, copy));
-    if (mayBeOutdated || !isInGrowOnlySet(copy, { contacts, handoff: this })) return;
-    // With this status, the host is asked before each use, so the copy never passes for that of a running host.
-    this.#storeConfirmed(asOutranked(asConfirmed(copy, options.runtime.now())));
   }
 
   #storeConfirmed(copy: HostCopy): void {
