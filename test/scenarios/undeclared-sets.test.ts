@@ -194,6 +194,34 @@ describe('a full set', () => {
       ).to.have.length(2);
     }));
 
+  for (const [accepted, refused] of [
+    [2_400, 900],
+    [1_200, 2_200],
+  ])
+    for (const key of ['a', 'z'])
+      it(`keeps the ${accepted} bytes of a closed host when nodes join, and not the refused element "${key}"`, () =>
+        run({ arbiter: addWorkers }, 4, async (nodes) => {
+          const add = (host, worker, bytes = 1) =>
+            nodes.get(host).register({ name: 'pool', data: { workers: { [worker]: 'x'.repeat(bytes) } } });
+          await add('node-0', 'b');
+          await add('node-1', 'c');
+          await add('node-3', 'gone', accepted);
+          await nodes.get('node-3').close();
+          nodes.byName.delete('node-3');
+          await add('node-0', key, refused);
+          for (const newcomer of ['new-0', 'new-1', 'new-2', 'new-3']) {
+            await nodes.start(newcomer, ['node-0']);
+            await add('node-1', 'c');
+            await nodes.runtime.sleep(5_000);
+            for (const node of nodes.all)
+              expect(workersOf(await node.find({ name: 'pool' }, { fresh: true }))).to.deep.equal([
+                'b',
+                'c',
+                'gone',
+              ]);
+          }
+        }));
+
   it('with leases takes a small part that comes after one for which it has no room', () =>
     run(
       { arbiter: addWorkers, arbiterParts: ({ data }) => data?.workers !== undefined },

@@ -126,6 +126,12 @@ export class Arbitration {
     }
   }
 
+  /** Whether two sets are too large together, and the arbiter has no rule of its own for dropping elements. */
+  areTooLargeToMerge(a: EncodedContact, b: EncodedContact): boolean {
+    const hasLimits = this.#stateFor(a.id).arbiter.countDropped !== undefined;
+    return !hasLimits && !a.equals(b) && this.hasNoRoomFor(a, b);
+  }
+
   /**
    * Whether the contact belongs to a leased set: a set in which each host's members last only as long as that
    * host's registration. The contact must parse.

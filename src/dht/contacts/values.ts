@@ -2,13 +2,14 @@
 // arbiter in one order, so they agree even if the arbiter lets the candidate win a tie.
 
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { isSameJson } from '../../base/wire/json.js';
 import type { Arbitration } from './arbitrate.js';
-import { type Copy, isSameHost, NO_STAMP, weakestStatusOf } from './copy.js';
+import { type Copy, isHostCopy, isSameHost, NO_STAMP, weakestStatusOf } from './copy.js';
 
 export interface ValuesDeps {
   readonly arbitration: Pick<
     Arbitration,
-    'decide' | 'isLeasedSet' | 'isSet' | 'mayBeSet' | 'isKnownToMerge' | 'hasNoRoomFor'
+    'decide' | 'isLeasedSet' | 'isSet' | 'mayBeSet' | 'isKnownToMerge' | 'hasNoRoomFor' | 'areTooLargeToMerge'
   >;
   readonly admission?: { isSigned(id: string): boolean } | undefined;
 }
@@ -35,7 +36,7 @@ export class Values {
   /** Applies the arbiter to the copies of one id. Returns the winner, or a new copy that merges them. */
   arbitrate(copies: readonly Copy[]): Copy | undefined {
     if (copies.length <= 1) return copies[0];
-    const sortedCopies = copies.toSorted(byRegistrationOrder);
+    const sortedCopies = this.#withoutRedundantMerges(copies).toSorted(byRegistrationOrder);
     const contact = this.#decideMemoized(sortedCopies.map((copy) => copy.contact));
     const isLeasedSet = this.#deps.arbitration.isLeasedSet(contact);
     const winner = sortedCopies.findLast((copy) => !copy.isMerge && copy.contact.equals(contact));
@@ -105,6 +106,11 @@ export class Values {
     return this.isSet(value) && !arbitration.isLeasedSet(value.contact);
   }
 
+  /** Whether only one of two versions of a set can be kept, because their merge would exceed the size of a contact. */
+  excludeEachOther(a: Copy, b: Copy): boolean {
+    return this.#deps.arbitration.areTooLargeToMerge(a.contact, b.contact);
+  }
+
   /** The copy that the arbiter ranks last. `undefined` if it merges the copies. */
   worstOf(copies: readonly Copy[]): Copy | undefined {
     if (this.arbitrate(copies)?.isMerge) return undefined;
@@ -117,6 +123,27 @@ export class Values {
     if (!merge?.isMerge) return;
     const inputs = copies.map(({ contact }) => contact.bytes);
     this.#inputsOfMerge.set(merge.contact.bytes, inputs);
+  }
+
+  /**
+   * A new holder first merges only the hosts' current copies, which may have elements that a full set has refused. If
+   * that merge and the full set exclude each other, the full set must win: nothing else has the elements of exited hosts.
+   */
+  #withoutRedundantMerges(copies: readonly Copy[]): readonly Copy[] {
+    const [first, ...others] = copies.filter(({ isMerge }) => isMerge);
+    if (!others.some((other) => this.excludeEachOther(first as Copy, other))) return copies;
+    const needed = copies.filter((copy) => !copy.isMerge || this.#hasMoreThanHosts(copy, copies));
+    return needed.some(({ isMerge }) => isMerge) ? needed : copies;
+  }
+
+  /** Whether the merge has elements that none of the hosts' copies has. */
+  #hasMoreThanHosts(merge: Copy, copies: readonly Copy[]): boolean {
+    const ofHosts = this.arbitrate(
+      copies.filter((copy) => isHostCopy(copy) && !this.excludeEachOther(merge, copy)),
+    );
+    if (ofHosts === undefined || this.excludeEachOther(ofHosts, merge)) return true;
+    const together = this.#deps.arbitration.decide(ofHosts.contact, merge.contact);
+    return !isSameJson(together.contact.data, ofHosts.contact.contact.data);
   }
 
   /** A set that several hosts add to has no single winner, even if one host's copy has all the members. */

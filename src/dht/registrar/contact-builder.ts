@@ -159,7 +159,7 @@ export class ContactBuilder {
     if (!this.#isDropped(update, previous)) return;
     const detail =
       "register has not applied an update, because the arbiter prefers this node's earlier contact: " +
-      'pass { id, data } without an old version, or unregister(id) first';
+      'leave out any old version, or unregister(id) first. A set without leases only grows';
     this.#deps.reports.warn(new DisgoverError('SUPERSEDED', detail));
   }
 
