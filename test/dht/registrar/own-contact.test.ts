@@ -80,6 +80,15 @@ describe('unregister with a contact', () => {
         expect(await other.unregister(part('edsger'))).to.equal(true);
       }));
 
+  it('ends the registration of a standby that is found again after the winner has exited', () =>
+    withHosts(vectorClock, async (host, other) => {
+      const contact = await host.register({ name, data: 'standby' });
+      await other.register({ name, data: 'primary' });
+      await other.close({ withdraw: false });
+      expect(await found(host)).to.equal('standby');
+      expect(await host.unregister(contact)).to.equal(true);
+    }));
+
   it('refuses earlier data, and a host that is outranked', () =>
     withHosts(vectorClock, async (host, other) => {
       for (const data of ['a', 'b']) await host.register({ name, data });
