@@ -81,3 +81,56 @@ describe('a cached contact that the arbiter prefers to the result of the holders
       expect(await read({ fresh: true })).to.equal(1);
     }, 'claim'));
 });
+
+describe('a reader of a primary and a standby that keep updating their contacts', () => {
+  /** The priorities that the reader sees within a minute, without repetitions. */
+  async function changesSeen(nodes: OwnerNodes, writers: readonly number[], read: () => unknown) {
+    const [seen, updates]: [unknown[], unknown[]] = [[], []];
+    for (let turn = 0; turn < 120; turn++) {
+      for (const data of turn % 3 === 0 ? writers : [])
+        updates.push(nodes.get(`node-${data}`).register({ name, data, turn }));
+      const priority = await read();
+      if (priority !== seen.at(-1)) seen.push(priority);
+      await nodes.runtime.sleep(500);
+    }
+    await Promise.allSettled(updates);
+    return seen;
+  }
+
+  /** The primary is node-2, and the standby is node-1. */
+  const withBoth = (count: number, scenario: (nodes: OwnerNodes) => Promise<void>) =>
+    amongOwners(
+      async (nodes) => {
+        for (const data of [1, 2]) await nodes.get(`node-${data}`).register({ name, data });
+        await scenario(nodes);
+      },
+      { count, arbiter, replicas: 20 },
+    );
+
+  for (const count of [5, 12]) {
+    for (const reader of ['node-1', 'node-3'])
+      it(`does not go back to a paused primary: ${reader} of ${count}`, () =>
+        withBoth(count, async (nodes) => {
+          const read = async (options?: FindOptions) =>
+            (await nodes.get(reader).find({ name }, options))?.data;
+          const resume = nodes.network.startProcess('node-2').pause();
+          expect(await read({ fresh: true })).to.equal(1);
+          const seen = await changesSeen(nodes, [1], read);
+          resume();
+          expect(seen).to.deep.equal([1]);
+          await nodes.runtime.sleep(31_000);
+          expect(await read()).to.equal(2);
+        }));
+
+    it(`stays with a primary that only one of ${count} holders reaches`, () =>
+      withBoth(count, async (nodes) => {
+        let watched: unknown;
+        void (async () => {
+          for await (const contact of nodes.get('node-3').watch({ name })) watched = contact?.data;
+        })();
+        await nodes.runtime.sleep(1_000);
+        nodes.network.partition(['node-2'], ['node-0', 'node-1', 'node-3', ...nodes.range(5, count)]);
+        expect(await changesSeen(nodes, [1, 2], () => watched)).to.deep.equal([2]);
+      }));
+  }
+});

@@ -12,7 +12,7 @@ import type { Copy } from './copy.js';
 export class ContactCache {
   readonly #now: () => number;
   // The option `max` would allocate all slots at once, so the entries are counted as sizes.
-  readonly #found = new LRUCache<ContactId, { readonly copy: Copy; readonly servedUntil: number }>({
+  readonly #found = new LRUCache<ContactId, { readonly copy: Copy; servedUntil: number }>({
     maxSize: limits.cacheEntries,
     sizeCalculation: () => 1,
   });
@@ -51,6 +51,13 @@ export class ContactCache {
     this.#notFound.delete(id);
     if (servedUntil > now) this.#found.set(id, { copy, servedUntil });
     else this.#found.delete(id);
+  }
+
+  /** Stops serving the id's entry, because another contact may be better. It stays as the incumbent. */
+  invalidate(id: ContactId): void {
+    const entry = this.#found.peek(id);
+    if (entry !== undefined) entry.servedUntil = Number.NEGATIVE_INFINITY;
+    this.#notFound.delete(id);
   }
 
   delete(id: ContactId): void {

@@ -11,7 +11,7 @@ import type { Alarms } from '../../base/runtime/alarms.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
 import { askAbout, type QuestionDeps, SILENT } from '../confirm/questions.js';
 import type { Contacts } from '../contacts/contacts.js';
-import { type Copy, type HostCopy, isSameHost } from '../contacts/copy.js';
+import { type Copy, type HostCopy, isConfirmedSince, isSameHost } from '../contacts/copy.js';
 
 export interface CacheConflictsDeps extends QuestionDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
@@ -28,6 +28,17 @@ export class CacheConflicts {
 
   constructor(deps: CacheConflictsDeps) {
     this.#deps = deps;
+  }
+
+  /**
+   * Whether `found` would change the id's host on the strength of a confirmation that is older than what this node knows.
+   * Some holders still trust a host that others have found unresponsive, and a reader must not go back to it.
+   */
+  isOlderThanKnown(found: Copy): boolean {
+    const { contacts } = this.#deps;
+    const known = contacts.cache.incumbent(found.contact.id);
+    if (known?.seenAt === undefined || known.isMerge || contacts.values.isSet(found)) return false;
+    return !isSameHost(known, found) && !isConfirmedSince(found, known.seenAt);
   }
 
   /** The cached contact of the same id, if it would change the search's result once its host has confirmed it. */
