@@ -45,7 +45,11 @@ export class Finding extends LookupNetwork {
       contacts,
       arbitration,
       confirmer,
-      cacheConflicts: { rivalOf: () => undefined, resolve: async (_cached, found) => found },
+      cacheConflicts: {
+        isOlderThanKnown: () => false,
+        rivalOf: () => undefined,
+        resolve: async (_cached, found) => found,
+      },
       extensions: new Extensions(() => {}),
       lookupRunner: this.lookupRunner,
       unreachable: this.unreachable,
