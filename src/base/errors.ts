@@ -429,13 +429,3 @@ export function checkNotEmpty<Value>(code: FaultCode, name: string, value: Value
   if (typeof value !== 'string' || value.trim() !== '') return value;
   throw new DisgoverError(code, `${name} is empty: give it a value, or remove it`);
 }
-
-/** Dial errors after which the remote process may still be running. */
-const UNREACHABLE = /EHOSTUNREACH|ENETUNREACH|ENETDOWN|ETIMEDOUT|no link in/;
-
-/** Whether the error shows that the dialled process has ended: its port refuses, or another node has it. */
-export function isConnectionRefused(fault: unknown): boolean {
-  if (!(fault instanceof DisgoverError)) return false;
-  if (fault.code === 'ERR_ID_MISMATCH') return true;
-  return fault.code === 'ERR_DIAL_FAILED' && !UNREACHABLE.test(fault.message);
-}

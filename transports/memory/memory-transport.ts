@@ -18,6 +18,7 @@ import { MemoryLink } from './memory-link.js';
 /** The lowest port that is assigned automatically. */
 const FIRST_PORT = 1_024;
 const LAST_PORT = 65_535;
+const REFUSED = Object.freeze({ code: 'ECONNREFUSED' });
 
 export class MemoryTransport implements Transport {
   readonly name = 'memory';
@@ -76,7 +77,8 @@ export class MemoryTransport implements Transport {
         connected(link);
         return link;
       };
-      const refused = () => failed(new DisgoverError('DIAL_FAILED', `no listener at ${to.host}:${to.port}`));
+      const refused = () =>
+        failed(new DisgoverError('DIAL_FAILED', `no listener at ${to.host}:${to.port}`, { cause: REFUSED }));
       return this.#network.connect(from, to, attach, refused);
     });
   }

@@ -61,7 +61,8 @@ export interface Transport {
    * Opens a link. The transport needs no timeout of its own: the signal carries the deadline. A failed dial
    * leaves nothing open, and rejects with:
    * - `ERR_BAD_HOST` or `ERR_BAD_PORT` if `info` is invalid;
-   * - `ERR_DIAL_FAILED`, with a `cause`, if the connection fails;
+   * - `ERR_DIAL_FAILED`, with a `cause`, if the connection fails. If nothing listens at the address, some error in the
+   *   chain of causes should have the code `ECONNREFUSED`. Only that tells the node that the peer has exited;
    * - `ERR_TLS_FAILED` if the TLS handshake fails;
    * - the error that `guard` throws;
    * - `signal.reason` as soon as the signal aborts.

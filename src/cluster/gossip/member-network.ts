@@ -1,7 +1,8 @@
 // Connects the list of members to the network, through the extension of the node.
 
 import type { AskOptions, NodeExtensionHost } from '../../base/contracts/extension.js';
-import { DisgoverError, type ErrorCode, isConnectionRefused } from '../../base/errors.js';
+import { DisgoverError, type ErrorCode } from '../../base/errors.js';
+import { provesExit } from '../../base/evidence.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -76,7 +77,7 @@ export class SessionNetwork implements MemberNetwork {
       // This node cannot dial the member. The member counts as alive while it keeps a session open.
       const isConnected = code === 'ERR_NO_TRANSPORT_FOR' && this.peers().includes(contact.id);
       if (isConnected) onEnd('answered');
-      else onEnd(isConnectionRefused(error) ? 'refused' : 'silent');
+      else onEnd(provesExit(error) ? 'refused' : 'silent');
     });
   }
 

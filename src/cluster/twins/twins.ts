@@ -7,7 +7,8 @@
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Admission, NodeExtensionHost } from '../../base/contracts/extension.js';
-import { DisgoverError, isConnectionRefused } from '../../base/errors.js';
+import { DisgoverError } from '../../base/errors.js';
+import { provesExit } from '../../base/evidence.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { picked } from '../../base/runtime/random.js';
@@ -203,7 +204,7 @@ export class Twins {
     if (!isDialable(twin)) return false;
     this.#checkedAt = this.#now;
     const how = { timeoutMs: ANSWER_MS, anew: true };
-    return this.#deps.host.ask(twin.contact, undefined, how).then(() => false, isConnectionRefused);
+    return this.#deps.host.ask(twin.contact, undefined, how).then(() => false, provesExit);
   }
 
   /** Makes this process the later one, whatever its clock says. */

@@ -34,7 +34,7 @@ import type { Quorum } from '../liveness/quorum.js';
 
 export interface LeasesDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing'> {
   readonly liveness: Liveness;
-  readonly quorum: Pick<Quorum, 'ping'>;
+  readonly quorum: Pick<Quorum, 'ping' | 'isAlone'>;
   readonly registrar: { readonly relays: readonly EncodedContact[] };
 }
 
@@ -223,7 +223,8 @@ export class Leases {
   }
 
   #hasLeftGroup(node: EncodedContact): boolean {
-    const { liveness, options } = this.#deps;
+    const { liveness, options, quorum } = this.#deps;
+    if (quorum.isAlone) return true;
     const mayRunAlone = options.expected === 1;
     // A refused connection can mean an exit or a firewall. `isGone` assumes an exit at once, and `isSurelyGone`
     // only after some other node has responded.

@@ -1,6 +1,7 @@
 // Asks voters to reserve ids. The ballots of one group (`pacer.ts`) share one FIND-NODE request to each voter.
 
-import { DisgoverError, isConnectionRefused } from '../../base/errors.js';
+import { DisgoverError } from '../../base/errors.js';
+import { provesExit } from '../../base/evidence.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { microtask } from '../../base/microtask.js';
@@ -72,7 +73,7 @@ export class VoteRequests {
     } catch (error) {
       const { code } = error as DisgoverError;
       if (code === 'ERR_GUEST') this.#deps.reports.warn(new DisgoverError('GUEST', ONLY_MEMBERS_CLAIM));
-      const isGone = isConnectionRefused(error) || code === 'ERR_ID_MISMATCH';
+      const isGone = provesExit(error);
       for (const { onAnswer } of batch) onAnswer(isGone ? 'gone' : 'silent');
     }
   }

@@ -4,6 +4,7 @@
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { DisgoverError } from '../../base/errors.js';
+import { evidenceOf } from '../../base/evidence.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -105,7 +106,8 @@ export class AddressVerifier {
       peers.pingAt(address, contact).catch((error) => error),
     );
     const outcomes = await Promise.all(pings);
-    return outcomes.some(isFailureAfterDialling) ? 'silent' : 'proved';
+    const failure = outcomes.find((error) => error instanceof DisgoverError && !wasNotDialled(error));
+    return failure === undefined ? 'proved' : statusAfterFailure(failure);
   }
 
   #unprovedAddressesOf(peer: EncodedContact): readonly TransportInfo[] {
@@ -116,11 +118,8 @@ export class AddressVerifier {
   }
 }
 
-function statusAfterFailure({ code }: DisgoverError): AddressStatus {
-  if (code === 'ERR_BUSY') return 'busy';
-  return UNDIALLABLE_CODES.has(code) ? 'undiallable' : 'silent';
-}
-
-function isFailureAfterDialling(outcome: unknown): boolean {
-  return outcome instanceof DisgoverError && !wasNotDialled(outcome);
+function statusAfterFailure(error: DisgoverError): AddressStatus {
+  if (UNDIALLABLE_CODES.has(error.code)) return 'undiallable';
+  // An address that our policy forbids stays unproved, or a peer could make us hand it to others.
+  return evidenceOf(error) === 'none' && !wasNotDialled(error) ? 'busy' : 'silent';
 }

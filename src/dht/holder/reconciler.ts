@@ -8,7 +8,8 @@
 // Invariant: a copy is sent until its holder acknowledges it. That ends early only if the holder leaves the routing table,
 // which starts the next pass, or stays too busy for times.retryWindowMs, after which the host's republish takes over.
 
-import type { DisgoverError } from '../../base/errors.js';
+import { isContactRefused } from '../../base/errors.js';
+import { provesExit } from '../../base/evidence.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { keyOfId } from '../../base/id/key.js';
@@ -20,7 +21,6 @@ import type { HandedOver } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 import { type Copy, lifetimeMsOf } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';
-import { isSilence } from '../liveness/liveness.js';
 import { times } from '../times.js';
 import { addForReceiver, handedOverOf, sendCopies } from './handoff-frames.js';
 import { type Holdings, holdersAmong, nodesNear } from './holdings.js';
@@ -205,7 +205,7 @@ export class Reconciler {
         return await sendCopies(this.#copiesToSend(ids), { to, request }, alarms);
       } catch (error) {
         // Retry only after an error that may pass, such as a timeout.
-        if (!isSilence(error as DisgoverError)) return;
+        if (provesExit(error) || isContactRefused(error)) return;
       }
       await alarms.sleep(GATHER_MS);
     } while (this.#isInTable(to) && this.#now < deadline);

@@ -1,6 +1,7 @@
 // One attempt by a joining node to fetch the replicas that it should now hold. `share.ts` has the design.
 
 import { DisgoverError } from '../../base/errors.js';
+import { provesExit } from '../../base/evidence.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { type Key, keyOfId } from '../../base/id/key.js';
@@ -12,7 +13,6 @@ import { takeIdsThatFit } from '../../base/wire/frames.js';
 import { ANY_COPY, type Nodes, type Share } from '../../base/wire/messages.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { NodeDeps } from '../deps.js';
-import { isSilence } from '../liveness/liveness.js';
 import type { QueryStep } from '../lookup/run-lookup.js';
 import { times } from '../times.js';
 
@@ -336,6 +336,7 @@ function hasSentEverything(result: PromiseSettledResult<Nodes>): boolean {
 }
 
 function stateAfterFailure(error: unknown): 'silent' | 'gone' {
-  const mightBeRunning = error instanceof DisgoverError && isSilence(error) && !wasNotDialled(error);
-  return mightBeRunning ? 'silent' : 'gone';
+  // A node that we may not dial will never send us anything, so it is not worth waiting for.
+  const isOutOfReach = error instanceof DisgoverError && wasNotDialled(error);
+  return provesExit(error) || isOutOfReach ? 'gone' : 'silent';
 }

@@ -1,16 +1,16 @@
 // Tracks which nodes respond to our requests, with one record per node.
 //
 // A node is `silent` (unresponsive) from its first unanswered request until its next response. It may still
-// be running behind a partition. A node that refuses the connection or says goodbye is `gone`. Lookups skip
+// be running behind a partition. A node that has provably exited (`evidence.ts`) is `gone`. Lookups skip
 // both kinds, so finds and claims need these records to tell a departed holder from an unreachable one.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { type DisgoverError, isConnectionRefused } from '../../base/errors.js';
+import type { DisgoverError } from '../../base/errors.js';
+import { evidenceOf, provesExit } from '../../base/evidence.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { wasNotDialled } from '../../net/session/dial-policy.js';
 import { times } from '../times.js';
 
 /** A period in which a node has not responded to any request. */
@@ -47,19 +47,12 @@ export interface Outage {
 /** If this many nodes fail in a row, the fault is probably at this node. */
 export const OUTAGE_NODES = 3;
 
-const NO_RESPONSE_CODES: ReadonlySet<string> = new Set([
-  'ERR_TIMEOUT',
-  'ERR_HANDSHAKE_TIMEOUT',
-  'ERR_DIAL_FAILED',
-  'ERR_DIAL_DENIED',
-  'ERR_HOSTNAME_NOT_ALLOWED',
-  'ERR_BUSY',
-  'ERR_RATE_LIMITED',
-]);
+/** A node that has not been asked for this long is no longer a sign of a partition. */
+const STALE_SILENCE_MS = 600_000;
 
-/** Whether the node may still be running after this error: true for a timeout, false for a refused connection. */
-export function isSilence(error: DisgoverError): boolean {
-  return NO_RESPONSE_CODES.has(error.code) && !isConnectionRefused(error);
+/** Whether the node still counts towards majorities after this error. One that shares no transport with us never has. */
+export function stillCountsAfter(error: DisgoverError): boolean {
+  return !provesExit(error) && error.code !== 'ERR_NO_TRANSPORT_FOR';
 }
 
 function isSilent(state: NodeRecord['state'] | undefined): state is Silence {
@@ -113,10 +106,10 @@ export class Liveness {
   /** Records a failed request. Depending on the error, the node then counts as unresponsive or as gone. */
   recordFailure(node: EncodedContact, error: DisgoverError, isInRoutingTable: boolean): void {
     const now = this.#runtime.now();
-    if (isSilence(error)) this.#startOrExtendSilence(node, now, isInRoutingTable);
+    if (stillCountsAfter(error)) this.#startOrExtendSilence(node, now, isInRoutingTable);
     else if (!this.isGone(node)) this.markGone(node, now);
     // A request that we never sent says nothing about the network.
-    if (wasNotDialled(error)) return;
+    if (evidenceOf(error) === 'none') return;
     this.#startOrExtendOutage(node, now);
   }
 
@@ -207,9 +200,12 @@ export class Liveness {
     return silentNodes;
   }
 
-  /** All unresponsive nodes, including those that no longer count as holders. */
+  /** The nodes that have lately failed to respond, including those that no longer count as holders. */
   allSilentNodes(): readonly EncodedContact[] {
-    return [...this.#records.values()].filter(({ state }) => isSilent(state)).map(({ node }) => node);
+    const since = this.#runtime.now() - STALE_SILENCE_MS;
+    return [...this.#records.values()]
+      .filter(({ state }) => isSilent(state) && state.lastFailureAt > since)
+      .map(({ node }) => node);
   }
 
   #silenceOf({ id }: EncodedContact): Silence | undefined {

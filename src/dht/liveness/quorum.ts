@@ -29,7 +29,7 @@ import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import { times } from '../times.js';
-import { isSilence, type Liveness } from './liveness.js';
+import { type Liveness, stillCountsAfter } from './liveness.js';
 
 export interface QuorumDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'runtime'>;
@@ -231,7 +231,7 @@ export class Quorum {
       () => undefined,
       (reason) => reason,
     );
-    const hasExited = error instanceof DisgoverError && !isSilence(error);
+    const hasExited = error instanceof DisgoverError && !stillCountsAfter(error);
     if (hasExited) liveness.markGone(node, this.#deps.options.runtime.now());
     return error === undefined;
   }

@@ -231,10 +231,10 @@ function verdictIfHoldersMissing(findings: Findings, context: SearchContext): Ve
 
 /**
  * Whether more than half of the holders give no support to the result: they did not respond, or they have a copy
- * although the result is "not found". Always false if every holder has responded.
+ * although the result is "not found". Always false if every holder has responded, or if this node runs alone.
  */
 function hasTooFewResponses(holders: HolderCounts, findings: Findings, context: SearchContext): boolean {
-  if (holders.unanswered === 0) return false;
+  if (holders.unanswered === 0 || findings.isAlone) return false;
   return holders.unanswered + countContradictingHolders(holders, findings, context) > holders.count / 2;
 }
 

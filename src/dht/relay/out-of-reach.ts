@@ -7,7 +7,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import { isBridging, type Reach } from '../../base/wire/reach.js';
 import type { NodesQuery, RequestOptions } from '../../net/rpc/client.js';
-import { isSilence } from '../liveness/liveness.js';
+import { stillCountsAfter } from '../liveness/liveness.js';
 
 export interface OutOfReachDeps {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
@@ -94,7 +94,7 @@ export class OutOfReach {
     const response = await this.#deps.findNode(bridge, query, {}).catch((error) => {
       // An unresponsive bridge is soon forgotten, but the nodes that only it could reach may still exist. So we
       // cache that there are such nodes, or a find would treat "not found" as certain.
-      if (isSilence(error) && this.#presumesSomeUnreachable) this.#cacheSomeUnreachable();
+      if (stillCountsAfter(error) && this.#presumesSomeUnreachable) this.#cacheSomeUnreachable();
       return undefined;
     });
     this.#pendingReport = undefined;

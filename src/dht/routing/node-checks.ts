@@ -1,11 +1,11 @@
 // Checks that nodes are alive. A table entry may answer over any session, but a new node must answer at the
 // address in its contact.
 
-import { asDisgoverError, DisgoverError } from '../../base/errors.js';
+import { asDisgoverError } from '../../base/errors.js';
+import { evidenceOf } from '../../base/evidence.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { RoutingDeps } from './deps.js';
 import { Verifier } from './verifier.js';
 
@@ -25,9 +25,6 @@ export interface AddressCheckFailure {
   /** Whether a node with another id answered at the address. */
   readonly hasOtherNodeAnswered: boolean;
 }
-
-/** Local errors: the request was never sent. */
-const LOCAL_ERROR_CODES: ReadonlySet<string> = new Set(['ERR_BUSY', 'ERR_CLOSED']);
 
 /** Enough to empty the table of a large network, whose nodes must each fail twice. */
 const CONNECTION_CHECK_BATCHES = [1, 4, 32, 32, 32, 32, 32, 32, 32, 32, 32, 32];
@@ -125,7 +122,7 @@ export class NodeChecks {
       await this.#deps.peers.pingAddress(oldContact);
     } catch (error) {
       // A local error says nothing about the old address, so the table keeps the old contact.
-      if (this.#isClosed || isLocalError(error)) return;
+      if (this.#isClosed || evidenceOf(error) === 'none') return;
       this.#table.remove(id);
       this.#table.add(newContact);
     } finally {
@@ -168,15 +165,10 @@ export class NodeChecks {
       return undefined;
     } catch (error) {
       this.#table.onAddressCheckFailed(contact, {
-        wasRequestSent: !isLocalError(error),
+        wasRequestSent: evidenceOf(error) !== 'none',
         hasOtherNodeAnswered: asDisgoverError(error).fault === 'ID_MISMATCH',
       });
       return error;
     }
   }
-}
-
-/** Whether the error is local, and so says nothing about the other node. */
-function isLocalError(error: unknown): boolean {
-  return error instanceof DisgoverError && (wasNotDialled(error) || LOCAL_ERROR_CODES.has(error.code));
 }

@@ -1,11 +1,13 @@
 // One RPC: picks or dials a session, sends the request, and retries once if a reused link was dead.
 
 import { DisgoverError, isContactRefused, RequestRefused } from '../../base/errors.js';
+import { evidenceOf, PeerClosed } from '../../base/evidence.js';
 import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes, Pong, Request } from '../../base/wire/messages.js';
-import type { DialTarget } from '../session/dial-policy.js';
+import { type DialTarget, wasNotDialled } from '../session/dial-policy.js';
 import type { DialKind } from '../session/dialler.js';
 import type { OutgoingRequest, PendingOptions } from '../session/pending-requests.js';
 import type { Session } from '../session/session.js';
@@ -119,12 +121,22 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
 
   onFailure(reason: unknown): void {
     const session = this.#session;
+    // The caller's own deadline says nothing about the session.
+    if (this.signal?.aborted) return this.#fail(reason);
+    if (this.#hasTargetClosed(session)) return this.#fail(new PeerClosed('LINK_LOST', 'the peer has closed'));
     const code = reason instanceof DisgoverError ? reason.code : undefined;
     if (code === 'ERR_TIMEOUT') this.#endSilent(session);
     const isStale = this.#isReused && session?.isProved === true && session.endedBy !== undefined;
     if (!isStale || code === undefined || !STALE.has(code)) return this.#fail(reason);
     // A timeout has already cost time and the peer used to be fast, so the new dial gets a shorter limit.
     void this.#dial(code === 'ERR_TIMEOUT' ? limits.requestFirstMs : undefined);
+  }
+
+  /** Another process with the target's key, at another address, says goodbye only for itself. */
+  #hasTargetClosed(session: Session | undefined): boolean {
+    const target = this.#target;
+    if (!session?.isGoodbye) return false;
+    return !(target instanceof EncodedContact) || haveSameAddresses(target, session.peer as EncodedContact);
   }
 
   /** Ends the session if no frame has arrived since we sent the request, unless the peer must forward it. */
@@ -160,8 +172,8 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
   }
 
   #report(events: ClientEvents, error: DisgoverError): void {
-    // Our own overload or closing says nothing about the target.
-    if (error.code === 'ERR_CLOSED' || error.code === 'ERR_BUSY') return;
+    // Our own overload or closing says nothing about the target. But the table must drop one that we cannot dial.
+    if (evidenceOf(error) === 'none' && !wasNotDialled(error)) return;
     // A peer that refuses a contact or limits our rate is alive.
     const isBusy = error instanceof RequestRefused && error.code === 'ERR_RATE_LIMITED';
     if (isBusy || isContactRefused(error))

@@ -1,4 +1,5 @@
 import { DisgoverError } from '../../base/errors.js';
+import { provesExit } from '../../base/evidence.js';
 import { check } from '../suite.js';
 import { type End, type Facts, type Fixture, NotDeclared } from './fixture.js';
 
@@ -79,6 +80,13 @@ export const transportFacts: Facts = {
       fixture.dial(await fixture.create('dialler'), info),
       'ERR_DIAL_FAILED',
     );
+  },
+
+  'a refused dial has the cause ECONNREFUSED, which speeds up failover (skipped if it has not)': async (
+    fixture,
+  ) => {
+    const dialling = fixture.dial(await fixture.create('dialler'), await closedAddress(fixture));
+    if (!provesExit(await fixture.rejection('dial', dialling))) throw new NotDeclared('no ECONNREFUSED');
   },
 
   'dial of what cannot be an address rejects with a DisgoverError': async (fixture) => {

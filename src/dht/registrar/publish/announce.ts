@@ -3,10 +3,10 @@
 import {
   type DisgoverError,
   type FaultCode,
-  isConnectionRefused,
   isContactRefused,
   RequestRefused,
 } from '../../../base/errors.js';
+import { provesExit } from '../../../base/evidence.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { keyOf } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
@@ -191,7 +191,7 @@ function countFailure(
 ): void {
   if (error instanceof RequestRefused) listeners.onRefused?.(holder, error);
   else if (wasNotDialled(error)) acks.exclude(holder);
-  else if (isConnectionRefused(error)) acks.markExited(holder);
+  else if (provesExit(error)) acks.markExited(holder);
   // A holder that refuses the contact has received it, so that counts as an ack.
   if (isContactRefused(error)) acks.ack(holder);
 }

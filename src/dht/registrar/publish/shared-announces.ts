@@ -4,7 +4,8 @@
 // It handles only the usual case. If a holder refuses, is closing or knows of another holder, or if too few respond,
 // the contact takes the ordinary way of `announce.ts`, which also replaces holders.
 
-import { isConnectionRefused, isContactRefused } from '../../../base/errors.js';
+import { isContactRefused } from '../../../base/errors.js';
+import { provesExit } from '../../../base/evidence.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { compareDistance } from '../../../base/id/distance.js';
 import { prefixOf } from '../../../base/id/prefix.js';
@@ -106,7 +107,7 @@ export class SharedAnnounces {
       const isUnusual = response.unsure === 'closing' || response.contacts.some(isHolder) || isFull(response);
       return isUnusual ? 'unusual' : 'acked';
     } catch (error) {
-      return isContactRefused(error) || isConnectionRefused(error) ? 'unusual' : 'missed';
+      return isContactRefused(error) || provesExit(error) ? 'unusual' : 'missed';
     }
   }
 
