@@ -32,7 +32,7 @@ export function partsOf(node: PlayedNode): LookupRunnerDeps {
     bridges: node.bridges ?? { contacts: [] },
     peers: { startNodes: start },
     pool: { get: () => undefined, roundTripOf: () => ({ lateMs }) },
-    roundTrip: { fewMs: () => lateMs },
+    roundTrip: { deadlineMs: 500, fewMs: () => lateMs },
     routing: {
       isQuarantined: (id, contact) => isEligible?.(id, contact) === false,
       hasNoRecentFailure: true,

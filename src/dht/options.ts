@@ -219,6 +219,8 @@ export interface ResolvedOptions {
   readonly id: ContactId;
   readonly identity: Identity | undefined;
   readonly requireIdentity: boolean;
+  /** Whether the application has chosen the id or the key, so that another process may have it too. */
+  readonly isIdGiven: boolean;
   readonly secrets: GroupSecrets;
   readonly admit: Admit | undefined;
   readonly data: unknown;
@@ -410,14 +412,14 @@ function resolveIdentity({ id, identity, requireIdentity = false }: DisgoverOpti
     throw badOption(`identity must be an Identity, got ${typeName(identity)}`);
   if (id === undefined) {
     const keyPair = identity ?? new Identity(runtime.randomBytes(KEY_SEED_BYTES));
-    return { id: keyPair.id, identity: keyPair, requireIdentity };
+    return { id: keyPair.id, identity: keyPair, requireIdentity, isIdGiven: identity !== undefined };
   }
   const explicitId = parseContactId(id);
   if (identity !== undefined && identity.id !== explicitId)
     throw badOption(`id differs from the id of identity, which is ${identity.id}`);
   if (identity === undefined && requireIdentity)
     throw new DisgoverError('KEY_REQUIRED', 'requireIdentity is set, but id has no identity');
-  return { id: explicitId, identity, requireIdentity };
+  return { id: explicitId, identity, requireIdentity, isIdGiven: true };
 }
 
 type AnyMethod = (...args: readonly unknown[]) => unknown;

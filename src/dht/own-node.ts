@@ -35,6 +35,11 @@ export class OwnNode {
     return this.#contact.contact.transport === undefined;
   }
 
+  /** Whether another process may have our id, without an address by which peers could tell the two apart. */
+  get mayHaveHiddenTwin(): boolean {
+    return this.#options.isIdGiven && this.isClientOnly;
+  }
+
   /** Records the addresses at which the node listens, and adds them to its contact. */
   setAddresses(addresses: readonly TransportInfo[]): void {
     if (addresses.length > 0)

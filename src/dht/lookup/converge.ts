@@ -17,7 +17,7 @@ import type { NodesQuery } from '../../net/rpc/client.js';
 import type { LookupRunner, RunOptions } from './lookup-runner.js';
 import type { Visit } from './run-lookup.js';
 
-export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | 'timeoutMs'> {
+export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | 'timeoutMs' | 'patienceMs'> {
   /** Receives the start nodes and all nodes in replies, whether they are alive or not. */
   readonly onNodesListed?: (contacts: readonly EncodedContact[]) => void;
   /**
@@ -55,6 +55,7 @@ export async function sendToClosestNodes(
     timeoutMs,
     count,
     concurrency: count,
+    patienceMs: options.patienceMs ?? lookupRunner.patienceMs,
     start: eligible.slice(0, count),
     spare: eligible.slice(count),
   };
@@ -89,7 +90,13 @@ export async function findClosestNodes(
   const nearest = lookupRunner.nearest(keyOfTarget(target), count);
   onNodesListed(nearest.items);
   const timeoutMs = approachMs ?? limits.lookupMs;
-  const options = { signal, count: lookupRunner.alpha, timeoutMs, skipsLate: true };
+  const options = {
+    signal,
+    count: lookupRunner.alpha,
+    timeoutMs,
+    skipsLate: true,
+    patienceMs: lookupRunner.patienceMs,
+  };
   // The callback fills `nearest`. It always returns false, because true would end the lookup early.
   const lookup = lookupRunner.run({ target, wanted: ANY_COPY }, options, (step) => {
     if (step.type === 'failed') return false;

@@ -89,7 +89,7 @@ export interface LookupRunnerDeps extends OnBehalfDeps {
     roundTripOf(id: ContactId): { readonly lateMs: number; readonly ms?: number | undefined };
   };
   /** The round-trip estimate over all peers. */
-  readonly roundTrip: Pick<RoundTrip, 'fewMs'>;
+  readonly roundTrip: Pick<RoundTrip, 'fewMs' | 'deadlineMs'>;
   readonly routing: Pick<
     Routing,
     | 'size'
@@ -153,8 +153,12 @@ export class LookupRunner {
       now: () => runtime.now(),
       alarms: deps.alarms,
       isEligible: (contact) => this.isEligible(contact),
-      onGivenUp: ({ contact }, error, askedAt) => deps.dispatcher?.onFailed(contact, error, askedAt),
     };
+  }
+
+  /** The usual wait for a late node, once half of the closest nodes have responded. */
+  get patienceMs(): number {
+    return this.#deps.roundTrip.deadlineMs;
   }
 
   get size(): number {
@@ -313,7 +317,11 @@ export class LookupRunner {
       const mayAskHost = peer.isLikelyHolder && checkResponse !== undefined;
       return this.#lateMs(peer, mayAskHost ? CONFIRM_ROUND_TRIPS : 0);
     };
-    return { ...this.#sharedDriverDeps, findNode, lateMs };
+    // Only a find waits long enough to blame a node. In other lookups the request goes on, and its own outcome decides.
+    const onGivenUp: DriverDeps['onGivenUp'] = ({ contact }, error, askedAt) => {
+      if (checkResponse !== undefined) this.#deps.dispatcher?.onFailed(contact, error, askedAt);
+    };
+    return { ...this.#sharedDriverDeps, findNode, lateMs, onGivenUp };
   }
 
   /** Builds the state machine of a lookup, with defaults and limits filled in. */

@@ -26,7 +26,7 @@
 import type { RegisterOptions } from '../../base/call-options.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
-import { type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
+import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
 import { microtask } from '../../base/microtask.js';
 import type { Patience } from '../../base/runtime/patience.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
@@ -149,6 +149,19 @@ export class Registrar {
   /** The relays through which others reach this node, if it is client-only. */
   get relays(): readonly EncodedContact[] {
     return this.#deps.relays.connected;
+  }
+
+  /** Whether our relays reach another client-only process with our key that has the id, or is claiming it. */
+  async isClaimedByTwin(id: ContactId): Promise<boolean> {
+    const { client, self } = this.#node;
+    await this.#deps.relays.ensureRelays();
+    const question = { host: self.contact.id, isOutranked: false };
+    const answers = await Promise.all(
+      this.#deps.relays.contacts.map((relay) =>
+        client.pingThrough(relay, bytesOfContactId(id), {}, question).catch(() => undefined),
+      ),
+    );
+    return answers.some((answer) => answer?.contact !== undefined || answer?.confirmation?.isClaiming);
   }
 
   /** Replaces a relay that is about to close. */

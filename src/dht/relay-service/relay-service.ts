@@ -28,6 +28,8 @@ export class RelayService {
   readonly hosts: RelayedHosts;
   readonly #forwarder: Forwarder;
   readonly finds: FindsForOthers<Exact>;
+  // At most limits.relayedIdsPerSession ids for each session.
+  readonly #idsToPrompt = new WeakMap<Session, Set<ContactId>>();
   readonly #arbitration: Arbitration;
   readonly #alarms: RelayServiceDeps['alarms'];
 
@@ -36,7 +38,7 @@ export class RelayService {
     const { runtime } = deps.options;
     this.#arbitration = arbitration;
     this.#alarms = alarms;
-    this.hosts = new RelayedHosts(self.contact.id);
+    this.hosts = new RelayedHosts(self.contact.id, () => runtime.now());
     this.finds = new FindsForOthers((id, options, signal) => findForOtherNode(id, options, signal, deps));
     this.#forwarder = new Forwarder({
       now: () => runtime.now(),
@@ -70,6 +72,29 @@ export class RelayService {
     const wasRouted = this.hosts.remove(contact.id, session);
     if (wasRouted || this.hosts.acceptHost(contact, session))
       this.#forwarder.add('withdrawn', contact, session);
+    for (const twin of this.hosts.twinsOf(session)) void this.#promptTwin(twin, contact.id);
+  }
+
+  /**
+   * Holders keep one copy for all processes of a key, so the withdrawal of one ends the registration of its twin too. Once
+   * the withdrawal has spread, we tell the twin that its contact is superseded, which makes it announce the id again.
+   */
+  async #promptTwin(twin: Session, withdrawnId: ContactId): Promise<void> {
+    const queued = this.#idsToPrompt.get(twin);
+    if (queued !== undefined) {
+      if (queued.size < limits.relayedIdsPerSession) queued.add(withdrawnId);
+      return;
+    }
+    const ids = new Set([withdrawnId]);
+    const question = { host: twin.peer?.id, isOutranked: true };
+    this.#idsToPrompt.set(twin, ids);
+    while (ids.size > 0 && twin.isOpen) {
+      const dueIds = [...ids];
+      ids.clear();
+      await this.#alarms.sleep(times.closeSilenceMs);
+      for (const id of dueIds) await this.hosts.ping(id, undefined, question);
+    }
+    this.#idsToPrompt.delete(twin);
   }
 
   /** Drops the routes, queued announces and running finds of a session that has ended. */

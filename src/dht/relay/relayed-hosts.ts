@@ -1,5 +1,8 @@
 // Runs on a relay. Maps each relayed id to the session of its host, and passes PINGs on over that session. A
 // PING travels one hop only: relays are never chained.
+//
+// During a deploy, two client-only processes may have one key. Holders know such twins as one host, and only their relays
+// can tell them apart, by their sessions. Invariant: a relay passes on a denial only if all of a key's processes deny.
 
 import { Refusal } from '../../base/errors.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
@@ -16,19 +19,28 @@ export interface RelayedHost {
   readonly contact: EncodedContact;
 }
 
+/** With more sessions of one key, the oldest is no longer asked. */
+const MAX_PROCESSES_PER_KEY = 4;
+
+/** Stands for a twin that does not respond. Like a host that is starting, it makes a claimant wait. */
+const UNDECIDED: HostAnswer = Object.freeze({ confirmation: { stamp: 0, isStarting: true } });
+
 export class RelayedHosts {
+  readonly #now: () => number;
   readonly #ownId: ContactId;
   // The host of each relayed id. Above limits.relayedIds entries, the host with the most ids loses its oldest
   // id.
   readonly #routes = new LazyMap<ContactId, RelayedHost>();
   // The ids of each session, oldest first. At most limits.sessions sets of limits.relayedIdsPerSession ids.
   readonly #idsBySession = new LazyMap<Session, Set<ContactId>>();
-  // The latest session of each host, even if its ids are routed to another host. At most limits.sessions.
-  readonly #sessionOfHost = new LazyMap<ContactId, Session>();
+  // The sessions of each key, latest first, even if its ids are routed to another host. At most limits.sessions.
+  readonly #sessionsOfHost = new LazyMap<ContactId, readonly Session[]>();
+  readonly #silentSince = new WeakMap<Session, number>();
   // PINGs in flight per requester. At most limits.sessions entries, each up to limits.requestsInFlightPerPeer.
   readonly #pingsInFlight = new LazyMap<Session, number>();
 
-  constructor(ownId: ContactId) {
+  constructor(ownId: ContactId, now: () => number) {
+    this.#now = now;
     this.#ownId = ownId;
   }
 
@@ -50,8 +62,20 @@ export class RelayedHosts {
     if (hasOwnAddress) return false;
     const namesThisRelay = relaysOf(contact).some(({ via }) => via === this.#ownId);
     if (!namesThisRelay) return false;
-    if (session.endedBy === undefined) this.#sessionOfHost.set(peer.id, session);
+    this.#addSession(session);
     return true;
+  }
+
+  #addSession(session: Session): void {
+    if (session.endedBy !== undefined) return;
+    const sessions = [session, ...this.twinsOf(session)].slice(0, MAX_PROCESSES_PER_KEY);
+    this.#sessionsOfHost.set((session.peer as EncodedContact).id, sessions);
+  }
+
+  /** The sessions of the other processes that have the key of this session's peer. */
+  twinsOf(session: Session): readonly Session[] {
+    const sessions = session.peer && this.#sessionsOfHost.get(session.peer.id);
+    return sessions?.filter((other) => other !== session) ?? [];
   }
 
   /**
@@ -80,7 +104,7 @@ export class RelayedHosts {
   }
 
   sessionOf(host: ContactId): Session | undefined {
-    return this.#sessionOfHost.get(host);
+    return this.#sessionsOfHost.get(host)?.[0];
   }
 
   /** Removes the route of a withdrawn id. Returns false if the id is not routed to this session. */
@@ -94,8 +118,10 @@ export class RelayedHosts {
   forget(session: Session): void {
     for (const id of this.#idsBySession.get(session) ?? []) this.#routes.delete(id);
     this.#idsBySession.delete(session);
-    if (session.peer && this.#sessionOfHost.get(session.peer.id) === session)
-      this.#sessionOfHost.delete(session.peer.id);
+    if (session.peer === undefined) return;
+    const twins = this.twinsOf(session);
+    if (twins.length > 0) this.#sessionsOfHost.set(session.peer.id, twins);
+    else this.#sessionsOfHost.delete(session.peer.id);
   }
 
   /**
@@ -106,11 +132,39 @@ export class RelayedHosts {
    *   are in flight.
    */
   ping(id: ContactId, requester?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {
-    const host =
-      question?.host === undefined ? this.#routes.get(id)?.session : this.#sessionOfHost.get(question.host);
-    if (host === undefined || host === requester) return undefined;
-    if (this.#hasTooManyInFlight(host, requester)) return new Refusal('RATE_LIMITED', 'relayed PINGs');
-    return this.#forwardPing(host, id, requester, question);
+    const sessions = this.#sessionsToAsk(id, requester, question?.host);
+    const hosts = sessions.filter((session) => session !== requester);
+    if (hosts.length === 0) return undefined;
+    if (hosts.some((host) => this.#hasTooManyInFlight(host, requester)))
+      return new Refusal('RATE_LIMITED', 'relayed PINGs');
+    const ask = (host: Session) => this.#forwardPing(host, id, requester, question);
+    if (sessions.length === 1) return ask(hosts[0] as Session);
+    return strongestOf(hosts.map((host) => ask(host).then((answer) => this.#answerOfTwin(host, answer))));
+  }
+
+  /** The process that has last announced the id comes first. */
+  #sessionsToAsk(
+    id: ContactId,
+    requester: Session | undefined,
+    host: ContactId | undefined,
+  ): readonly Session[] {
+    const routed = this.#routes.get(id)?.session;
+    if (host === undefined) return routed === undefined ? [] : [routed];
+    // A process that asks for its twins must be found by them too, even before it has announced anything.
+    if (requester?.isProved && requester.peer?.id === host && requester.peer.addresses.length === 0)
+      this.#addSession(requester);
+    return routed?.peer?.id === host
+      ? [routed, ...this.twinsOf(routed)]
+      : (this.#sessionsOfHost.get(host) ?? []);
+  }
+
+  /** An unresponsive twin may still have the id. But it may also have vanished, so it is dropped after a claim's wait. */
+  #answerOfTwin(twin: Session, answer: HostAnswer): HostAnswer {
+    if (answer.contact !== undefined || answer.confirmation !== undefined || twin.endedBy) return answer;
+    const silentSince = this.#silentSince.get(twin);
+    if (silentSince === undefined || silentSince < twin.lastUsedAt) this.#silentSince.set(twin, this.#now());
+    else if (this.#now() - silentSince >= limits.claimDeadMs) twin.endSilent();
+    return UNDECIDED;
   }
 
   #hasTooManyInFlight(host: Session, requester: Session | undefined): boolean {
@@ -165,6 +219,18 @@ export class RelayedHosts {
     const [oldestId] = idsOfLargestHost;
     if (oldestId !== undefined) this.#dropRoute(oldestId);
   }
+}
+
+/** The first answer that has a contact. Otherwise the one that leaves the most doubt that the id is free. */
+async function strongestOf(pending: readonly Promise<HostAnswer>[]): Promise<HostAnswer> {
+  for (const answer of pending) if ((await answer).contact !== undefined) return answer;
+  const answers = await Promise.all(pending);
+  return (
+    answers.find(({ confirmation }) => confirmation?.isClaiming) ??
+    answers.find(({ confirmation }) => confirmation?.isStarting) ??
+    answers.find(({ confirmation }) => confirmation !== undefined) ??
+    {}
+  );
 }
 
 /** What a relay passes on from a host's response. It leaves out a contact that does not have the requested id. */

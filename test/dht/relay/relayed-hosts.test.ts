@@ -42,7 +42,7 @@ function silentSession(peer = encodedOf('dial-only')): Session & { readonly aske
 /** A relay with real sessions, a host that cannot be dialled, and an asking node. */
 async function relayWorld(options: PeerOptions = {}) {
   const world = new SessionNetwork();
-  const hosts = new RelayedHosts(relayId);
+  const hosts = new RelayedHosts(relayId, () => 0);
   const relay = await world.peer('relay', {
     passOn: (id, asker) => hosts.ping(id, asker),
     handleAnnounce: (contact, session) => {
@@ -106,7 +106,7 @@ describe('RelayedHosts', () => {
   });
 
   it('ignore an announce that another relay of the host has forwarded', () => {
-    const hosts = new RelayedHosts(relayId);
+    const hosts = new RelayedHosts(relayId, () => 0);
     const [host, relay] = [silentSession(), silentSession(encodedNodeOf('other'))];
     hosts.add(relayed('thing'), relay);
     expect(hosts.size).to.equal(0);
@@ -206,7 +206,7 @@ describe('RelayedHosts', () => {
   });
 
   it('limit the PINGs in flight, and refuse further ones with RATE_LIMITED', () => {
-    const hosts = new RelayedHosts(relayId);
+    const hosts = new RelayedHosts(relayId, () => 0);
     const [first, second, asker, other] = [
       silentSession(),
       silentSession(),
@@ -227,7 +227,7 @@ describe('RelayedHosts', () => {
   });
 
   it('limit the ids of one host, and keep the first ones', () => {
-    const hosts = new RelayedHosts(relayId);
+    const hosts = new RelayedHosts(relayId, () => 0);
     const [host, asker] = [silentSession(), silentSession()];
     for (let i = 0; i < 10_000; i++) hosts.add(relayed(`e${i}`), host);
     expect(hosts.size).to.equal(limits.relayedIdsPerSession);
@@ -236,7 +236,7 @@ describe('RelayedHosts', () => {
   });
 
   it('limit the ids in total, and evict from the host with the most', () => {
-    const hosts = new RelayedHosts(relayId);
+    const hosts = new RelayedHosts(relayId, () => 0);
     const few = silentSession();
     hosts.add(relayed('thing'), few);
     for (let i = 0; i < limits.relayedIds + 500; i += limits.relayedIdsPerSession / 2) {
@@ -248,7 +248,7 @@ describe('RelayedHosts', () => {
   });
 
   it('forget the ids of a session that has ended', () => {
-    const hosts = new RelayedHosts(relayId);
+    const hosts = new RelayedHosts(relayId, () => 0);
     const [host, other] = [silentSession(), silentSession()];
     hosts.add(relayed('thing'), host);
     hosts.add(relayed('b'), other);

@@ -18,6 +18,7 @@ import { lifetimeMsOf } from '../../contacts/copy.js';
 import { type ConvergeOptions, sendToClosestNodes } from '../../lookup/converge.js';
 import { INCOMPLETE_LOOKUP, type LookupRunner } from '../../lookup/lookup-runner.js';
 import type { QueryStep } from '../../lookup/run-lookup.js';
+import { times } from '../../times.js';
 import { AckCounter, type AckLevel } from './acks.js';
 import { Answers, type AnswersDeps, CONFLICT_CODES } from './answers.js';
 
@@ -134,7 +135,9 @@ export function withdraw(
 ): Promise<AckLevel> {
   const query = { target: { id: withdrawal.idBytes }, withdrawn: [withdrawal], host };
   const count = withdrawalFanout(deps.lookupRunner.replicas);
-  return sendToHolders(query, deps, { ...options, count, approachMs: URGENT_LOOKUP_MS });
+  // A holder that misses an announce gets it again. But the process may exit right after a withdrawal.
+  const patienceMs = Math.max(times.closeSilenceMs, deps.lookupRunner.patienceMs);
+  return sendToHolders(query, deps, { ...options, count, approachMs: URGENT_LOOKUP_MS, patienceMs });
 }
 
 interface Listeners {

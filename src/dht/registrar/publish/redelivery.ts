@@ -19,6 +19,8 @@ export type Receiver = EncodedContact | readonly TransportInfo[];
 export interface RedeliveryDeps {
   readonly now: () => number;
   readonly alarms: Alarms;
+  /** How long `flush` waits for hosts to respond. */
+  readonly waitMs: () => number;
   /** Resolves to false if the announce should be retried. Never rejects. */
   readonly send: (receiver: Receiver, contacts: readonly EncodedContact[]) => Promise<boolean>;
   readonly registrationOf: (id: ContactId) => EncodedContact | undefined;
@@ -62,7 +64,7 @@ export class Redelivery {
       this.#add(hostKeyOf(losingContact), addresses, losingContact.id, limits.republishMs);
   }
 
-  /** Makes the first attempt for each newly queued host. Does not wait for hosts that are being retried. */
+  /** Makes the first attempt for each newly queued host. Waits only briefly, since a former host may have vanished. */
   flush(): Promise<unknown> {
     const attempts: Promise<void>[] = [];
     for (const [receiverKey, delivery] of this.#deliveries) {
@@ -70,7 +72,9 @@ export class Redelivery {
       delivery.attempt = this.#deliver(receiverKey, delivery);
       attempts.push(delivery.attempt);
     }
-    return Promise.all(attempts);
+    const { alarms, waitMs } = this.#deps;
+    const allSent = Promise.all(attempts);
+    return attempts.length === 0 ? allSent : Promise.race([allSent, alarms.sleep(waitMs())]);
   }
 
   close(): void {

@@ -18,6 +18,7 @@ class Host {
   attempts = 0;
   isReachable = true;
   readonly redelivery = new Redelivery({
+    waitMs: () => 500,
     now: () => this.runtime.now(),
     alarms: new Alarms(this.runtime),
     registrationOf: (id) => this.own.get(id),
