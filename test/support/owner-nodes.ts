@@ -94,15 +94,23 @@ export class OwnerNodes extends SimulatedNodes {
 
 export function amongOwners(
   scenario: (nodes: OwnerNodes) => Promise<void>,
-  { count = 24, hasNat = false, ...options }: NodeOptions & { count?: number; hasNat?: boolean } = {},
+  {
+    count = 24,
+    hasNat = false,
+    maxMs = 3_600_000,
+    ...options
+  }: NodeOptions & { count?: number; hasNat?: boolean; maxMs?: number } = {},
 ): Promise<void> {
   const nodes = new OwnerNodes(1, { replicas: 3, ...options }, { latencyMs: { min: 2, max: 8 } });
   nodes.hasNat = hasNat;
-  return nodes.run(async () => {
-    await nodes.startMany(count);
-    await nodes.runtime.sleep(40_000);
-    await scenario(nodes);
-  });
+  return nodes.run(
+    async () => {
+      await nodes.startMany(count);
+      await nodes.runtime.sleep(40_000);
+      await scenario(nodes);
+    },
+    { maxMs },
+  );
 }
 
 export const areMine = (claims: readonly ClaimResult[]) => [...new Set(claims.map(({ isMine }) => isMine))];

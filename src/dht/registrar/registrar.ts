@@ -25,7 +25,7 @@
 
 import type { RegisterOptions } from '../../base/call-options.js';
 import type { Contact } from '../../base/contracts/contact.js';
-import { DisgoverError } from '../../base/errors.js';
+import { DisgoverError, RequestRefused } from '../../base/errors.js';
 import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../../base/id/contact-id.js';
 import { microtask } from '../../base/microtask.js';
 import type { Patience } from '../../base/runtime/patience.js';
@@ -158,10 +158,14 @@ export class Registrar {
     const question = { host: self.contact.id, isOutranked: false };
     const answers = await Promise.all(
       this.#deps.relays.contacts.map((relay) =>
-        client.pingThrough(relay, bytesOfContactId(id), {}, question).catch(() => undefined),
+        client.pingThrough(relay, bytesOfContactId(id), {}, question).then(
+          ({ contact, confirmation }) => contact !== undefined || confirmation?.isClaiming === true,
+          // A relay limits only the PINGs that it passes on, so this refusal shows that there is a twin.
+          (error) => error instanceof RequestRefused && error.fault === 'RATE_LIMITED',
+        ),
       ),
     );
-    return answers.some((answer) => answer?.contact !== undefined || answer?.confirmation?.isClaiming);
+    return answers.includes(true);
   }
 
   /** Replaces a relay that is about to close. */

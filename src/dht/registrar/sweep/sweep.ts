@@ -101,6 +101,7 @@ interface KeyRange {
 
 export class Sweep {
   readonly #task: SweepTask;
+  readonly #respondedNodes = new WeakSet<EncodedContact>();
   readonly #deps: SweepDeps;
   readonly #signal: Abortable;
   readonly #holderCount: number;
@@ -201,7 +202,12 @@ export class Sweep {
     const timeoutMs = this.#task.isUrgent ? URGENT_LOOKUP_MS : limits.lookupMs;
     // Wait only for the closest few nodes. The others will be contacted anyway, when we send them our contacts.
     const answersNeeded = lookupRunner.alpha; // as many as a lookup asks in parallel
-    const options = { signal: this.#signal, count: answersNeeded, timeoutMs };
+    const options = {
+      signal: this.#signal,
+      count: answersNeeded,
+      timeoutMs,
+      patienceMs: lookupRunner.patienceMs,
+    };
     return lookupRunner.run({ target: { key } }, options, (step) => {
       if (step.type !== 'failed') this.#addNodes([step.peer.contact, ...step.nodes.contacts], knownNodes);
       return false; // true would end the lookup early
@@ -231,8 +237,10 @@ export class Sweep {
       if (assignments.length === 0) break;
       const contacts = await this.#contactsOf(ids);
       const { sends, unfinishedNodes } = this.#startRound(round, assignments, contacts, state);
-      await (isUrgent ? this.#waitForMost(sends) : Promise.all(sends));
-      // Only an urgent sweep can have sends that are still running here. It treats those slow nodes as failed.
+      await this.#waitForMost(sends);
+      // A node that responds is only busy, so an ordinary sweep lets it finish. The others are treated as failed.
+      const isAwaited = ({ node }: Assignment) => !isUrgent && this.#respondedNodes.has(node);
+      await Promise.all(sends.filter((_, index) => isAwaited(assignments[index] as Assignment)));
       for (const node of unfinishedNodes) knownNodes.dropFailed(node);
     }
     if (state.ackedIds.size > 0) await onSwept([...state.ackedIds], ackLevelIn(region, knownNodes));
@@ -272,7 +280,8 @@ export class Sweep {
     const allDone = Promise.all(sends.map((send) => send.then(countDone)));
     const deadline = halfDone.promise.then(() => {
       const medianMs = runtime.now() - startMs;
-      const minExtraWaitMs = URGENT_LOOKUP_MS / 2; // on a fast network, the median is close to 0
+      // On a fast network, the median is close to 0.
+      const minExtraWaitMs = this.#task.isUrgent ? URGENT_LOOKUP_MS / 2 : this.#deps.lookupRunner.patienceMs;
       return this.#pause(minExtraWaitMs + 2 * medianMs);
     });
     await Promise.race([allDone, deadline]);
@@ -301,10 +310,12 @@ export class Sweep {
   ): Promise<void> {
     for (const frame of framesOf(contacts)) {
       const isAlive = await this.#sendFrame(node, { key: target }, frame, state);
-      if (isAlive) continue;
-      state.knownNodes.dropFailed(node);
-      this.#task.onMissed?.(node, contacts);
-      return;
+      if (!isAlive) {
+        state.knownNodes.dropFailed(node);
+        this.#task.onMissed?.(node, contacts);
+        return;
+      }
+      this.#respondedNodes.add(node);
     }
   }
 
