@@ -14,7 +14,12 @@ export type { HopsCell, HopsParameters } from './hops/parameters.js';
 export type { HopsTraffic } from './hops/traffic.js';
 export type { HostTraffic } from './host.js';
 export type { Latency } from './latency.js';
-export { type NetworkCounts, SimulatedNetwork, type SimulatedNetworkOptions } from './network.js';
+export {
+  type DialFailure,
+  type NetworkCounts,
+  SimulatedNetwork,
+  type SimulatedNetworkOptions,
+} from './network.js';
 export type { Plane, Regions } from './places.js';
 export type { SimulatedProcess } from './process.js';
 export type { LookupOutcome, ScenarioEvent } from './scenario/events.js';

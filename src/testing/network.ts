@@ -2,6 +2,8 @@
 
 import type { MemoryAddress as Address, Attach, MemoryNetwork } from '../base/contracts/memory-network.js';
 import type { Timer } from '../base/contracts/runtime.js';
+import { shown } from '../base/errors.js';
+import { badOption } from './check.js';
 import { type HostTraffic, SimulatedHost } from './host.js';
 import { type DrawLatency, type Latency, latencyOf } from './latency.js';
 import { PausableProcess, type SimulatedProcess } from './process.js';
@@ -9,11 +11,26 @@ import { TraceHash } from './trace-hash.js';
 import type { VirtualRuntime } from './virtual-runtime.js';
 import { type Carry, type Place, SimulatedWire } from './wire.js';
 
+const dialFailures = ['refused', 'silent', 'error', 'hang-up'] as const;
+
+/**
+ * What a dial gets that reaches no listener: `ECONNREFUSED`, no response, an error without a known cause (a gateway's
+ * 504), or a connection that closes at once (a TCP proxy).
+ */
+export type DialFailure = (typeof dialFailures)[number];
+
 export interface SimulatedNetworkOptions {
   /** The one-way latency of a frame. A dial takes one round trip. Default 10. */
   readonly latencyMs?: Latency;
   /** The share of frames that are lost, from 0 to 1. Dials are not affected. Default 0. */
   readonly loss?: number;
+  /**
+   * How a dial fails across a partition or a cut, and to a host that has crashed silently. With `hang-up`, an open
+   * link also closes when it sends a frame there. Default `silent`.
+   */
+  readonly cuts?: DialFailure;
+  /** How a dial fails at an address without a listener, such as that of a closed node. Default `refused`. */
+  readonly closedPorts?: DialFailure;
 }
 
 export interface NetworkCounts {
@@ -46,12 +63,19 @@ export class SimulatedNetwork implements MemoryNetwork {
   readonly #random: () => number;
   #latency: Latency = 0;
   #drawLatency: DrawLatency = () => 0;
+  #atCut: DialFailure = 'silent';
+  #atClosedPort: DialFailure = 'refused';
 
-  constructor(runtime: VirtualRuntime, { latencyMs = 10, loss = 0 }: SimulatedNetworkOptions = {}) {
+  constructor(
+    runtime: VirtualRuntime,
+    { latencyMs = 10, loss = 0, cuts = 'silent', closedPorts = 'refused' }: SimulatedNetworkOptions = {},
+  ) {
     this.#runtime = runtime;
     this.#random = () => runtime.random();
     this.latencyMs = latencyMs;
     this.loss = loss;
+    this.cuts = cuts;
+    this.closedPorts = closedPorts;
   }
 
   /** As in the options; may be changed at any time. @throws DisgoverError `ERR_BAD_OPTION` */
@@ -62,6 +86,24 @@ export class SimulatedNetwork implements MemoryNetwork {
   set latencyMs(latency: Latency) {
     this.#drawLatency = latencyOf(latency, this.#runtime.seed);
     this.#latency = latency;
+  }
+
+  /** As in the options; may be changed at any time. @throws DisgoverError `ERR_BAD_OPTION` */
+  get cuts(): DialFailure {
+    return this.#atCut;
+  }
+
+  set cuts(failure: DialFailure) {
+    this.#atCut = checkFailure('cuts', failure);
+  }
+
+  /** As in the options; may be changed at any time. @throws DisgoverError `ERR_BAD_OPTION` */
+  get closedPorts(): DialFailure {
+    return this.#atClosedPort;
+  }
+
+  set closedPorts(failure: DialFailure) {
+    this.#atClosedPort = checkFailure('closedPorts', failure);
   }
 
   /** The totals so far. Subtract two readings to get the cost of an operation. */
@@ -158,28 +200,47 @@ export class SimulatedNetwork implements MemoryNetwork {
   }
 
   /** Called by the memory transport. A dial is accepted after one trip and resolves after two. */
-  connect(from: Address, to: Address, attach: Attach, onRefused: () => void): () => void {
+  connect(
+    from: Address,
+    to: Address,
+    attach: Attach,
+    onRefused: () => void,
+    onFailed = onRefused,
+  ): () => void {
     const [source, target] = [this.#place(from), this.#place(to)];
     source.at.dials++;
     target.at.dialled++;
     const near = new SimulatedWire(this.#carry, 2 * this.#counts.dials++, source, target);
     const far = near.other;
     let isGivenUp = false;
+    let underWay: Timer | undefined;
+    const fail = (failure: DialFailure) => {
+      if (isGivenUp) return;
+      if (failure === 'refused') onRefused();
+      else if (failure === 'error') onFailed();
+      else if (failure === 'hang-up') attach({ remote: to, isRead: true, send() {}, end() {} }).onEnd();
+    };
     const answered = () => {
       // The dial may have timed out while its answer waited for the end of a pause.
       if (isGivenUp) return;
-      // Refused, or crashed meanwhile.
-      if (!far.isAccepted || near.hasEnded) return onRefused();
+      // No listener, or crashed meanwhile.
+      if (!far.isAccepted || near.hasEnded) return fail(this.#atClosedPort);
       this.#counts.links++;
       near.attached = attach(near);
     };
+    const respond = (event: () => void) => {
+      underWay = this.#depart(far, () => source.at.receive(event));
+    };
+    const blocked = () => respond(() => fail(this.#atCut));
     const arrived = () => {
       // The answer leaves before the far end can send its first frame. A frozen host also accepts.
-      if (!this.#isCut(far)) underWay = this.#depart(far, () => source.at.receive(answered));
+      if (!this.#isCut(far)) respond(answered);
+      else if (this.#atCut !== 'silent') return blocked();
       this.#accept(far);
     };
-    const isLost = source.at.isFrozen || this.#isCut(near);
-    let underWay = isLost ? undefined : this.#depart(near, arrived);
+    const isCut = this.#isCut(near);
+    const isLost = source.at.isFrozen || source.at.isSilent || (isCut && this.#atCut === 'silent');
+    if (!isLost) underWay = this.#depart(near, isCut ? blocked : arrived);
     return () => {
       isGivenUp = true;
       underWay?.cancel();
@@ -199,6 +260,8 @@ export class SimulatedNetwork implements MemoryNetwork {
       (frame !== undefined && this.loss > 0 && this.#random() < this.loss);
     if (!isLost) this.#depart(from, () => this.#arrive(from.other, frame));
     else if (frame !== undefined) this.#counts.lost++;
+    if (this.#atCut === 'hang-up' && frame !== undefined && this.#isCut(from))
+      this.#depart(from.other, () => this.#arrive(from, undefined));
   };
 
   /** Hands the wire to the listener, if there is one. */
@@ -257,4 +320,9 @@ export class SimulatedNetwork implements MemoryNetwork {
     }
     return host;
   }
+}
+
+function checkFailure(option: string, failure: DialFailure): DialFailure {
+  if (dialFailures.includes(failure)) return failure;
+  throw badOption(`${option} must be one of ${dialFailures.join(', ')}, got ${shown(failure)}`);
 }

@@ -1,8 +1,23 @@
 // Random histories of hosts that run `disgover/actors`, and that all wait for one job, as data.
 
+import { type Conditions, conditionsOf, traitsOf } from '../histories/conditions.js';
 import { chooser } from '../histories/history.js';
 
-const CHANGES = ['deploy', 'deploy', 'scale out', 'scale in', 'kill', 'cut', 'busy', 'quiet'] as const;
+const CHANGES = [
+  'deploy',
+  'deploy',
+  'scale out',
+  'scale in',
+  'kill',
+  'restart',
+  'cut',
+  'split',
+  'slow',
+  'busy',
+  'pause',
+  'pause all',
+  'quiet',
+] as const;
 
 export type Change = (typeof CHANGES)[number];
 
@@ -11,6 +26,7 @@ export interface History {
   readonly nodes: number;
   readonly replicas: number;
   readonly idleMs: number;
+  readonly conditions?: Conditions;
   readonly steps: readonly { readonly index: number; readonly kind: Change; readonly seed: number }[];
 }
 
@@ -21,6 +37,7 @@ export function historyOf(seed: number): History {
     nodes: choose([3, 5, 5, 8, 22]),
     replicas: choose([3, 3, 5, 20]),
     idleMs: choose([300, 3_000, 15_000]),
+    conditions: conditionsOf(seed),
     steps: Array.from({ length: 3 }, (_, index) => ({
       index,
       kind: choose(CHANGES),
@@ -29,6 +46,9 @@ export function historyOf(seed: number): History {
   };
 }
 
-export function titleOf({ nodes, replicas, idleMs }: History): string {
-  return `actors, ${nodes} nodes, ${replicas} replicas, idle after ${idleMs} ms`;
+export function titleOf({ nodes, replicas, idleMs, conditions }: History): string {
+  return [
+    `actors, ${nodes} nodes, ${replicas} replicas, idle after ${idleMs} ms`,
+    ...traitsOf(conditions),
+  ].join(', ');
 }

@@ -1,17 +1,21 @@
 // Runs a history of actors on real nodes in virtual time. Its changes stay within what a claim with a lease promises.
 
+import { slowRoundTripsMs } from '../histories/conditions.js';
 import { type Choose, chooser, shrink } from '../histories/history.js';
 import { some } from '../owner-histories/operations.js';
 import type { Outcome, RunOptions } from '../owner-histories/run.js';
 import { type Change, type History, titleOf } from './history.js';
-import { type Host, JOB, Scene } from './scene.js';
+import { type Host, JOB, LEASE_MS, Scene } from './scene.js';
 
 const names = Array.from({ length: 10 }, (_, i) => `cart-${i}`);
 /** After a cut, the group needs this long to be one network again. */
 const REJOIN_MS = 30_000;
+/** A plain claim, such as the job's, waits this long for a process that has restarted. */
+const STARTING_MS = 10_000;
 /** Longer than the deadline of a call, and than any `idleMs`. */
 const REST_MS = 25_000;
 
+const addressesOf = (hosts: readonly Host[]) => hosts.map(({ address }) => address);
 const startSome = (scene: Scene, count: number) =>
   Promise.all(Array.from({ length: count }, () => scene.start()));
 const leaveAll = (scene: Scene, hosts: readonly Host[]) =>
@@ -23,6 +27,41 @@ function victimOf(scene: Scene, choose: Choose): Host {
   const victim = choose([any, scene.running.get(JOB)?.host ?? any]);
   scene.note(`it hits ${victim.address}`);
   return victim;
+}
+
+/** The hosts are cut off or slow for `forMs`. `begin` returns the function that ends the fault. */
+async function isolate(
+  scene: Scene,
+  hosts: readonly Host[],
+  forMs: number,
+  begin: () => () => void,
+): Promise<void> {
+  for (const host of hosts) host.state = 'cut off';
+  scene.troubledUntil = scene.runtime.now() + forMs + REJOIN_MS;
+  scene.runtime.setTimer(forMs, begin());
+  await scene.runtime.sleep(forMs + REJOIN_MS);
+  for (const host of hosts) host.state = 'serves';
+}
+
+function cutOff(scene: Scene, hosts: readonly Host[], forMs: number): Promise<void> {
+  scene.note(`${addressesOf(hosts)} cut off for ${forMs} ms`);
+  return isolate(scene, hosts, forMs, () =>
+    scene.network.partition(addressesOf(hosts), addressesOf(scene.serving)),
+  );
+}
+
+/** The hosts stop together, for about a lease or longer, and may go on at different times. */
+async function pause(scene: Scene, choose: Choose, hosts: readonly Host[]): Promise<void> {
+  const { runtime } = scene;
+  const [forMs, spreadMs] = [choose([4_000, 5_000, 6_000, 6_000, 12_000]), choose([0, 200, 2_000])];
+  scene.note(`the pause lasts ${forMs} to ${forMs + spreadMs} ms`);
+  scene.troubledUntil = runtime.now() + forMs + spreadMs + 2 * LEASE_MS;
+  for (const host of hosts) {
+    host.state = 'paused';
+    runtime.setTimer(forMs + spreadMs * runtime.random(), host.process.pause());
+  }
+  await runtime.sleep(scene.troubledUntil - runtime.now());
+  for (const host of hosts) host.state = 'serves';
 }
 
 const changes: Record<Change, (scene: Scene, choose: Choose) => Promise<unknown>> = {
@@ -41,15 +80,33 @@ const changes: Record<Change, (scene: Scene, choose: Choose) => Promise<unknown>
     scene.kill(victimOf(scene, choose));
     await Promise.all([scene.start(), scene.runtime.sleep(6_000)]);
   },
-  async cut(scene, choose) {
-    const [victim, forMs] = [victimOf(scene, choose), choose([2_000, 6_000, 20_000])];
-    victim.state = 'cut off';
-    scene.troubledUntil = scene.runtime.now() + forMs + REJOIN_MS;
-    const others = scene.serving.map(({ address }) => address);
-    scene.runtime.setTimer(forMs, scene.network.partition([victim.address], others));
-    await scene.runtime.sleep(forMs + REJOIN_MS);
-    victim.state = 'serves';
+  /** The next process has the same address, and the same id or a new one. */
+  async restart(scene, choose) {
+    const victim = victimOf(scene, choose);
+    const [downMs, id] = [choose([50, 300, 1_000, 3_000]), choose([victim.node.id, undefined])];
+    scene.note(`it is back after ${downMs} ms, with ${id ? 'its' : 'a new'} id`);
+    scene.kill(victim);
+    await scene.runtime.sleep(downMs);
+    await scene.start(victim.address, id);
+    await scene.runtime.sleep(STARTING_MS);
   },
+  cut: (scene, choose) => cutOff(scene, [victimOf(scene, choose)], choose([2_000, 6_000, 20_000])),
+  /** A minority of up to two hosts, so that each name keeps a holder on the other side. */
+  split(scene, choose) {
+    const victim = victimOf(scene, choose);
+    const others = scene.serving.filter((host) => host !== victim);
+    return cutOff(scene, [victim, ...some(choose, others, others.length >= 4 ? 1 : 0)], 20_000);
+  },
+  slow(scene, choose) {
+    const [victim, ms] = [victimOf(scene, choose), choose(slowRoundTripsMs)];
+    scene.note(`its round trips take ${ms} ms`);
+    return isolate(scene, [victim], 20_000, () => {
+      scene.slowHosts.set(victim.address, ms);
+      return () => scene.slowHosts.clear();
+    });
+  },
+  pause: (scene, choose) => pause(scene, choose, [victimOf(scene, choose)]),
+  'pause all': (scene, choose) => pause(scene, choose, scene.serving),
   async busy(scene, choose) {
     const { process } = victimOf(scene, choose);
     for (let i = 0; i < 4; i++) {
@@ -77,7 +134,7 @@ async function play(scene: Scene, { nodes, steps }: History): Promise<void> {
           const friend = choose([undefined, undefined, undefined, choose(names)]);
           void scene.add(host, name, friend).then(() => open--);
         }
-        await scene.runtime.sleep(choose(kind === 'cut' ? [20, 1_000] : [20, 300]));
+        await scene.runtime.sleep(choose(['cut', 'split', 'slow'].includes(kind) ? [20, 1_000] : [20, 300]));
       }
     };
     void load();
@@ -86,6 +143,7 @@ async function play(scene: Scene, { nodes, steps }: History): Promise<void> {
     await changes[kind](scene, choose);
     await scene.runtime.sleep(2_000);
     scene.check(scene.running.has(JOB), 'no host runs the job', `after ${kind}`);
+    scene.checkOwners();
     isOver = true;
   }
   await scene.runtime.sleep(REST_MS);

@@ -1,5 +1,6 @@
 // The faults of a history. Each ends by itself, and runs beside the next steps until then.
 
+import { slowRoundTripsMs } from '../histories/conditions.js';
 import type { Choose } from '../histories/history.js';
 import { find } from './checks.js';
 import type { Fault } from './history.js';
@@ -139,6 +140,17 @@ export const faults: Record<Fault, Action> = {
     const share = choose([0.02, 0.1, 0.3]);
     if (scene.world.network.loss === 0)
       last(scene, choose, `${100 * share} % of frames are lost`, scene.world.lose(share));
+  },
+
+  slow(scene, choose) {
+    const [machine, ms] = [victimOf(scene, choose), choose(slowRoundTripsMs)];
+    if (machine !== undefined)
+      last(
+        scene,
+        choose,
+        `node ${machine.slot} has round trips of ${ms} ms`,
+        scene.world.slowDown(machine, ms),
+      );
   },
 
   /** New nodes, or their own next processes, replace up to eight that host nothing, one after the other. */

@@ -1,12 +1,24 @@
 // Random histories of plain nodes, as data. A step that does not apply does nothing, so any part of a history
 // is a history.
 
+import { type Conditions, conditionsOf, traitsOf } from '../histories/conditions.js';
 import { type Choose, chooser } from '../histories/history.js';
 import { type ArbiterName, arbiterNames, kits } from './arbiters.js';
 
 /** How often each kind of step comes. */
 const operations = { register: 6, change: 3, move: 3, race: 2, unregister: 4, unreachable: 2 };
-const faults = { kill: 4, close: 4, restart: 9, join: 3, pause: 4, cut: 8, loss: 2, replace: 1, resize: 2 };
+const faults = {
+  kill: 4,
+  close: 4,
+  restart: 9,
+  join: 3,
+  pause: 4,
+  cut: 8,
+  loss: 2,
+  slow: 3,
+  replace: 1,
+  resize: 2,
+};
 /** The steps that not every release can take. One may come before each other step. */
 const recentSteps = { claim: 8, watch: 4, toggle: 1, 'update copies': 1, none: 14 };
 
@@ -41,6 +53,7 @@ export interface History {
   readonly hasBulk: boolean;
   /** Whether the arbiter is one rule of `byPrefix`, beside signed names. True for the seeds 500,000 to 599,999. */
   readonly isPrefixed?: boolean;
+  readonly conditions?: Conditions;
   readonly steps: readonly Step[];
 }
 
@@ -143,6 +156,7 @@ function plainHistoryOf(seed: number): History {
     hasDialOnly: oneIn(4),
     hasKeys,
     hasBulk: seed % 9 === 4 && !hasKeys,
+    conditions: conditionsOf(seed),
     steps: Array.from({ length: rounds }, () => roundOf(choose, arbiter))
       .flat()
       .map((step, index) => ({ index, ...step, seed: 1_000 * seed + index })),
@@ -159,6 +173,7 @@ export function titleOf({
   hasKeys,
   hasBulk,
   isPrefixed,
+  conditions,
 }: History): string {
   const traits = [
     replicas && `${replicas} replicas`,
@@ -167,6 +182,7 @@ export function titleOf({
     hasKeys && 'keys',
     hasBulk && 'bulk',
     isPrefixed && 'by prefix',
+    ...traitsOf(conditions),
   ].filter(Boolean);
   return [arbiter, `${nodes} nodes`, `k = ${k}`, ...traits].join(', ');
 }

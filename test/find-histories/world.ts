@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { type Disgover, type DisgoverOptions, idOf } from '../../src/index.js';
 import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
+import { SlowHosts } from '../histories/conditions.js';
 import { positionOf } from '../owner-histories/facts.js';
 import { canDial } from '../support/mixed-nodes.js';
 import { renamed } from '../support/renamed.js';
@@ -52,12 +53,16 @@ export class World {
   /** The addresses that each current fault of links cuts off. `undefined`: it has no clear sides. */
   readonly #cuts = new Set<{ readonly group: readonly string[] | undefined }>();
   readonly #pastCuts: { readonly from: number; readonly to: number }[] = [];
+  readonly #slowHosts = new SlowHosts();
   #places = 0;
 
   constructor(history: History) {
     this.#history = history;
     this.runtime = new VirtualRuntime({ seed: history.seed });
-    this.network = new SimulatedNetwork(this.runtime, { latencyMs: (random) => 2 + 6 * random() });
+    this.network = new SimulatedNetwork(this.runtime, {
+      latencyMs: (random, from, to) => 2 + 6 * random() + this.#slowHosts.oneWayMs(from, to),
+      ...history.conditions,
+    });
   }
 
   get now(): number {
@@ -167,6 +172,12 @@ export class World {
     return this.#fault(undefined, () => {
       this.network.loss = 0;
     });
+  }
+
+  /** Returns the function that makes the node fast again. */
+  slowDown({ address }: Machine, roundTripMs: number): () => void {
+    this.#slowHosts.set(address, roundTripMs);
+    return this.#fault([address], () => this.#slowHosts.delete(address));
   }
 
   disturb(type: Disturbance): void {

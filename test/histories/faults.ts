@@ -1,6 +1,7 @@
 // The steps that break and repair machines and links.
 
 import assert from 'node:assert/strict';
+import { slowRoundTripsMs } from './conditions.js';
 import type { Choose } from './history.js';
 import type { Machine } from './machine.js';
 import type { Scene } from './scene.js';
@@ -56,13 +57,19 @@ export async function start(scene: Scene, machine: Machine, choose?: Choose): Pr
 }
 
 function cut(scene: Scene, from: readonly Machine[], to: readonly Machine[], isOneWay = false): void {
-  const { world, repairs, linkedSince } = scene;
-  scene.control?.decisions.staying.clear();
+  const { world, repairs } = scene;
   const hosts = (side: readonly Machine[]) => side.map(({ host }) => host);
   repairs.push(isOneWay ? world.network.cut(hosts(from), hosts(to)) : world.partition(from, to));
+  markBroken(scene, from, to);
+}
+
+/** Tells the model that these links do not work until the next repair, and for `lagMs` after it. */
+function markBroken(scene: Scene, from: readonly Machine[], to: readonly Machine[], lagMs = 0): void {
+  const { repairs, linkedSince } = scene;
+  scene.control?.decisions.staying.clear();
   for (const link of from.flatMap((a) => to.map((b) => linkOf(a, b)))) {
     linkedSince.set(link, Number.POSITIVE_INFINITY);
-    repairs.push(() => linkedSince.set(link, scene.now));
+    repairs.push(() => linkedSince.set(link, scene.now + lagMs));
   }
 }
 
@@ -125,6 +132,20 @@ export const faults = {
     const slots = (side: readonly Machine[]) => side.map(({ slot }) => slot).join();
     scene.note(undefined, `cut ${slots(from)} ${isOneWay ? '→' : '↔'} ${slots(to)}`);
     cut(scene, from, to, isOneWay);
+  },
+
+  slow(scene, choose) {
+    const { machines, slowHosts } = scene.world;
+    const [machine, ms] = [choose(machines), choose(slowRoundTripsMs)];
+    scene.note(machine, `has round trips of ${ms} ms`);
+    slowHosts.set(machine.host, ms);
+    scene.repairs.push(() => slowHosts.delete(machine.host));
+    markBroken(
+      scene,
+      [machine],
+      machines.filter((other) => other !== machine),
+      ms / 2,
+    );
   },
 
   /** Some pauses outlast a lease that has just begun. */

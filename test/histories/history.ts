@@ -1,6 +1,7 @@
 // Random histories as plain data. A step that does not apply does nothing, so any part of a history is a history.
 
 import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { type Conditions, conditionsOf, traitsOf } from './conditions.js';
 
 /** How often each kind of step comes. */
 const weights = {
@@ -23,6 +24,7 @@ const weights = {
   blackout: 1,
   partition: 3,
   pause: 1,
+  slow: 1,
   heal: 4,
   disk: 2,
   clock: 1,
@@ -83,6 +85,7 @@ export interface History {
   /** With a small k, most members are no holders of a name, as in a large network. */
   readonly k: number;
   readonly control?: Control;
+  readonly conditions?: Conditions;
   readonly steps: readonly Step[];
 }
 
@@ -113,6 +116,7 @@ export function historyOf(seed: number, length = 40, hasControl = false): Histor
     ...(hasControl && {
       control: { controllers: choose([1, 2, 3]), joins: choose(['rule', 'manual']), size: choose([2, 3]) },
     }),
+    conditions: conditionsOf(seed),
     steps: Array.from({ length }, (_, index) => ({
       index,
       kind: choose(kinds),
@@ -122,9 +126,10 @@ export function historyOf(seed: number, length = 40, hasControl = false): Histor
   };
 }
 
-export function titleOf({ arbiter, control }: History): string {
-  if (control === undefined) return arbiter;
-  return `${arbiter}, controllers: ${control.controllers}, joins: ${control.joins}, orders of ${control.size}`;
+export function titleOf({ arbiter, control, conditions }: History): string {
+  const title = [arbiter, ...traitsOf(conditions)].join(', ');
+  if (control === undefined) return title;
+  return `${title}, controllers: ${control.controllers}, joins: ${control.joins}, orders of ${control.size}`;
 }
 
 /** Leaves out steps for as long as the history stays wrong. */

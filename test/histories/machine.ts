@@ -13,6 +13,7 @@ import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { responseOf } from '../agent/http/response-of.js';
 import { SimulatedProcess } from '../support/simulated-process.js';
+import { SlowHosts } from './conditions.js';
 import { ControlStore } from './control/store.js';
 import { Disk } from './disk.js';
 
@@ -23,6 +24,7 @@ export class World {
   readonly network: SimulatedNetwork;
   readonly controlStore: ControlStore;
   readonly machines: Machine[] = [];
+  readonly slowHosts = new SlowHosts();
   /** Targets of TCP checks that refuse connections. */
   readonly failing = new Set<string>();
   /** The time that a check takes. */
@@ -35,7 +37,9 @@ export class World {
 
   constructor(seed: number, nodeOptions: World['nodeOptions'] = () => ({})) {
     this.runtime = new VirtualRuntime({ seed });
-    this.network = new SimulatedNetwork(this.runtime, { latencyMs: (random) => 1 + 7 * random() });
+    this.network = new SimulatedNetwork(this.runtime, {
+      latencyMs: (random, from, to) => 1 + 7 * random() + this.slowHosts.oneWayMs(from, to),
+    });
     this.controlStore = new ControlStore(this.runtime);
     this.nodeOptions = nodeOptions;
   }

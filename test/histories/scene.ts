@@ -115,6 +115,7 @@ export class Scene {
       history.arbiter === 'nested set' || Math.floor(history.seed / arbiterNames.length) % 2 === 1;
     const path = this.isNested ? 'pool.members' : 'members';
     this.world = new World(history.seed, () => ({ k: history.k, ...arbiters[history.arbiter](path) }));
+    Object.assign(this.world.network, history.conditions);
     this.#startedAt = this.now;
     this.model = new Model({
       now: () => this.now,

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 export interface Absence {
   /**
    * `busy`: a series of pauses, each shorter than `deadAfterMs`, or a broken link to a few other nodes.
-   * `slow`: round trips of 2 s.
+   * `slow`: round trips of up to 5 s.
    */
   readonly type: 'busy' | 'slow' | 'pause' | 'cut' | 'power loss';
   readonly from: number;

@@ -1,6 +1,7 @@
 // Random histories of hosts that run actors, as data. A step that does not apply does nothing, so any part of a
 // history is a history.
 
+import { type Conditions, conditionsOf, slowRoundTripsMs, traitsOf } from '../histories/conditions.js';
 import { type Choose, chooser } from '../histories/history.js';
 
 /** How often each kind of step comes. */
@@ -52,6 +53,9 @@ export interface History {
   readonly mayBeAlone: boolean;
   /** Whether all nodes start at once with `expect`, while their network is up to 4 s late. */
   readonly startsTogether?: boolean;
+  /** The round trip of a slow node. Default 2 s. */
+  readonly slowMs?: number;
+  readonly conditions?: Conditions;
   readonly steps: readonly Step[];
 }
 
@@ -96,6 +100,8 @@ export function historyOf(seed: number): History {
     steps: rounds
       .toSpliced(choose([0, 0, rounds.length]), 0, uneven)
       .map((step, index) => ({ index, ...step, seed: 1_000 * seed + index })),
+    slowMs: choose(slowRoundTripsMs),
+    conditions: conditionsOf(seed),
   };
 }
 
@@ -107,12 +113,14 @@ export function titleOf({
   hasDialOnly,
   hasLeases,
   startsTogether,
+  conditions,
 }: History): string {
   const traits = [
     hasSkew && 'skewed clocks',
     hasDialOnly && 'dial-only',
     hasLeases && 'leases',
     startsTogether && 'start together',
+    ...traitsOf(conditions),
   ];
   return ['owners', arbiter, `${nodes} nodes`, `${replicas} replicas`, ...traits.filter(Boolean)].join(', ');
 }

@@ -7,6 +7,7 @@ import type { Timer } from '../../src/base/contracts/runtime.js';
 import { Disgover, type DisgoverOptions, Identity, idOf, type Runtime } from '../../src/index.js';
 import { SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from '../../src/testing/index.js';
 import { memory } from '../../transports/memory/index.js';
+import { SlowHosts } from '../histories/conditions.js';
 import type { Print } from '../histories/scene.js';
 import { backlogged, hostAttested } from '../support/unattested.js';
 import { type Absence, absencesOf, type Claim, type Host, isRunning, positionOf } from './facts.js';
@@ -69,8 +70,7 @@ export class Scene {
   readonly calls = new Map<Promise<unknown>, Machine>();
   /** The addresses at which new connections hang. */
   readonly backlogged = new Set<string>();
-  /** The address whose frames take a second longer. */
-  slowAddress: string | undefined;
+  readonly slowHosts = new SlowHosts();
   /** The names whose owners the last change has hit. Rivals prefer them. */
   hotNames: readonly string[] = names;
   /** `exact` counts the checks in which a promise allowed only one outcome. */
@@ -90,8 +90,8 @@ export class Scene {
     this.#print = print;
     this.runtime = new VirtualRuntime({ seed });
     this.network = new SimulatedNetwork(this.runtime, {
-      latencyMs: (random, ...ends) =>
-        2 + 6 * random() + (ends.includes(this.slowAddress as string) ? 1_000 : 0),
+      latencyMs: (random, ...ends) => 2 + 6 * random() + this.slowHosts.oneWayMs(...ends),
+      ...history.conditions,
     });
     this.model = new Model({ k: K, replicas, hasSkew }, [...names, ...lateNames], () => this.now);
     this.#startedAt = this.now;

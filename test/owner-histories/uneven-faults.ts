@@ -135,20 +135,21 @@ export const unevenFaults: Record<UnevenFault, Action> = {
     });
   },
 
-  /** One node has round trips of 2 s. It claims names, too. */
+  /** One node has long round trips. It claims names, too. */
   async 'slow node'(scene, choose) {
     const [machine] = absenteesOf(scene, choose, 1);
     if (machine === undefined) return;
-    scene.note(machine, 'is slow for 20 s');
+    const { slowMs = 2_000 } = scene.history;
+    scene.note(machine, `has round trips of ${slowMs} ms for 20 s`);
     const healthy = healthyHostsOf(scene, choose).filter((one) => one !== machine);
     const end = beginAbsence(scene, [machine], 'slow');
-    scene.slowAddress = machine.address;
+    scene.slowHosts.set(machine.address, slowMs);
     claimAll(scene, choose, machine, some(choose, names, 3));
     takeOver(scene, choose, [machine]);
     scene.during(async () => {
       await scene.runtime.sleep(SLOW_MS);
-      scene.slowAddress = undefined;
-      await scene.runtime.sleep(1_000);
+      scene.slowHosts.clear();
+      await scene.runtime.sleep(slowMs / 2);
       end();
     });
     if (healthy.length >= 3) await claimBesideSlowNode(scene, healthy);

@@ -223,6 +223,69 @@ describe('SimulatedNetwork', () => {
     });
   });
 
+  describe('a dial that reaches no listener', () => {
+    async function outcomeOf(world: World, info: TransportInfo): Promise<string> {
+      let outcome = 'silent';
+      let atNear: Recorder | undefined;
+      world
+        .transport('a')
+        .dial(info, { signal })
+        .then(
+          (link) => {
+            atNear = record(link);
+          },
+          ({ code, cause }) => {
+            if (code === 'ERR_DIAL_FAILED') outcome = cause?.code === 'ECONNREFUSED' ? 'refused' : 'error';
+          },
+        );
+      await world.runtime.advance(60_000);
+      if (atNear === undefined) return outcome;
+      return atNear.closes.length > 0 ? 'hang-up' : 'open';
+    }
+
+    for (const failure of ['refused', 'silent', 'error', 'hang-up'] as const) {
+      it(`ends as "${failure}" at a cut in either direction and after a silent crash, if cuts says so`, async () => {
+        const world = new World({ cuts: failure });
+        const info = await world.listen('b');
+        for (const [from, to] of [
+          ['a', 'b'],
+          ['b', 'a'],
+        ] as const) {
+          const heal = world.network.cut([from], [to]);
+          expect(await outcomeOf(world, info)).to.equal(failure);
+          heal();
+        }
+        expect(await outcomeOf(world, info)).to.equal('open');
+        world.network.crash('b', { silent: true });
+        expect(await outcomeOf(world, info)).to.equal(failure);
+      });
+
+      it(`ends as "${failure}" at a closed port, if closedPorts says so`, async () => {
+        const world = new World({ closedPorts: failure });
+        expect(await outcomeOf(world, { type: 'memory', host: 'b', port: 1 })).to.equal(failure);
+        expect(world.network.openEnds).to.equal(0);
+      });
+    }
+
+    it('cannot be given an unknown outcome', () => {
+      for (const option of ['cuts', 'closedPorts'])
+        expect(() => new World({ [option]: 'reset' }))
+          .to.throw()
+          .with.property('code', 'ERR_BAD_OPTION');
+    });
+  });
+
+  describe('a cut that hangs up', () => {
+    it('closes only the end of a link that sends across it', async () => {
+      const world = new World({ cuts: 'hang-up' });
+      const { near, atNear, atFar } = await world.pair();
+      world.network.partition(['a'], ['b']);
+      near.send(bytes('frame'));
+      await world.runtime.advance(1_000);
+      expect([atNear.closes, atFar.closes, atFar.frames]).to.deep.equal([lost, [], []]);
+    });
+  });
+
   describe('a frozen host', () => {
     it('accepts links and frames, and sends nothing until it is thawed', async () => {
       const world = new World();

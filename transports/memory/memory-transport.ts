@@ -79,7 +79,9 @@ export class MemoryTransport implements Transport {
       };
       const refused = () =>
         failed(new DisgoverError('DIAL_FAILED', `no listener at ${to.host}:${to.port}`, { cause: REFUSED }));
-      return this.#network.connect(from, to, attach, refused);
+      const unreachable = () =>
+        failed(new DisgoverError('DIAL_FAILED', `cannot reach ${to.host}:${to.port}`));
+      return this.#network.connect(from, to, attach, refused, unreachable);
     });
   }
 

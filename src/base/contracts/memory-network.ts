@@ -36,12 +36,19 @@ export interface MemoryNetwork {
   readonly listeners: Map<string, Attach>;
   /**
    * Connects to the listener at `to` and attaches both ends, the listener's first. Calls `onRefused` if there
-   * is no listener. Neither callback runs synchronously.
+   * is no listener, and `onFailed` for an error that does not show whether there is one. No callback runs
+   * synchronously.
    *
    * Returns a function that cancels the dial. After that no callback runs, and a listener's end that is
    * already attached gets `onEnd`.
    */
-  connect(from: MemoryAddress, to: MemoryAddress, attach: Attach, onRefused: () => void): () => void;
+  connect(
+    from: MemoryAddress,
+    to: MemoryAddress,
+    attach: Attach,
+    onRefused: () => void,
+    onFailed?: () => void,
+  ): () => void;
   /** How often the host has crashed, in a network that simulates that. */
   crashesOf?(host: string): number;
 }
