@@ -5,9 +5,8 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { Contact } from '../base/contracts/contact.js';
 import type { Runtime } from '../base/contracts/runtime.js';
+import { HOST_KEY } from '../base/local-view.js';
 
-/** The field of a contact. It is outside `data`, which applications show to their clients. */
-export const HOST_KEY = 'actorKey';
 const KEY_BYTES = 12;
 
 export function newHostKey(runtime: Runtime): string {

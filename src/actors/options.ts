@@ -3,8 +3,8 @@
 import { checkDuration, checkInteger, checkLease, checkType } from '../base/call-options.js';
 import { DisgoverError, shown, typeName } from '../base/errors.js';
 import { limits } from '../base/limits.js';
+import { HOST_KEY } from '../base/local-view.js';
 import { checkOptionNames } from '../base/option-names.js';
-import { HOST_KEY } from './host-key.js';
 import type { ActorsOptions } from './types.js';
 
 const NAMES = [

@@ -6,6 +6,9 @@ import type { ContactId } from './id/contact-id.js';
 /** The key of a node's `LocalView`. */
 export const LOCAL_VIEW = Symbol.for('disgover.localView');
 
+/** The field that marks the contacts of a host of actors. It is outside `data`, which applications show to their clients. */
+export const HOST_KEY = 'actorKey';
+
 export interface LocalView {
   /** The best contact that the node holds or has cached. Its host may have ended it. */
   knownContact(id: ContactId): Contact | undefined;

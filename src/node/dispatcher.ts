@@ -5,6 +5,7 @@ import type { ContactId } from '../base/id/contact-id.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import type { Peers } from '../dht/bootstrap/peers.js';
+import type { Leases } from '../dht/claim/leases.js';
 import type { Notices } from '../dht/confirm/notices.js';
 import type { Contacts } from '../dht/contacts/contacts.js';
 import type { HostCopy } from '../dht/contacts/copy.js';
@@ -34,7 +35,7 @@ export interface DispatcherDeps {
   readonly registrar: Registrar;
   readonly reservations: { dropExpired(): void };
   readonly formerOwners: { dropExpired(): void };
-  readonly claims: { readonly ownerships: { readonly leases: { renewOrExpire(): void } } };
+  readonly claims: { readonly ownerships: { readonly leases: Leases } };
   readonly bootstrap: Bootstrap;
 }
 
@@ -49,6 +50,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     const { peers, registrar, contacts, liveness } = this.#deps;
     const node = target instanceof EncodedContact ? target : undefined;
     if (node !== undefined) contacts.onHostAnswered(node);
+    this.#deps.claims.ownerships.leases.beforeResponse();
     const outage = liveness.recordResponse(node, askedAt);
     peers.onAnswered(target, session);
     if (outage !== undefined) registrar.triggers.onOutageEnded(outage);
@@ -117,6 +119,6 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
     bridges.recordFailure(former.id);
     this.#deps.liveness.markGone(former);
     contacts.dropCached(former.id);
-    if (by !== undefined) contacts.replicas.removeSetMembersOf(former);
+    if (by !== undefined) contacts.replicas.removeEndedWith(former, by);
   }
 }

@@ -92,7 +92,7 @@ export class AskedHosts {
       contacts: this.contacts,
       reports: { fault: (error: unknown) => this.faults.push(error) },
       registrar: { answerAbout: (id: ContactId) => answerAbout(this.contacts.registrations.get(id)) },
-      routing: { get: () => undefined, hasAnsweredAt: () => true },
+      routing: { get: () => undefined, hasAnsweredAt: () => true, lastIdAt: () => undefined },
       arbitration: this.arbitration,
       self: {
         contact: own,

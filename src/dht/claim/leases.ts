@@ -9,6 +9,9 @@
 // measures from its first unanswered probe, which is later, and needs more than half of the k closest nodes.
 // `claims.ts` lists the exceptions.
 //
+// An expired lease is never renewed. After a pause of the process, a response can be read before the timer fires, and a
+// successor may have started in between. So expiry is checked before each response is recorded.
+//
 // An unresponsive node remains a witness after the routing table drops it. Otherwise an owner that is cut off
 // would soon renew with just the few nodes on its side. A node that refuses connections remains a witness until
 // some other node responds, because a firewall may be refusing all our connections. Only an owner that may run
@@ -82,6 +85,7 @@ export class Leases {
   #clockOffsetMs = 0;
   #alarm: Alarm | undefined;
   #nextCheckAt = Number.POSITIVE_INFINITY;
+  #nextExpiryAt = Number.POSITIVE_INFINITY;
 
   constructor(deps: LeasesDeps, endClaims: EndClaims) {
     this.#deps = deps;
@@ -117,6 +121,7 @@ export class Leases {
    */
   renewOrExpire(): void {
     this.#alarm?.cancel();
+    this.#nextExpiryAt = Number.POSITIVE_INFINITY;
     this.#expireIfMachineSlept();
     if (this.#groupsByLeaseMs.size === 0) return;
     const now = this.#deps.options.runtime.now();
@@ -127,6 +132,7 @@ export class Leases {
       this.#endExpiredClaims(group, leaseMs, now);
       if (group.count === 0) continue;
       const expiresAt = this.#leaseStartOf(group) + GIVE_UP_FRACTION * leaseMs;
+      this.#nextExpiryAt = Math.min(this.#nextExpiryAt, expiresAt);
       const nextPingAt = this.#pingIfDue(group, leaseMs, now);
       nextCheckAt = Math.min(nextCheckAt, expiresAt, nextPingAt);
     }
@@ -139,6 +145,12 @@ export class Leases {
   renewOrExpireIfDue(): void {
     if (this.#deps.options.runtime.now() > this.#nextCheckAt) this.renewOrExpire();
     else this.#expireIfMachineSlept();
+  }
+
+  /** Must be called before `Liveness` records a response, which would hide that a lease has expired. */
+  beforeResponse(): void {
+    const hasLeases = this.#groupsByLeaseMs.size > 0;
+    if (hasLeases && this.#deps.options.runtime.now() >= this.#nextExpiryAt) this.renewOrExpire();
   }
 
   #expireIfMachineSlept(): void {

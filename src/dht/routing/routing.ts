@@ -303,6 +303,11 @@ export class Routing implements CheckedTable {
     if (this.has(contact)) this.remove(contact.id);
   }
 
+  /** The id of the node that was the last to answer at the address. */
+  lastIdAt(address: TransportInfo): ContactId | undefined {
+    return this.#lastNodeByAddress.get(addressKey(address))?.contact.id;
+  }
+
   /** Whether the node was the last to answer at the address, within the last hour. */
   hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
     const lastNode = this.#lastNodeByAddress.get(addressKey(address));

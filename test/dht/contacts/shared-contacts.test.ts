@@ -106,10 +106,10 @@ describe('Contacts, with a set that has leases', () => {
       const node = new Node();
       const successor = encodedOf('successor', { transport: grace.contact.transport });
       for (const host of [ada, grace]) node.announce(host, [host.id]);
-      node.contacts.replicas.removeSetMembersOf(ada);
+      node.contacts.replicas.removeEndedWith(ada, successor);
       expect(node.answer).to.equal(grace.id);
       node.announce(successor, ['s']);
-      node.contacts.replicas.removeSetMembersOf(grace);
+      node.contacts.replicas.removeEndedWith(grace, successor);
       expect(node.answer).to.equal('s');
     });
 

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { expectCode } from '../../support/expect-code.js';
 import { amongOwners, areLost, areMine, namesOf, OwnerNodes } from '../../support/owner-nodes.js';
+import { SimulatedProcess } from '../../support/simulated-process.js';
 
 describe('an owner that is cut off', () => {
   for (const leaseMs of [2_000, 5_000, 13_000])
@@ -163,6 +164,25 @@ describe('a lease', () => {
       async (nodes) => {
         for (const options of [{ leaseMs: 1_999 }, { leaseMs: 20_001, ttlMs: 60_000 }])
           await expectCode(nodes.claim('node-1', options), 'ERR_BAD_DURATION');
+      },
+      { count: 2 },
+    ));
+});
+
+describe('a lease that has expired during a pause', () => {
+  it('is not renewed by responses that the owner reads before its timer fires', () =>
+    amongOwners(
+      async (nodes) => {
+        // This process holds back only its timers.
+        const process = new SimulatedProcess(nodes.runtime);
+        const owner = await nodes.start('owner', undefined, { runtime: process } as never);
+        const { stillOwns } = await nodes.claim('owner', { leaseMs: 5_000 });
+        const resume = process.pause();
+        await nodes.runtime.sleep(12_000);
+        await owner.find({ name: 'other' }, { fresh: true });
+        const isOwner = stillOwns();
+        resume();
+        expect(isOwner).to.equal(false);
       },
       { count: 2 },
     ));
