@@ -48,8 +48,6 @@ const MIN_RESEND_INTERVAL_MS = 30_000;
  * sender could be dead or lack some copies, and lookups would take the new holder's partial set for the whole.
  */
 const SENDERS_PER_SET = 3;
-/** Nodes beyond our NEIGHBOURHOOD_FACTOR × `replicas` closest hold hardly any of the same ids. */
-const NEIGHBOURHOOD_FACTOR = 3;
 /** A replica with less of its lifetime left is not sent: its host should republish it soon, or has stopped doing so. */
 const MIN_LIFETIME_LEFT = 0.5;
 
@@ -88,9 +86,8 @@ export class Reconciler {
     void this.#run();
   }
 
+  /** A distant node counts too: if few nodes are near an id, its holders are far from each other. */
   onNodeLeft(node: EncodedContact): void {
-    const { self, options, routing } = this.#deps;
-    if (!routing.isAmongClosest(self.contact.key, NEIGHBOURHOOD_FACTOR * options.replicas, node.key)) return;
     this.#departed.set(node.id, node);
     void this.#run();
   }

@@ -410,9 +410,9 @@ export class Routing implements CheckedTable {
     return this.#table.hasCloserEntries(marginFactor * replicas, key, own, reach);
   }
 
-  /** Whether `key`, by default our own, would be among the `count` known nodes closest to the target. */
-  isAmongClosest(target: Key, count: number, key = this.#deps.own): boolean {
-    return !this.#table.hasCloserEntries(count, target, key);
+  /** Whether this node is among the `count` known nodes closest to the target. */
+  isAmongClosest(target: Key, count: number): boolean {
+    return !this.#table.hasCloserEntries(count, target, this.#deps.own);
   }
 
   /**

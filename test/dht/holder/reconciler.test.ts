@@ -43,7 +43,6 @@ function holderAt(own: number, { hosts = [7], joined = [], departed = [], fetchi
     routing: {
       closest: (_key: unknown, count: number) => [...table].slice(0, count),
       storedContactOf: (node: EncodedContact) => (table.has(node) ? node : undefined),
-      isAmongClosest: () => true,
     },
     contacts: {
       held: { size: 1, ids: () => [cart.id], copiesOf: () => copies },
