@@ -34,6 +34,15 @@ describe('disgover register --claim and find --watch', () => {
     expect(JSON.parse(await standby.firstLine).data).to.equal('second');
   });
 
+  it('win a name only once the group has as many nodes as --quorum @slow', async () => {
+    const { address } = await startNodeQuickly('--no-cluster', '--quorum', '2');
+    const group = ['--seed', address, '--quorum', '2'];
+    const claim = ['register', '--claim', '--wait', '--name', 'cart', ...group];
+    expect(await runQuickly(...claim, '--timeout', '2s')).to.include({ code: 75, stdout: '' });
+    await startNodeQuickly('--no-cluster', ...group);
+    expect(await startQuickly(...claim).firstLine).to.match(/^claimed .*cart/);
+  });
+
   it('exit with 69 if no seed answers', async () => {
     const target = ['--name', 'cart', '--seed', `tcp://127.0.0.1:${await freePort()}`];
     const runs = [runQuickly('find', '--watch', ...target), runQuickly('register', '--claim', ...target)];

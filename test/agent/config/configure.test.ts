@@ -333,6 +333,12 @@ describe('configure', () => {
     });
   }
 
+  it('gives the node the quorum of the key, or of the flag', async () => {
+    const toml = 'listen = "127.0.0.1:0"\nquorum = 3';
+    expect((await read(toml)).options.node).to.include({ quorum: 3 });
+    expect((await read(toml, { flags: { quorum: '2' } })).options.node).to.include({ quorum: 2 });
+  });
+
   it('reads a file as its users save it', async () => {
     const toml = 'name = "Zürich"\nseeds = [\n  "tcp://127.0.0.1:1", # the first\n]\ntags = { zone = "ä" }\n';
     for (const [form, saved] of savedForms(toml)) {

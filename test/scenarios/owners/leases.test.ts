@@ -19,6 +19,21 @@ describe('an owner that is cut off', () => {
           { count: 12 },
         ));
 
+  it('gives up if it is client-only and reaches most nodes, but none of its relays', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.start('client', ['node-0'], { listen: false });
+        const claim = await nodes.claim('client', { leaseMs: 2_000 });
+        await nodes.runtime.sleep(3_000);
+        const relays = [claim.contact.transport].flat().map((address) => `${address?.host}`);
+        expect([relays.length, claim.stillOwns()]).to.deep.equal([3, true]);
+        nodes.network.partition(['client'], relays);
+        await nodes.runtime.sleep(2_000);
+        expect(claim.lost.reason?.code).to.equal('ERR_CLAIM_LOST');
+      },
+      { count: 12 },
+    ));
+
   it('keeps a claim without a lease until its `ttlMs` is over', () =>
     amongOwners(async (nodes) => {
       const claim = await nodes.claim('node-1', { ttlMs: 60_000 });
