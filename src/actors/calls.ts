@@ -4,11 +4,16 @@ import type { Runtime } from '../base/contracts/runtime.js';
 import { type Abortable, abortable, withTimeout } from '../base/runtime/abort.js';
 import { LazyMap } from '../base/runtime/lazy-map.js';
 
+/** Whether this host owns an actor's name. While its lease is suspended, a promise that resolves when to ask again. */
+export type Standing = boolean | Promise<undefined>;
+
 /** The connection of a call. */
 export interface Connection {
   /** Asks it to close, if it would not end by itself. */
   end?(): void;
   destroy(): void;
+  /** From now on, passes incoming messages on only while this host owns the actor. */
+  gateInput?(standing: () => Standing): void;
 }
 
 export interface FinishOptions {

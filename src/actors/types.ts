@@ -11,7 +11,7 @@ export interface ActivateContext {
   readonly signal: AbortSignal;
   /** Aborts when the actor's stop begins. End its long polls and streams then, and close its sockets. */
   readonly stopping: AbortSignal;
-  /** Whether this host owns the name. Call it before a write: after a pause, `signal` may abort too late. */
+  /** Whether this host owns the name. Call it before a write: after a pause, `signal` may abort too late. False is final. */
   stillOwns(this: void): boolean;
 }
 

@@ -16,6 +16,8 @@ export interface LocalView {
   isHolder(id: ContactId): boolean;
   /** Whether claims are already waiting for the contact's host, because it has stopped responding. */
   isHostSilent(contact: Contact): boolean;
+  /** Set while the actors with this lease are suspended after a pause. Resolves when they are resumed or lost. */
+  suspensionOf(leaseMs: number): Promise<undefined> | undefined;
   /** Asks a node for its neighbours, and for the nodes near a random key. Rejects if it does not respond. */
   nodesKnownTo(node: Contact): Promise<readonly Contact[]>;
   /** The timeout of a request, learned from the round trips to all peers. */

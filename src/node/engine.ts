@@ -20,6 +20,7 @@ import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
 import { Claims } from '../dht/claim/claims.js';
 import { FormerOwners } from '../dht/claim/former-owners.js';
 import { Reservations } from '../dht/claim/reservations.js';
+import { TakeoverVotes } from '../dht/claim/takeover-votes.js';
 import { Confirmer } from '../dht/confirm/confirmer.js';
 import { HostChecks } from '../dht/confirm/host-checks.js';
 import { Notices } from '../dht/confirm/notices.js';
@@ -145,6 +146,7 @@ export class Engine extends WithOptions {
   readonly registrar: Registrar = new Registrar(this);
 
   // Claims and watches
+  readonly takeoverVotes: TakeoverVotes = new TakeoverVotes(this);
   readonly reservations: Reservations = new Reservations(this);
   readonly formerOwners: FormerOwners = new FormerOwners(this);
   readonly claims: Claims = new Claims(this);

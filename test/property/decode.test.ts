@@ -113,11 +113,10 @@ describe('decode', () => {
 
   it('returns the values in the parts about joining, closing and take-overs', () => {
     const partsOf = (each: object) => {
-      const { share, closing, announced, unsure, hasMore, takenOver, withdrewAll } = each as Partial<
-        Omit<FindNode, 'type'> & Omit<Nodes, 'type'>
-      >;
+      const { share, closing, announced, unsure, hasMore, takenOver, withdrewAll, resumes, untouchedMs } =
+        each as Partial<Omit<FindNode, 'type'> & Omit<Nodes, 'type'>>;
       const leases = announced?.map(({ leaseMs }) => leaseMs);
-      return [share, closing, leases, unsure, hasMore, takenOver, withdrewAll];
+      return [share, closing, leases, unsure, hasMore, takenOver, withdrewAll, resumes, untouchedMs];
     };
     fc.assert(
       fc.property(message, (each) => {

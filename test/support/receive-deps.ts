@@ -64,6 +64,7 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
     relayService: { hosts: { sessionOf: nothing, ping: passOn }, finds: { run: findFor } },
     indirectProbes: { probe: nothing },
     claims: { ownerships: { onPinged: nothing } },
+    takeoverVotes: { onNodeJoining: nothing, onResuming: nothing },
     reservations: { vote: unexpected },
     watchers: { add: unexpected, poll: unexpected },
     handoff: {

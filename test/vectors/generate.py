@@ -241,6 +241,8 @@ def frame(message, ending=NONE):
             tagged.append((15, b''.join(claim_lease(ms) for ms in leases)))
         if 'known' in message:
             tagged.append((16, b''.join(u32(prefix) for prefix in message['known'])))
+        if message.get('resumes'):
+            tagged.append((17, b''))
         if tagged:
             ending = parts(*tagged)
         return u8(0x11) + request_id + where + contacts16(message['announced']) + contacts16(message['withdrawn']) + ending
@@ -282,6 +284,8 @@ def frame(message, ending=NONE):
             flags.append((13, b''.join(u16(index) for index in message['takenOver'])))
         if message.get('withdrewAll'):
             flags.append((14, b''))
+        if 'untouchedMs' in message:
+            flags.append((15, u32(message['untouchedMs'])))
         if flags:
             ending = parts(*flags)
         return u8(0x91) + request_id + exact + near + contacts16(message['conflicts']) + ending
@@ -701,6 +705,9 @@ def frames():
         ('NODES that has more of a share', {**NODES, 'hasMore': True}),
         ('NODES that calls two announced contacts taken over', {**NODES, 'takenOver': [0, 511]}),
         ('NODES that has withdrawn all', {**NODES, 'withdrewAll': True}),
+        ('FIND-NODE of a host that resumes', {**FIND, 'resumes': True}),
+        ('NODES of a node that has not voted on a take-over for a minute', {**NODES, 'untouchedMs': 60000}),
+        ('NODES of a node that has just voted on a take-over', {**NODES, 'untouchedMs': 0}),
         ('PONG of the owner of a claim', {**PONG, 'contact': ACTOR, 'word': {**WORD, 'isOwner': True}}),
     ]
     unknown = parts((0x7f, b''), (0xff, b'\x00\x01\x02'))
@@ -719,7 +726,8 @@ def frames():
               ('copy', EXACT, 'copy', COPY, 4, copy(COPY) + claim_lease(0)),
               ('a copy with a claim lease', EXACT, 'copy', {**COPY, 'leaseMs': 5000}, 4, copy(COPY) + claim_lease(5000)),
               ('closing', FIND, 'closing', {'withdrawsAll': True}, 14, u8(1)), ('unsure', NODES, 'unsure', 'closing', 11, u8(1)),
-              ('has more', NODES, 'hasMore', True, 12, b''), ('withdrew all', NODES, 'withdrewAll', True, 14, b'')]
+              ('has more', NODES, 'hasMore', True, 12, b''), ('withdrew all', NODES, 'withdrewAll', True, 14, b''),
+              ('resumes', FIND, 'resumes', True, 17, b''), ('untouched', NODES, 'untouchedMs', 60000, 15, u32(60000))]
     announcing = {**FIND, 'announced': [ACTOR, NODE]}
     lenient = [
         ('a copy with one byte in place of its claim lease', {**EXACT, 'copy': COPY}, frame(EXACT, parts((4, copy(COPY) + u8(7))))),
@@ -836,6 +844,7 @@ def bad_frames():
         ('FIND-NODE with a known node that is cut short', frame(FIND, parts((16, b'abc'))), 'BAD_FRAME', 'request', 2),
         ('FIND-NODE with closing without its flag', frame(FIND, parts((14, b''))), 'BAD_FRAME', 'request', 2),
         ('FIND-NODE with half a claim lease', frame({**FIND, 'announced': [ACTOR]}, parts((15, u8(50)))), 'BAD_FRAME', 'request', 2),
+        ('NODES with an untouched time that is cut short', frame(NODES, parts((15, b'abc'))), 'BAD_FRAME', 'reply', 2),
         ('NODES that is unsure without a reason', frame(NODES, parts((11, b''))), 'BAD_FRAME', 'reply', 2),
         ('NODES with half an index of a contact that is taken over', frame(NODES, parts((13, u16(0) + u8(1)))), 'BAD_FRAME', 'reply', 2),
     ]

@@ -11,7 +11,9 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import { sleep } from '../../base/runtime/sleep.js';
+import type { Standing } from '../calls.js';
 import { Body, bufferOf, PREFETCHED_BYTES } from './body.js';
+import { gateInput } from './gate-input.js';
 import { type Incoming, RequestParts } from './incoming.js';
 
 /** How long a client gets to close its side of a socket. What it has sent until then still reaches the actor. */
@@ -81,6 +83,10 @@ export class IncomingUpgrade extends RequestParts implements Incoming {
 
   destroy(): void {
     this.socket.destroy();
+  }
+
+  gateInput(standing: () => Standing): void {
+    gateInput(this.socket, standing);
   }
 
   /** Resolves when the body has arrived, or the signal aborts. @throws DisgoverError `ERR_BODY_TOO_LARGE`. */

@@ -12,6 +12,9 @@
 // An expired lease is never renewed. After a pause of the process, a response can be read before the timer fires, and a
 // successor may have started in between. So expiry is checked before each response is recorded.
 //
+// Only the lease of actors gets a second chance, and only if it has expired because this process was paused. It is then
+// suspended while the host asks all nodes (`resumption.ts`).
+//
 // An unresponsive node remains a witness after the routing table drops it. Otherwise an owner that is cut off
 // would soon renew with just the few nodes on its side. A node that refuses connections remains a witness until
 // some other node responds, because a firewall may be refusing all our connections. Only an owner that may run
@@ -30,28 +33,42 @@ import { closestOf } from '../../base/id/closest-list.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import { processOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { NodeDeps } from '../deps.js';
 import type { Liveness } from '../liveness/liveness.js';
 import type { Quorum } from '../liveness/quorum.js';
+import { Resumption, type ResumptionDeps, resumableUntil } from './resumption.js';
 
-export interface LeasesDeps extends Pick<NodeDeps, 'options' | 'alarms' | 'self' | 'routing'> {
+export interface LeasesDeps extends ResumptionDeps, Pick<NodeDeps, 'routing'> {
   readonly liveness: Liveness;
   readonly quorum: Pick<Quorum, 'ping' | 'isAlone'>;
   readonly registrar: { readonly relays: readonly EncodedContact[] };
 }
 
-/**
- * Ends the claims with this `leaseMs` that were won at or before `cutoff`. Returns when the oldest remaining one
- * was won.
- */
-export type EndClaims = (leaseMs: number, cutoff: number) => number;
+export interface LeaseTerms {
+  /** How long a claim lasts while this node is cut off. */
+  readonly leaseMs: number;
+  /** Whether the lease may be resumed after a pause. */
+  readonly isResumable: boolean;
+}
 
-/** All claims with the same `leaseMs`. */
-interface LeaseGroup {
+export interface LeasedClaims {
+  /** Ends the claims with these terms that were won at or before `cutoff`. Returns when the oldest remaining one was won. */
+  endExpired(terms: LeaseTerms, cutoff: number): number;
+  /** Ends the claims with these terms whose contacts the holders may not have stored yet. */
+  endUnfinished(terms: LeaseTerms): void;
+}
+
+/** All claims with the same terms. */
+interface LeaseGroup extends LeaseTerms {
   count: number;
   /** None of these claims was won before this time. */
   earliestWonAt: number;
+  /** After a pause of this process, an expired lease may be suspended until this time. */
+  graceUntil: number;
+  /** Set while the lease is suspended. */
+  resumption?: Resumption | undefined;
 }
 
 /** The owner gives up after this fraction of a lease. The margin allows for late timers and clock drift. */
@@ -60,6 +77,12 @@ const GIVE_UP_FRACTION = 0.9;
 const RENEW_FRACTION = 0.25;
 /** If a renewal has not succeeded within this fraction of a lease, the owner pings all its closest nodes. */
 const RETRY_FRACTION = 0.125;
+/** A timer that is late by this fraction of a lease shows a pause. A shorter one leaves the time to renew. */
+const PAUSE_FRACTION = 0.5;
+/** After a pause that is shorter than the lease, half of the group must respond within this fraction of it. */
+const SHORT_GRACE_FRACTION = 0.1;
+/** Replaces GIVE_UP_FRACTION for `lost` of a suspended lease. */
+const LAST_MOMENT_FRACTION = 0.99;
 /** The longest pause before a failed renewal is retried. */
 const MAX_RETRY_PAUSE_MS = 30_000;
 /** A renewal needs half of the closest nodes. With fewer than three, the owner alone would be enough. */
@@ -71,11 +94,16 @@ export function witnessCountOf({ k, quorum = 0 }: Pick<LeasesDeps['options'], 'k
   return Math.max(k, MIN_NODES, 2 * quorum - 1);
 }
 
+/** A map key that is the same for equal terms. It is a number, because each call of an actor needs it. */
+export function keyOfTerms({ leaseMs, isResumable }: LeaseTerms): number {
+  return isResumable ? -leaseMs : leaseMs;
+}
+
 export class Leases {
   readonly #deps: LeasesDeps;
-  readonly #endClaims: EndClaims;
+  readonly #claims: LeasedClaims;
   // Has at most one entry for each owned id.
-  readonly #groupsByLeaseMs = new LazyMap<number, LeaseGroup>();
+  readonly #groups = new LazyMap<number, LeaseGroup>();
   /** The nodes whose responses renew our leases, most recently reached first. */
   #witnesses: readonly EncodedContact[] = [];
   /** When we sent the latest requests that half of the witnesses responded to. */
@@ -87,14 +115,14 @@ export class Leases {
   #nextCheckAt = Number.POSITIVE_INFINITY;
   #nextExpiryAt = Number.POSITIVE_INFINITY;
 
-  constructor(deps: LeasesDeps, endClaims: EndClaims) {
+  constructor(deps: LeasesDeps, claims: LeasedClaims) {
     this.#deps = deps;
-    this.#endClaims = endClaims;
+    this.#claims = claims;
   }
 
   /** Starts renewing the lease of a claim that was won at `wonAt`. */
-  add(leaseMs: number, wonAt: number): void {
-    const group = this.#groupsByLeaseMs.get(leaseMs);
+  add(terms: LeaseTerms, wonAt: number): void {
+    const group = this.#groups.get(keyOfTerms(terms));
     if (group !== undefined) {
       group.count++;
       if (wonAt >= group.earliestWonAt) return;
@@ -104,15 +132,26 @@ export class Leases {
       return;
     }
     // The witnesses are not kept up to date while we have no claims.
-    if (this.#groupsByLeaseMs.size === 0) this.#witnesses = [];
-    this.#groupsByLeaseMs.set(leaseMs, { count: 1, earliestWonAt: wonAt });
+    if (this.#groups.size === 0) {
+      this.#witnesses = [];
+      this.#nextCheckAt = Number.POSITIVE_INFINITY;
+    }
+    this.#groups.set(keyOfTerms(terms), { ...terms, count: 1, earliestWonAt: wonAt, graceUntil: NEVER });
     this.renewOrExpire();
   }
 
-  remove(leaseMs: number): void {
-    const group = this.#groupsByLeaseMs.get(leaseMs);
-    if (group !== undefined && --group.count === 0) this.#groupsByLeaseMs.delete(leaseMs);
-    if (this.#groupsByLeaseMs.size === 0) this.#alarm?.cancel();
+  /** Set while the claims with these terms are suspended. Resolves when they are resumed or lost. */
+  suspensionOf(terms: LeaseTerms): Promise<undefined> | undefined {
+    this.renewOrExpireIfDue();
+    return this.#groups.get(keyOfTerms(terms))?.resumption?.ended;
+  }
+
+  remove(terms: LeaseTerms): void {
+    const group = this.#groups.get(keyOfTerms(terms));
+    if (group === undefined || --group.count > 0) return;
+    this.#groups.delete(keyOfTerms(terms));
+    group.resumption?.end();
+    if (this.#groups.size === 0) this.#alarm?.cancel();
   }
 
   /**
@@ -123,22 +162,27 @@ export class Leases {
     this.#alarm?.cancel();
     this.#nextExpiryAt = Number.POSITIVE_INFINITY;
     this.#expireIfMachineSlept();
-    if (this.#groupsByLeaseMs.size === 0) return;
+    if (this.#groups.size === 0) return;
     const now = this.#deps.options.runtime.now();
+    const formerWitnesses = this.#witnesses;
     this.#chooseWitnesses();
     this.#renewFromResponses();
     let nextCheckAt = Number.POSITIVE_INFINITY;
-    for (const [leaseMs, group] of this.#groupsByLeaseMs) {
-      this.#endExpiredClaims(group, leaseMs, now);
+    for (const group of this.#groups.values()) {
+      const { leaseMs, isResumable } = group;
+      if (group.resumption !== undefined) this.#settleSuspension(group, group.resumption, now);
+      else if (isResumable) this.#suspendIfPaused(group, formerWitnesses, now);
+      if (group.resumption === undefined && this.#expiryOf(group) <= now) this.#endExpiredClaims(group, now);
       if (group.count === 0) continue;
-      const expiresAt = this.#leaseStartOf(group) + GIVE_UP_FRACTION * leaseMs;
+      const expiresAt = group.resumption?.deadline ?? this.#expiryOf(group);
       this.#nextExpiryAt = Math.min(this.#nextExpiryAt, expiresAt);
       const nextPingAt = this.#pingIfDue(group, leaseMs, now);
       nextCheckAt = Math.min(nextCheckAt, expiresAt, nextPingAt);
+      // A pause is measured from the timer that it delays, so frequent checks make that measure accurate.
+      if (isResumable) nextCheckAt = Math.min(nextCheckAt, now + RETRY_FRACTION * leaseMs);
     }
     this.#nextCheckAt = nextCheckAt;
-    if (this.#groupsByLeaseMs.size > 0)
-      this.#alarm = this.#deps.alarms.at(nextCheckAt, () => this.renewOrExpire());
+    if (this.#groups.size > 0) this.#alarm = this.#deps.alarms.at(nextCheckAt, () => this.renewOrExpire());
   }
 
   /** Checks the leases now if their timer is overdue, as it is after the process was paused. */
@@ -149,7 +193,7 @@ export class Leases {
 
   /** Must be called before `Liveness` records a response, which would hide that a lease has expired. */
   beforeResponse(): void {
-    const hasLeases = this.#groupsByLeaseMs.size > 0;
+    const hasLeases = this.#groups.size > 0;
     if (hasLeases && this.#deps.options.runtime.now() >= this.#nextExpiryAt) this.renewOrExpire();
   }
 
@@ -158,8 +202,8 @@ export class Leases {
     const offsetMs = wallClock(runtime) - runtime.now();
     const jumpMs = offsetMs - this.#clockOffsetMs;
     this.#clockOffsetMs = offsetMs;
-    for (const leaseMs of this.#groupsByLeaseMs.keys())
-      if (jumpMs > GIVE_UP_FRACTION * leaseMs) this.#endClaims(leaseMs, Number.POSITIVE_INFINITY);
+    for (const group of this.#groups.values())
+      if (jumpMs > GIVE_UP_FRACTION * group.leaseMs) this.#claims.endExpired(group, Number.POSITIVE_INFINITY);
   }
 
   /** A lease runs from its last renewal or from when the claim was won, whichever is later. */
@@ -167,10 +211,54 @@ export class Leases {
     return Math.max(this.#renewedAt, group.earliestWonAt);
   }
 
-  #endExpiredClaims(group: LeaseGroup, leaseMs: number, now: number): void {
-    const cutoff = now - GIVE_UP_FRACTION * leaseMs;
-    // A claim that was won after the cutoff is still within its first lease, so `#endClaims` keeps it.
-    if (this.#leaseStartOf(group) <= cutoff) group.earliestWonAt = this.#endClaims(leaseMs, cutoff);
+  #expiryOf(group: LeaseGroup): number {
+    return this.#leaseStartOf(group) + GIVE_UP_FRACTION * group.leaseMs;
+  }
+
+  /** Keeps the claims that are still within their first lease. */
+  #endExpiredClaims(group: LeaseGroup, now: number): void {
+    group.earliestWonAt = this.#claims.endExpired(group, now - GIVE_UP_FRACTION * group.leaseMs);
+  }
+
+  /** Suspends a lease that has expired during a pause of this process, or just after one. */
+  #suspendIfPaused(group: LeaseGroup, formerWitnesses: readonly EncodedContact[], now: number): void {
+    const pausedMs = now - this.#nextCheckAt;
+    if (pausedMs >= PAUSE_FRACTION * group.leaseMs)
+      group.graceUntil = this.#graceAfterPause(group, pausedMs, now);
+    if (now < this.#expiryOf(group) || now >= group.graceUntil) return;
+    const lease = {
+      renewedAt: this.#leaseStartOf(group),
+      // A witness that has left during the pause may have voted first.
+      witnesses: new Map([...formerWitnesses, ...this.#witnesses].map((node) => [processOf(node), node])),
+      halfBy: group.graceUntil,
+      allBy: now + GIVE_UP_FRACTION * group.leaseMs,
+    };
+    group.graceUntil = NEVER;
+    if (now >= resumableUntil(this.#deps, lease)) return;
+    group.resumption = new Resumption(this.#deps, lease, () => this.renewOrExpire());
+    // Without a copy, a voter cannot tell that it takes an id from us.
+    this.#claims.endUnfinished(group);
+  }
+
+  /**
+   * Until when half of the group must respond after a pause. A suspension delays `lost`, and this host may also be cut
+   * off. So it waits long only if the pause alone has given a successor the time to start.
+   */
+  #graceAfterPause(group: LeaseGroup, pausedMs: number, now: number): number {
+    const { leaseMs } = group;
+    const leaseStart = this.#leaseStartOf(group);
+    const isAheadOfSuccessor = now < leaseStart + leaseMs;
+    if (isAheadOfSuccessor) return leaseStart + LAST_MOMENT_FRACTION * leaseMs;
+    return now + (pausedMs >= leaseMs ? GIVE_UP_FRACTION : SHORT_GRACE_FRACTION) * leaseMs;
+  }
+
+  /** The responses that resume a lease have renewed it like any others, so it still expires if they are fewer than `quorum`. */
+  #settleSuspension(group: LeaseGroup, resumption: Resumption, now: number): void {
+    const verdict = resumption.verdictAt(now);
+    if (verdict === 'open') return;
+    group.resumption = undefined;
+    if (verdict === 'lost') this.#endExpiredClaims(group, now);
+    resumption.end();
   }
 
   /** Pings the closest nodes if it is time to renew these leases. Returns when the next PINGs are due. */

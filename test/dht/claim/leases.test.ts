@@ -19,13 +19,15 @@ describe('Leases', () => {
     };
     const [slowAt, quickAt] = [runtime.now(), runtime.now() + 4_000];
     const endedAfterMs: number[] = [];
-    const leases = new Leases(cutOff as unknown as LeasesDeps, () => {
+    const endExpired = () => {
       endedAfterMs.push(runtime.now() - slowAt);
       return quickAt;
-    });
+    };
+    const leases = new Leases(cutOff as unknown as LeasesDeps, { endExpired, endUnfinished() {} });
+    const terms = { leaseMs: 5_000, isResumable: false };
     await runtime.advance(4_000);
-    leases.add(5_000, quickAt);
-    leases.add(5_000, slowAt);
+    leases.add(terms, quickAt);
+    leases.add(terms, slowAt);
     await runtime.advance(2_000);
     expect(endedAfterMs[0]).to.be.within(4_500, 4_600);
   });

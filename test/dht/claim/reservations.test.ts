@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import type { Pong, Vote } from '../../../src/base/wire/messages.js';
 import { Reservations } from '../../../src/dht/claim/reservations.js';
+import { TakeoverVotes } from '../../../src/dht/claim/takeover-votes.js';
 import type { Copy } from '../../../src/dht/contacts/copy.js';
 import { times } from '../../../src/dht/times.js';
 import { AskedHosts, answerAbout, hostedAt } from '../../support/asked-hosts.js';
@@ -46,6 +47,7 @@ class Voter extends AskedHosts {
     routing: { isAmongClosest: () => true, hasAnsweredAt: () => false, checkAddress() {} },
     bootstrap: { state: 'joined', wasJoined: true },
     quorum: { mayBeCutOff: () => false },
+    takeoverVotes: new TakeoverVotes({ options: { runtime: this.runtime } } as never),
     groupSize: { isForming: false },
     claims: { isClaiming: () => this.isClaiming },
     extensions: { reservedForAbsentHost() {} },

@@ -1,0 +1,183 @@
+import { expect } from 'chai';
+import { type ActivateContext, type Actors, actors } from '../../src/actors/index.js';
+import { amongOwners, namesOf, type OwnerNodes } from '../support/owner-nodes.js';
+
+const LEASE_MS = 5_000;
+const OWNER = 'node-1';
+
+/** An actor is the context of its activation. */
+class Group {
+  readonly nodes: OwnerNodes;
+  readonly #rooms = new Map<string, Actors<ActivateContext>>();
+
+  constructor(nodes: OwnerNodes) {
+    this.nodes = nodes;
+  }
+
+  at(host: string): Actors<ActivateContext> {
+    const activate = (_name: string, context: ActivateContext) => context;
+    const rooms =
+      this.#rooms.get(host) ?? actors(this.nodes.get(host), { prefix: 'r/', idleMs: Infinity, activate });
+    this.#rooms.set(host, rooms);
+    return rooms;
+  }
+
+  /** The activation that gets a call at this host. */
+  async call(host = OWNER, name = 'a'): Promise<ActivateContext | undefined> {
+    const outcome = await this.at(host).call(name, (actor) => actor);
+    return outcome.isMine ? outcome.result : undefined;
+  }
+
+  /** Resolves when the hosts run again, before they have seen any event. */
+  async pause(ms: number, hosts = [...this.nodes.byName.keys()], meanwhile?: () => unknown): Promise<void> {
+    const resumes = hosts.map((host) => this.nodes.network.startProcess(host).pause());
+    await Promise.all([this.nodes.runtime.sleep(ms), meanwhile?.()]);
+    for (const resume of resumes) resume();
+  }
+}
+
+type Story = (group: Group, actor: ActivateContext, nodes: OwnerNodes) => Promise<void>;
+
+const withActor =
+  (story: Story, options = {}) =>
+  () =>
+    amongOwners(
+      async (nodes) => {
+        const group = new Group(nodes);
+        const actor = (await group.call()) as ActivateContext;
+        await nodes.runtime.sleep(3_000);
+        await story(group, actor, nodes);
+      },
+      { count: 5, replicas: 20, ...options },
+    );
+
+describe('a host of actors after a pause', () => {
+  for (const [who, hosts] of [
+    ['all hosts', undefined],
+    ['this host alone', [OWNER]],
+  ] as const)
+    it(
+      `of ${who} keeps its actors, and calls wait only for one round`,
+      withActor(async (group, actor, nodes) => {
+        const others = await Promise.all(namesOf(100).map((name) => group.call(OWNER, name)));
+        for (const ms of [4_000, 6_000, 20_000, 120_000]) {
+          await group.pause(ms, hosts && [...hosts]);
+          expect(await nodes.msOf(group.call()), `${ms} ms`).to.be.below(500);
+          await nodes.runtime.sleep(3 * LEASE_MS);
+          expect(
+            [actor, ...others].filter((one) => one?.stillOwns()),
+            `${ms} ms`,
+          ).to.have.length(101);
+        }
+      }),
+    );
+
+  it(
+    'returns the result of a call that was running',
+    withActor(async (group, _actor, { network }) => {
+      const process = network.startProcess(OWNER);
+      const call = group.at(OWNER).call('a', () => new Promise<void>((done) => process.setTimer(1, done)));
+      await group.pause(7_000);
+      expect(await call).to.include({ isMine: true });
+    }),
+  );
+
+  it(
+    'lets its actors save their state if it drains at once',
+    withActor(async (group) => {
+      const reasons: string[] = [];
+      group.at(OWNER).on('deactivated', ({ reason }) => reasons.push(reason));
+      await group.pause(7_000);
+      await group.at(OWNER).drain();
+      expect(reasons).to.deep.equal(['drain']);
+    }),
+  );
+
+  it(
+    'stops only the actor whose stillOwns has returned false',
+    withActor(async (group, actor) => {
+      const other = await group.call(OWNER, 'b');
+      await group.pause(7_000);
+      expect(actor.stillOwns()).to.equal(false);
+      expect(await group.call(OWNER, 'b')).to.equal(other);
+      expect([actor.stillOwns(), actor.signal.aborted]).to.deep.equal([false, true]);
+    }),
+  );
+
+  it(
+    'loses its plain claims, whose takeover costs no actor',
+    withActor(async (group, actor, nodes) => {
+      const claims = await nodes.claimAll(OWNER, namesOf(2), { leaseMs: LEASE_MS });
+      await group.pause(7_000, [OWNER], () => nodes.claim('node-2'));
+      expect(await group.call()).to.equal(actor);
+      expect(claims.map(({ lost }) => lost.aborted)).to.deep.equal([true, true]);
+    }),
+  );
+
+  it(
+    'waits for a node that wakes a little later',
+    withActor(async (group, actor) => {
+      void group.pause(10_000, ['node-2']);
+      await group.pause(7_000);
+      expect(await group.call()).to.equal(actor);
+    }),
+  );
+
+  const doubts: Record<string, (group: Group, nodes: OwnerNodes) => unknown> = {
+    async 'a successor has come and gone'(group, nodes) {
+      // The cut keeps the notice of the takeover from the owner.
+      const heal = nodes.cutOff(OWNER);
+      await group.call('node-2');
+      await group.at('node-2').drain();
+      heal();
+    },
+    'a node is silent': (_group, nodes) => nodes.cutOff('node-2'),
+    'a node has left': (_group, nodes) => nodes.take('node-2').close(),
+    'a node has joined': (_group, nodes) => nodes.start('new'),
+    async 'a node has joined and left'(_group, nodes) {
+      nodes.network.partition([OWNER], ['new']);
+      await nodes.start('new');
+      await nodes.take('new').close();
+    },
+    async 'a node has restarted without seeds'(_group, nodes) {
+      nodes.kill('node-2');
+      nodes.network.restart('node-2');
+      await nodes.start('node-2', []);
+    },
+  };
+  for (const [doubt, meanwhile] of Object.entries(doubts))
+    it(
+      `loses all actors within a lease if ${doubt}`,
+      withActor(async (group, actor, nodes) => {
+        const other = await group.call(OWNER, 'b');
+        await group.pause(7_000, [OWNER], () => meanwhile(group, nodes));
+        const called = group.call();
+        await nodes.runtime.sleep(LEASE_MS);
+        expect([actor.signal.aborted, other?.signal.aborted]).to.deep.equal([true, true]);
+        expect(await called).not.to.equal(actor);
+      }),
+    );
+
+  for (const [when, ms, options] of [
+    ['among more than k nodes', 7_000, { count: 8, k: 4, replicas: 3 }],
+    ['after 30 s if some nodes hold no copies', 31_000, { replicas: 3 }],
+  ] as const)
+    it(
+      `loses its actors ${when}`,
+      withActor(async (group, actor) => {
+        await group.pause(ms);
+        expect(await group.call()).not.to.equal(actor);
+      }, options),
+    );
+
+  for (const ms of [0, 3_300, 4_000, 4_600])
+    it(
+      `of ${ms} ms, if it is also cut off, aborts signal before a successor starts`,
+      withActor(async (group, actor, nodes) => {
+        nodes.cutOff(OWNER);
+        void group.pause(ms, [OWNER]);
+        expect(await group.call('node-2')).not.to.equal(undefined);
+        expect(actor.signal.aborted).to.equal(true);
+      }),
+    );
+});

@@ -1,0 +1,57 @@
+import { expect } from 'chai';
+import { limits } from '../../../src/base/limits.js';
+import { HOST_KEY } from '../../../src/base/local-view.js';
+import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import { TakeoverVotes } from '../../../src/dht/claim/takeover-votes.js';
+import { unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+import { encodedNodeOf } from '../../support/contacts.js';
+
+const LEASE_MS = 5_000;
+const FLOOD = Array.from({ length: limits.silentHosts }, (_, i) => `other-${i}`);
+
+function actorOf(host: string) {
+  const node = encodedNodeOf(host);
+  const contact = EncodedContact.from({ ...node.contact, [HOST_KEY]: 'key' });
+  return unconfirmedCopy(contact, Infinity, { stamp: 1, host: node.id, leaseMs: LEASE_MS });
+}
+
+describe('TakeoverVotes', () => {
+  let runtime: VirtualRuntime;
+  let votes: TakeoverVotes;
+  const resume = (host: string) =>
+    votes.onResuming({ peer: encodedNodeOf(host), hasProvedKey: true } as never);
+
+  beforeEach(async () => {
+    runtime = new VirtualRuntime();
+    votes = new TakeoverVotes({
+      options: { runtime } as never,
+      claims: { silentHosts: { onHostResumed() {} } },
+    });
+    await runtime.advance(60_000);
+  });
+
+  it('reports a vote only to the host of the actor', async () => {
+    votes.record([actorOf('a')]);
+    await runtime.advance(100);
+    expect([resume('a'), resume('b')]).to.deep.equal([100, 60_100]);
+  });
+
+  it('reports a vote without a copy to every host', () => {
+    votes.record([]);
+    expect(resume('b')).to.equal(0);
+  });
+
+  it('still reports a vote after a flood of others', () => {
+    votes.record(['a', ...FLOOD].map(actorOf));
+    expect(resume('a')).to.equal(0);
+  });
+
+  it('protects actors for exactly one lease, even in a flood of requests', async () => {
+    expect(['a', ...FLOOD].map(resume).at(-1)).to.equal(undefined);
+    await runtime.advance(LEASE_MS - 1);
+    expect(votes.isProtected(actorOf('a'))).to.equal(true);
+    await runtime.advance(1);
+    expect(votes.isProtected(actorOf('a'))).to.equal(false);
+  });
+});
