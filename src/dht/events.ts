@@ -72,6 +72,10 @@ export class Events {
     return () => listeners.delete(listener);
   }
 
+  hasListener(name: keyof DisgoverEvents): boolean {
+    return (this.#listeners.get(name)?.size ?? 0) > 0;
+  }
+
   emit<Name extends keyof DisgoverEvents>(name: Name, event: DisgoverEvents[Name]): void {
     const onFault = (cause: unknown) => {
       this.#onListenerError(name, cause);

@@ -9,7 +9,7 @@ import type { ContactId } from '../base/id/contact-id.js';
  * `joining`: the node is asking its seeds, or knows of fewer nodes than it expects.
  * `joined`: another node knows this one.
  * `alone`: there are no other nodes, so this one forms a group of one.
- * `isolated`: no seed answers. The node keeps retrying.
+ * `isolated`: no seed lets the node in, or no peer can connect to it. The node keeps retrying.
  */
 export type JoinState = 'joining' | 'joined' | 'alone' | 'isolated';
 

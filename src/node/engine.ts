@@ -200,6 +200,7 @@ export class Engine extends WithOptions {
       return Promise.reject(DisgoverError.from(parsed));
     }
     return this.client.findNode(contact, query, options, (nodes) => {
+      if (nodes.unreached) this.bootstrap.onUnreached();
       if ('id' in query.target) {
         this.routing.addHints(nodes.contacts, contact);
         this.outOfReach.recordResponse(nodes, contact);

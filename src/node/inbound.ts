@@ -29,6 +29,7 @@ export type InboundDeps = ReceiveDeps & {
   readonly rateLimiter: RateLimiter;
   readonly roundTrip: SharedRoundTrip;
   readonly peers: Peers;
+  readonly bootstrap: { readonly reachability: { onDialled(): void } };
   readonly groupSize: GroupSize;
   readonly relayService: RelayService | undefined;
   readonly registrar: Registrar;
@@ -87,8 +88,10 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
 }
 
 /** Learns what the peer says of the group, and warns if its options differ. Peers that cannot be dialled hold nothing, and may. */
-function onAdmitted(hello: Hello, { options, reports, groupSize }: InboundDeps): void {
+function onAdmitted(hello: Hello, { options, reports, groupSize, bootstrap }: InboundDeps): void {
   const { contact: peer, arbiter, replicas = options.k } = hello;
+  // Only a peer that has dialled our contact expects our id. A seed's address may differ from the advertised one.
+  if (hello.expectedId !== undefined) bootstrap.reachability.onDialled();
   if (peer.contact.transport === undefined) return;
   if (!hello.isForming) groupSize.onFormedPeer();
   if (hello.quorum !== options.quorum) reports.warnOfOtherQuorum(peer, options.quorum, hello.quorum);

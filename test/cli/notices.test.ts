@@ -12,7 +12,12 @@ function notices(isOutside = () => false) {
   const clock = { ms: 0 };
   const events = new Events();
   const told = new Notices({ notice: (line) => lines.push(line) }, () => clock.ms);
-  told.watch({ state: 'isolated', on: events.on.bind(events) }, undefined, isOutside);
+  const node = {
+    on: events.on.bind(events),
+    routing: { size: 0 },
+    bootstrap: { explain: () => ({ seeds: [], sources: [] }) },
+  };
+  told.watch(node as never, undefined, isOutside);
   const seedFails = (code: string, message: string, seed = SEED) =>
     told.logger.warn({ seed: [seed], code: `ERR_${code}`, detail: message }, 'seed failed');
   const refused = (remote: string, detail = 'x', code = 'BAD_SECRET' as const) =>

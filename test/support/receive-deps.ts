@@ -56,7 +56,12 @@ export function receiveDeps(own: EncodedContact, given: Answering = {}): Deps {
       isDialingBack: no,
     },
     pool: { now: () => 0, msSinceFrameOf: nothing },
-    peers: { latestProcessOf: (node) => node, onFindNode: nothing, delayReplyToJoiner: nothing },
+    peers: {
+      latestProcessOf: (node) => node,
+      isUnreachedJoiner: () => false,
+      onFindNode: nothing,
+      delayReplyToJoiner: nothing,
+    },
     tickBudget: { next: turn },
     routing: { isAmongClosest: () => true, closest, isTooFarToHold, hasNodeOutside },
     contacts: { held: { isDeclined } },

@@ -12,6 +12,8 @@ export interface Destination {
   /** Checked by `checkHost`. */
   readonly host: string;
   readonly port: number;
+  /** The host name that has resolved to `host`. */
+  readonly name?: string | undefined;
   /** Absent for plain TCP. */
   readonly tls?: CheckedTls | undefined;
 }
@@ -77,11 +79,11 @@ export async function connect<T>(
   }
 }
 
-function open({ host, port, tls }: Destination, attempt: Attempt): Socket {
+function open({ host, name = host, port, tls }: Destination, attempt: Attempt): Socket {
   const to = { ...socketOptions, ...attempt, port };
   if (!tls) return connectPlain(to);
   // Verify the certificate against the host name, and not against the address of this attempt.
-  const { secureContext, servername = isLiteral(host) ? undefined : host } = tls;
+  const { secureContext, servername = isLiteral(name) ? undefined : name } = tls;
   const options = {
     ...to,
     secureContext,

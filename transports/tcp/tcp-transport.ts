@@ -16,6 +16,7 @@ import { EndedLink } from '../sockets/ended-link.js';
 import type { ListenOptions } from '../sockets/listen-options.js';
 import { closed, OpenSockets } from '../sockets/open-sockets.js';
 import { ONE_NODE, refuseOption } from '../sockets/option-checks.js';
+import { hostNameOf, resolveName } from '../sockets/resolve.js';
 import { TlsAcceptor } from '../sockets/tls-acceptor.js';
 import { TcpLink } from './tcp-link.js';
 
@@ -68,12 +69,16 @@ export class TcpTransport implements Transport {
     });
   }
 
+  resolveName(info: TransportInfo): Promise<TransportInfo[]> {
+    return resolveName(info);
+  }
+
   async dial(info: TransportInfo, { signal, guard }: DialOptions): Promise<Link> {
     signal.throwIfAborted();
     this.#checkOpen();
     // If TLS is configured, no contact can turn it off.
     const tls = this.#options.tls ?? (info.tls === true ? systemTrust() : undefined);
-    const to = { host: checkHost(info.host), port: checkPort(info.port), tls };
+    const to = { host: checkHost(info.host), name: hostNameOf(info), port: checkPort(info.port), tls };
     const onSocket = (socket: Socket) => this.#sockets.add(socket);
     return connect(to, { signal, guard, onSocket }, (socket) => this.#link(socket));
   }

@@ -11,6 +11,8 @@ import { WsLink, webSocketOptions } from './ws-link.js';
 export interface DialSettings {
   readonly signal: AbortSignal;
   readonly guard: DialGuard | undefined;
+  /** The host name that has resolved to the address. The certificate and the `Host` header have this name. */
+  readonly name?: string | undefined;
   /** Used for all dials. If absent, TLS peers are verified against Node's built-in authorities. */
   readonly tls: CheckedTls | undefined;
   /** Receives the socket before it connects. The transport may destroy it at any time. */
@@ -20,9 +22,12 @@ export interface DialSettings {
 /** @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`, `ERR_CLOSED`; the guard's or signal's error. */
 export async function dial(address: WsAddress, settings: DialSettings): Promise<WsLink> {
   const { host, port } = address;
+  const { name = host, signal } = settings;
   // If TLS is configured, no contact can turn it off.
   const tls = settings.tls ?? (address.tls ? systemTrust() : undefined);
-  return connect({ host, port, tls }, settings, (socket) => upgrade(socket, address, settings.signal));
+  return connect({ host, name, port, tls }, settings, (socket) =>
+    upgrade(socket, { ...address, host: name }, signal),
+  );
 }
 
 /** Must start within the socket's connect event. */

@@ -6,6 +6,7 @@ import type { CheckedTls } from '../sockets/check-tls.js';
 import { EndedLink } from '../sockets/ended-link.js';
 import { closed, OpenSockets } from '../sockets/open-sockets.js';
 import { ONE_NODE, refuseOption } from '../sockets/option-checks.js';
+import { hostNameOf, resolveName } from '../sockets/resolve.js';
 import type { CheckedOptions } from './check-options.js';
 import { SharedServer } from './shared-server.js';
 import { addressOf } from './url.js';
@@ -62,6 +63,10 @@ export class WsTransport implements Transport {
     return this.#listener.listen();
   }
 
+  resolveName(info: TransportInfo): Promise<TransportInfo[]> {
+    return resolveName(info);
+  }
+
   async dial(info: TransportInfo, { signal, guard }: DialOptions): Promise<Link> {
     const { dial } = await import('./dial.js');
     signal.throwIfAborted();
@@ -72,7 +77,8 @@ export class WsTransport implements Transport {
       this.#sockets.add(opened);
     };
     try {
-      const link = await dial(addressOf(info), { signal, guard, tls: this.#options.tls, onSocket });
+      const settings = { signal, guard, name: hostNameOf(info), tls: this.#options.tls, onSocket };
+      const link = await dial(addressOf(info), settings);
       if (socket) this.#sockets.carries(socket, link);
       return link;
     } catch (error) {

@@ -69,6 +69,12 @@ export interface Transport {
    */
   dial(info: TransportInfo, options: DialOptions): Promise<Link>;
 
+  /**
+   * The addresses that a seed's host name stands for. If there are several, the node uses each as a seed, and passes
+   * these very objects to `dial`. Without this method, it knows only the address that `dial` happens to choose.
+   */
+  resolveName?(info: TransportInfo): Promise<readonly TransportInfo[]>;
+
   /** Stops listening, closes every link, and resolves when done. Safe to call at any time, and again. */
   close(): Promise<void>;
 }

@@ -20,7 +20,7 @@ import { addNodeFlags, type NodeFlags } from '../input/node-flags.js';
 import { seedsOption, seedTexts } from '../input/seeds.js';
 import { aborted, throwIfInterrupted } from '../interruption.js';
 import { idText, transportText } from '../output/contact-text.js';
-import { ALONE, Notices } from '../output/notices.js';
+import { aloneText, Notices } from '../output/notices.js';
 
 const NOTES = `
 --register takes {"name": "printer", "data": {"room": 7}}, which others find with
@@ -60,7 +60,7 @@ export function define(command: Command, context: Context): void {
         ]);
         if (node.state === 'isolated') notice('no seed has responded: trying again');
         if (node.state === 'alone' && flags.expect !== 1) {
-          notice(ALONE);
+          notice(aloneText(node));
           for (const { name, hint } of node.bootstrap.explain().sources)
             if (hint !== undefined) notice(`source ${name}: ${hint}`);
         }

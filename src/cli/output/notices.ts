@@ -16,8 +16,13 @@ const MAX_KINDS = 64;
 
 type Refused = Parameters<Parameters<typeof Disgover.prototype.on<'refused'>>[1]>[0];
 
-export const ALONE =
-  'alone: no other node is known, so this node forms a group of its own (--expect 1 confirms that)';
+const ALONE = 'alone: no other node is known, so this node forms a group of its own';
+
+/** Advises `--expect 1` only without seeds. With it, nodes that fail to meet would each own the same names. */
+export function aloneText({ bootstrap }: Pick<Disgover, 'bootstrap'>): string {
+  const { seeds, sources } = bootstrap.explain();
+  return seeds.length + sources.length === 0 ? `${ALONE} (--expect 1 confirms that)` : ALONE;
+}
 
 export class Notices {
   /** The logger for the options of the node. It reports why seeds fail, from the start on. */
@@ -46,12 +51,18 @@ export class Notices {
    * Call it when the node has started. `expect`: the option of the node. `isOutside`: whether the node is a
    * guest or refused; its join state then means nothing.
    */
-  watch(node: Pick<Disgover, 'on' | 'state'>, expect?: number, isOutside = () => false): void {
+  watch(
+    node: Pick<Disgover, 'on' | 'bootstrap' | 'routing'>,
+    expect?: number,
+    isOutside = () => false,
+  ): void {
     node.on('state', ({ state }) => {
       if (isOutside()) return;
       if (state === 'joined') this.#onJoined();
-      if (state === 'isolated') this.#output.notice('no node responds any more: trying the seeds again');
-      if (state === 'alone' && expect !== 1) this.#output.notice(ALONE);
+      // A node that has peers is isolated because they cannot dial it, and a warning has said so.
+      if (state === 'isolated' && node.routing.size === 0)
+        this.#output.notice('no node responds any more: trying the seeds again');
+      if (state === 'alone' && expect !== 1) this.#output.notice(aloneText(node));
     });
     node.on('refused', (refused) => this.#onRefused(refused));
   }

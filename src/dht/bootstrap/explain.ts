@@ -11,10 +11,16 @@ export interface ExplainInput {
   readonly join: Join;
   readonly sources: readonly SourceWatch[];
   readonly expected: number | undefined;
+  readonly isUndiallable?: boolean;
   readonly isInTable: JoinDeps['isInTable'];
   /** Add this to a time from `runtime.now()` to get Unix time in milliseconds. */
   readonly clockShiftMs: number;
 }
+
+export const REJECTED_HINT =
+  'this node does not run alone, and starts no claims or actors, while a running seed rejects it. Correct the cause, or stop that seed';
+export const UNDIALLABLE_HINT =
+  'other nodes cannot connect to the address of this node, so they do not find it or its registrations: check the firewall and the option `advertise`';
 
 const NO_RESPONSE_HINT =
   'the seed accepts the connection but does not respond: check that it is a running node';
@@ -51,8 +57,15 @@ const hintsBySystemCode: Readonly<Record<string, string>> = {
   ENETUNREACH: 'this machine has no route to that address: check the address and the network',
 };
 
-export function explain({ join, sources, expected, isInTable, clockShiftMs }: ExplainInput): BootstrapReport {
-  const hint = joinHint(join, sources, expected);
+export function explain({
+  join,
+  sources,
+  expected,
+  isUndiallable,
+  isInTable,
+  clockShiftMs,
+}: ExplainInput): BootstrapReport {
+  const hint = isUndiallable ? UNDIALLABLE_HINT : joinHint(join, sources, expected);
   return {
     state: join.state,
     ...(hint !== undefined && { hint }),
@@ -121,9 +134,14 @@ function hintForSeedError({ fault, message, cause }: DisgoverError): string | un
 }
 
 /** Advice for the operator on why the node has not joined, if there is any. */
-function joinHint({ state, seeds }: Join, sources: readonly SourceWatch[], expected = 1): string | undefined {
+function joinHint(
+  { state, seeds, rejection }: Join,
+  sources: readonly SourceWatch[],
+  expected?: number,
+): string | undefined {
+  if (rejection !== undefined && expected === 1) return REJECTED_HINT;
   const nodesWithSelf = seeds.otherNodeCount + 1;
-  if (state === 'joining' && nodesWithSelf < expected)
+  if (state === 'joining' && nodesWithSelf < (expected ?? 1))
     return `${expected} nodes are expected, and ${nodesWithSelf} are named, this one included: add seeds, or expect fewer`;
   if (state === 'alone' && nodesWithSelf > 1)
     return 'this node is a group of its own: every seed has failed, and `expect` lets it start without them. See what each seed says';

@@ -17,8 +17,14 @@ export interface JoinFacts {
   readonly seeds: SeedList;
   readonly round: Round | undefined;
   readonly wasJoined: boolean;
+  /** Whether a seed's rejection keeps this node from running alone. */
+  readonly isRejected: boolean;
+  /** Whether peers cannot connect to this node's address. */
+  readonly isUndiallable: boolean;
   readonly expected: number | undefined;
   readonly hasNodes: boolean;
+  /** Whether any peer has ever responded. */
+  readonly hasResponse: boolean;
   readonly hasFewNodes: boolean;
   readonly sources: { readonly pendingCount: number; readonly areHealthy: boolean };
   readonly selfLookup: { readonly isRequested: boolean; readonly findableAt: number };
@@ -42,10 +48,12 @@ const NEGLIGIBLE_WAIT_MS = 16;
 /** Decides the join state. Returns no `state` while the outcome of the current attempt is still open. */
 export function joinStatus(facts: JoinFacts): JoinStatus {
   const { now, round, sources, expected, wasJoined } = facts;
-  if (facts.hasNodes) return statusWithPeers(facts);
+  // A seed that rejects us can enter our table by dialling us, before its hook `admit` has decided. That is no join.
+  if (facts.hasNodes && (facts.hasResponse || !facts.isRejected)) return statusWithPeers(facts);
   if (isRoundAskingSeeds(facts)) return UNDECIDED;
   const awaitsSources = round !== undefined && sources.pendingCount > 0 && now < round.sourcesDeadline;
   if (awaitsSources) return { wakeAt: round.sourcesDeadline };
+  if (facts.isRejected) return { state: 'isolated' };
   if (expected !== undefined && !wasJoined) return statusWhileExpectingPeers(facts, expected);
   return { state: isOnlyNode(facts) ? 'alone' : 'isolated' };
 }
@@ -66,7 +74,7 @@ function isRoundAskingSeeds({ now, seeds, round }: JoinFacts): boolean {
  */
 function statusWithPeers(facts: JoinFacts): JoinStatus {
   if (awaitsFirstSeedReply(facts)) return UNDECIDED;
-  if (facts.wasJoined) return { state: 'joined' };
+  if (facts.wasJoined) return { state: facts.isUndiallable ? 'isolated' : 'joined' };
   let joinedAt = facts.selfLookup.findableAt;
   if (shouldAwaitOtherSeeds(facts)) joinedAt = Math.max(joinedAt, earliestRequestTimeoutAt(facts));
   return joinedAt <= facts.now + NEGLIGIBLE_WAIT_MS ? { state: 'joined' } : { wakeAt: joinedAt };

@@ -1,9 +1,15 @@
 // Decides when to ask each seed for nodes. One answer is enough to join, but the other seeds are asked too, in
 // case they are in a separate network. Seeds are then polled, because one that restarts knows nobody.
+//
+// Invariant: a node that has neither joined nor run alone does not become `alone` while a seed rejects it. The seed's
+// group is alive, and may own the names that this node would claim. Rejection is mutual, so a node that was there first
+// ignores it. Otherwise any newcomer with a wrong secret could stop a healthy host.
 
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
+import type { TransportInfo } from '../../base/contracts/transport.js';
 import { asDisgoverError, type DisgoverError } from '../../base/errors.js';
+import { evidenceOf } from '../../base/evidence.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
@@ -14,6 +20,7 @@ import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 import type { JoinState } from '../join-report.js';
+import { times } from '../times.js';
 import { backoffMs, MAX_BACKOFF_MS, MIN_BACKOFF_MS } from './backoff.js';
 import { type JoinFacts, joinStatus, type Round } from './join-status.js';
 import {
@@ -22,6 +29,7 @@ import {
   isFallbackSeed,
   isListed,
   type KnownSeed,
+  namedAddressOf,
   SeedList,
   type SeedOrigin,
 } from './seed-list.js';
@@ -50,6 +58,12 @@ export interface JoinDeps {
   readonly expected: number | undefined;
   /** Sends a request to a seed, and rejects if that fails. */
   readonly askSeed: (seed: DialTarget, request: SeedRequest) => Promise<SeedAnswer>;
+  /** See `Transport.resolveName`. Resolves to `undefined` if the name cannot be resolved. */
+  readonly resolveName?: (address: TransportInfo) => Promise<readonly TransportInfo[] | undefined>;
+  /** Whether a seed that has led to this node may lead to another, as a name or a load balancer can. */
+  readonly mayLeadElsewhere?: (seed: DialTarget) => boolean;
+  readonly hasResponse?: () => boolean;
+  readonly isUndiallable?: () => boolean;
   readonly selfLookup: Pick<SelfLookup, 'isRequested' | 'findableAt' | 'request' | 'onSeedReply' | 'onAlone'>;
   readonly networkSize: () => number;
   readonly hasNodes: () => boolean;
@@ -93,6 +107,8 @@ const REVISIT_MS = 1_200_000;
 const MAX_CLIENT_ONLY_POLLS = 6;
 
 const MAX_UNHEARD_SEEDS = 4;
+/** How many connections in a row must lead to this node before a seed counts as this node. */
+const SELF_CONNECTIONS = 3;
 
 /** The time of an event that is not scheduled. It is later than any other time. */
 const NEVER = Number.POSITIVE_INFINITY;
@@ -105,6 +121,7 @@ export class Join {
   readonly seeds = new SeedList(() => this.#mustFallbackWait());
   /** Whether a regular seed (not a fallback) has answered. */
   #hasRegularSeedAnswered = false;
+  #hasRunAlone = false;
   #state: JoinState = 'joining';
   #round: (Round & Resolvers<void>) | undefined;
   /**
@@ -122,6 +139,11 @@ export class Join {
 
   get state(): JoinState {
     return this.#state;
+  }
+
+  /** The error of a seed whose rejection keeps this node from running alone. */
+  get rejection(): DisgoverError | undefined {
+    return this.wasJoined || this.#hasRunAlone ? undefined : this.seeds.rejection;
   }
 
   /** Replaces the seeds that `origin` supplies. New seeds are asked at once if the routing table is empty. */
@@ -230,6 +252,9 @@ export class Join {
       seeds: this.seeds,
       round: this.#round,
       wasJoined: this.wasJoined,
+      hasResponse: this.#deps.hasResponse?.() ?? true,
+      isRejected: this.rejection !== undefined,
+      isUndiallable: this.#deps.isUndiallable?.() ?? false,
       expected,
       hasNodes: hasNodes(),
       hasFewNodes: hasFewNodes(),
@@ -241,6 +266,7 @@ export class Join {
   #setState(state: JoinState): void {
     if (state === this.#state) return;
     this.#state = state;
+    if (state === 'alone') this.#hasRunAlone = true;
     if (state === 'joined') {
       this.wasJoined = true;
       this.#spreadUntriedSeeds();
@@ -322,8 +348,9 @@ export class Join {
     const request = { fallback: fallbackOf(seed), isPoll };
     const acceptsAnyId = this.#shouldAcceptAnyId(seed);
     const target = acceptsAnyId ? addressesOf(seed.target) : seed.target;
+    if (!isPoll || seed.asOrigin !== undefined) void this.#resolveName(seed);
     try {
-      const answer = await this.#deps.askSeed(target, request);
+      const answer = await this.#askPastSelf(seed, target, request);
       if (acceptsAnyId) seed.target = target;
       const wasUnreachable = seed.answers === 0 && isFailing(seed);
       this.#recordAnswer(seed, request, answer);
@@ -335,6 +362,29 @@ export class Join {
       this.#recordFailure(seed, asDisgoverError(error));
     }
     this.#endAttempt(seed);
+  }
+
+  /** Asks again at once if the seed newly leads to this node, since a load balancer would choose another. */
+  async #askPastSelf(seed: KnownSeed, target: DialTarget, request: SeedRequest): Promise<SeedAnswer> {
+    for (let connections = 1; ; connections++) {
+      try {
+        return await this.#deps.askSeed(target, request);
+      } catch (error) {
+        const isNewlySelf = asDisgoverError(error).fault === 'SELF_CONNECT' && !seed.isSelf;
+        if (!isNewlySelf || connections === SELF_CONNECTIONS || !this.#deps.mayLeadElsewhere?.(target))
+          throw error;
+      }
+    }
+  }
+
+  /** Makes a seed of each address of the seed's host name. After a failure, the known addresses stay. */
+  async #resolveName(seed: KnownSeed): Promise<void> {
+    const named = namedAddressOf(seed);
+    const addresses = named && (await this.#deps.resolveName?.(named));
+    if (addresses === undefined || this.#isClosed) return;
+    const nextTryAt = this.#state === 'joined' ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
+    this.seeds.setAddressesOf(seed, addresses, nextTryAt);
+    this.update();
   }
 
   /**
@@ -350,6 +400,8 @@ export class Join {
     if (fallback === undefined) this.#hasRegularSeedAnswered = true;
     seed.id = id;
     seed.fault = undefined;
+    seed.rejection = undefined;
+    seed.isSelf = false;
     seed.failures = 0;
     this.#countAnswerAndReschedule(seed);
     if (listedNodes.length === 0) return;
@@ -361,16 +413,35 @@ export class Join {
   /** Records the seed's error and schedules a retry. While joined, a repeated error is not reported again. */
   #recordFailure(seed: KnownSeed, fault: DisgoverError): void {
     if (this.#isClosed) return;
-    const isRepeatedFault = seed.fault?.code === fault.code && this.#state === 'joined';
+    const isRepeatedFault = seed.fault?.code === fault.code && (this.#state === 'joined' || seed.isSelf);
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
     seed.fault = fault;
-    seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
+    this.#recordEvidence(seed, fault);
     // A refusal shows that the regular seed is alive, so the fallback seeds are not needed.
     if (hasNotAdmittedUs(seed) && !isFallbackSeed(seed)) this.#hasRegularSeedAnswered = true;
     // ERR_SELF_CONNECT is normal when all nodes share one seed list, so it never overwrites `lastFault`.
     if (!seed.isSelf || this.lastFault === undefined) this.lastFault = fault;
     this.#countFailureAndBackOff(seed);
+    if (seed.isSelf && !this.#deps.mayLeadElsewhere?.(seed.target)) seed.nextTryAt = NEVER;
     if (!isRepeatedFault) this.#deps.onSeedFailed(seed.target, fault);
+  }
+
+  /** Records who is at the seed's address. A rejection ends when the seed exits, or has been silent for long. */
+  #recordEvidence(seed: KnownSeed, error: DisgoverError): void {
+    // An unexpected id shows that some node of our group runs there, perhaps with our own key.
+    const evidence = error.fault === 'ID_MISMATCH' ? 'rejects' : evidenceOf(error);
+    if (evidence === 'rejects') {
+      seed.rejection = { error };
+      seed.isSelf = false;
+      return;
+    }
+    // A connection to ourselves says nothing about the other nodes behind the address.
+    const isSelf = error.fault === 'SELF_CONNECT';
+    seed.isSelf ||= isSelf;
+    if (seed.rejection === undefined || evidence === 'none') return;
+    seed.rejection.silentSince ??= this.#now;
+    const isLongSilent = this.#now - seed.rejection.silentSince >= times.silentNodeMs;
+    if (isLongSilent || (evidence === 'exited' && !isSelf)) seed.rejection = undefined;
   }
 
   /** Marks the request to the seed as finished, and lets the next seed be asked at once. */
@@ -408,7 +479,8 @@ export class Join {
   #countFailureAndBackOff(seed: KnownSeed): void {
     const { runtime, hasNodes } = this.#deps;
     seed.failures++;
-    const maxMs = hasNotAdmittedUs(seed) ? MAX_BACKOFF_MS : MAX_RETRY_DELAY_MS;
+    const canWait = hasNotAdmittedUs(seed) || (seed.isSelf && hasNodes());
+    const maxMs = canWait ? MAX_BACKOFF_MS : MAX_RETRY_DELAY_MS;
     // In a large group, many nodes retry the same seed, so retries slow down by the same factor as polls.
     const slowdownFactor = hasNodes() ? this.#pollIntervalMs / MIN_POLL_INTERVAL_MS : 1;
     seed.nextTryAt = this.#now + slowdownFactor * backoffMs(runtime, seed.failures, maxMs);

@@ -4,10 +4,12 @@
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
+import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { compareDistance } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
+import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -38,7 +40,13 @@ const CLOSE_AFTER_REPLY = Object.freeze({ once: true });
 const DIAL_BACK_FACTOR = 1.5;
 
 /** While we know fewer nodes than this, we may be cut off from the rest, so we keep asking our seeds for more. */
-const ENOUGH_NODES = 20;
+export const ENOUGH_NODES = 20;
+
+/** The address of a connected peer that the table lacks is checked about once a minute. */
+const FAILED_CHECK_MS = 120_000;
+
+/** The lookup of our own key has stalled if no response arrives for this long, and for twice its slowest request. */
+const STALLED_MS = 1_000;
 
 /** A time in the past, which `lookUpSelf` returns if there is nothing to wait for. */
 const AT_ONCE = 0;
@@ -58,6 +66,7 @@ interface SelfLookupProgress {
 export interface PeersDeps extends ConcurrentJoinsDeps {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
+  readonly bootstrap: ConcurrentJoinsDeps['bootstrap'] & { onUnreached(): void };
   readonly dialPolicy: DialPolicy;
   readonly rateLimiter: RateLimiter;
   readonly pool: SessionPool;
@@ -75,6 +84,8 @@ export interface PeersDeps extends ConcurrentJoinsDeps {
 }
 
 export class Peers {
+  /** Whether any peer has ever responded to us. */
+  hasResponse = false;
   readonly #deps: PeersDeps;
   readonly #concurrentJoins: ConcurrentJoins;
   // The sessions over which a peer has said that it is joining: at most limits.sessions.
@@ -113,6 +124,15 @@ export class Peers {
       this.#joiners.set(session, (session.peer as EncodedContact).id);
     const hasNodesForFullReply = routing.size >= options.k;
     return hasNodesForFullReply ? undefined : this.#concurrentJoins.awaitEarlierJoiners(request, session);
+  }
+
+  /** Whether the peer is looking up its own key, and we have failed to reach it at its address. */
+  isUnreachedJoiner({ target }: FindNode, session: Session): boolean {
+    const { routing, options } = this.#deps;
+    const peer = session.peer as EncodedContact;
+    if (!('key' in target) || !equalBytes(target.key, peer.key) || wasReachedAtOwnAddress(session))
+      return false;
+    return routing.couldAdd(peer) && routing.isLostSince(peer, options.runtime.now() - FAILED_CHECK_MS);
   }
 
   /** Whether the node has recently told us that it is joining. */
@@ -171,6 +191,7 @@ export class Peers {
 
   /** Records that a peer has answered us. If the routing table may lack the peer, tries to add it. */
   onAnswered(target: DialTarget, session: Session): void {
+    this.hasResponse = true;
     this.#offerAfterAnswer(session);
     if (!(target instanceof EncodedContact)) return;
     this.#deps.routing.recordResponse(target);
@@ -353,10 +374,16 @@ export class Peers {
     const { client, routing, options } = this.#deps;
     // Close the session after the reply, except in a small group, where the same nodes are asked repeatedly.
     const isLargeGroup = routing.size >= options.k;
-    return client.findNode(contact, { target: { key: target } }, { once: isLargeGroup }, ({ contacts }) => {
-      this.#verifyBridges(contacts);
-      return contacts;
-    });
+    return client.findNode(
+      contact,
+      { target: { key: target } },
+      { once: isLargeGroup },
+      ({ contacts, unreached }) => {
+        if (unreached) this.#deps.bootstrap.onUnreached();
+        this.#verifyBridges(contacts);
+        return contacts;
+      },
+    );
   }
 
   /**
@@ -406,7 +433,10 @@ export class Peers {
 
   #askForOurNeighbours(seed: DialTarget) {
     const { self, client } = this.#deps;
-    const readReply = ({ contacts }: Nodes, session: Session) => ({ listedNodes: contacts, session });
+    const readReply = ({ contacts, unreached }: Nodes, session: Session) => {
+      if (unreached) this.#deps.bootstrap.onUnreached();
+      return { listedNodes: contacts, session };
+    };
     return client.findNode(seed, { target: { key: self.contact.key } }, {}, readReply);
   }
 
@@ -422,17 +452,29 @@ export class Peers {
    * Looks up our own key, so that we and our neighbours learn of each other. Never rejects.
    * @param listedNodes The nodes from a seed's reply.
    * @param isJoining Whether to also fetch the replicas that this node should hold.
+   * @param onStalled Called if some nodes have responded, and the others take much longer. The lookup continues.
    * @returns The estimated time from which other nodes can find us.
    */
-  async lookUpSelf(listedNodes: readonly EncodedContact[], isJoining: boolean): Promise<number> {
-    const { self, lookupRunner, handoff } = this.#deps;
+  async lookUpSelf(
+    listedNodes: readonly EncodedContact[],
+    isJoining: boolean,
+    onStalled: () => void,
+  ): Promise<number> {
+    const { self, alarms, lookupRunner, handoff } = this.#deps;
     const start = this.#selfLookupStartNodes(listedNodes);
     const replicaFetch = handoff?.share.beginFetch(isJoining);
     const firstContactById = new Map(start.map((node) => [node.id, node]));
     const progress: SelfLookupProgress = { isJoining, firstContactById };
+    let stalledMs = STALLED_MS;
+    let stallAlarm: Alarm | undefined;
     const onStep = (step: QueryStep) => {
       replicaFetch?.onStep(step);
       this.#onSelfLookupStep(step, progress);
+      if (step.type === 'answered') {
+        stalledMs = Math.max(stalledMs, 2 * step.ms);
+        stallAlarm?.cancel();
+        stallAlarm = alarms.after(stalledMs, onStalled);
+      }
       return false; // Never end the lookup early.
     };
     try {
@@ -442,6 +484,7 @@ export class Peers {
     } catch {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
+    stallAlarm?.cancel();
     if (replicaFetch !== undefined) void handoff?.share.finishFetch(replicaFetch);
     // Waiting is pointless if nobody can dial us, or if no node has answered.
     if (self.isClientOnly || progress.nearest === undefined) return AT_ONCE;

@@ -1,4 +1,8 @@
 // The seeds of all sources in one list without duplicates, with the last result of each.
+//
+// A host name with several addresses, such as that of a Compose service, is the origin of one more seed for each. A
+// dial of the name would not do: resolvers put the nearest address first, so a node would meet only itself, or its
+// neighbour. The name stays a seed, and is resolved again when it is retried.
 
 import { isLiteral } from '../../base/address/host.js';
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
@@ -22,8 +26,12 @@ export interface KnownSeed {
   /** The seed's position in each list that contains it. Empty if all lists have dropped it. */
   readonly rankByOrigin: Map<SeedOrigin, number>;
   isBeingAsked: boolean;
-  /** Whether the seed has turned out to be this node. */
+  /** Whether the last connection to the seed has led to this node. The next may lead to another. */
   isSelf: boolean;
+  /** Set while the seed is a host name with several addresses. It is the origin of their seeds. */
+  asOrigin?: SeedOrigin | undefined;
+  /** Set while the seed counts as a running node that rejects this one. */
+  rejection?: { readonly error: DisgoverError; silentSince?: number } | undefined;
   /** The id of the node that answered. */
   id: ContactId | undefined;
   triedAt: number | undefined;
@@ -38,10 +46,14 @@ export interface KnownSeed {
   nextTryAt: number;
 }
 
+/** All nodes choose the same addresses of a name, so these are enough for them to meet. */
+const MAX_ADDRESSES_OF_NAME = 16;
+
 export class SeedList {
   /** When a seed was last added or dropped. */
   changedAt = 0;
-  // The seeds, keyed by their addresses. Holds at most limits.seedsPerSource for each source.
+  // The seeds, keyed by their addresses. Holds at most limits.seedsPerSource for each source, and
+  // MAX_ADDRESSES_OF_NAME for each name among those.
   readonly #byKey = new Map<string, KnownSeed>();
   #addresses: ReadonlySet<string> = new Set();
   readonly #mustFallbackWait: () => boolean;
@@ -60,6 +72,12 @@ export class SeedList {
     return usesFallback ? otherSeeds : regularSeeds;
   }
 
+  /** The error of a regular seed that runs, but rejects this node. */
+  get rejection(): DisgoverError | undefined {
+    return this.all.find((seed) => seed.rejection && isListed(seed) && !isFallbackSeed(seed))?.rejection
+      ?.error;
+  }
+
   get haveAllFailed(): boolean {
     return this.askable.every(isFailing);
   }
@@ -69,7 +87,7 @@ export class SeedList {
    * larger of those two counts, not their sum.
    */
   get otherNodeCount(): number {
-    const listedSeeds = this.all.filter(isListed);
+    const listedSeeds = this.all.filter((seed) => isListed(seed) && seed.asOrigin === undefined);
     const others = countByAddressKind(listedSeeds.filter(({ isSelf }) => !isSelf));
     const self = countByAddressKind(listedSeeds.filter(({ isSelf }) => isSelf));
     // DNS lists a dual-stack host twice, once for IPv4 and once for IPv6. If we have recognised ourselves in only
@@ -92,10 +110,24 @@ export class SeedList {
   setSeeds(origin: SeedOrigin, targets: readonly DialTarget[], nextTryAt: number): boolean {
     const previousSeeds = new Set(this.#byKey.values());
     this.#replaceListOf(origin, targets, nextTryAt);
+    for (const seed of previousSeeds)
+      if (seed.asOrigin !== undefined && !isListed(seed)) this.#replaceListOf(seed.asOrigin, [], nextTryAt);
     this.#dropUnlistedSeeds();
     const all = this.all;
     this.#addresses = new Set(all.flatMap(({ target }) => addressesOf(target).map(addressKey)));
     return all.length !== previousSeeds.size || all.some((seed) => !previousSeeds.has(seed));
+  }
+
+  /** Records what the seed's host name resolves to. One address of each family is one machine, and adds no seeds. */
+  setAddressesOf(seed: KnownSeed, addresses: readonly TransportInfo[], nextTryAt: number): void {
+    const sorted = [...new Map(addresses.map((address) => [addressKey(address), address]))]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([, address]) => address);
+    const areSeveral = isListed(seed) && sorted.length > new Set(sorted.map(addressKindOf)).size;
+    if (!areSeveral && seed.asOrigin === undefined) return;
+    const origin = seed.asOrigin ?? { name: `${namedAddressOf(seed)?.host}` };
+    seed.asOrigin = areSeveral ? origin : undefined;
+    this.setSeeds(origin, areSeveral ? sorted.slice(0, MAX_ADDRESSES_OF_NAME) : [], nextTryAt);
   }
 
   /**
@@ -104,7 +136,7 @@ export class SeedList {
    */
   nextToAsk(now: number): KnownSeed | undefined {
     let next: KnownSeed | undefined;
-    for (const seed of this.askable)
+    for (const seed of [...this.askable, ...this.all.filter(({ isSelf }) => isSelf)])
       if (!seed.isBeingAsked && (next === undefined || comesBefore(seed, next, now))) next = seed;
     return next;
   }
@@ -175,6 +207,15 @@ function shouldReplaceTarget(seed: KnownSeed, target: DialTarget, origin: SeedOr
 /** Whether a source, or the options of the node, still list the seed. */
 export function isListed({ rankByOrigin }: KnownSeed): boolean {
   return rankByOrigin.size > 0;
+}
+
+/** The seed's address, if that has a host name which may stand for several nodes. A seed with an id is one node. */
+export function namedAddressOf(seed: KnownSeed): TransportInfo | undefined {
+  if (seed.target instanceof EncodedContact || isFallbackSeed(seed)) return undefined;
+  const [address, ...others] = addressesOf(seed.target);
+  return others.length === 0 && typeof address?.host === 'string' && !isLiteral(address.host)
+    ? address
+    : undefined;
 }
 
 export function isFailing({ failures }: KnownSeed): boolean {

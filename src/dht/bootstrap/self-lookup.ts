@@ -1,7 +1,12 @@
 // Decides when a node looks up its own key, which makes it and its neighbours learn of each other.
+//
+// A lookup stalls when only silent or very slow nodes are left. Its callers, such as `start`, then go on. The lookup
+// itself continues, because a slow node may hold replicas, or know neighbours that no other node has listed. Until it
+// ends, this node tells others that it is joining (`holder/share.ts`), so nobody relies on what it may lack.
 
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Routing } from '../routing/routing.js';
 
@@ -15,7 +20,11 @@ export interface SelfLookupDeps {
   >;
   readonly peers: {
     /** Resolves to the time from which other nodes can find this one. */
-    lookUpSelf(listedNodes: readonly EncodedContact[], isJoining: boolean): Promise<number>;
+    lookUpSelf(
+      listedNodes: readonly EncodedContact[],
+      isJoining: boolean,
+      onStalled: () => void,
+    ): Promise<number>;
     isJoiner(node: EncodedContact): boolean;
   };
 }
@@ -46,6 +55,8 @@ export class SelfLookup {
   /** The number of lookups that are running or waiting for their turn. */
   #pendingLookups = 0;
   #lastLookup = Promise.resolve();
+  /** Set until the last lookup has ended or stalled. */
+  #wait: Resolvers<void> | undefined;
   #findableAt = 0;
   #deferralAlarm: Alarm | undefined;
   #mayDefer = true;
@@ -58,14 +69,14 @@ export class SelfLookup {
     this.#deps = deps;
   }
 
-  /** From this time on, other nodes can find this one. Infinite while a lookup runs. */
+  /** From this time on, other nodes can find this one. Infinite until the last lookup has ended or stalled. */
   get findableAt(): number {
-    return this.#pendingLookups > 0 ? Number.POSITIVE_INFINITY : this.#findableAt;
+    return this.#wait !== undefined ? Number.POSITIVE_INFINITY : this.#findableAt;
   }
 
   /**
    * Starts or queues a lookup of our own key, beginning at `listedNodes`. Resolves when the lookup has
-   * ended, or at once if a client-only node defers it. Never rejects.
+   * ended or stalled, or at once if a client-only node defers it. Never rejects.
    */
   request(listedNodes: readonly EncodedContact[] = []): Promise<void> {
     // On a first lookup we have no replicas yet. Later, nodes listed by a seed may have some that we lack.
@@ -75,7 +86,7 @@ export class SelfLookup {
     if (this.#deps.self.isClientOnly && this.#mayDefer)
       this.#deferralAlarm ??= this.#deps.alarms.after(DEFER_MS, () => this.runNow());
     else this.#startOrQueue();
-    return this.#lastLookup;
+    return this.#endOfWait;
   }
 
   /** Runs a deferred lookup now, and defers no more. Resolves when the node knows its neighbours. */
@@ -84,7 +95,7 @@ export class SelfLookup {
     this.#deferralAlarm?.cancel();
     this.#deferralAlarm = undefined;
     this.#mayDefer = false;
-    return wasDeferred ? this.request() : this.#lastLookup;
+    return wasDeferred ? this.request() : this.#endOfWait;
   }
 
   /**
@@ -129,6 +140,10 @@ export class SelfLookup {
     if (this.#deferralAlarm && this.listedBySeeds.length > 0) void this.runNow();
   }
 
+  get #endOfWait(): Promise<void> {
+    return this.#wait?.promise ?? Promise.resolve();
+  }
+
   get #hasFinished(): boolean {
     return this.isRequested && this.#pendingLookups === 0 && this.#deferralAlarm === undefined;
   }
@@ -159,20 +174,27 @@ export class SelfLookup {
     if (this.#pendingLookups >= MAX_PENDING_LOOKUPS) return;
     const isIdle = this.#pendingLookups === 0;
     this.#pendingLookups++;
-    this.#lastLookup = isIdle ? this.#run() : this.#lastLookup.then(() => this.#run());
+    const wait = withResolvers<void>();
+    this.#wait = wait;
+    const endWait = () => {
+      if (this.#wait === wait) this.#wait = undefined;
+      wait.resolve();
+    };
+    this.#lastLookup = isIdle ? this.#run(endWait) : this.#lastLookup.then(() => this.#run(endWait));
   }
 
   /** Runs one lookup of our own key, and then starts to refill the routing table. */
-  async #run(): Promise<void> {
+  async #run(endWait: () => void): Promise<void> {
     const { peers, routing } = this.#deps;
     const listedNodes = this.listedBySeeds;
     const fetchesReplicas = this.#needsReplicas;
     this.#needsReplicas = false;
     this.#missedNeighbours = 0;
-    this.#findableAt = await peers.lookUpSelf(listedNodes, fetchesReplicas);
+    this.#findableAt = await peers.lookUpSelf(listedNodes, fetchesReplicas, endWait);
     // If the list was replaced while this lookup ran, the next lookup still needs it.
     if (this.listedBySeeds === listedNodes) this.listedBySeeds = [];
     this.#pendingLookups--;
+    endWait();
     routing.refill();
   }
 }

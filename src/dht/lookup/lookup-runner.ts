@@ -81,6 +81,7 @@ export interface LookupRunnerDeps extends OnBehalfDeps {
   };
   readonly bootstrap: {
     start(signal: Abortable): Promise<void>;
+    readonly seeksOthers?: boolean;
     readonly seedSummary: { readonly count: number; readonly fault: DisgoverError | undefined };
   };
   readonly peers: { startNodes(target: Key, count: number): readonly EncodedContact[] };
@@ -400,7 +401,10 @@ export class LookupRunner {
     const noun = count === 1 ? 'seed' : 'seeds';
     const seeds = count === 0 ? 'no seeds' : `${count} ${noun} tried`;
     const lastFailure = cause === undefined ? '' : `, last: ${cause.message}`;
-    const advice = count === 0 ? '; give seeds, or expect: 1 if this node may run alone' : '';
+    const advice =
+      count === 0 && !this.#deps.bootstrap.seeksOthers
+        ? '; give seeds, or expect: 1 if this node may run alone'
+        : '';
     return new DisgoverError('NO_NODES', `${seeds}, ${detail}${lastFailure}${advice}`, { cause });
   }
 }

@@ -1,11 +1,12 @@
 // Happy Eyeballs (RFC 8305): dials the addresses of a host in parallel and keeps the first connection. Node's
 // `autoSelectFamily` aborts each attempt after 250 ms, so a slower link would never connect.
 
-import { type LookupAddress, lookup as systemLookup } from 'node:dns';
+import type { LookupAddress } from 'node:dns';
 import type { LookupFunction, Socket } from 'node:net';
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+import { systemLookup } from './name-lookups.js';
 
 /** The options that `open` passes to `net.connect` or `tls.connect`, together with the port. */
 export interface Attempt {
@@ -27,6 +28,14 @@ export interface AttemptOptions {
   readonly runtime?: Runtime;
 }
 
+interface Failure {
+  readonly error: NodeJS.ErrnoException;
+  readonly isIpv6: boolean;
+}
+
+/** The errors of a machine that lacks IPv6, or IPv4. */
+const NO_FAMILY_CODES: ReadonlySet<unknown> = new Set(['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT']);
+
 /** No more attempts can start before the dial times out. */
 const MAX_ADDRESSES = limits.handshakeMs / limits.dialHeadStartMs;
 const systemRuntime = new SystemRuntime();
@@ -41,7 +50,8 @@ export function connectAny<Connection extends Socket>(
   // Holds the host name until the first socket has resolved it. Bounded by MAX_ADDRESSES.
   let addresses = [host];
   const running = new Set<Connection>();
-  const errors: NodeJS.ErrnoException[] = [];
+  const failures: Failure[] = [];
+  let hasMoreAddresses = false;
   let begun = 0;
   let timer: Timer | undefined;
   let isOver = false;
@@ -66,11 +76,13 @@ export function connectAny<Connection extends Socket>(
       const [first] = all;
       if (first === undefined) return done(error ?? new Error('the name has no address'), '');
       addresses = all.map(({ address }) => address);
+      hasMoreAddresses = found.length > all.length;
       done(null, first.address, first.family);
       setTimer();
     });
   const begin = () => {
-    const socket = open({ host: addresses[begun++] as string, lookup: lookUpAll, autoSelectFamily: false });
+    const index = begun++;
+    const socket = open({ host: addresses[index] as string, lookup: lookUpAll, autoSelectFamily: false });
     running.add(socket);
     let error: Error | undefined;
     const onError = (first: Error) => {
@@ -83,9 +95,9 @@ export function connectAny<Connection extends Socket>(
       if (isOver) return;
       running.delete(socket);
       if (error === undefined) return fail(undefined);
-      errors.push(error);
+      failures.push({ error, isIpv6: (addresses[index] as string).includes(':') });
       if (begun < addresses.length) begin();
-      else if (running.size === 0) fail(mostRelevant(errors));
+      else if (running.size === 0) fail(errorOfHost(failures, hasMoreAddresses));
     };
     socket.once('close', onClose);
     socket.once('connect', () => {
@@ -114,7 +126,16 @@ function alternating(found: readonly LookupAddress[]): LookupAddress[] {
   ).flat();
 }
 
-/** Prefers an error about the remote end to one that only shows that this host lacks IPv6. */
-function mostRelevant(errors: readonly NodeJS.ErrnoException[]): Error | undefined {
-  return errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ?? errors[0];
+/**
+ * The error that stands for all addresses. `ECONNREFUSED` proves that a process has exited, so it is the result only if
+ * every address has refused. The addresses of a family that this machine cannot use at all do not count.
+ */
+function errorOfHost(failures: readonly Failure[], hasMoreAddresses: boolean): Error | undefined {
+  const usable = failures.filter(({ isIpv6 }) =>
+    failures.some((other) => other.isIpv6 === isIpv6 && !NO_FAMILY_CODES.has(other.error.code)),
+  );
+  if (usable.length === 0) return failures[0]?.error;
+  const unrefused = usable.find(({ error }) => error.code !== 'ECONNREFUSED');
+  if (unrefused !== undefined) return unrefused.error;
+  return hasMoreAddresses ? new Error(`the first ${MAX_ADDRESSES} addresses refuse`) : usable[0]?.error;
 }

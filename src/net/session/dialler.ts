@@ -34,6 +34,9 @@ export interface DialKind {
   readonly anew?: boolean | undefined;
 }
 
+/** `advertised`: the address is in our contact. `reached`: a connection to it has led to this node. */
+type OwnAddress = 'advertised' | 'reached';
+
 interface Opened {
   readonly link: Link;
   readonly address: TransportInfo;
@@ -54,7 +57,7 @@ export class Dialler {
   readonly #dials = new Map<string, Dial>();
   // A dial takes one permit, even while it tries several addresses (at most limits.addressesInContact).
   readonly #semaphore = new Semaphore(limits.dials, limits.requestsInFlight, 'dials');
-  readonly #ownAddresses = new LatestMap<string, true>(limits.ownAddresses);
+  readonly #ownAddresses = new LatestMap<string, OwnAddress>(limits.ownAddresses);
   #closed: DisgoverError | undefined;
   /** Numbers the dials that no other caller may join. */
   #unshared = 0;
@@ -86,8 +89,8 @@ export class Dialler {
   }
 
   /** Marks an address as this node's own, so that it is not dialled again. */
-  rememberOwn(address: TransportInfo): void {
-    this.#ownAddresses.set(addressKey(address), true);
+  rememberOwn(address: TransportInfo, how: OwnAddress = 'advertised'): void {
+    this.#ownAddresses.set(addressKey(address), how);
   }
 
   close(reason: DisgoverError): void {
@@ -185,9 +188,15 @@ export class Dialler {
       const types = addresses.map(({ type }) => JSON.stringify(type)).join(', ');
       throw new DisgoverError('NO_TRANSPORT_FOR', types === '' ? 'a contact without an address' : types);
     }
-    const others = supported.filter((address) => !this.#ownAddresses.has(addressKey(address)));
+    const others = supported.filter((address) => !this.#isOwn(address, target));
     if (others.length === 0) throw new DisgoverError('SELF_CONNECT', 'the address is our own');
     return others;
+  }
+
+  /** A name or a load balancer may lead to another node next time, so the application's targets are dialled again. */
+  #isOwn(address: TransportInfo, target: DialTarget): boolean {
+    const how = this.#ownAddresses.get(addressKey(address));
+    return how === 'advertised' || (how === 'reached' && !this.#deps.policy?.isGiven(target));
   }
 }
 

@@ -45,6 +45,11 @@ export class SessionPool {
     this.#host = {
       ...host,
       onOpen: (session) => this.#onOpen(session, host),
+      onRefused: (session, refusal) => {
+        // It is no error if a seed leads to this node itself.
+        const isSelfDial = session.isOurselves || this.#detectSelfDial(session);
+        if (!isSelfDial) host.onRefused(session, refusal);
+      },
       onClosed: (session) => this.#onClosed(session, host),
     };
     this.#dialler = new Dialler({
@@ -208,7 +213,6 @@ export class SessionPool {
       forget(this.#byAddress, addressKey(address), session);
       forget(this.#visits, dialKey({ address, id }), session);
     }
-    if (session.selfDialNonce !== undefined) this.#detectSelfDial(session.selfDialNonce);
     host.onClosed(session);
   }
 
@@ -233,13 +237,16 @@ export class SessionPool {
     if (address !== undefined) forget(this.#unanswered, dialKey({ address, id }), session);
   }
 
-  /** If we sent this nonce, we have dialled ourselves: marks the dialled session and address as our own. */
-  #detectSelfDial(nonce: Uint8Array): void {
+  /** Whether the accepted session got a nonce that we have sent. If so, marks the dialled session and address as our own. */
+  #detectSelfDial({ selfDialNonce: nonce }: Session): boolean {
+    if (nonce === undefined) return false;
     for (const session of this.#sessions) {
       if (!session.isDialled || session.nonce === undefined || !equalBytes(session.nonce, nonce)) continue;
       session.isOurselves = true;
-      if (session.dialledAddress !== undefined) this.#dialler.rememberOwn(session.dialledAddress);
+      if (session.dialledAddress !== undefined) this.#dialler.rememberOwn(session.dialledAddress, 'reached');
+      return true;
     }
+    return false;
   }
 
   /**

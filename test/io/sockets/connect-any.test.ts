@@ -83,6 +83,20 @@ describe('connectAny', () => {
     expect(outcome).to.deep.equal(['failed: ECONNREFUSED']);
   });
 
+  for (const code of ['EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT'])
+    it(`reports no refusal if another address fails with ${code}`, () => {
+      start('10.0.0.1', '10.0.1.1');
+      sockets[0]?.fail('ECONNREFUSED');
+      sockets[1]?.fail(code);
+      expect(outcome).to.deep.equal([`failed: ${code}`]);
+    });
+
+  it('reports no refusal if it has not tried every address', () => {
+    start(...Array.from({ length: 21 }, (_, i) => `10.0.0.${i + 1}`));
+    for (let i = 0; i < 20; i++) sockets[i]?.fail('ECONNREFUSED');
+    expect(outcome).to.deep.equal(['failed: the first 20 addresses refuse']);
+  });
+
   it('ends with the first socket that its owner destroys', async () => {
     start('10.0.0.1', 'fd00::1');
     sockets[0]?.destroy();
