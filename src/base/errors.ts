@@ -243,9 +243,13 @@ export class DisgoverError extends Error {
   }
 
   static from(refusal: Refusal, options?: { readonly cause?: unknown }): DisgoverError {
-    return new DisgoverError(refusal.code, refusal.detail, options);
+    const Kind = refusal instanceof PeerRefusal ? SessionRefused : DisgoverError;
+    return new Kind(refusal.code, refusal.detail, options);
   }
 }
+
+/** A peer has ended the session with CLOSE. */
+class SessionRefused extends DisgoverError {}
 
 /** A peer has answered a request with ERROR. */
 export class RequestRefused extends DisgoverError {}
@@ -270,6 +274,9 @@ export class Refusal {
     return new Refusal(this.code, `${where}: ${this.detail}`);
   }
 }
+
+/** A refusal that a peer has sent to us. */
+class PeerRefusal extends Refusal {}
 
 /** Returns the result of a check, and throws a refusal as a DisgoverError. */
 export function orThrow<Value>(result: Value | Refusal): Value {
@@ -374,7 +381,12 @@ export function faultOfPeer(code: string, message: 'close' | 'error'): Refusal {
   const otherwise = message === 'close' ? 'LINK_LOST' : 'UNSUPPORTED';
   const fault = allowedIn[message].has(code) ? (code as FaultCode) : otherwise;
   const remedy = remedies[fault];
-  return new Refusal(fault, remedy === undefined ? SAID_BY_PEER : `${SAID_BY_PEER}: ${remedy}`);
+  return new PeerRefusal(fault, remedy === undefined ? SAID_BY_PEER : `${SAID_BY_PEER}: ${remedy}`);
+}
+
+/** Whether the error is a peer's refusal, to which `faultOfPeer` has added advice. */
+export function hasRemedy(error: DisgoverError): boolean {
+  return (error instanceof SessionRefused || error instanceof RequestRefused) && error.fault in remedies;
 }
 
 /** Wraps any other thrown value, from a plugin or a bug, in `ERR_INTERNAL`. */

@@ -147,13 +147,15 @@ export class AgentClient {
 
   /** The contact of an id, given as text, as bytes or as `{ name }`. Undefined if there is none. */
   async find<Data = unknown>(id: IdInput, options: FindOptions = {}): Promise<Entry<Data> | undefined> {
-    const { fresh, alive, maxAgeMs, health, onMiss = (reason) => warnOfMiss(id, reason), ...call } = options;
+    const { fresh, alive, maxAgeMs, health, onMiss, ...call } = options;
     if (maxAgeMs !== undefined && !(typeof maxAgeMs === 'number' && maxAgeMs >= 0))
       throw new DisgoverError('BAD_DURATION', `maxAgeMs: 0 ms or more, got ${shown(maxAgeMs)}`);
     // A duration in a URL cannot be infinite. No copy lives for a day.
     const maxAge = maxAgeMs === undefined ? undefined : `${Math.min(Math.ceil(maxAgeMs), DAY_MS)}ms`;
     const query = { fresh, alive, maxAge, health };
-    return unlessUnknown(this.#lookUp<Entry<Data>>(`find/${segment(id)}`, call, query), onMiss);
+    return unlessUnknown(this.#lookUp<Entry<Data>>(`find/${segment(id)}`, call, query), (miss) =>
+      onMiss === undefined ? warnOfMiss(id, miss) : onMiss?.(miss.message),
+    );
   }
 
   /** Looks an id up in the network and reports each node that was asked. */
@@ -419,11 +421,11 @@ function nameSegment(name: string): string {
 
 function unlessUnknown<Answer>(
   answer: Promise<Answer>,
-  onMiss?: FindOptions['onMiss'],
+  onMiss?: (miss: AgentError) => void,
 ): Promise<Answer | undefined> {
   return answer.catch((error) => {
     if (!(error instanceof AgentError) || error.status !== 404) throw error;
-    onMiss?.(error.message);
+    onMiss?.(error);
     return undefined;
   });
 }

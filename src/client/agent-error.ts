@@ -26,5 +26,11 @@ export function isTransient(error: unknown): boolean {
   return error instanceof DisgoverError && (error.fault === 'AGENT_NOT_RUNNING' || error.fault === 'TIMEOUT');
 }
 
+/** No contact has the name, but a service has. */
+export class NameOfService extends AgentError {}
+
+/** Nothing responds at the agent's address. Its code is also that of an agent with another scheme or certificate. */
+export class NoAgent extends DisgoverError {}
+
 /** Codes of Node.js for a certificate that is refused, and for a server without TLS. */
 export const TLS_CODES = /CERT|^ERR_(?:O?SSL|TLS)_|^EPROTO$|^UNABLE_TO_/;

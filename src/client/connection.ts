@@ -1,7 +1,7 @@
 // HTTP requests to an agent: its URL, the token, and the mapping of its responses to errors.
 
 import { checkNotEmpty, DisgoverError, type FaultCode, quote, typeName } from '../base/errors.js';
-import { AgentError, TLS_CODES } from './agent-error.js';
+import { AgentError, NameOfService, NoAgent, TLS_CODES } from './agent-error.js';
 import { Deadline } from './timing.js';
 
 /** The part of `fetch` that the client uses. */
@@ -145,11 +145,12 @@ export class Connection {
     } catch (cause) {
       signal.throwIfAborted();
       const reason = reasonOf(cause);
-      let advice = TLS_CODES.test(reason)
-        ? 'check the scheme and the certificates'
-        : 'start with "disgover agent"';
-      if (CLOSED.test(reason)) advice = 'the agent has stopped, or it needs https:// or another certificate';
-      const detail = `${advice} (${this.address}: ${reason})`;
+      const where = `(${this.address}: ${reason})`;
+      if (!TLS_CODES.test(reason) && !CLOSED.test(reason))
+        throw new NoAgent('AGENT_NOT_RUNNING', `start with "disgover agent" ${where}`, { cause });
+      const detail = CLOSED.test(reason)
+        ? `the agent has stopped, or it needs https:// or another certificate ${where}`
+        : `check the scheme and the certificates ${where}`;
       throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause });
     }
     // In a browser, a redirect has status 0.
@@ -166,14 +167,15 @@ export class Connection {
 
 /** The agent's error. Undefined if the body does not have the form of one. */
 function refusal({ status }: FetchAnswer, body: unknown): AgentError | undefined {
-  const { code, message, requestId } = Object(body) as Record<string, unknown>;
+  const { code, message, requestId, isService } = Object(body) as Record<string, unknown>;
   if (typeof code !== 'string' || !/^ERR_[A-Z0-9_]+$/.test(code)) return undefined;
   const fault = code.slice('ERR_'.length) as FaultCode;
   // NOT_FOUND means that the agent lacks the route. Missing contacts and members have codes of their own.
   if (fault === 'NOT_FOUND') return undefined;
   const text = typeof message === 'string' ? message : '';
   const detail = text.startsWith(`${fault}: `) ? text.slice(fault.length + 2) : text;
-  return new AgentError(fault, detail, {
+  const Kind = isService === true ? NameOfService : AgentError;
+  return new Kind(fault, detail, {
     status,
     requestId: typeof requestId === 'string' ? requestId : undefined,
   });

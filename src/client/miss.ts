@@ -5,21 +5,22 @@ import { quote } from '../base/errors.js';
 import { contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { bareNameText, looksLikeName, nameMeantBy } from '../base/id/name.js';
 import { limits } from '../base/limits.js';
+import { type AgentError, NameOfService } from './agent-error.js';
 
 // Bounded by limits.warningsOfACode.
 const warned = new Set<string>();
 
-/** `reason`: the message of the agent. The process warns once of each cause. */
-export function warnOfMiss(given: IdInput, reason: string): void {
-  const detail = adviceFor(given, reason);
+/** The process warns once of each cause. */
+export function warnOfMiss(given: IdInput, miss: AgentError): void {
+  const detail = adviceFor(given, miss);
   if (detail === undefined || warned.has(detail) || warned.size >= limits.warningsOfACode) return;
   warned.add(detail);
   warn(`NOT_FOUND: ${detail}`, 'ERR_NOT_FOUND', undefined);
 }
 
-function adviceFor(given: IdInput, reason: string): string | undefined {
+function adviceFor(given: IdInput, miss: AgentError): string | undefined {
   const id = contactIdOf(given);
-  if (!reason.includes('; a service has this name'))
+  if (!(miss instanceof NameOfService))
     return given === id && looksLikeName(id) ? bareNameText(id) : undefined;
   const name = quote(nameMeantBy(id) ?? id);
   return `no entity has the name ${name}, but a service has: call instances(${name})`;

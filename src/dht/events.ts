@@ -33,7 +33,13 @@ export interface DisgoverEvents {
   /** The arbiter threw or returned an invalid contact. The contact that was already stored is kept. */
   arbiterFault: ArbiterFault;
   /** A peer or seed broke the protocol, was rejected or has the wrong id. `remote`: its address or id. */
-  refused: { readonly remote: string; readonly code: FaultCode; readonly detail: string };
+  refused: {
+    readonly remote: string;
+    readonly code: FaultCode;
+    readonly detail: string;
+    /** `peer`: the peer has refused this node. `extension`: an extension of this node has not let the peer in. */
+    readonly by?: 'peer' | 'extension';
+  };
   /** A listener of one of these events threw, or returned a promise that rejected. */
   observerError: { readonly event: keyof DisgoverEvents; readonly cause: unknown };
 }

@@ -97,10 +97,10 @@ export class Reports {
   }
 
   /** Reports that we refused a peer, or a contact or response from it. `remote` is the peer's address or id. */
-  refused(remote: string, { code, detail }: Refusal): void {
+  refused(remote: string, { code, detail }: Refusal, by?: DisgoverEvents['refused']['by']): void {
     this.count('refused', code);
     this.#logger.debug({ remote, code, detail }, 'refused');
-    this.events.emit('refused', { remote, code, detail });
+    this.events.emit('refused', { remote, code, detail, ...(by && { by }) });
   }
 
   registrationRefused(event: DisgoverEvents['registrationRefused']): void {

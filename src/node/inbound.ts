@@ -82,7 +82,7 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
       if (peer !== undefined && isProved && endedBy?.code === 'LINK_LOST') deps.watches.onLinkLost(peer);
       extensions.closed(session);
     },
-    onRefused: (session, refusal) => reports.refused(session.remote, refusal),
+    onRefused: (session, refusal, by) => reports.refused(session.remote, refusal, by),
     onError: (error) => reports.fault(error),
   };
 }

@@ -20,8 +20,8 @@ function notices(isOutside = () => false) {
   told.watch(node as never, undefined, isOutside);
   const seedFails = (code: string, message: string, seed = SEED) =>
     told.logger.warn({ seed: [seed], code: `ERR_${code}`, detail: message }, 'seed failed');
-  const refused = (remote: string, detail = 'x', code = 'BAD_SECRET' as const) =>
-    events.emit('refused', { remote, code, detail });
+  const refused = (remote: string, detail = 'x', more = {}) =>
+    events.emit('refused', { remote, code: 'BAD_SECRET', detail, ...more });
   return { lines, clock, events, told, seedFails, refused };
 }
 
@@ -96,9 +96,16 @@ describe('Notices', () => {
   it('reports which nodes refuse this one, except seeds that were already reported', () => {
     const { lines, seedFails, refused } = notices();
     seedFails('BAD_SECRET', 'BAD_SECRET: y');
-    refused('10.0.0.7:6742', peerSays);
-    refused('10.0.0.8:6742', peerSays);
+    refused('10.0.0.7:6742', peerSays, { by: 'peer' });
+    refused('10.0.0.8:6742', peerSays, { by: 'peer' });
     expect(lines.slice(1)).to.deep.equal(['refused by 10.0.0.8: BAD_SECRET: said by the peer']);
+  });
+
+  it('does not report a node that waits for the control plane, whatever the wording', () => {
+    const { lines, refused } = notices();
+    refused('10.0.0.7:1', 'x', { code: 'NOT_ADMITTED', by: 'extension' });
+    refused('10.0.0.8:1', 'x', { code: 'NOT_ADMITTED' });
+    expect(lines).to.deep.equal(['refused 10.0.0.8: NOT_ADMITTED: x']);
   });
 
   it('reports at most 64 refused hosts in ten seconds', () => {

@@ -89,7 +89,7 @@ export class FrameReader {
     this.#isFirst = false;
     if (this.#length === 0) return new Refusal('FRAME_EMPTY', '0 B');
     if (this.#length > maxFrameBytes) {
-      return new Refusal('FRAME_TOO_LARGE', `${this.#length} B > ${maxFrameBytes} B`);
+      return new FrameTooLarge(this.#length, maxFrameBytes);
     }
     return undefined;
   }
@@ -135,5 +135,14 @@ export class FrameReader {
     if (this.#block !== undefined && spare.length < SPARE_BLOCKS) spare.push(this.#block);
     this.#block = undefined;
     return undefined;
+  }
+}
+
+class FrameTooLarge extends Refusal {
+  readonly frameBytes: number;
+
+  constructor(frameBytes: number, maxFrameBytes: number) {
+    super('FRAME_TOO_LARGE', `${frameBytes} B > ${maxFrameBytes} B`);
+    this.frameBytes = frameBytes;
   }
 }

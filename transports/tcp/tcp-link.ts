@@ -149,7 +149,7 @@ export class TcpLink implements Link {
       const frame = this.#reader.next(this.maxFrameBytes);
       if (frame === undefined) return this.#onReadAll(handlers);
       if (frame === looksLikeHttp) this.#socket.write(HTTP_ANSWER);
-      if (frame instanceof Refusal) this.close({ code: frame.code, detail: frame.detail });
+      if (frame instanceof Refusal) this.close({ ...frame });
       else {
         handlers.onFrame(frame);
         this.#turn.count(frame);

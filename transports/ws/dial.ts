@@ -43,14 +43,13 @@ async function upgrade(socket: Socket, address: WsAddress, signal: AbortSignal):
     return await new Promise<WsLink>((resolve, reject) => {
       onAbort = () => reject(signal.reason);
       signal.addEventListener('abort', onAbort);
-      webSocket.once('unexpected-response', (_request, { statusCode, headers }) =>
+      webSocket.once('unexpected-response', (_request, { statusCode: status, headers }) => {
+        const why = headers.upgrade?.startsWith('TLS/') ? LACKS_TLS : refusalOf(status, address.path);
+        const cause = Object.assign(new Error(`HTTP ${status}`), { status });
         reject(
-          failed(
-            address,
-            headers.upgrade?.startsWith('TLS/') ? LACKS_TLS : refusalOf(statusCode, address.path),
-          ),
-        ),
-      );
+          new DisgoverError('DIAL_FAILED', `${endpoint(address.host, address.port)}: ${why}`, { cause }),
+        );
+      });
       // Never removed: a cancelled dial also emits `error`.
       webSocket.on('error', (cause: NodeJS.ErrnoException) => reject(failed(address, cause)));
       webSocket.once('open', () => resolve(new WsLink(webSocket, socket, true)));
@@ -66,9 +65,8 @@ async function upgrade(socket: Socket, address: WsAddress, signal: AbortSignal):
 /** `rawPacket` holds the bytes that the HTTP parser refused. */
 type DialError = NodeJS.ErrnoException & { readonly rawPacket?: Uint8Array };
 
-function failed({ host, port }: WsAddress, cause: DialError | string): DisgoverError {
+function failed({ host, port }: WsAddress, cause: DialError): DisgoverError {
   const at = endpoint(host, port);
-  if (typeof cause === 'string') return new DisgoverError('DIAL_FAILED', `${at}: ${cause}`);
   // With TLS 1.3 the dialling side learns only now that its certificate was refused.
   if (isTlsError(cause))
     return new DisgoverError('TLS_FAILED', `${at}: ${tlsRefusal(cause).detail}`, { cause });

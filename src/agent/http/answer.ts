@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import type { Logger } from '../../base/contracts/logger.js';
-import { asDisgoverError, detailOf, type FaultCode, type Refusal } from '../../base/errors.js';
+import { asDisgoverError, DisgoverError, detailOf, type FaultCode, type Refusal } from '../../base/errors.js';
 
 export type Fields = Readonly<Record<string, string>>;
 /** The parts of an iterable are read as fast as the client takes them. */
@@ -60,6 +60,9 @@ export function jsonText(text: string | Uint8Array, headers: Fields = {}, status
   return reply(text, { ...JSON_HEADERS, ...headers }, status);
 }
 
+/** No contact has the name, but a service has. */
+export class NameOfService extends DisgoverError {}
+
 /** The answer to a request whose route has thrown `error`. */
 export function failure(error: unknown, log: Logger, headers: Fields = {}): Reply {
   const known = asDisgoverError(error);
@@ -69,16 +72,21 @@ export function failure(error: unknown, log: Logger, headers: Fields = {}): Repl
   // The cause may contain details of this machine, such as paths. It goes only into the log.
   if (isOurs) log.error({ requestId, err: known.cause ?? known }, 'a request has failed');
   const detail = isOurs ? 'an internal error of the agent: see its log' : detailOf(known);
-  return refused({ code, detail }, headers, requestId);
+  return refused({ code, detail, isService: known instanceof NameOfService }, headers, requestId);
 }
 
 /** The form of every error answer. `requestId` identifies the request in the log. */
 export function refused(
-  { code, detail }: Pick<Refusal, 'code' | 'detail'>,
+  { code, detail, isService }: Pick<Refusal, 'code' | 'detail'> & { readonly isService?: boolean },
   more: Fields = {},
   requestId = randomUUID(),
 ): Reply & { readonly content: string } {
-  const content = textOfJson({ code: `ERR_${code}`, message: `${code}: ${detail}`, requestId });
+  const content = textOfJson({
+    code: `ERR_${code}`,
+    message: `${code}: ${detail}`,
+    requestId,
+    ...(isService && { isService }),
+  });
   const headers = { ...headersOf(code), 'Content-Length': String(Buffer.byteLength(content)), ...more };
   return { content, headers, status: statusOf(code) };
 }

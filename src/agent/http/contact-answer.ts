@@ -7,7 +7,7 @@ import type { Cluster, Health } from '../../cluster/index.js';
 import type { Contact } from '../../index.js';
 import { etagOf } from '../registry/contact-versions.js';
 import { describeHealth } from '../registry/record.js';
-import { JSON_HEADERS, json, type Reply, reply, textOfJson } from './answer.js';
+import { JSON_HEADERS, json, NameOfService, type Reply, reply, textOfJson } from './answer.js';
 import type { Call } from './call.js';
 import { type HealthQuery, shownContact } from './shown.js';
 
@@ -60,9 +60,10 @@ export function notFound(
   if (name === '' && /^\w{1,16}$/.test(id) && nameOf(id) === undefined)
     hints.push(`for a name ask /v1/names/${id}`);
   const meant = nameMeantBy(id);
-  if (meant !== undefined && services.find(meant).length > 0)
-    hints.push(`a service has this name: ask /v1/services/${encodeURIComponent(meant)}`);
-  return new DisgoverError('CONTACT_NOT_FOUND', hints.join('; '));
+  if (meant === undefined || services.find(meant).length === 0)
+    return new DisgoverError('CONTACT_NOT_FOUND', hints.join('; '));
+  hints.push(`a service has this name: ask /v1/services/${encodeURIComponent(meant)}`);
+  return new NameOfService('CONTACT_NOT_FOUND', hints.join('; '));
 }
 
 /**

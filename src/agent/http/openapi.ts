@@ -10,6 +10,7 @@ const failure = object({
   code: { type: 'string', pattern: '^ERR_[A-Z0-9_]+$', description: 'Stable. `docs/ERRORS.md` has all.' },
   message: text,
   requestId: { type: 'string', description: 'Finds the request in the log of the agent.' },
+  'isService?': { type: 'boolean', description: 'Set if no contact has the name, but a service has.' },
 });
 
 /** Named schemas. The document contains them once and refers to them. */

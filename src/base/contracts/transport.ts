@@ -96,6 +96,8 @@ export interface LinkCloseReason {
   /** An error code without `ERR_`, such as `SLOW_READER`. It is `LINK_LOST` if the remote end went away. */
   readonly code: FaultCode;
   readonly detail?: string;
+  /** With `FRAME_TOO_LARGE`, the length that a stream has announced. */
+  readonly frameBytes?: number;
 }
 
 /** A two-way channel of whole frames to one remote end. */

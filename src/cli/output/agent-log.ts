@@ -26,10 +26,10 @@ export class AgentLog {
   constructor(output: Output) {
     this.#output = output;
     // A second process with the same key refuses all its peers. An earlier warning has explained that.
-    const isNoise = (text: string) =>
-      this.#cluster?.twin?.isFirst === false && text.includes(': ID_MISMATCH: ');
+    const isNoise = (code: string | undefined) =>
+      this.#cluster?.twin?.isFirst === false && code === 'ID_MISMATCH';
     this.#notices = new Notices({
-      notice: (text) => this.#log === undefined && !isNoise(text) && output.notice(text),
+      notice: (text, code) => this.#log === undefined && !isNoise(code) && output.notice(text),
     });
   }
 

@@ -2,11 +2,10 @@
 // that lose contacts. Repeated failures are printed once.
 
 import { hostOfEndpoint } from '../../base/address/host.js';
-import { type FaultCode, SAID_BY_PEER } from '../../base/errors.js';
+import type { FaultCode } from '../../base/errors.js';
 import type { Disgover, Logger } from '../../index.js';
 import { transportText } from './contact-text.js';
 import { inFlags } from './flag-names.js';
-import type { Output } from './output.js';
 import { type SeedError, seedErrorLogger } from './seed-errors.js';
 
 /** How long refusals with the same host and code (a kind) are not repeated. */
@@ -15,6 +14,11 @@ const KIND_MS = 10_000;
 const MAX_KINDS = 64;
 
 type Refused = Parameters<Parameters<typeof Disgover.prototype.on<'refused'>>[1]>[0];
+
+interface NoticeOutput {
+  /** `code` is that of a failed seed or of a refusal. */
+  notice(text: string, code?: FaultCode): void;
+}
 
 const ALONE = 'alone: no other node is known, so this node forms a group of its own';
 
@@ -31,7 +35,7 @@ export class Notices {
     (source, message) => this.#onSourceFailed(source, message),
     (message) => this.#output.notice(inFlags(message)),
   );
-  readonly #output: Pick<Output, 'notice'>;
+  readonly #output: NoticeOutput;
   readonly #now: () => number;
   // Seeds and codes already reported. Bounded by the seeds and codes; cleared when the node joins.
   readonly #reportedSeeds = new Set<string>();
@@ -42,7 +46,7 @@ export class Notices {
   // Kind → time of its last notice, the oldest first. Bounded by MAX_KINDS.
   readonly #reportedAt = new Map<string, number>();
 
-  constructor(output: Pick<Output, 'notice'>, now: () => number = () => performance.now()) {
+  constructor(output: NoticeOutput, now: () => number = () => performance.now()) {
     this.#output = output;
     this.#now = now;
   }
@@ -75,7 +79,7 @@ export class Notices {
     const reported = `${address} ${code}`;
     if (this.#reportedSeeds.has(reported)) return;
     this.#reportedSeeds.add(reported);
-    this.#output.notice(`seed ${address}: ${inFlags(message)}`);
+    this.#output.notice(`seed ${address}: ${inFlags(message)}`, code);
   }
 
   #onSourceFailed(source: string, message: string): void {
@@ -92,9 +96,9 @@ export class Notices {
     this.#output.notice('joined');
   }
 
-  #onRefused({ remote, code, detail }: Refused): void {
+  #onRefused({ remote, code, detail, by }: Refused): void {
     // Normal for every node until the control plane admits it.
-    if (code === 'GUEST' || (code === 'NOT_ADMITTED' && detail === 'by an extension')) return;
+    if (code === 'GUEST' || (code === 'NOT_ADMITTED' && by === 'extension')) return;
     const host = hostOfEndpoint(remote);
     const kind = kindOf(host, code);
     // Already reported as the failure of a seed.
@@ -106,8 +110,8 @@ export class Notices {
     }
     if (this.#reportedAt.has(kind) || this.#reportedAt.size >= MAX_KINDS) return;
     this.#reportedAt.set(kind, now);
-    const by = detail.startsWith(SAID_BY_PEER) ? 'refused by' : 'refused';
-    this.#output.notice(`${by} ${host}: ${code}: ${inFlags(detail)}`);
+    const verb = by === 'peer' ? 'refused by' : 'refused';
+    this.#output.notice(`${verb} ${host}: ${code}: ${inFlags(detail)}`, code);
   }
 }
 

@@ -27,7 +27,7 @@ interface Fields {
 export function seedErrorLogger(
   onSeedError: (error: SeedError) => void,
   onSourceError: (source: string, message: string) => void = () => {},
-  onWarning: (message: string) => void = () => {},
+  onWarning: (message: string, code?: string) => void = () => {},
 ): Logger {
   return {
     debug() {},
@@ -40,7 +40,7 @@ export function seedErrorLogger(
         onSeedError({ seed, code: code.slice('ERR_'.length) as FaultCode, message: detail ?? '' });
       else if (source !== undefined) onSourceError(source, detail ?? '');
       // Changes of state are also reported by events.
-      else if (state === undefined) onWarning(detail === undefined ? message : `${code}: ${detail}`);
+      else if (state === undefined) onWarning(detail === undefined ? message : `${code}: ${detail}`, code);
     },
     error: (fields, message) => {
       const { err, cause = err, requestId } = fields as Fields;

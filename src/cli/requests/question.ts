@@ -4,6 +4,7 @@
 import type { Command } from 'commander';
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { NoAgent } from '../../client/agent-error.js';
 import type { AgentClient } from '../../client/index.js';
 import type { Disgover } from '../../index.js';
 import type { Context } from '../context.js';
@@ -73,11 +74,8 @@ export async function askAgent<Answer>(
     return await askOnlyAgent(flags, context, ask);
   } catch (error) {
     const isMeant = flags.agent || process.env.DISGOVER_AGENT;
-    if (isMeant || !(error instanceof DisgoverError) || error.fault !== 'AGENT_NOT_RUNNING') throw error;
-    const advice = 'start with "disgover agent"';
-    // Other advice is about an agent that runs, such as one with HTTPS.
-    if (!error.message.includes(advice)) throw error;
-    const detail = `${advice}, or name a node: --seed tcp://HOST:PORT`;
+    if (isMeant || !(error instanceof NoAgent)) throw error;
+    const detail = 'start with "disgover agent", or name a node: --seed tcp://HOST:PORT';
     throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause: error.cause });
   }
 }

@@ -62,9 +62,9 @@ export async function withTemporaryNode<Answer>(
     (source, message) => {
       sourceError = `source ${source}: ${message}`;
     },
-    (warning) => {
-      if (warning.startsWith('QUORUM_')) output.notice(`warning: ${warning}`);
-      if (warning.startsWith('GUEST')) notAdmitted.reject(new DisgoverError('GUEST', READ_ONLY));
+    (warning, code) => {
+      if (code === 'QUORUM_MISMATCH' || code === 'QUORUM_TOO_SMALL') output.notice(`warning: ${warning}`);
+      if (code === 'GUEST') notAdmitted.reject(new DisgoverError('GUEST', READ_ONLY));
     },
   );
   const node = await Disgover.start(

@@ -1,6 +1,6 @@
 // Builds the report of `bootstrap.explain()`: the state of each source and seed, with hints for the operator.
 
-import { type DisgoverError, type FaultCode, SAID_BY_PEER } from '../../base/errors.js';
+import { type DisgoverError, type FaultCode, hasRemedy } from '../../base/errors.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { BootstrapFault, BootstrapReport, SeedReport, SourceReport } from '../join-report.js';
 import type { Join, JoinDeps } from './join.js';
@@ -124,13 +124,13 @@ function seedFault(error: DisgoverError): BootstrapFault {
   return { code: error.code, message: error.message, ...(hint !== undefined && { hint }) };
 }
 
-function hintForSeedError({ fault, message, cause }: DisgoverError): string | undefined {
+function hintForSeedError(error: DisgoverError): string | undefined {
+  const { code: systemCode = '', status } = Object(error.cause) as { code?: string; status?: number };
   // An HTTP status shows that the server is reachable, so a hint about the network would mislead.
-  if (message.includes('HTTP ')) return undefined;
+  if (status !== undefined) return undefined;
   // A peer's refusal already says what to do.
-  if (message.includes(`${SAID_BY_PEER}: `)) return undefined;
-  const { code: systemCode = '' } = (cause ?? {}) as { readonly code?: string };
-  return hintsBySystemCode[systemCode] ?? hintsByFault[fault];
+  if (hasRemedy(error)) return undefined;
+  return hintsBySystemCode[systemCode] ?? hintsByFault[error.fault];
 }
 
 /** Advice for the operator on why the node has not joined, if there is any. */

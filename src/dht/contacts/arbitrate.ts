@@ -255,8 +255,10 @@ function encodeResult(result: unknown, candidate: EncodedContact): EncodedContac
     if (typeof result !== 'object' || result === null)
       return new Refusal('ARBITER_BAD_RESULT', `expected a contact, got ${typeName(result)}`);
     const encoded = EncodedContact.encode(result);
-    if (encoded instanceof Refusal)
-      return new Refusal('ARBITER_BAD_RESULT', `${encoded.code}: ${encoded.detail}`);
+    if (encoded instanceof Refusal) {
+      const Kind = encoded.code === 'CONTACT_TOO_LARGE' ? ResultTooLarge : Refusal;
+      return new Kind('ARBITER_BAD_RESULT', `${encoded.code}: ${encoded.detail}`);
+    }
     if (encoded.id !== candidate.id) return new Refusal('ARBITER_BAD_RESULT', 'id changed');
     return encoded;
   } catch (cause) {
@@ -264,8 +266,10 @@ function encodeResult(result: unknown, candidate: EncodedContact): EncodedContac
   }
 }
 
+class ResultTooLarge extends Refusal {}
+
 function isTooLarge(result: EncodedContact | Refusal): boolean {
-  return result instanceof Refusal && result.detail.startsWith('CONTACT_TOO_LARGE');
+  return result instanceof ResultTooLarge;
 }
 
 function isThenable(value: unknown): value is PromiseLike<unknown> {

@@ -45,10 +45,10 @@ export class SessionPool {
     this.#host = {
       ...host,
       onOpen: (session) => this.#onOpen(session, host),
-      onRefused: (session, refusal) => {
+      onRefused: (session, refusal, by) => {
         // It is no error if a seed leads to this node itself.
         const isSelfDial = session.isOurselves || this.#detectSelfDial(session);
-        if (!isSelfDial) host.onRefused(session, refusal);
+        if (!isSelfDial) host.onRefused(session, refusal, by);
       },
       onClosed: (session) => this.#onClosed(session, host),
     };

@@ -51,6 +51,9 @@ export interface SessionExtensions {
   metTwin?(session: Session): void;
 }
 
+/** Who has refused, if it was not the node itself. */
+export type RefusedBy = 'peer' | 'extension';
+
 /** What a session needs from its node. It is a plain object: the pool copies it. */
 export interface SessionHost {
   readonly now: () => number;
@@ -72,7 +75,7 @@ export interface SessionHost {
   /** A frame after HELLO. If the group requires no proof, it may come before the peer's PROOF. */
   readonly onFrame: (session: Session, frame: Uint8Array) => void;
   /** Reports a refusal. The caller decides whether the session ends. */
-  readonly onRefused: (session: Session, refusal: Refusal) => void;
+  readonly onRefused: (session: Session, refusal: Refusal, by?: RefusedBy) => void;
   readonly onClosed: (session: Session) => void;
   /** Reports a bug of this node or of a plugin. */
   readonly onError: (error: unknown) => void;
@@ -297,9 +300,9 @@ export class Session implements RequestChannel {
   }
 
   /** Reports a protocol violation or a rejection of the peer, and ends the session. */
-  refuse(code: FaultCode, detail: string): void {
+  refuse(code: FaultCode, detail: string, by?: RefusedBy): void {
     if (this.#endedBy !== undefined) return;
-    this.#host.onRefused(this, new Refusal(code, detail));
+    this.#host.onRefused(this, new Refusal(code, detail), by);
     this.close(code, detail);
   }
 
@@ -320,7 +323,8 @@ export class Session implements RequestChannel {
     if (this.#endedBy !== undefined) return;
     this.isGoodbye = this.isProved && code === NODE_CLOSES;
     const reason = faultOfPeer(code, 'close');
-    if (!BENIGN_CODES.has(reason.code)) this.#host.onRefused(this, new Refusal(reason.code, SAID_BY_PEER));
+    if (!BENIGN_CODES.has(reason.code))
+      this.#host.onRefused(this, new Refusal(reason.code, SAID_BY_PEER), 'peer');
     this.#end(reason);
     this.#link.close();
   }
@@ -439,7 +443,7 @@ export class Session implements RequestChannel {
   #admitted(): void {
     const admission = this.#host.extensions?.admission(this) ?? 'member';
     if (admission !== 'member' && admission !== 'guest' && admission !== 'reader')
-      return this.refuse(admission, reasons[admission] ?? 'by an extension');
+      return this.refuse(admission, reasons[admission] ?? 'by an extension', 'extension');
     this.isGuest = admission !== 'member';
     this.isReader = admission === 'reader';
     this.#open();
@@ -510,7 +514,7 @@ export class Session implements RequestChannel {
     if (this.#endedBy !== undefined) return;
     const { code, detail: linkDetail = 'the link closed' } = reason ?? { code: 'LINK_LOST' as const };
     const isOfStranger = code === 'FRAME_TOO_LARGE' && !this.isProved;
-    const detail = isOfStranger ? explainEarlyFrame(linkDetail) : linkDetail;
+    const detail = isOfStranger ? explainEarlyFrame(linkDetail, reason?.frameBytes) : linkDetail;
     if (code !== 'LINK_LOST') this.#host.onRefused(this, new Refusal(code, detail));
     this.#end(new Refusal(code, detail));
   }

@@ -66,6 +66,11 @@ describe('node.bootstrap.explain', () => {
       new DisgoverError('FRAME_TOO_LARGE', '1213486160 B > 4096 B'),
       /^another service listens there/,
     ],
+    [
+      'a gateway responds, and not that nothing listens there',
+      new DisgoverError('DIAL_FAILED', 'a gateway', { cause: { status: 504 } }),
+      /^$/,
+    ],
     ['a peer refuses, once', DisgoverError.from(faultOfPeer('BAD_SECRET', 'close')), /^$/],
   ] as const) {
     it(`says that ${what}`, async () => {
