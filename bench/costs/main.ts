@@ -41,8 +41,10 @@ const GROUPS: readonly (readonly Step[])[] = [
   ['settledMemory', 'settledTable', 'register'],
   ['findCold'],
   ['findTrusting'],
-  ['miss', 'findYoung', 'findOld', 'findCached'],
+  ['miss', 'findYoung', 'findOld'],
 ];
+/** The machine's speed drifts by more than two builds differ, so the networks take many short turns at the cached find. */
+const CACHED_TURNS = 15;
 const STEP_MS = 600_000;
 
 /** One network in a process of its own. */
@@ -80,6 +82,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
         network.silentUntil = performance.now() + 1_000 * silence;
       }
     }
+    await measureCachedFinds(networks, { nodes, entities, folder });
   } finally {
     for (const { child } of networks) child.end();
   }
@@ -101,4 +104,12 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   ]);
   const results = networks.map(({ library, figures }) => ({ library, ...figures }));
   record(json, { bench: 'costs', parameters, results });
+}
+
+async function measureCachedFinds(networks: readonly Network[], shared: Omit<Command, 'step' | 'library'>) {
+  const samples = new Map(networks.map((network) => [network, [] as number[]]));
+  for (let turn = 0; turn < CACHED_TURNS; turn++)
+    for (const [{ child, library }, figures] of samples)
+      figures.push(await child.ask({ step: 'findCached', library, ...shared }, STEP_MS));
+  for (const [network, figures] of samples) network.figures.findCached = median(figures);
 }

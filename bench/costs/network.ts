@@ -32,7 +32,7 @@ interface Find {
 const REHEARSED = 4;
 /** Finds by each node in a cold step. More would reuse the sessions of the first ones. */
 const COLD_FINDS = 2;
-const CACHED_FINDS = 500_000;
+const CACHED_FINDS = 50_000;
 /** Copies need a confirmation after 30 s, and idle sessions close after 60 s. */
 const AGING_MS = 31_000;
 
@@ -100,9 +100,8 @@ const steps = {
         await asker.findCached?.(id);
       }
     };
-    // These fill the caches with young copies, and warm up the code.
+    // This fills the caches with young copies.
     await find(planned, 0);
-    await findAll();
     return 1_000 * (await timed(CACHED_FINDS, findAll));
   },
 };
