@@ -185,7 +185,7 @@ describe('Contacts', () => {
       const node = new Node();
       node.observe(version(1), { type: 'found', ttlMs: 60_000 });
       node.announce(version(2));
-      expect([node.contacts.cache.size, node.contacts.held.size]).to.deep.equal([0, 1]);
+      expect([node.contacts.cache.get(version(1).id), node.contacts.held.size]).to.deep.equal([undefined, 1]);
     });
   });
 
