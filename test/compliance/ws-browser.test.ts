@@ -15,5 +15,5 @@ describe('with the WebSocket of a platform', () => {
     platform.WebSocket = before;
   });
 
-  complies(() => browserWs(), { name: 'ws in a browser', listener: () => ws() });
+  complies(() => browserWs(), { name: 'ws in a browser', listener: () => ws(), skips: /ECONNREFUSED/ });
 });

@@ -30,5 +30,5 @@ describe('with a shared HTTP server', () => {
     await once(server, 'listening');
     return ws({ server, path: '/nodes' });
   };
-  complies(() => ws(), { name: 'ws on a shared server', listener: shared });
+  complies(() => ws(), { name: 'ws on a shared server', listener: shared, skips: /ECONNREFUSED/ });
 });

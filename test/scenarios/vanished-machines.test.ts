@@ -15,6 +15,8 @@ describe('beside a machine that has vanished', () => {
     const calls: Record<string, (nodes: OwnerNodes, host: string) => Promise<unknown>> = {
       'a new name': (nodes, host) => nodes.get(host).register({ name: 'cart-0' }),
       'its former name': (nodes, host) => nodes.get(host).register({ name: 'billing', data: 'new' }),
+      "a script's name": async (nodes, host) =>
+        (await nodes.start('script', [host], { listen: false })).register({ name: 'cart-0' }),
       'a hundred names': (nodes, host) =>
         Promise.all(namesOf(100).map((name) => nodes.get(host).register({ name }))),
     };

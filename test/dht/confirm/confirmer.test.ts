@@ -43,7 +43,10 @@ describe('Confirmer', () => {
 
   it('takes a refused connection as silence, or as a denial if asked to', async () => {
     const world = new AskedHosts();
-    world.answers.set('primary', new DisgoverError('DIAL_FAILED', 'refused'));
+    world.answers.set(
+      'primary',
+      new DisgoverError('DIAL_FAILED', 'refused', { cause: { code: 'ECONNREFUSED' } }),
+    );
     expect((await confirm(world, [world.copy(primary)]))?.silent).to.equal('host');
     expect(await confirm(world, [world.copy(primary)], { dropsIfConnectionRefused: true })).to.equal(
       undefined,

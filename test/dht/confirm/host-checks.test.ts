@@ -135,7 +135,7 @@ describe('HostChecks', () => {
   ] as const)
     it(`takes ${code} as ${confirmation.type}, and ${remembered ? 'remembers' : 'forgets'} it`, async () => {
       const world = new AskedHosts();
-      world.answers.set('host', new DisgoverError(code, 'x'));
+      world.answers.set('host', new DisgoverError(code, 'x', { cause: { code: 'ECONNREFUSED' } }));
       expect([await askWithin(world), world.hostChecks.silentHostCount]).to.deep.equal([
         confirmation,
         remembered,

@@ -16,7 +16,10 @@ function told() {
 
 describe('Notices', () => {
   it('tells a host once that it is outranked, and does not repeat it to one that is gone', async () => {
-    for (const answer of [answerAbout(loser), new DisgoverError('DIAL_FAILED', 'refused')]) {
+    for (const answer of [
+      answerAbout(loser),
+      new DisgoverError('DIAL_FAILED', 'refused', { cause: { code: 'ECONNREFUSED' } }),
+    ]) {
       const { world, notices } = told();
       world.answers.set('host', answer);
       await world.runtime.advance(MINUTE);

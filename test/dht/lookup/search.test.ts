@@ -118,7 +118,11 @@ describe('Search', () => {
       const after = (code: 'TIMEOUT' | 'DIAL_FAILED') => {
         const finding = new Finding({ start: [3] });
         for (const node of finding.network.all(1, 2))
-          finding.liveness.recordFailure(node, new DisgoverError(code, 'x'), true);
+          finding.liveness.recordFailure(
+            node,
+            new DisgoverError(code, 'x', { cause: { code: 'ECONNREFUSED' } }),
+            true,
+          );
         return finding;
       };
       expect(await after('DIAL_FAILED').find()).to.equal(undefined);

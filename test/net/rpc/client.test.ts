@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { type DisgoverError, Refusal } from '../../../src/base/errors.js';
+import { evidenceOf } from '../../../src/base/evidence.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { RpcClient } from '../../../src/net/rpc/client.js';
@@ -109,11 +110,22 @@ describe('RpcClient', () => {
   });
 
   context('when the session has gone since the last request', () => {
+    it('takes a goodbye as proof of an exit, and does not dial again', async () => {
+      const { world, far, ping } = await setUp();
+      await world.run(ping(far.contact));
+      await world.runtime.advance(100);
+      const asked = ping(far.contact);
+      far.pool.close();
+      expect(evidenceOf(await expectCode(world.run(asked), 'ERR_LINK_LOST'))).to.equal('exited');
+      expect(world.network.counts.dials).to.equal(1);
+    });
+
     it('dials again once, and rejects when that fails too', async () => {
       const { world, far, ping, failed } = await setUp();
       await world.run(ping(far.contact));
       await world.runtime.advance(100);
       const asked = ping(far.contact);
+      for (const session of far.pool.open()) session.close('IDLE', 'unused');
       far.pool.close();
       await expectCode(world.run(asked), 'ERR_LINK_LOST');
       expect(world.network.counts.dials).to.equal(2);
