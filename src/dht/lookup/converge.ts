@@ -44,10 +44,10 @@ export async function sendToClosestNodes(
   const { target } = query;
   const countWithSpares = Math.max(count, lookupRunner.k);
   const knownClosest = options.start ?? closestFromTable(lookupRunner, target, countWithSpares);
+  // A node that is late in the first step gets its full time in the second.
+  const approach = { approachMs: timeoutMs, ...options, patienceMs: lookupRunner.patienceMs / 2 };
   const nodes =
-    knownClosest ??
-    (await findClosestNodes(lookupRunner, target, countWithSpares, { approachMs: timeoutMs, ...options }))
-      .items;
+    knownClosest ?? (await findClosestNodes(lookupRunner, target, countWithSpares, approach)).items;
   const eligible = nodes.length > count ? nodes.filter((node) => lookupRunner.isEligible(node)) : nodes;
   if (knownClosest !== undefined) onNodesListed?.(knownClosest.slice(0, count));
   const askAllAtOnce = {
@@ -85,7 +85,7 @@ export async function findClosestNodes(
   lookupRunner: LookupRunner,
   target: Target,
   count: number,
-  { approachMs, onNodesListed = () => {}, signal }: ConvergeOptions,
+  { approachMs, onNodesListed = () => {}, signal, patienceMs = lookupRunner.patienceMs }: ConvergeOptions,
 ): Promise<ClosestList<EncodedContact>> {
   const nearest = lookupRunner.nearest(keyOfTarget(target), count);
   onNodesListed(nearest.items);
@@ -95,7 +95,7 @@ export async function findClosestNodes(
     count: lookupRunner.alpha,
     timeoutMs,
     skipsLate: true,
-    patienceMs: lookupRunner.patienceMs,
+    patienceMs,
   };
   // The callback fills `nearest`. It always returns false, because true would end the lookup early.
   const lookup = lookupRunner.run({ target, wanted: ANY_COPY }, options, (step) => {
