@@ -69,6 +69,10 @@ export class SelfLookup {
     this.#deps = deps;
   }
 
+  get isRunning(): boolean {
+    return this.#pendingLookups > 0;
+  }
+
   /** From this time on, other nodes can find this one. Infinite until the last lookup has ended or stalled. */
   get findableAt(): number {
     return this.#wait !== undefined ? Number.POSITIVE_INFINITY : this.#findableAt;

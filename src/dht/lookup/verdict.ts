@@ -71,6 +71,8 @@ export interface Findings {
   readonly hasQuorum?: boolean;
   /** This node is the only one of its group, and the application expects that. */
   readonly isAlone: boolean;
+  /** Whether this node's join was still waiting for slow nodes when the search began. */
+  readonly wasJoining?: boolean;
 }
 
 /** The caller's requirements, and which kinds of retry are still available. */
@@ -121,8 +123,11 @@ export function verdictOf(findings: Findings, context: SearchContext): Verdict {
 
 /** The verdict when there is no contact to return: `absent`, unless the holders may have missed a copy. */
 function verdictWithoutValue(findings: Findings, context: SearchContext): Verdict {
-  if (findings.hasUnconfirmedHandoff && !context.alive)
-    return { type: 'unknown', why: 'a new holder has its contact, and its host does not answer' };
+  if (findings.hasUnconfirmedHandoff && !context.alive) {
+    const why = 'a new holder has its contact, and its host does not answer';
+    // The host may only be far away. A node that has just started has neither a session with it nor its round trip.
+    return findings.wasJoining ? retryOrReject('later', why, context) : { type: 'unknown', why };
+  }
   if (areHoldersJoiningOrClosing(findings, context))
     return retryOrReject('later', 'its holders are joining or closing', context);
   // Retry only once for holders that have left, because a malicious node can keep listing nodes that are gone.

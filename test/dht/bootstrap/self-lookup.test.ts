@@ -19,6 +19,21 @@ describe('the start of a node', () => {
       }
     })).timeout(60_000);
 
+  it('lets new holders find the names of a very slow host at once', () =>
+    quietWorld(async (nodes) => {
+      const options = { replicas: 3 };
+      nodes.network.latencyMs = (_, from, to) => ((from === 'far') === (to === 'far') ? 1 : 750);
+      for (const host of ['a', 'b', 'c', 'far']) await nodes.start(host, ['a'], options);
+      const names = Array.from({ length: 30 }, (_, i) => ({ name: `name-${i}` }));
+      await Promise.all(names.map((name) => nodes.get('far').register(name)));
+      await nodes.runtime.sleep(20_000);
+      const startAndFind = async (host: string) => {
+        const node = await nodes.start(host, ['a'], options);
+        return Promise.all(names.map((name) => node.find(name)));
+      };
+      expect((await Promise.all(['w', 'x', 'y', 'z'].map(startAndFind))).flat()).not.to.include(undefined);
+    }));
+
   it('does not wait for a very slow node, but still meets it', () =>
     quietWorld(async (nodes) => {
       await nodes.startMany(5);
