@@ -55,10 +55,10 @@ export function ControlView({ live }: Props) {
 
 /** For an agent that is a guest or refused. */
 export function Admission({ live: { control, health } }: Props) {
-  const { state = 'guest', cause } = control ?? {};
+  const { state = 'guest', cause, needsApproval } = control ?? {};
   const command = `disgover control approve ${health?.id ?? 'ID'}`;
   // An approval does not help a guest that reaches no controller.
-  const isDecided = cause === undefined || cause.includes(command);
+  const isDecided = cause === undefined || needsApproval === true;
   return (
     <div class="empty">
       <p>

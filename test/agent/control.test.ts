@@ -36,7 +36,7 @@ describe('agents with a control plane', () => {
     const guest = await start(leader, { roles: ['host'] });
     const { id } = guest.node;
     const { cause, ...standing } = await clientOf(guest).control();
-    expect(standing).to.deep.equal({ state: 'guest', guests: [] });
+    expect(standing).to.deep.equal({ state: 'guest', needsApproval: true, guests: [] });
     expect(cause).to.include(`disgover control approve ${id}`);
     const { guests } = await client.control();
     expect(guests).to.have.length(1);

@@ -1,7 +1,7 @@
 // Validates keys and certificates, so that a mistake is reported at startup and not at the first connection.
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { DisgoverError, pemOf, quote, typeName } from '../../src/plugin.js';
-import { refuseOption } from './option-checks.js';
+import { type DisgoverError, pemOf, quote, typeName } from '../../src/plugin.js';
+import { OptionError, refuseOption } from './option-checks.js';
 
 const certificateBlock =
   /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[\s\S]*?-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g;
@@ -84,11 +84,12 @@ export function checkValidity(option: string, certificate: X509Certificate): voi
 }
 
 function expired(option: string, certificate: X509Certificate, when: string): never {
-  throw new DisgoverError('TLS_EXPIRED', `${when}: ${option}, ${nameOf(certificate)}`);
+  throw new OptionError(option, 'TLS_EXPIRED', `${when}: ${option}, ${nameOf(certificate)}`);
 }
 
 export function mismatch(option: string, why: string, cause?: unknown): DisgoverError {
-  return new DisgoverError(
+  return new OptionError(
+    option,
     'TLS_KEY_MISMATCH',
     `${option}: ${why}`,
     cause === undefined ? undefined : { cause },

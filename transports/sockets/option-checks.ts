@@ -1,12 +1,22 @@
 // Option checks that the socket transports share.
-import { DisgoverError, typeName, unknownName } from '../../src/plugin.js';
+import { DisgoverError, type FaultCode, typeName, unknownName } from '../../src/plugin.js';
 
 /** Refuses a second `listen`: closing one node would close the other node's transport too. */
 export const ONE_NODE = 'one instance serves one node, so create a new one for each node';
 
+/** An error about one option. The agent reads `option` to find the setting that it came from. */
+export class OptionError extends DisgoverError {
+  readonly option: string;
+
+  constructor(option: string, code: FaultCode, detail: string, options?: { readonly cause?: unknown }) {
+    super(code, detail, options);
+    this.option = option;
+  }
+}
+
 /** `option` is the full path, such as `tcp: advertise.host`. */
 export function refuseOption(option: string, wanted: string): never {
-  throw new DisgoverError('BAD_OPTION', `${option}: ${wanted}`);
+  throw new OptionError(option, 'BAD_OPTION', `${option}: ${wanted}`);
 }
 
 /** Checks that `value` is a plain object with only known fields. */

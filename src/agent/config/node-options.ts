@@ -1,5 +1,6 @@
 // Makes the options of the agent's node.
 
+import { OptionError } from '../../../transports/sockets/option-checks.js';
 import { isLiteral, isLoopback, isWildcard } from '../../base/address/host.js';
 import { parseIp, printIp } from '../../base/address/ip.js';
 import { rangeOf } from '../../base/address/ranges.js';
@@ -26,9 +27,11 @@ export async function nodeOptions(
   const names = { listen: nameOf('listen'), advertise: nameOf('advertise'), origins: nameOf('origins') };
   const transport = await makeTransports({ listen, advertise, origins, tls }, names).catch((thrown) => {
     const error = asDisgoverError(thrown);
-    const { text, keys } = renameOptions(detailOf(error), nameOf);
-    // The errors of `makeTransports` itself begin with the name of the key.
-    const named = (['advertise', 'origins'] as const).find((key) => text.startsWith(`${nameOf(key)} `));
+    const { text } = renameOptions(detailOf(error), nameOf);
+    const option = error instanceof OptionError ? error.option : '';
+    const { keys } = renameOptions(option, nameOf);
+    // The errors of `makeTransports` itself name the key, and not an option of a transport.
+    const named = (['advertise', 'origins'] as const).find((key) => option === nameOf(key));
     const code = error.fault === 'DUPLICATE_FLAG' ? 'BAD_OPTION' : error.fault;
     const detail = text.replace(/^(?:tcp|ws): /, '');
     findings.refuse(keys[0] ?? named ?? 'listen', keys[0] === 'advertise' ? 'BAD_ADVERTISE' : code, detail);

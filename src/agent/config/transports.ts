@@ -1,11 +1,12 @@
 // Makes the transports of a node from the addresses to listen at and to advertise.
 
+import { OptionError } from '../../../transports/sockets/option-checks.js';
 import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { tcp } from '../../../transports/tcp/index.js';
 import { ws } from '../../../transports/ws/index.js';
 import { isLoopback } from '../../base/address/host.js';
 import { parseAddress } from '../../dht/seed.js';
-import { DisgoverError, type Transport } from '../../index.js';
+import type { Transport } from '../../index.js';
 import type { Endpoint } from './endpoint.js';
 
 export const DEFAULT_LISTEN: readonly Endpoint[] = [{ type: 'tcp', host: '127.0.0.1', port: 0 }];
@@ -34,7 +35,7 @@ export async function makeTransports(
   const checkListens = (name: string, type: Endpoint['type']) => {
     // Without a listener of this type, the option would have no effect.
     if (listen.some((endpoint) => endpoint.type === type)) return;
-    throw new DisgoverError('BAD_OPTION', `${name} needs ${names.listen} ${type}://HOST:PORT`);
+    throw new OptionError(name, 'BAD_OPTION', `${name} needs ${names.listen} ${type}://HOST:PORT`);
   };
   if (origins !== undefined) checkListens(names.origins, 'ws');
   for (const { type } of advertise) checkListens(names.advertise, type);
@@ -54,7 +55,7 @@ export async function makeTransports(
 function only(name: string, type: string, endpoints: readonly Endpoint[]): Endpoint | undefined {
   const [endpoint, another] = endpoints.filter((one) => one.type === type);
   if (another === undefined) return endpoint;
-  throw new DisgoverError('DUPLICATE_FLAG', `${name}: one ${type} address`);
+  throw new OptionError(name, 'DUPLICATE_FLAG', `${name}: one ${type} address`);
 }
 
 export const RUNNING_AS_ROOT = 'RUNNING_AS_ROOT: for a port under 1024, CAP_NET_BIND_SERVICE is enough';

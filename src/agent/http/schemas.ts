@@ -55,6 +55,7 @@ export const controlState: Schema = { enum: ['none', 'guest', 'refused', 'normal
 export const controlFields = {
   state: controlState,
   'cause?': { ...text, description: 'Why the control plane is not `normal`, and how to fix it.' },
+  'needsApproval?': { type: 'boolean', description: "Set if an operator's approval would admit the agent." },
   'cluster?': text,
   'epoch?': count,
   'term?': count,

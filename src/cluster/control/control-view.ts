@@ -11,12 +11,14 @@ export interface ControlView {
   /**
    * `none`: there is none, and every node may join. `guest`: this node waits for admission, or for its twin
    * to end. `refused`: the control plane has refused this node, which keeps asking. `degraded`: no node is
-   * admitted at the moment, and everything else works. The fields after `cause` come with `normal` and
+   * admitted at the moment, and everything else works. The fields after `needsApproval` come with `normal` and
    * `degraded`, once the decisions are known.
    */
   readonly state: 'none' | Exclude<Standing['standing'], 'member'> | ControlHealth;
   /** The reason and remedy for the state. With `normal`: why this node's controller is not used. */
   readonly cause?: string;
+  /** Set if the node is a guest or refused, and an operator's approval would admit it. */
+  readonly needsApproval?: true;
   /** The id of the cluster, 12 hexadecimal digits. */
   readonly cluster?: string;
   /** The generation of the log, from 1. */
@@ -48,10 +50,15 @@ const NO_CONTROLLER =
 export function viewOf(facts: ControlFacts): ControlView {
   const { own, decisions, standing, isController, isOpen, controllers } = facts;
   const { system } = decisions;
-  if (standing === 'refused') return { state: standing, cause: whyRefused(own, facts.answer) };
+  if (standing === 'refused')
+    return {
+      state: standing,
+      cause: whyRefused(own, facts.answer),
+      ...(statedCause(facts.answer) === undefined && { needsApproval: true }),
+    };
   const member = decisions.admitted(own)?.member;
   const isOutside = !isController && (system === undefined ? !isOpen : member === undefined);
-  if (standing === 'guest' || isOutside) return { state: 'guest', cause: whyWaiting(facts) };
+  if (standing === 'guest' || isOutside) return { state: 'guest', ...whyWaiting(facts) };
   if (system === undefined && !isController) return { state: 'none' };
   const known = system && {
     ...{ cluster: system.cluster, epoch: system.epoch, term: system.term },
@@ -66,15 +73,26 @@ export function viewOf(facts: ControlFacts): ControlView {
   return { state: 'degraded', cause: controllers.cause ?? otherwise, ...known };
 }
 
-function whyWaiting({ own, answer }: ControlFacts): string {
+function whyWaiting({ own, answer }: ControlFacts): Pick<ControlView, 'cause' | 'needsApproval'> {
   if (answer === undefined)
-    return 'no member of a cluster with a control plane has responded: check the seeds, and start a controller';
-  if (answer.standing === 'member') return 'this node is admitted, and fetches the lists';
-  if (answer.leader !== undefined) return `this node waits for \`disgover control approve ${own}\``;
-  return typeof answer.cause === 'string' ? answer.cause : NO_CONTROLLER;
+    return {
+      cause:
+        'no member of a cluster with a control plane has responded: check the seeds, and start a controller',
+    };
+  if (answer.standing === 'member') return { cause: 'this node is admitted, and fetches the lists' };
+  if (answer.leader !== undefined)
+    return { cause: `this node waits for \`disgover control approve ${own}\``, needsApproval: true };
+  return { cause: typeof answer.cause === 'string' ? answer.cause : NO_CONTROLLER };
+}
+
+/** The controller's own reason for a refusal, if it gave one. */
+function statedCause(answer: Contact | undefined): string | undefined {
+  return answer?.standing === 'refused' && typeof answer.cause === 'string' ? answer.cause : undefined;
 }
 
 export function whyRefused(own: ContactId, answer: Contact | undefined): string {
-  if (answer?.standing === 'refused' && typeof answer.cause === 'string') return answer.cause;
-  return `an operator or a rule keeps this node out, until \`disgover control approve ${own}\``;
+  return (
+    statedCause(answer) ??
+    `an operator or a rule keeps this node out, until \`disgover control approve ${own}\``
+  );
 }
