@@ -4,6 +4,7 @@
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
+import { evidenceOf } from '../../base/evidence.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { compareDistance } from '../../base/id/distance.js';
@@ -276,7 +277,22 @@ export class Peers {
     const { routing } = this.#deps;
     const contact = session.peer as EncodedContact;
     if (session.hasProvedKey || wasReachedAtOwnAddress(session)) routing.onGoodbye(contact);
+    else if (session.isAddressProved && routing.has(contact)) void this.#confirmGoodbye(contact);
     else routing.checkLiveness(contact);
+  }
+
+  /**
+   * Believes a goodbye from the node's own machine once the node no longer responds. The address of a deleted pod, or
+   * one behind a proxy, never refuses a connection, so the node would otherwise count as unresponsive.
+   */
+  async #confirmGoodbye(contact: EncodedContact): Promise<void> {
+    const { routing, pool } = this.#deps;
+    try {
+      await this.ping(contact);
+    } catch (error) {
+      const hasReturned = pool.get(contact) !== undefined;
+      if (evidenceOf(error) === 'silent' && !hasReturned) routing.onGoodbye(contact);
+    }
   }
 
   /**

@@ -10,6 +10,7 @@ import { evidenceOf, provesExit } from '../../base/evidence.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { times } from '../times.js';
 
@@ -29,6 +30,8 @@ interface NodeRecord {
   state: 'responsive' | 'gone' | Silence;
   /** When a request first failed, if that failure is the only evidence that the node is gone. */
   refusedAt?: number | undefined;
+  /** When the node said goodbye, or another node took its address. */
+  leftAt?: number | undefined;
 }
 
 /**
@@ -106,11 +109,19 @@ export class Liveness {
   /** Records a failed request. Depending on the error, the node then counts as unresponsive or as gone. */
   recordFailure(node: EncodedContact, error: DisgoverError, isInRoutingTable: boolean): void {
     const now = this.#runtime.now();
-    if (stillCountsAfter(error)) this.#startOrExtendSilence(node, now, isInRoutingTable);
+    const isExpected = !isInRoutingTable && this.#hasJustLeft(node, now);
+    if (stillCountsAfter(error) && !isExpected) this.#startOrExtendSilence(node, now, isInRoutingTable);
     else if (!this.isGone(node)) this.markGone(node, now);
     // A request that we never sent says nothing about the network.
     if (evidenceOf(error) === 'none') return;
     this.#startOrExtendOutage(node, now);
+  }
+
+  /** Silence does not undo a goodbye. Later, or at another address, the id may belong to a new process. */
+  #hasJustLeft(node: EncodedContact, now: number): boolean {
+    const record = this.#records.get(node.id);
+    if (record?.state !== 'gone' || record.leftAt === undefined) return false;
+    return now - record.leftAt < times.silentNodeMs && haveSameAddresses(record.node, node);
   }
 
   #startOrExtendSilence(node: EncodedContact, now: number, isInRoutingTable: boolean): void {
@@ -150,6 +161,7 @@ export class Liveness {
     if (record === undefined) return;
     record.state = 'gone';
     record.refusedAt = refusedAt;
+    record.leftAt = refusedAt === undefined ? this.#runtime.now() : undefined;
   }
 
   isSilent(node: EncodedContact): boolean {
