@@ -60,6 +60,8 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
   #isReused = false;
   /** The session's `lastUsedAt` when the request was sent. */
   #heardAt = 0;
+  /** If so, the retry only tests whether the target has restarted. Its silence does not bring the old process back. */
+  #hasSaidGoodbye = false;
 
   constructor(
     pool: SessionPool,
@@ -123,13 +125,13 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     const session = this.#session;
     // The caller's own deadline says nothing about the session.
     if (this.signal?.aborted) return this.#fail(reason);
-    if (this.#hasTargetClosed(session)) return this.#fail(new PeerClosed('LINK_LOST', 'the peer has closed'));
+    this.#hasSaidGoodbye ||= this.#hasTargetClosed(session);
     const code = reason instanceof DisgoverError ? reason.code : undefined;
     if (code === 'ERR_TIMEOUT') this.#endSilent(session);
     const isStale = this.#isReused && session?.isProved === true && session.endedBy !== undefined;
     if (!isStale || code === undefined || !STALE.has(code)) return this.#fail(reason);
-    // A timeout has already cost time and the peer used to be fast, so the new dial gets a shorter limit.
-    void this.#dial(code === 'ERR_TIMEOUT' ? limits.requestFirstMs : undefined);
+    // A timeout has already cost time, and a peer that has closed may have left a silent address. So the limit is shorter.
+    void this.#dial(code === 'ERR_TIMEOUT' || this.#hasSaidGoodbye ? limits.requestFirstMs : undefined);
   }
 
   /** Another process with the target's key, at another address, says goodbye only for itself. */
@@ -163,7 +165,9 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     session.pending.ask(this);
   }
 
-  #fail(reason: unknown): void {
+  #fail(cause: unknown): void {
+    const hasExited = this.#hasSaidGoodbye && !this.signal?.aborted && evidenceOf(cause) === 'silent';
+    const reason = hasExited ? new PeerClosed('LINK_LOST', 'the peer has closed', { cause }) : cause;
     const { events } = this.#options;
     // An abort does not count against the target.
     if (events !== undefined && reason instanceof DisgoverError && !this.signal?.aborted)

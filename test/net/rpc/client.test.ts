@@ -110,14 +110,13 @@ describe('RpcClient', () => {
   });
 
   context('when the session has gone since the last request', () => {
-    it('takes a goodbye as proof of an exit, and does not dial again', async () => {
+    it('takes a goodbye as proof of an exit, even if the next dial proves nothing', async () => {
       const { world, far, ping } = await setUp();
       await world.run(ping(far.contact));
       await world.runtime.advance(100);
       const asked = ping(far.contact);
       far.pool.close();
       expect(evidenceOf(await expectCode(world.run(asked), 'ERR_LINK_LOST'))).to.equal('exited');
-      expect(world.network.counts.dials).to.equal(1);
     });
 
     it('dials again once, and rejects when that fails too', async () => {
