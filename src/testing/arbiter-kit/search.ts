@@ -113,10 +113,12 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
     return isRepeated ? contacts.with(2, contacts[0] as Fields) : contacts;
   }
 
-  const setsOf = (among: Among) => registered(Array.from({ length: runs }, () => setOf(among)));
+  const setsOf = (among: Among) =>
+    isLate() ? [] : registered(Array.from({ length: runs }, () => setOf(among)));
 
   /** Looks for tolerances, which show only when three contacts meet, and for limits on collections. */
   function lookAtSizes(): void {
+    if (isLate()) return;
     const asVersions = (sets: readonly Fields[][]) => registered(sets.map((set) => withClocks(set, 'any')));
     if (look(associative, 'any', asVersions(spreadSets(subject.samples, SPREAD_SETS_PER_RUN * runs)))) return;
     const grown = asVersions(grownSets(subject.samples, Math.ceil(runs / 2), random));
@@ -167,7 +169,7 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
     const [guessed] = subject.isGuessed ? subject.samples : [];
     const hasUndeclaredSet =
       brokenOf({ findings }).length === 0 &&
-      versions.some(({ contacts }) => subject.mergesUndeclared(contacts));
+      versions.some(({ contacts }) => !isLate() && subject.mergesUndeclared(contacts));
     return { findings, clocks, checks, writeOnce, hasUndeclaredSet, ...(guessed && { guessed }) };
   };
 
