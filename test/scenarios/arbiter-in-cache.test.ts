@@ -134,3 +134,23 @@ describe('a reader of a primary and a standby that keep updating their contacts'
       }));
   }
 });
+
+describe('a fresh find while an earlier one still waits for a paused host', () => {
+  it('has the update that was acknowledged in between', () =>
+    amongOwners(
+      async (nodes) => {
+        await nodes.get('node-2').register({ name, data: 9 });
+        await nodes.get('node-1').register({ name, data: 1 });
+        const resume = nodes.network.startProcess('node-2').pause();
+        const earlier = nodes.ownersSeenBy('node-3');
+        await nodes.runtime.sleep(200);
+        const updating = nodes.get('node-1').register({ name, data: 2 });
+        await nodes.runtime.sleep(200);
+        const later = await nodes.ownersSeenBy('node-3');
+        resume();
+        await Promise.all([earlier, updating]);
+        expect(later).to.deep.equal([2]);
+      },
+      { count: 12, arbiter },
+    ));
+});

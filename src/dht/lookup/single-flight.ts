@@ -6,6 +6,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 interface SharedCall<Result> {
   readonly result: Promise<Result>;
   readonly stop: AbortScope;
+  readonly startedAt: number;
   callerCount: number;
 }
 
@@ -17,13 +18,19 @@ export class SingleFlight<Result> {
     return this.#calls.size;
   }
 
+  /** The time that was given to `join` when the call in progress for `key` began. */
+  startedAt(key: string): number | undefined {
+    return this.#calls.get(key)?.startedAt;
+  }
+
   /** Waits for the call in progress for `key`, or begins one with `start`. */
   async join(
     key: string,
     signal: Abortable | undefined,
     start: (signal: Abortable) => Promise<Result>,
+    now = 0,
   ): Promise<Result> {
-    const call = this.#calls.get(key) ?? this.#begin(key, start);
+    const call = this.#calls.get(key) ?? this.#begin(key, start, now);
     call.callerCount++;
     try {
       return await abortable(call.result, signal);
@@ -35,13 +42,13 @@ export class SingleFlight<Result> {
     }
   }
 
-  #begin(key: string, start: (signal: Abortable) => Promise<Result>): SharedCall<Result> {
+  #begin(key: string, start: (signal: Abortable) => Promise<Result>, startedAt: number): SharedCall<Result> {
     const stop = new AbortScope();
     const result = start(stop).finally(() => {
       if (this.#calls.get(key) === call) this.#calls.delete(key);
     });
     result.catch(() => {}); // avoids an unhandled rejection if all callers have aborted
-    const call: SharedCall<Result> = { result, stop, callerCount: 0 };
+    const call: SharedCall<Result> = { result, stop, startedAt, callerCount: 0 };
     this.#calls.set(key, call);
     return call;
   }
