@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import { HOST_KEY } from '../../../src/base/local-view.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import { SilentHosts } from '../../../src/dht/claim/silent-hosts.js';
 import { TakeoverVotes } from '../../../src/dht/claim/takeover-votes.js';
 import { unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
@@ -35,6 +36,29 @@ describe('TakeoverVotes', () => {
     votes.record([actorOf('a')]);
     await runtime.advance(100);
     expect([resume('a'), resume('b')]).to.deep.equal([100, 60_100]);
+  });
+
+  it('ends the silence of a host that resumes, but not for another key that names its address', () => {
+    const hang = () => new Promise(() => {});
+    const silentHosts = new SilentHosts({
+      options: { runtime },
+      alarms: { sleep: hang },
+      self: { contact: encodedNodeOf('own'), isAt: () => false, canDial: () => true },
+      routing: { verifyWaitingNodes() {}, prolongQuarantine() {}, lastIdAt() {}, closest: () => [] },
+      client: { confirm: hang },
+      quorum: { reachesMajority: hang },
+      groupSize: { reachesQuorum: hang },
+    } as never);
+    const transport = { type: 'memory', host: 'owner', port: 1 };
+    const atOwnersAddress = (name: string) => EncodedContact.from({ id: encodedNodeOf(name).id, transport });
+    const copy = { ...actorOf('a'), contact: atOwnersAddress('actor') };
+    votes = new TakeoverVotes({ options: { runtime } as never, claims: { silentHosts } });
+    silentHosts.startProbing(copy);
+    const isSilentAfter = (name: string) => {
+      votes.onResuming({ peer: atOwnersAddress(name), hasProvedKey: true } as never);
+      return silentHosts.isKnownSilent(copy);
+    };
+    expect(['liar', 'a'].map(isSilentAfter)).to.deep.equal([true, false]);
   });
 
   it('reports a vote without a copy to every host', () => {
