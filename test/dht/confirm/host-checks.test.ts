@@ -142,6 +142,22 @@ describe('HostChecks', () => {
       ]);
     });
 
+  for (const [who, answer, type] of [
+    ['a busy host', answerAbout(hostedAt('host')), 'trusted'],
+    ['a slow new process at its address', answerAbout(undefined, { isStarting: true }), 'silent'],
+  ] as const)
+    it(`takes a copy as ${type} if ${who} has answered only an earlier question`, async () => {
+      const world = new AskedHosts();
+      const copy = world.copy(hostedAt('host'));
+      world.answerMs = 800;
+      world.answers.set('host', answer);
+      await world.runtime.run(async () => {
+        void world.hostChecks.ask(copy);
+        await world.runtime.sleep(100);
+        expect((await world.hostChecks.askWithin(copy, 1_000, 0)).type).to.equal(type);
+      });
+    });
+
   it('reports an internal error, and does not reject', async () => {
     const world = new AskedHosts();
     const bug = new TypeError('a bug');
