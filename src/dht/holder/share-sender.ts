@@ -233,8 +233,20 @@ export class ShareSender {
       const closerSenders = holders
         .filter((holder) => compareDistance(newcomer.node.key, holder.key, ownKey) < 0)
         .filter(isFullyJoined);
-      if (closerSenders.length < SENDERS_PER_COPY) this.#queue(newcomer, id);
+      if (closerSenders.length < SENDERS_PER_COPY || this.#mustForward(id, holders))
+        this.#queue(newcomer, id);
     }
+  }
+
+  /**
+   * Whether a copy has just arrived of which this node is no longer a holder. The other holders may have scanned their
+   * ids before it reached them, and they leave it to this node (`forwardToNewcomers`).
+   */
+  #mustForward(id: ContactId, holders: readonly EncodedContact[]): boolean {
+    if (holders.includes(this.#deps.self.contact)) return false;
+    return this.#holdings
+      .replicasOf(id)
+      .some(({ seenAt }) => seenAt !== undefined && this.#now - seenAt < times.settlingMs);
   }
 
   /** The nodes that should hold the id, now that the newcomers have joined. */

@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
-import { unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
+import { asConfirmed, unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
 import { Holdings } from '../../../src/dht/holder/holdings.js';
 import { ShareSender } from '../../../src/dht/holder/share-sender.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
-import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
+import { contactAtDistance, encodedNodeOf, encodedOf } from '../../support/contacts.js';
 
 const cart = encodedOf('cart');
-const newcomer = encodedNodeOf('newcomer');
+const newcomer = contactAtDistance(cart.key, 1);
 
 /** A holder of the cart. Its first request to the newcomer fails after a second, and later ones take two. */
-function holderBesideNewcomer() {
+function holderBesideNewcomer(otherHolders: readonly unknown[] = []) {
   const runtime = new VirtualRuntime();
   const sent = { requests: 0 };
   const request = async () => {
@@ -20,15 +20,21 @@ function holderBesideNewcomer() {
     if (isFirst) throw new DisgoverError('TIMEOUT', 'no response');
     return {};
   };
-  const held = { size: 1, ids: () => [cart.id], copiesOf: () => [unconfirmedCopy(cart, 3_600_000)] };
+  const copy = asConfirmed(unconfirmedCopy(cart, 3_600_000), runtime.now());
+  const held = { size: 1, ids: () => [cart.id], copiesOf: () => [copy] };
   const deps = {
     options: { runtime, replicas: 3 },
     alarms: new Alarms(runtime),
     self: { contact: encodedNodeOf('holder'), transportNames: new Set(['memory']) },
-    routing: { closest: () => [], verify: () => {} },
+    routing: { closest: () => otherHolders, verify: () => {} },
     contacts: { held, registrations: { size: 0, ids: () => [], has: () => false } },
   } as never;
-  const receiver = { size: 0, ids: () => [], unconfirmedCopiesOf: () => [] } as never;
+  const receiver = {
+    size: 0,
+    ids: () => [],
+    unconfirmedCopiesOf: () => [],
+    copiesStillAwaited: () => [],
+  } as never;
   const sender = new ShareSender(deps, new Holdings(deps, receiver));
   const session = { peer: newcomer, isProved: true, pending: { request } } as never;
   /** The newcomer asks for its replicas. The result says whether more are coming. */
@@ -57,4 +63,20 @@ describe('a transfer of replicas to a newcomer that fails', () => {
     expect(sender.newcomers).to.deep.equal([newcomer]);
     expect([poll(2), sent.requests]).to.deep.equal([false, 2]);
   });
+});
+
+describe('a holder that a newcomer displaces', () => {
+  for (const [title, ageMs, requests] of [
+    ['leaves an old copy to the other holders', 60_000, 0],
+    ['sends a new copy, which the others may have got only after their transfers', 10, 1],
+  ] as const)
+    it(title, async () => {
+      const { runtime, sent, poll } = holderBesideNewcomer(
+        [2, 3].map((at) => contactAtDistance(cart.key, at)),
+      );
+      await runtime.advance(ageMs);
+      poll(1);
+      await runtime.advance(100);
+      expect(sent.requests).to.equal(requests);
+    });
 });
