@@ -5,9 +5,9 @@
 // still verifying our address does not count, because it drops the contact if the verification fails. A
 // holder with a full store does count, but the claim fails if most holders are full.
 //
-// A slow announce needs more evidence. If holders are late, this node may be cut off, so it must reach a
-// majority of the closest nodes. If the reservations may have expired, another claimant may have them by now,
-// so the holders must vote again.
+// Some announces need more evidence. If a holder is late or fails, this node may have been cut off since the ballot, so it
+// must reach a majority of the closest nodes again. If the reservations may have expired, another claimant may have them by
+// now, so the holders must vote again.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError, type FaultCode } from '../../base/errors.js';
@@ -80,7 +80,8 @@ export class Acquisition {
     { id, key }: EncodedContact,
     lost: AbortSignal,
   ): Promise<boolean> {
-    const { quorum, registrar, alarms } = this.#deps;
+    const { quorum, registrar, alarms, options } = this.#deps;
+    const announcedAt = options.runtime.now();
     const finishedInTime = await this.#awaitAnnounce(announce);
     if (quorum.isAlone) return true;
     for (const pauseMs of RETRY_PAUSES_MS) {
@@ -92,10 +93,10 @@ export class Acquisition {
     // kept out.
     if (this.#receipts.size === 0 || this.#areMostHoldersVerifyingUs) return false;
     if (this.win !== undefined && this.mayHaveLostReservations) return this.win.voteAgain();
-    // Recent votes prove that we are not cut off from the group. Without them, ping for a majority.
-    const haveOthersJustVoted = finishedInTime && this.win?.holders !== undefined;
-    if (haveOthersJustVoted) return true;
-    return quorum.reachesMajority(key, [], []);
+    // Finishing in time proves nothing by itself: behind a proxy, requests across a partition fail at once.
+    const holders = this.win?.holders?.slice(0, options.replicas);
+    if (finishedInTime && holders?.every((holder) => this.#receipts.has(holder.id))) return true;
+    return quorum.reachesMajority(key, [], [], announcedAt);
   }
 
   #shouldRepeatAnnounce(lost: AbortSignal): boolean {

@@ -12,7 +12,8 @@
 //
 // Invariant: a holder is ignored only if it was unresponsive *while* a majority responded. This matters just
 // after a partition heals, when the minority side reaches a majority again but its records of the holders are
-// stale.
+// stale. It also matters just after a partition begins: behind a proxy, requests fail at once, while the responses from
+// before the partition are still recent.
 
 import { DisgoverError } from '../../base/errors.js';
 import { closestOf } from '../../base/id/closest-list.js';
@@ -49,6 +50,9 @@ interface Tally {
   total: number;
   pendingPings: number;
 }
+
+/** Whether a majority responds. Requests that were sent before `notBefore` do not count. */
+type CheckMajority = (notBefore?: number) => Promise<boolean>;
 
 /** A check that a holder is still unresponsive. Concurrent calls share it. */
 interface SilenceCheck {
@@ -98,14 +102,17 @@ export class Quorum {
    * Never rejects.
    * @param lookupNodes The nodes that the caller's lookup learned of.
    * @param silentHolders The holders that did not answer the caller.
+   * @param since Requests that were sent before this time do not count, however recent they are.
    */
   async reachesMajority(
     key: Key,
     lookupNodes: readonly EncodedContact[],
     silentHolders: readonly EncodedContact[],
+    since?: number,
   ): Promise<boolean> {
-    const checkMajority = () => this.#pingForMajority(key, lookupNodes, silentHolders);
-    if (!(await checkMajority())) return false;
+    const checkMajority: CheckMajority = (notBefore) =>
+      this.#pingForMajority(key, lookupNodes, silentHolders, notBefore);
+    if (!(await checkMajority(since))) return false;
     const areStillSilent = await Promise.all(
       silentHolders.map((holder) => this.#confirmSilence(holder, checkMajority)),
     );
@@ -128,7 +135,7 @@ export class Quorum {
   }
 
   /** Resolves to true if the holder ignores a PING, and a majority of nodes responds afterwards. */
-  async #confirmSilence(holder: EncodedContact, checkMajority: () => Promise<boolean>): Promise<boolean> {
+  async #confirmSilence(holder: EncodedContact, checkMajority: CheckMajority): Promise<boolean> {
     const check = this.#reuseOrStartSilenceCheck(holder, checkMajority);
     if (await check.hadMajority) return !this.#hasRespondedSince(holder, check.startedAt);
     // Without a majority, this node may be the one that is cut off, so the check must not be reused.
@@ -137,12 +144,15 @@ export class Quorum {
   }
 
   /** Pings the holder, then checks for a majority. Reuses a recent check if the holder has not responded since. */
-  #reuseOrStartSilenceCheck(holder: EncodedContact, checkMajority: () => Promise<boolean>): SilenceCheck {
+  #reuseOrStartSilenceCheck(holder: EncodedContact, checkMajority: CheckMajority): SilenceCheck {
     const now = this.#deps.options.runtime.now();
     const lastCheck = this.#silenceChecks.get(holder.id);
     const isRecent = lastCheck !== undefined && now - lastCheck.startedAt < times.silentNodeMs;
     if (isRecent && !this.#hasRespondedSince(holder, lastCheck.startedAt)) return lastCheck;
-    const check = { startedAt: now, hadMajority: this.#pingOverNewConnection(holder).then(checkMajority) };
+    const check = {
+      startedAt: now,
+      hadMajority: this.#pingOverNewConnection(holder).then(() => checkMajority(now)),
+    };
     this.#silenceChecks.set(holder.id, check);
     return check;
   }
@@ -170,10 +180,11 @@ export class Quorum {
     key: Key,
     lookupNodes: readonly EncodedContact[],
     silentHolders: readonly EncodedContact[],
+    notBefore = Number.NEGATIVE_INFINITY,
   ): Promise<boolean> {
     const { options, self } = this.#deps;
     const voters = this.#votersFor(key, lookupNodes);
-    const since = options.runtime.now() - RECENT_RESPONSE_MS;
+    const since = Math.max(options.runtime.now() - RECENT_RESPONSE_MS, notBefore);
     const isReached = (node: EncodedContact) => node === self.contact || this.#hasRespondedSince(node, since);
     // The silent holders count towards the total, but are not pinged here: `#confirmSilence` pings them.
     const nodesToPing = voters.filter(
@@ -216,8 +227,16 @@ export class Quorum {
         timeout.cancel();
         resolve(hasMajority(tally));
       };
-      for (const node of nodes) void this.ping(node).then(() => onPingEnded(node));
+      for (const node of nodes) void this.#pingAfresh(node, isReached).then(() => onPingEnded(node));
     });
+  }
+
+  /** A PING that is already under way may be too old to count. If the node responds to it, another one follows. */
+  async #pingAfresh(node: EncodedContact, isReached: (node: EncodedContact) => boolean): Promise<void> {
+    const { liveness } = this.#deps;
+    const before = liveness.reachedAt(node);
+    await this.ping(node);
+    if (!isReached(node) && liveness.reachedAt(node) > before) await this.ping(node);
   }
 
   /**

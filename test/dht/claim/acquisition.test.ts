@@ -4,6 +4,7 @@ import { Acquisition, type Win } from '../../../src/dht/claim/acquisition.js';
 import type { Receipt } from '../../../src/dht/registrar/publish/acks.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { hostedAt } from '../../support/asked-hosts.js';
+import { encodedNodeOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
 
 interface Story {
@@ -37,7 +38,7 @@ function isOwner({
   const win: Win = {
     type: 'win',
     dead: { stamp: 0 },
-    holders: [contact, contact, contact],
+    holders: [0, 1, 2].map((i) => encodedNodeOf(`holder-${i}`)),
     ballotStartedAt: runtime.now(),
     voteAgain: async () => isGrantedAgain,
   };
@@ -52,6 +53,7 @@ describe('a claim that has won its ballot', () => {
   const cases: [when: string, story: Story, expected: boolean][] = [
     ['all holders store its contact', { first: all }, true],
     ['no holder answers', { first: [], reachesMajority: true }, false],
+    ['one holder fails at once on the smaller side', { first: ['stored', 'stored'] }, false],
     ['one holder defers it', { first: ['stored', 'stored', 'deferred'] }, true],
     ['most holders keep deferring it', { first: one, reachesMajority: true }, false],
     ['they store it when it is repeated', { first: one, repeated: all }, true],
