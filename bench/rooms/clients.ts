@@ -22,8 +22,8 @@ const GIVE_UP_MS = 40_000;
 
 export class Clients {
   readonly posts: Post[] = [];
-  /** For each closed socket, the time until its successor was open. */
-  readonly gapsMs: number[] = [];
+  /** For each closed socket, when its successor was open. */
+  readonly reconnects: { readonly room: string; readonly closedAt: number; readonly openedAt: number }[] = [];
   readonly #url: string;
   readonly #open = new Set<Promise<unknown>>();
   readonly #sockets = new Set<WebSocket>();
@@ -79,7 +79,8 @@ export class Clients {
     let downSince = closedAt;
     this.#sockets.add(socket);
     socket.once('open', () => {
-      if (downSince !== undefined) this.gapsMs.push(machineTime() - downSince);
+      if (downSince !== undefined)
+        this.reconnects.push({ room, closedAt: downSince, openedAt: machineTime() });
       downSince = undefined;
     });
     socket.once('close', () => {

@@ -1,10 +1,12 @@
 // The flags of `rooms`.
 
-import { choices, file, type Given, integer, seed, text } from '../lib/parameters.js';
+import { choice, choices, file, type Given, integer, seed, text } from '../lib/parameters.js';
 
 const PARTS = [
   'deploy',
   'faults',
+  'restart',
+  'rollback',
   'forwarding',
   'standbys',
   'overload',
@@ -16,13 +18,14 @@ const PARTS = [
 
 export const flags = {
   parts: choices(PARTS, 'what is measured', ['deploy', 'faults', 'forwarding', 'standbys']),
-  rooms: integer(1, 100_000, 'deploy, faults, overload: rooms', 2_000),
-  sockets: integer(0, 5_000, 'deploy, faults: WebSockets', 200),
-  rate: integer(1, 5_000, 'deploy, faults, overload: POSTs a second', 200),
+  rooms: integer(1, 100_000, 'behind nginx, and in overload: rooms', 2_000),
+  sockets: integer(0, 5_000, 'behind nginx: WebSockets', 200),
+  rate: integer(1, 5_000, 'behind nginx, and in overload: POSTs a second', 200),
   kills: integer(0, 20, 'faults: hosts that are killed', 10),
   overloads: choices(['pause', 'kills'], 'overload: its causes', ['pause', 'kills']),
+  baseline: choice(['redis', 'released', 'none'], 'overload: what else runs the same job', 'redis'),
   conversations: integer(1, 1_000_000, 'differential: conversations', 20_000),
-  released: text('a built clone of release 0.5.0: upgrade begins with it, and differential tests it'),
+  released: text('a built clone of an earlier release, for upgrade, rollback, overload and differential'),
   seed: seed(1),
   json: file('where the results are written'),
 };

@@ -9,11 +9,24 @@ import { forwarding } from './forwarding.js';
 import { frames } from './frames.js';
 import { frameworks } from './frameworks.js';
 import { overload } from './overload.js';
+import { restart, rollback } from './recovery.js';
 import { standbys } from './standbys.js';
 import { deploy, faults } from './stories.js';
 import { upgrade } from './upgrade.js';
 
-const parts = { deploy, faults, forwarding, standbys, overload, upgrade, differential, frameworks, frames };
+const parts = {
+  deploy,
+  faults,
+  restart,
+  rollback,
+  forwarding,
+  standbys,
+  overload,
+  upgrade,
+  differential,
+  frameworks,
+  frames,
+};
 
 export { flags } from './flags.js';
 

@@ -1,5 +1,5 @@
 // Hosts on a processor quota are overloaded by a pause or by kills, under traffic that does not slow down for them. The
-// same job on Redis gets the same quota.
+// same job on Redis, or on an earlier release, gets the same quota.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,7 +11,7 @@ import { inFlight } from '../actors/nodes.js';
 import type { Figure } from '../lib/figures.js';
 import { chooser } from '../lib/random.js';
 import type { Parameters } from './flags.js';
-import { type RoomProcess, withProcesses } from './processes.js';
+import { pauseAll, type RoomProcess, releasedFolder, root, withProcesses } from './processes.js';
 
 const HOSTS = 5;
 const WARM_UP_MS = 35_000;
@@ -33,11 +33,7 @@ const causes = {
   pause: {
     load: 0.8,
     title: 'a pause of 6 s at 80 % load',
-    async play(hosts: Host[]) {
-      for (const { process: child } of hosts) process.kill(child.pid, 'SIGSTOP');
-      await sleep(6_000);
-      for (const { process: child } of hosts) process.kill(child.pid, 'SIGCONT');
-    },
+    play: pauseAll,
   },
   kills: {
     load: 0.6,
@@ -107,12 +103,18 @@ class Traffic {
 }
 
 /** Without `givenShare`, the quota is such that the traffic takes the cause's `load` of it. */
-function measure(parameters: Parameters, cause: Cause, startHost: StartHost, givenShare?: number) {
-  return withProcesses(2 * HOSTS, async (processes) => {
+function measure(
+  parameters: Parameters,
+  cause: Cause,
+  startHost: StartHost,
+  givenShare?: number,
+  folder = root,
+) {
+  return withProcesses(Array(2 * HOSTS).fill({ folder }), async (processes) => {
     const [spare, hosts] = [[...processes], [] as Host[]];
     const traffic = new Traffic(hosts);
-    const usedMs = async () =>
-      (await Promise.all(hosts.map((host) => host.process.call('usedMs')))).reduce((sum, ms) => sum + ms);
+    const total = async (call: 'usedMs' | 'lostRooms') =>
+      (await Promise.all(hosts.map((host) => host.process.call(call)))).reduce((sum, one) => sum + one);
     let share: number | undefined;
     const addHost = async () => {
       const host = await startHost(spare.shift() as RoomProcess, hosts);
@@ -125,15 +127,21 @@ function measure(parameters: Parameters, cause: Cause, startHost: StartHost, giv
       await inFlight(50, parameters.rooms, () => traffic.post(room++));
       void traffic.run(parameters);
       await sleep(WARM_UP_MS);
-      const before = await usedMs();
+      const before = await total('usedMs');
       await sleep(2 * WINDOW_MS);
-      const usedShare = ((await usedMs()) - before) / (2 * WINDOW_MS * HOSTS);
+      const usedShare = ((await total('usedMs')) - before) / (2 * WINDOW_MS * HOSTS);
       share = givenShare ?? usedShare / cause.load;
       await Promise.all(hosts.map((host) => host.process.call('limit', share)));
       await sleep(WINDOW_MS);
       await cause.play(hosts, addHost);
       const recoveryMs = await traffic.recoveryMs(parameters);
-      return { share, load: usedShare / share, recoveryMs, failures: new Map(traffic.failures) };
+      return {
+        share,
+        load: usedShare / share,
+        recoveryMs,
+        failures: new Map(traffic.failures),
+        lostRooms: await total('lostRooms'),
+      };
     } finally {
       traffic.stop();
     }
@@ -159,30 +167,64 @@ async function measureOnRedis(parameters: Parameters, cause: Cause, share: numbe
 const sumOf = (failures: ReadonlyMap<string, number>) =>
   [...failures.values()].reduce((sum, count) => sum + count, 0);
 
+type Measured = Awaited<ReturnType<typeof measure>>;
+
+/** A pause must cost no room and no request. Kills must cost no more than with the earlier release, if that has run. */
+function figuresOf(
+  cause: Cause,
+  { share, recoveryMs, failures, lostRooms }: Measured,
+  released?: Measured,
+): Figure[] {
+  const isPause = cause === causes.pause;
+  const [failed, refused] = [sumOf(failures), failures.get('503') ?? 0];
+  const longestMs = isPause ? 10_000 : (released?.recoveryMs ?? 90_000);
+  return [
+    { name: `${cause.title}: quota`, value: share, unit: 'cores' },
+    { name: '  full service after', value: recoveryMs / 1_000, unit: 's', most: longestMs / 1_000 },
+    {
+      name: '  rooms that the remaining hosts have lost',
+      value: lostRooms,
+      unit: '',
+      ...(isPause && { most: 0 }),
+    },
+    {
+      name: '  POSTs that failed',
+      value: failed,
+      unit: '',
+      ...(released && { most: sumOf(released.failures) }),
+    },
+    ...Array.from(failures, ([status, value]) => ({
+      name: `    with ${status}`,
+      value,
+      unit: '',
+      ...(isPause && status === '503' && { most: 0 }),
+    })),
+    // A few requests were under way at the fault, and cannot get a 503.
+    ...(failed >= 100 ? [{ name: '  share of 503', value: refused / failed, unit: '', least: 0.9 }] : []),
+  ];
+}
+
+function figuresOfBaseline(title: string, baseline: Measured | undefined): Figure[] {
+  if (baseline === undefined) return [];
+  return [
+    { name: `  ${title}: load`, value: baseline.load, unit: '' },
+    { name: `  ${title}: full service after`, value: baseline.recoveryMs / 1_000, unit: 's' },
+    { name: `  ${title}: POSTs that failed`, value: sumOf(baseline.failures), unit: '' },
+  ];
+}
+
 export async function overload(parameters: Parameters): Promise<Figure[]> {
+  const { baseline } = parameters;
+  const old = baseline === 'released' ? releasedFolder('this baseline', parameters.released) : undefined;
   const figures: Figure[] = [];
   for (const cause of parameters.overloads.map((name) => causes[name])) {
     const ours = await measure(parameters, cause, startWithDisgover);
-    const redis = await measureOnRedis(parameters, cause, ours.share);
-    const failed = sumOf(ours.failures);
+    const redis = baseline === 'redis' ? await measureOnRedis(parameters, cause, ours.share) : undefined;
+    const released = old ? await measure(parameters, cause, startWithDisgover, ours.share, old) : undefined;
     figures.push(
-      { name: `${cause.title}: quota`, value: ours.share, unit: 'cores' },
-      { name: '  full service after', value: ours.recoveryMs / 1_000, unit: 's', most: 90 },
-      ...Array.from(ours.failures, ([status, value]) => ({
-        name: `  POSTs that failed with ${status}`,
-        value,
-        unit: '',
-      })),
-      // A few requests were under way at the fault, and cannot get a 503.
-      {
-        name: '  share of 503',
-        value: (ours.failures.get('503') ?? 0) / failed,
-        unit: '',
-        ...(failed >= 100 && { least: 0.9 }),
-      },
-      { name: '  on Redis: load', value: redis.load, unit: '' },
-      { name: '  on Redis: full service after', value: redis.recoveryMs / 1_000, unit: 's' },
-      { name: '  on Redis: POSTs that failed', value: sumOf(redis.failures), unit: '' },
+      ...figuresOf(cause, ours, released),
+      ...figuresOfBaseline('on Redis', redis),
+      ...figuresOfBaseline('the release', released),
     );
   }
   return figures;

@@ -1,9 +1,12 @@
 // The bench's end of processes that run `program.ts`.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { bundled } from '../../test/support/bundled.js';
 import { Child } from '../lib/child.js';
 import type { Side } from '../lib/firewall.js';
+import { packagesOf } from '../lib/released.js';
+import { UsageError } from '../lib/usage-error.js';
 import type { Calls } from './program.js';
 
 const CALL_MS = 300_000;
@@ -16,6 +19,19 @@ export class RoomProcess extends Child {
   call<Name extends keyof Calls>(call: Name, given?: Parameters<Calls[Name]>[0]) {
     return this.ask<Awaited<ReturnType<Calls[Name]>>>({ call, given }, CALL_MS);
   }
+}
+
+/** The folder of the earlier release's package. */
+export function releasedFolder(part: string, released: string | undefined): string {
+  if (released === undefined) throw new UsageError(`${part} needs --released`);
+  return packagesOf(released, '').old;
+}
+
+/** Stops the hosts for a second longer than their lease. */
+export async function pauseAll(hosts: readonly { readonly process: RoomProcess }[]): Promise<void> {
+  for (const { process } of hosts) process.signal('SIGSTOP');
+  await sleep(6_000);
+  for (const { process } of hosts) process.signal('SIGCONT');
 }
 
 /** Loads all processes first, since each would need seconds beside busy nodes. */

@@ -19,26 +19,37 @@ type Package = typeof import('../../src/index.js') &
   typeof import('../../src/actors/index.js') &
   typeof import('../../transports/tcp/index.js');
 
+interface Ports {
+  readonly node: number;
+  readonly http: number;
+}
+
 const [folder, host] = process.argv.slice(2) as [string, string];
 const loading = exportsOf<Package>(folder, ['', '/actors', '/transports/tcp']);
 const server = createServer();
+let ports: Ports = { node: 0, http: 0 };
+let lostRooms = 0;
 let node: Disgover;
 let rooms: Actors<unknown> | undefined;
 
 const nameOf = ({ url = '' }: IncomingMessage) => url.slice(1);
 
 async function listen(): Promise<string> {
-  await once(server.listen(0, host), 'listening');
+  await once(server.listen(ports.http, host), 'listening');
   return `http://${host}:${(server.address() as AddressInfo).port}`;
 }
 
 const calls = {
   load: async (_: undefined) => void (await loading),
 
+  usePorts(given: Ports) {
+    ports = given;
+  },
+
   async join({ seeds, replicas = 3 }: { seeds: readonly Contact[]; replicas?: number }) {
     const { Disgover, tcp } = await loading;
     node = await Disgover.start({
-      transport: tcp({ host }),
+      transport: tcp({ host, port: ports.node }),
       replicas,
       ...(seeds.length > 0 ? { seeds } : { expect: 1 }),
     });
@@ -58,6 +69,9 @@ const calls = {
       deactivate: (_room, { name, reason }) => write({ type: reason === 'lost' ? 'lost' : 'stopped', name }),
     });
     rooms.on('failed', () => {});
+    rooms.on('deactivated', ({ reason }) => {
+      if (reason === 'lost') lostRooms++;
+    });
     const sockets = new WebSocketServer({ noServer: true });
     const onRequest = async (request: IncomingMessage, response: ServerResponse) => {
       const body = await text(request).catch(() => undefined);
@@ -83,6 +97,7 @@ const calls = {
     return url;
   },
 
+  lostRooms: (_: undefined) => lostRooms,
   usedMs: (_: undefined) => usedMs(),
   limit: limitProcessor,
 

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Contact } from '../../src/index.js';
+import type { Contact, TransportInfo } from '../../src/index.js';
 import { inFlight } from '../actors/nodes.js';
 import type { Figure } from '../lib/figures.js';
 import { machineTime } from '../lib/machine-time.js';
@@ -89,6 +89,15 @@ export class Site {
     host.process.end();
     host.killedAt = machineTime();
     this.#serve(this.serving.filter((other) => other !== host));
+  }
+
+  /** Kills the host, and starts another process at its ports after `downMs`. */
+  async restart(host: Host, downMs: number): Promise<void> {
+    const { port } = host.contact.transport as TransportInfo;
+    await this.#spare[0]?.call('usePorts', { node: Number(port), http: Number(new URL(host.url).port) });
+    this.kill(host);
+    await sleep(downMs);
+    await this.add(1);
   }
 
   get journals(): Journal[] {

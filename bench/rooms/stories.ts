@@ -22,7 +22,7 @@ const secondsOf = (times: readonly number[]) => times.reduce((most, ms) => Math.
 export function deploy(parameters: Parameters): Promise<Figure[]> {
   return withProcesses(FIRST_HOSTS + MOST_HOSTS, async (processes) => {
     const site = new Site(processes);
-    const [{ posts, gapsMs }, figures] = await site.play(parameters, async () => {
+    const [{ posts, reconnects }, figures] = await site.play(parameters, async () => {
       for (let i = 0; i < FIRST_HOSTS; i++) {
         await site.add(1);
         await sleep(PAUSE_MS);
@@ -36,6 +36,7 @@ export function deploy(parameters: Parameters): Promise<Figure[]> {
         await sleep(PAUSE_MS);
       }
     });
+    const gapsMs = reconnects.map(({ closedAt, openedAt }) => openedAt - closedAt);
     return [
       ...figures,
       {
@@ -126,7 +127,7 @@ function longestWaitMs({ victim, rooms, from, until }: Outage, posts: readonly P
   return served.length === 0 ? Infinity : Math.max(...served.map(({ sentAt, endedAt }) => endedAt - sentAt));
 }
 
-function failuresOf(posts: readonly Post[]): Figure[] {
+export function failuresOf(posts: readonly Post[]): Figure[] {
   const counts = new Map<string, number>();
   for (const { answer } of posts) if (answer !== 'ok') counts.set(answer, (counts.get(answer) ?? 0) + 1);
   return Array.from(counts, ([answer, value]) => ({

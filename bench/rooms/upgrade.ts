@@ -8,11 +8,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figure } from '../lib/figures.js';
 import { chooser } from '../lib/random.js';
-import { packagesOf } from '../lib/released.js';
-import { UsageError } from '../lib/usage-error.js';
 import { judge } from '../owners/journal.js';
 import type { Parameters } from './flags.js';
-import { type RoomProcess, root, withProcesses } from './processes.js';
+import { type RoomProcess, releasedFolder, root, withProcesses } from './processes.js';
 import { type Host, journalOf } from './site.js';
 
 const HOSTS = 3;
@@ -43,8 +41,7 @@ async function post(url: string, number: number, { bytes, parts, pauseMs }: (typ
 }
 
 export function upgrade({ released, seed }: Parameters): Promise<Figure[]> {
-  if (released === undefined) throw new UsageError('upgrade needs --released');
-  const { old } = packagesOf(released, '');
+  const old = releasedFolder('upgrade', released);
   const places = [old, root, old].flatMap((folder) => Array(HOSTS).fill({ folder }));
   return withProcesses(places, async (processes) => {
     const folder = mkdtempSync(join(tmpdir(), 'disgover-rooms-'));
