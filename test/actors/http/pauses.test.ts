@@ -30,10 +30,10 @@ describe('the messages of an open socket, after a pause that has outlasted the l
   async function openSocket() {
     const runtime = new JumpingRuntime();
     const options = { node: { runtime }, leaseMs: LEASE_MS, idleMs: Infinity };
-    const [owner, other] = [await hosts.start(options), await hosts.start(options)];
-    await until(() => [...owner.node.routing.contacts()].length > 0);
-    // The join must not fall into the time about which the owner asks.
-    runtime.jumpMs += LEASE_MS;
+    const [other, owner] = [await hosts.start(options), await hosts.start(options)];
+    await until(() => other.node.state === 'joined');
+    // The join must not fall into the time about which the owner asks. A first node may join again later, so the owner is second.
+    runtime.jumpMs += LEASE_MS / 4;
     const [[, atActor], client] = await Promise.all([once(owner.server, 'upgrade'), join(owner)]);
     /** For each chunk that the actor reads, whether its lease was suspended. */
     const reads: boolean[] = [];
@@ -53,7 +53,7 @@ describe('the messages of an open socket, after a pause that has outlasted the l
     socket.close(1_000);
     pause();
     expect(await closed).to.equal(1_000);
-    expect(echoes).to.deep.equal(messages.map((message) => `${message} at 0`));
+    expect(echoes).to.deep.equal(messages.map((message) => `${message} at 1`));
     expect(reads).not.to.include(true);
   });
 
