@@ -2,7 +2,7 @@
 //
 // The watch only says when to retry, so waiting does not affect which node may win. There is no queue of
 // waiters: they race, and the losers watch the new owner. A node that has just released the id would win each such race,
-// so it lets the waiters go first, if there are any.
+// so it lets the waiters go first, if there are any. So does a node whose lease has expired.
 
 import type { ClaimOptions } from '../../base/call-options.js';
 import { DisgoverError } from '../../base/errors.js';
