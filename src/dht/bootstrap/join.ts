@@ -426,7 +426,7 @@ export class Join {
     if (!isRepeatedFault) this.#deps.onSeedFailed(seed.target, fault);
   }
 
-  /** Records who is at the seed's address. A rejection ends when the seed exits, or has been silent for long. */
+  /** Records whether the seed is this node, or rejects it. A rejection ends when the seed exits, or has been silent for long. */
   #recordEvidence(seed: KnownSeed, error: DisgoverError): void {
     // An unexpected id shows that some node of our group runs there, perhaps with our own key.
     const evidence = error.fault === 'ID_MISMATCH' ? 'rejects' : evidenceOf(error);

@@ -51,7 +51,7 @@ export interface SessionExtensions {
   metTwin?(session: Session): void;
 }
 
-/** Who has refused, if it was not the node itself. */
+/** The source of a refusal that did not come from this node itself. */
 export type RefusedBy = 'peer' | 'extension';
 
 /** What a session needs from its node. It is a plain object: the pool copies it. */
