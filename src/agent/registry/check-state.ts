@@ -27,6 +27,7 @@ export interface CheckState {
 
 export type { Report };
 
+/** Stored records have this value and nothing else to mark the state, so it must not be reworded. */
 export const NOT_PROBED = 'not probed yet';
 const INTERVAL_SECONDS = 10;
 const OUTPUT_LENGTH = 4_096;

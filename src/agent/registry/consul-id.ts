@@ -18,5 +18,8 @@ export function defaultCheckId(serviceId: string, index = 0, count = 1): string 
   return count === 1 ? `service:${serviceId}` : `service:${serviceId}:${index + 1}`;
 }
 
-/** A service without a check shows a reported failure as a maintenance with this reason. */
+/**
+ * A service without a check shows a reported failure as a maintenance with this reason. Earlier releases have stored and
+ * sent this value as the only mark of that state, so it must not be reworded.
+ */
 export const REPORTED_FAILURE = 'the service has reported a failure';
