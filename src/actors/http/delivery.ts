@@ -88,10 +88,8 @@ export class Delivery {
 
   /** The first attempt may be a guess, since a host refuses a request for an actor that it does not have. */
   #guess(name: string, attempts: number): Contact | undefined {
-    const remembered = this.#deps.locator.owners.get(name);
-    return attempts === 0 && remembered !== undefined && this.#isAtFreshHost(remembered)
-      ? remembered
-      : undefined;
+    const owner = attempts === 0 ? this.#deps.locator.likelyOwnerOf(name) : undefined;
+    return owner !== undefined && this.#isAtFreshHost(owner) ? owner : undefined;
   }
 
   async #locate({ name, mayStart, signal }: Errand<unknown>, since: number, attempts: number) {

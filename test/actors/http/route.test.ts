@@ -149,9 +149,8 @@ describe('actors over HTTP', () => {
       const other = await hosts.start();
       await other.rooms.locate('b');
       const stale = await other.node.find({ name: 'room/b' });
-      const hints = [stale, stale];
-      front.view.knownContact = () => hints.pop();
       const triedAtOther: unknown[] = [];
+      front.view.knownContact = () => (triedAtOther.includes('/a') ? undefined : stale);
       other.server.on('request', ({ url }) => triedAtOther.push(url));
       stopClock(front);
       await post(front, '/b');
