@@ -14,6 +14,8 @@ const REJOIN_MS = 30_000;
 const STARTING_MS = 10_000;
 /** Longer than the deadline of a call, and than any `idleMs`. */
 const REST_MS = 25_000;
+/** The largest group whose hosts keep their actors after a pause. */
+const K = 20;
 
 const addressesOf = (hosts: readonly Host[]) => hosts.map(({ address }) => address);
 const startSome = (scene: Scene, count: number) =>
@@ -56,11 +58,15 @@ async function pause(scene: Scene, choose: Choose, hosts: readonly Host[]): Prom
   const [forMs, spreadMs] = [choose([4_000, 5_000, 6_000, 6_000, 12_000]), choose([0, 200, 2_000])];
   scene.note(`the pause lasts ${forMs} to ${forMs + spreadMs} ms`);
   scene.troubledUntil = runtime.now() + forMs + spreadMs + 2 * LEASE_MS;
+  // A host that has left may still count as a silent node, which is a doubt.
+  const isWholeGroup = hosts.length === scene.hosts.length && hosts.length <= K;
+  scene.keepsActors = isWholeGroup && forMs > LEASE_MS;
   for (const host of hosts) {
     host.state = 'paused';
     runtime.setTimer(forMs + spreadMs * runtime.random(), host.process.pause());
   }
   await runtime.sleep(scene.troubledUntil - runtime.now());
+  scene.keepsActors = false;
   for (const host of hosts) host.state = 'serves';
 }
 

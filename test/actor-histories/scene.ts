@@ -53,6 +53,8 @@ export class Scene {
   readonly counts = { checks: 0, exact: 0 };
   /** Calls that begin before this time may fail, and actors may be lost. */
   troubledUntil = 0;
+  /** Set during a pause that may cost only the actors that call `stillOwns` too early. */
+  keepsActors = false;
   readonly #history: History;
   readonly #print: Print | undefined;
   readonly #choose: Choose;
@@ -213,6 +215,8 @@ export class Scene {
       'a name is free before its actor has stopped',
       `${name} at ${host.address}: ${signal.reason}`,
     );
+    const isKept = this.keepsActors && name !== JOB && !activation.isDisowned;
+    this.check(!isKept, 'a pause of all hosts ends an actor', `${name} at ${host.address}`);
     this.running.delete(name);
     this.#trueCounts.set(name, this.#stored.get(name) ?? 0);
   }
