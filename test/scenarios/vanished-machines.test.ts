@@ -80,3 +80,22 @@ describe('the last host with expect: 1, after all other machines have vanished',
         { count, replicas, expect: 1 },
       ));
 });
+
+describe('after most machines have vanished', () => {
+  for (const [earlierMs, laterMs] of [
+    [undefined, 5_000],
+    [120_000, 5_000],
+    [60_000, 60_000],
+  ] as const)
+    it(`a new lease of ${laterMs} ms is renewed beside an earlier one of ${earlierMs} ms`, () =>
+      amongOwners(
+        async (nodes) => {
+          const earlier = await nodes.claim('node-0', earlierMs && { leaseMs: earlierMs });
+          for (const host of nodes.range(2, 5)) vanish(nodes, host);
+          const later = await nodes.get('node-0').claim({ name: 'later' }, { leaseMs: laterMs, wait: true });
+          await nodes.runtime.sleep(200_000);
+          expect([earlier.stillOwns(), later.stillOwns()]).to.deep.equal([earlierMs === undefined, true]);
+        },
+        { count: 5, replicas: 20 },
+      ));
+});

@@ -1,6 +1,6 @@
 // Makes an owner give up its claims when it is cut off from the group.
 //
-// The owner regularly pings its k (by default 20) closest nodes, called witnesses. One round renews all its
+// The owner regularly pings its k (by default 20) closest nodes (`witnesses.ts`). One round renews all its
 // claims, and responses to other requests count too. A claim ends when the owner has not reached half of the
 // witnesses for the claim's `leaseMs`, or for its `ttlMs` if it has no lease.
 //
@@ -15,36 +15,17 @@
 // Only the lease of actors gets a second chance, and only if it has expired because this process was paused. It is then
 // suspended while the host asks all nodes (`resumption.ts`).
 //
-// An unresponsive node remains a witness after the routing table drops it. Otherwise an owner that is cut off
-// would soon renew with just the few nodes on its side. A node that refuses connections remains a witness until
-// some other node responds, because a firewall may be refusing all our connections. Only an owner that may run
-// alone (`expect: 1`) drops such a node at once.
-//
-// With the option `quorum`, a renewal also needs that many nodes, whatever has become of the others (`group-size.ts`).
-//
 // The monotonic clock stands still while a machine sleeps. So a lease also ends if the wall clock jumps ahead by its length.
 // A large step of that clock then costs the claims too, which is safe.
-//
-// A client-only owner must also reach one of its relays, because claimants can probe it only through them. Joining
-// nodes cannot dial it, so it asks a relay for new nodes at each renewal. Otherwise its witnesses would be only
-// the older nodes, which may have become a minority.
 
-import { closestOf } from '../../base/id/closest-list.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { processOf } from '../../base/wire/addresses.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { NodeDeps } from '../deps.js';
-import type { Liveness } from '../liveness/liveness.js';
-import type { Quorum } from '../liveness/quorum.js';
 import { Resumption, type ResumptionDeps, resumableUntil } from './resumption.js';
+import { Witnesses, type WitnessesDeps } from './witnesses.js';
 
-export interface LeasesDeps extends ResumptionDeps, Pick<NodeDeps, 'routing'> {
-  readonly liveness: Liveness;
-  readonly quorum: Pick<Quorum, 'ping' | 'isAlone'>;
-  readonly registrar: { readonly relays: readonly EncodedContact[] };
-}
+export type LeasesDeps = ResumptionDeps & WitnessesDeps;
 
 export interface LeaseTerms {
   /** How long a claim lasts while this node is cut off. */
@@ -62,6 +43,7 @@ export interface LeasedClaims {
 
 /** All claims with the same terms. */
 interface LeaseGroup extends LeaseTerms {
+  witnesses: Witnesses;
   count: number;
   /** None of these claims was won before this time. */
   earliestWonAt: number;
@@ -85,14 +67,7 @@ const SHORT_GRACE_FRACTION = 0.1;
 const LAST_MOMENT_FRACTION = 0.99;
 /** The longest pause before a failed renewal is retried. */
 const MAX_RETRY_PAUSE_MS = 30_000;
-/** A renewal needs half of the closest nodes. With fewer than three, the owner alone would be enough. */
-const MIN_NODES = 3;
 const NEVER = Number.NEGATIVE_INFINITY;
-
-/** How many nodes are an owner's witnesses, including the owner. With `quorum`, that is the largest valid group. */
-export function witnessCountOf({ k, quorum = 0 }: Pick<LeasesDeps['options'], 'k' | 'quorum'>): number {
-  return Math.max(k, MIN_NODES, 2 * quorum - 1);
-}
 
 /** A map key that is the same for equal terms. It is a number, because each call of an actor needs it. */
 export function keyOfTerms({ leaseMs, isResumable }: LeaseTerms): number {
@@ -104,11 +79,6 @@ export class Leases {
   readonly #claims: LeasedClaims;
   // Has at most one entry for each owned id.
   readonly #groups = new LazyMap<number, LeaseGroup>();
-  /** The nodes whose responses renew our leases, most recently reached first. */
-  #witnesses: readonly EncodedContact[] = [];
-  /** When we sent the latest requests that half of the witnesses responded to. */
-  #renewedAt = NEVER;
-  #lastPingedAt = NEVER;
   /** The wall clock minus the monotonic one, at the last check. */
   #clockOffsetMs = 0;
   #alarm: Alarm | undefined;
@@ -131,12 +101,15 @@ export class Leases {
       this.renewOrExpire();
       return;
     }
-    // The witnesses are not kept up to date while we have no claims.
-    if (this.#groups.size === 0) {
-      this.#witnesses = [];
-      this.#nextCheckAt = Number.POSITIVE_INFINITY;
-    }
-    this.#groups.set(keyOfTerms(terms), { ...terms, count: 1, earliestWonAt: wonAt, graceUntil: NEVER });
+    if (this.#groups.size === 0) this.#nextCheckAt = Number.POSITIVE_INFINITY;
+    const witnesses = [...this.#groups.values()].at(-1)?.witnesses ?? new Witnesses(this.#deps);
+    this.#groups.set(keyOfTerms(terms), {
+      ...terms,
+      witnesses,
+      count: 1,
+      earliestWonAt: wonAt,
+      graceUntil: NEVER,
+    });
     this.renewOrExpire();
   }
 
@@ -164,19 +137,17 @@ export class Leases {
     this.#expireIfMachineSlept();
     if (this.#groups.size === 0) return;
     const now = this.#deps.options.runtime.now();
-    const formerWitnesses = this.#witnesses;
-    this.#chooseWitnesses();
-    this.#renewFromResponses();
+    this.#updateWitnesses();
     let nextCheckAt = Number.POSITIVE_INFINITY;
     for (const group of this.#groups.values()) {
       const { leaseMs, isResumable } = group;
       if (group.resumption !== undefined) this.#settleSuspension(group, group.resumption, now);
-      else if (isResumable) this.#suspendIfPaused(group, formerWitnesses, now);
+      else if (isResumable) this.#suspendIfPaused(group, now);
       if (group.resumption === undefined && this.#expiryOf(group) <= now) this.#endExpiredClaims(group, now);
       if (group.count === 0) continue;
       const expiresAt = group.resumption?.deadline ?? this.#expiryOf(group);
       this.#nextExpiryAt = Math.min(this.#nextExpiryAt, expiresAt);
-      const nextPingAt = this.#pingIfDue(group, leaseMs, now);
+      const nextPingAt = this.#pingIfDue(group, now);
       nextCheckAt = Math.min(nextCheckAt, expiresAt, nextPingAt);
       // A pause is measured from the timer that it delays, so frequent checks make that measure accurate.
       if (isResumable) nextCheckAt = Math.min(nextCheckAt, now + RETRY_FRACTION * leaseMs);
@@ -197,6 +168,16 @@ export class Leases {
     if (hasLeases && this.#deps.options.runtime.now() >= this.#nextExpiryAt) this.renewOrExpire();
   }
 
+  /**
+   * All leases normally share their witnesses. But after most of those have vanished, a long lease keeps waiting for them,
+   * whereas claims that were won without them must be able to renew without them.
+   */
+  #updateWitnesses(): void {
+    const groups = [...this.#groups.values()];
+    for (const group of groups) group.witnesses = group.witnesses.thatCountedAt(group.earliestWonAt);
+    for (const witnesses of new Set(groups.map((group) => group.witnesses))) witnesses.update();
+  }
+
   #expireIfMachineSlept(): void {
     const { runtime } = this.#deps.options;
     const offsetMs = wallClock(runtime) - runtime.now();
@@ -208,7 +189,7 @@ export class Leases {
 
   /** A lease runs from its last renewal or from when the claim was won, whichever is later. */
   #leaseStartOf(group: LeaseGroup): number {
-    return Math.max(this.#renewedAt, group.earliestWonAt);
+    return Math.max(group.witnesses.reachedAt, group.earliestWonAt);
   }
 
   #expiryOf(group: LeaseGroup): number {
@@ -221,7 +202,7 @@ export class Leases {
   }
 
   /** Suspends a lease that has expired during a pause of this process, or just after one. */
-  #suspendIfPaused(group: LeaseGroup, formerWitnesses: readonly EncodedContact[], now: number): void {
+  #suspendIfPaused(group: LeaseGroup, now: number): void {
     const pausedMs = now - this.#nextCheckAt;
     if (pausedMs >= PAUSE_FRACTION * group.leaseMs)
       group.graceUntil = this.#graceAfterPause(group, pausedMs, now);
@@ -229,7 +210,7 @@ export class Leases {
     const lease = {
       renewedAt: this.#leaseStartOf(group),
       // A witness that has left during the pause may have voted first.
-      witnesses: new Map([...formerWitnesses, ...this.#witnesses].map((node) => [processOf(node), node])),
+      witnesses: new Map(group.witnesses.presentAndFormer.map((node) => [processOf(node), node])),
       halfBy: group.graceUntil,
       allBy: now + GIVE_UP_FRACTION * group.leaseMs,
     };
@@ -262,94 +243,16 @@ export class Leases {
   }
 
   /** Pings the closest nodes if it is time to renew these leases. Returns when the next PINGs are due. */
-  #pingIfDue(group: LeaseGroup, leaseMs: number, now: number): number {
+  #pingIfDue(group: LeaseGroup, now: number): number {
+    const { leaseMs, witnesses } = group;
     const leaseStart = this.#leaseStartOf(group);
     // Successful PINGs move `leaseStart` up to when they were sent. So if we have pinged since `leaseStart`,
     // those PINGs have not succeeded yet, and the next ones are a retry.
-    const isRetry = this.#lastPingedAt > leaseStart;
+    const isRetry = witnesses.pingedAt > leaseStart;
     const retryMs = Math.min(RETRY_FRACTION * leaseMs, MAX_RETRY_PAUSE_MS);
-    const dueAt = isRetry ? this.#lastPingedAt + retryMs : leaseStart + RENEW_FRACTION * leaseMs;
+    const dueAt = isRetry ? witnesses.pingedAt + retryMs : leaseStart + RENEW_FRACTION * leaseMs;
     if (dueAt > now) return dueAt;
-    this.#pingWitnessesAndRelays(isRetry ? this.#witnesses : this.#witnessesForFirstTry(), now);
+    witnesses.ping(isRetry ? 'all' : 'enough', now);
     return now + retryMs;
-  }
-
-  /**
-   * The nodes to ping first: just enough to renew a lease, plus a spare. The most recently reached are preferred,
-   * because their sessions are open.
-   */
-  #witnessesForFirstTry(): readonly EncodedContact[] {
-    return this.#witnesses.slice(0, this.#witnessesNeeded + 1);
-  }
-
-  #pingWitnessesAndRelays(witnesses: readonly EncodedContact[], now: number): void {
-    const { registrar, quorum, routing, options } = this.#deps;
-    const { relays } = registrar;
-    this.#lastPingedAt = now;
-    routing.verifyWaitingNodes();
-    for (const node of [...witnesses, ...relays]) void quorum.ping(node);
-    // For a neighbour, `checkLiveness` asks for the nodes near us, and adds the new ones to the routing table.
-    if (relays[0] !== undefined && routing.size < options.k) routing.checkLiveness(relays[0]);
-  }
-
-  /** This node counts as one of its own k closest nodes, unless it is client-only. */
-  get #selfCount(): number {
-    return this.#deps.self.isClientOnly ? 0 : 1;
-  }
-
-  /** How many other nodes must respond to renew a lease. */
-  get #witnessesNeeded(): number {
-    const nodeCount = this.#witnesses.length + this.#selfCount;
-    const halfOfNodes = Math.max(Math.ceil(nodeCount / 2), 1);
-    return Math.max(halfOfNodes, this.#deps.options.quorum ?? 0) - this.#selfCount;
-  }
-
-  /** Chooses the nodes whose responses renew our leases: those closest to this node. */
-  #chooseWitnesses(): void {
-    const { self, routing, liveness, options } = this.#deps;
-    const { key } = self.contact;
-    const count = witnessCountOf(options) - this.#selfCount;
-    const closestInTable = routing.closest(key, count);
-    const remainingWitnesses = this.#witnesses.filter((node) => !this.#hasLeftGroup(node));
-    // Unresponsive nodes count towards the total, but the routing table may have dropped them.
-    const nodes = closestOf(
-      key,
-      [...closestInTable, ...remainingWitnesses, ...liveness.recentlySilentNodes()],
-      count,
-    );
-    for (const node of nodes) liveness.track(node);
-    // Most recently reached first. `|| 0` replaces the NaN from two nodes that were never reached.
-    this.#witnesses = nodes.sort((a, b) => Math.sign(liveness.reachedAt(b) - liveness.reachedAt(a)) || 0);
-  }
-
-  #hasLeftGroup(node: EncodedContact): boolean {
-    const { liveness, options, quorum } = this.#deps;
-    if (quorum.isAlone) return true;
-    const mayRunAlone = options.expected === 1;
-    // A refused connection can mean an exit or a firewall. `isGone` assumes an exit at once, and `isSurelyGone`
-    // only after some other node has responded.
-    const hasExited = mayRunAlone ? liveness.isGone(node) : liveness.isSurelyGone(node);
-    // Measure the node's silence only up to our last renewal. Since then, we may be the one that is cut off.
-    return hasExited || liveness.isSilentTooLong(node, this.#renewedAt);
-  }
-
-  #renewFromResponses(): void {
-    const { self, registrar, liveness } = this.#deps;
-    let reachedAt = this.#enoughWitnessesReachedAt();
-    // Claimants can probe a client-only owner only through its relays, so it must reach one of those too.
-    if (self.isClientOnly) {
-      const relayReachedAt = Math.max(...registrar.relays.map((relay) => liveness.reachedAt(relay)));
-      reachedAt = Math.min(reachedAt, relayReachedAt);
-    }
-    this.#renewedAt = Math.max(this.#renewedAt, reachedAt);
-  }
-
-  /** When we last reached enough nodes to renew a lease. NEVER if there are too few that have ever responded. */
-  #enoughWitnessesReachedAt(): number {
-    // If no response is needed, each attempt counts as a renewal. Returning the current time would be wrong: a
-    // paused process must lose its lease, because new nodes may have joined and taken over meanwhile.
-    if (this.#witnessesNeeded === 0) return this.#lastPingedAt;
-    const lastNeededWitness = this.#witnesses[this.#witnessesNeeded - 1];
-    return lastNeededWitness === undefined ? NEVER : this.#deps.liveness.reachedAt(lastNeededWitness);
   }
 }
