@@ -19,6 +19,7 @@ import { isBridging } from '../../base/wire/reach.js';
 import type { RpcClient } from '../../net/rpc/client.js';
 import { type DialPolicy, type DialTarget, wasNotDialled } from '../../net/session/dial-policy.js';
 import type { RateLimiter } from '../../net/session/rate-limiter.js';
+import type { RoundTrip } from '../../net/session/round-trip.js';
 import type { Session } from '../../net/session/session.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
 import type { Share } from '../holder/share.js';
@@ -49,6 +50,9 @@ const FAILED_CHECK_MS = 120_000;
 /** The lookup of our own key has stalled if no response arrives for this long, and for twice its slowest request. */
 const STALLED_MS = 1_000;
 
+/** A connection, TLS, the handshake and the request. */
+const ROUND_TRIPS_OF_FIRST_PING = 4;
+
 /** A time in the past, which `lookUpSelf` returns if there is nothing to wait for. */
 const AT_ONCE = 0;
 
@@ -72,6 +76,7 @@ export interface PeersDeps extends ConcurrentJoinsDeps {
   readonly rateLimiter: RateLimiter;
   readonly pool: SessionPool;
   readonly client: RpcClient;
+  readonly roundTrip: Pick<RoundTrip, 'deadlineMs' | 'fewMs'>;
   readonly routing: Routing;
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
@@ -80,6 +85,7 @@ export interface PeersDeps extends ConcurrentJoinsDeps {
     | {
         readonly share: Pick<Share, 'onSeed' | 'beginFetch' | 'finishFetch'>;
         readonly shareSender: { resendReplicas(session: Session): void };
+        readonly receiver: { onHostClosed(node: EncodedContact): void };
       };
   readonly selfLookup: { readonly listedBySeeds: readonly EncodedContact[] };
 }
@@ -276,7 +282,7 @@ export class Peers {
   #onGoodbye(session: Session): void {
     const { routing } = this.#deps;
     const contact = session.peer as EncodedContact;
-    if (session.hasProvedKey || wasReachedAtOwnAddress(session)) routing.onGoodbye(contact);
+    if (session.hasProvedKey || wasReachedAtOwnAddress(session)) this.#acceptGoodbye(contact);
     else if (session.isAddressProved && routing.has(contact)) void this.#confirmGoodbye(contact);
     else routing.checkLiveness(contact);
   }
@@ -286,13 +292,20 @@ export class Peers {
    * one behind a proxy, never refuses a connection, so the node would otherwise count as unresponsive.
    */
   async #confirmGoodbye(contact: EncodedContact): Promise<void> {
-    const { routing, pool } = this.#deps;
-    try {
-      await this.ping(contact);
-    } catch (error) {
-      const hasReturned = pool.get(contact) !== undefined;
-      if (evidenceOf(error) === 'silent' && !hasReturned) routing.onGoodbye(contact);
-    }
+    const { pool, alarms, roundTrip } = this.#deps;
+    // A dial's own timeout would outlast a lease. If the node responds later, it enters the table again.
+    const waitMs = Math.max(roundTrip.deadlineMs, roundTrip.fewMs(ROUND_TRIPS_OF_FIRST_PING));
+    const evidence = await Promise.race([
+      this.ping(contact).then(() => undefined, evidenceOf),
+      alarms.sleep(waitMs).then(() => 'silent'),
+    ]);
+    const hasReturned = pool.get(contact) !== undefined;
+    if (evidence === 'silent' && !hasReturned) this.#acceptGoodbye(contact);
+  }
+
+  #acceptGoodbye(contact: EncodedContact): void {
+    this.#deps.routing.onGoodbye(contact);
+    this.#deps.handoff?.receiver.onHostClosed(contact);
   }
 
   /**

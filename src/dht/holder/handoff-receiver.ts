@@ -12,6 +12,7 @@ import {
   type Confirmation,
   copyToStore,
   type HostCopy,
+  hasOwnAddress,
   hostKeyOf,
   mayAnswerLater,
   unconfirmedCopy,
@@ -155,6 +156,17 @@ export class HandoffReceiver {
   drop(id: ContactId, hasEnded: (copy: HostCopy) => boolean): void {
     for (const host of this.#hostsByContactId.get(id) ?? [])
       if (hasEnded(host.unconfirmedCopies.get(id) as HostCopy)) this.#forgetCopy(host, id);
+  }
+
+  /** Drops the copies of a host that has said goodbye. Its address may never refuse a connection to show the exit. */
+  onHostClosed(node: EncodedContact): void {
+    const host = hasOwnAddress(node) ? this.#hosts.get(hostKeyOf(node)) : undefined;
+    if (host === undefined) return;
+    for (const [id, copy] of host.unconfirmedCopies) {
+      if (copy.host !== node.id) continue;
+      this.#deps.onHostExited?.(copy);
+      this.#forgetCopy(host, id);
+    }
   }
 
   /**
