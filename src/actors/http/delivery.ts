@@ -172,6 +172,7 @@ export class Delivery {
       url: url as string,
       runtime: node.runtime,
       leaseMs,
+      timeoutMs,
       overloadMs,
       connect: () => connect(origin, { guard, tls, timeoutMs }),
       lateMs: () => locator.lateMs,
