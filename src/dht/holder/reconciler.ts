@@ -29,7 +29,7 @@ import type { ShareSender } from './share-sender.js';
 export type ReconcilerDeps = Pick<NodeDeps, 'alarms' | 'options' | 'self' | 'routing' | 'client'>;
 
 /** Knows the joining nodes that are fetching their replicas themselves, or just have. */
-type Fetchers = Pick<ShareSender, 'newcomers'>;
+type Fetchers = Pick<ShareSender, 'newcomers' | 'newcomersSince'>;
 
 /** How the routing table has changed since the last pass. */
 interface Changes {
@@ -113,11 +113,15 @@ export class Reconciler {
     this.#isRunning = false;
   }
 
-  /** A newcomer waits for its pass until its address is verified, unless it fetches its replicas itself. */
+  /**
+   * A newcomer waits for its pass until its address is verified, unless it has just fetched its replicas itself. If it is
+   * verified much later, it has missed the announces in between.
+   */
   #waitingJoins() {
-    const { newcomers } = this.#fetchers;
+    const hasFetched = (node: EncodedContact, joinedAt: number) =>
+      isIn(this.#fetchers.newcomersSince(joinedAt - times.settlingMs), node);
     return [...this.#joins.values()].filter(
-      ({ node, at, isServed }) => !isServed && this.#now - at < times.settlingMs && !isIn(newcomers, node),
+      ({ node, at, isServed }) => !isServed && this.#now - at < times.settlingMs && !hasFetched(node, at),
     );
   }
 

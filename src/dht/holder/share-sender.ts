@@ -24,6 +24,7 @@ interface Newcomer {
   readonly session: Session;
   /** Identifies the newcomer's attempt to fetch. A request with another number restarts the transfer. */
   readonly attemptNumber: number;
+  readonly beganAt: number;
   /** The progress of the scan that selects the ids that this newcomer should hold. */
   scanState: 'waiting' | 'running' | 'done';
   /** The ids that are queued for the newcomer, while some are being sent. Bounded by the number of ids that this node has. */
@@ -74,6 +75,11 @@ export class ShareSender {
   /** The joining nodes that are receiving replicas, or just have. The routing table might not list them yet. */
   get newcomers(): readonly EncodedContact[] {
     return this.#pruneAndListNewcomers().map(({ node }) => node);
+  }
+
+  /** Those of the newcomers whose transfers began after this time. */
+  newcomersSince(time: number): readonly EncodedContact[] {
+    return this.#pruneAndListNewcomers().flatMap(({ node, beganAt }) => (beganAt > time ? node : []));
   }
 
   /**
@@ -175,6 +181,7 @@ export class ShareSender {
       node,
       session,
       attemptNumber,
+      beganAt: activeAt,
       scanState: 'waiting',
       idsToSend: undefined,
       activeAt,

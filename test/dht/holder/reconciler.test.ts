@@ -52,7 +52,11 @@ function holderAt(own: number, { hosts = [7], joined = [], departed = [], fetchi
   } as never;
   const receiver = { size: 0, ids: () => [], unconfirmedCopiesOf: () => [], copiesStillAwaited: () => [] };
   const fetchers = { newcomers: fetching.map(nodeAt) };
-  const reconciler = new Reconciler(deps, new Holdings(deps, receiver as never), fetchers);
+  const reconciler = new Reconciler(
+    deps,
+    new Holdings(deps, receiver as never),
+    Object.assign(fetchers, { newcomersSince: () => fetchers.newcomers }),
+  );
   for (const distance of [...joined, ...fetching]) reconciler.onNodeJoined(nodeAt(distance));
   for (const distance of departed) reconciler.onNodeLeft(nodeAt(distance));
   return { runtime, reconciler, receivers, unresponsive, table };
