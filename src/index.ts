@@ -8,6 +8,7 @@ export type {
   LookupOptions,
   RegisterOptions,
 } from './base/call-options.js';
+export type { ConditionName } from './base/conditions.js';
 export type {
   AdmissionContext,
   Arbiter,

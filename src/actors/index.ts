@@ -45,9 +45,9 @@ export function actors<Actor, Data extends object = object>(
   const inUse = prefixes.get(node) ?? new Set();
   checkPrefix(settings, inUse);
   checkUrl(settings, node);
-  const reports = new Reports();
-  const otherHosts = new OtherHosts(node, settings, reports);
   const view = localViewOf(node);
+  const reports = new Reports(view.reports, settings.prefix);
+  const otherHosts = new OtherHosts(node, settings, reports);
   const deactivations = new Deactivations(node.runtime);
   const shared = { node, view, settings, reports, otherHosts, deactivations };
   const activations = new Activations({ ...shared, hooks: options });

@@ -1,53 +1,93 @@
-// The events of a host of actors, and their counts.
+// The events of a host of actors. They go to its listeners, and to the logger, metrics and warnings of its node.
 
-import { DisgoverError, quote, quoteThrown } from '../base/errors.js';
+import type { Condition, Reporter } from '../base/conditions.js';
+import { Emitter } from '../base/emitter.js';
+import { DisgoverError, detailOf, quote, quoteThrown } from '../base/errors.js';
 import { unknownName } from '../base/option-names.js';
-import { catchRejection } from '../base/runtime/catch-rejection.js';
 import { badOption } from './options.js';
-import type { ActorEvents } from './types.js';
+import type { ActorEvents, StopReason } from './types.js';
 
 type EventName = keyof ActorEvents;
-type Listener<Name extends EventName> = (event: ActorEvents[Name]) => void;
+
+const EVENT_NAMES: readonly EventName[] = ['activated', 'deactivated', 'failed'];
 
 export class Reports {
   readonly counts = { activated: 0, deactivated: 0, failed: 0, forwarded: 0 };
-  // Bounded by the application.
-  readonly #listeners: { readonly [Name in EventName]: Set<Listener<Name>> } = {
-    activated: new Set(),
-    deactivated: new Set(),
-    failed: new Set(),
-  };
+  readonly #node: Reporter;
+  readonly #prefix: string;
+  readonly #events = new Emitter<ActorEvents>((event, cause) => this.#node.onListenerError(event, cause));
+
+  constructor(node: Reporter, prefix: string) {
+    this.#node = node;
+    this.#prefix = prefix;
+  }
 
   /** @throws DisgoverError `ERR_BAD_OPTION`. */
-  on<Name extends EventName>(name: Name, listener: Listener<Name>): () => void {
-    const known = Object.keys(this.#listeners);
-    if (!known.includes(name))
-      throw new DisgoverError('BAD_OPTION', unknownName('event', String(name), known));
+  on<Name extends EventName>(name: Name, listener: (event: ActorEvents[Name]) => void): () => void {
+    if (!EVENT_NAMES.includes(name))
+      throw new DisgoverError('BAD_OPTION', unknownName('event', String(name), EVENT_NAMES));
     if (typeof listener !== 'function') throw badOption('a listener', 'a function', listener);
-    this.#listeners[name].add(listener);
-    return () => void this.#listeners[name].delete(listener);
+    return this.#events.on(name, listener);
   }
 
-  emit<Name extends EventName>(name: Name, event: ActorEvents[Name]): void {
-    this.counts[name]++;
-    const onThrow = (error: unknown) => warn(`a listener of ${quote(name)} has thrown`, error);
-    for (const listener of [...this.#listeners[name]]) {
-      try {
-        catchRejection(listener(event), onThrow);
-      } catch (error) {
-        onThrow(error);
-      }
-    }
+  onActivated(name: string): void {
+    this.#node.record('actorStarted', undefined, () => this.#fieldsOf(name));
+    this.#emit('activated', { name });
   }
 
+  onDeactivated(name: string, reason: StopReason): void {
+    this.#node.record('actorStopped', reason, () => this.#fieldsOf(name));
+    this.#emit('deactivated', { name, reason });
+  }
+
+  /** `name` is empty if the request has no actor. */
   fail(name: string, during: ActorEvents['failed']['during'], error: unknown): void {
-    if (this.#listeners.failed.size === 0)
-      warn(`${during} has failed${name === '' ? '' : ` for the actor ${quoteThrown(name)}`}`, error);
-    this.emit('failed', { name, during, error });
+    const fields = { ...this.#fieldsOf(name), during };
+    const isOurs = error instanceof DisgoverError;
+    const code = isOurs ? error.fault : 'ACTOR_FAILED';
+    this.#node.record('actorFailed', during, () => ({ ...fields, err: error }));
+    // A drained host turns sockets away in every deploy.
+    if (code !== 'CLOSED' || during !== 'route')
+      this.#node.raise({
+        name: 'actorFailing',
+        key: `${this.#prefix} ${during} ${code}`,
+        // An overloaded host must refuse cheaply, and only the first failure is read.
+        get warning() {
+          const subject = `${during} has failed${name === '' ? '' : ` for the actor ${quoteThrown(name)}`}`;
+          const detail = `${subject}: ${isOurs ? detailOf(error) : quoteThrown(error)}`;
+          return new DisgoverError(code, detail, { cause: error });
+        },
+        fields,
+        isLoud: !this.#events.hasListener('failed'),
+      });
+    this.#emit('failed', { name, during, error });
   }
-}
 
-function warn(text: string, error: unknown): void {
-  const detail = error instanceof DisgoverError ? error.message : (error as Error | undefined)?.stack;
-  process.emitWarning(text, { type: 'DisgoverWarning', detail: detail ?? quoteThrown(error) });
+  onDeactivateHanging(name: string, ms: number, lasts: () => boolean): void {
+    const detail = `deactivate has not returned in ${ms} ms for the actor ${quote(name)}, which no host can start until it does: give your calls in it a timeout, or restart this host`;
+    const warning = new DisgoverError('TIMEOUT', detail);
+    this.#raise({ name: 'deactivateHanging', warning, fields: this.#fieldsOf(name), lasts, isLoud: true });
+  }
+
+  onFull(maxActors: number): void {
+    const detail = `this host runs maxActors: ${maxActors} of ${quote(this.#prefix)}, and leaves new ones to other hosts: raise that limit, or add hosts`;
+    this.#raise({
+      name: 'actorsFull',
+      warning: new DisgoverError('BUSY', detail),
+      fields: this.#fieldsOf(''),
+    });
+  }
+
+  #raise(condition: Condition): void {
+    this.#node.raise({ ...condition, key: this.#prefix });
+  }
+
+  #fieldsOf(name: string): object {
+    return { prefix: this.#prefix, ...(name !== '' && { actor: name }) };
+  }
+
+  #emit<Name extends EventName>(name: Name, event: ActorEvents[Name]): void {
+    this.counts[name]++;
+    this.#events.emit(name, event);
+  }
 }

@@ -60,6 +60,7 @@ export const faultCodes = [
   'KEY_USED_TWICE',
   'EXTENSION_FAILED',
   'LISTENER_THREW',
+  'ACTOR_FAILED',
   'INTERNAL',
 
   // Sources of seeds

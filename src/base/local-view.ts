@@ -1,5 +1,6 @@
 // What a node knows beyond its API, for the modules of this package that load no code of a node. It is not public.
 
+import type { Reporter } from './conditions.js';
 import type { Contact } from './contracts/contact.js';
 import type { ContactId } from './id/contact-id.js';
 
@@ -10,6 +11,7 @@ export const LOCAL_VIEW = Symbol.for('disgover.localView');
 export const HOST_KEY = 'actorKey';
 
 export interface LocalView {
+  readonly reports: Reporter;
   /** The best contact that the node holds or has cached. Its host may have ended it. */
   knownContact(id: ContactId): Contact | undefined;
   /** Whether hosts announce the id to this node, so that a search is unlikely to find more than `knownContact`. */

@@ -1,10 +1,9 @@
 // The events of a node, and their emitter. The node never waits for a listener.
 
 import type { Contact } from '../base/contracts/contact.js';
+import { Emitter } from '../base/emitter.js';
 import type { FaultCode } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
-import { catchRejection } from '../base/runtime/catch-rejection.js';
-import { LazyMap } from '../base/runtime/lazy-map.js';
 import type { ArbiterFault } from './contacts/arbitrate.js';
 import type { Conflict, Displacement, Equivocation } from './contacts/conflict.js';
 import type { JoinState } from './join-report.js';
@@ -59,41 +58,13 @@ const ALL_EVENTS: Readonly<Record<keyof DisgoverEvents, true>> = {
 };
 export const eventNames = Object.keys(ALL_EVENTS) as readonly (keyof DisgoverEvents)[];
 
-type Listener<Name extends keyof DisgoverEvents> = (event: DisgoverEvents[Name]) => void;
-
-export class Events {
-  readonly #onListenerError: (event: keyof DisgoverEvents, cause: unknown) => void;
-  // The listeners of each event. Only the application can make this grow.
-  readonly #listeners = new LazyMap<keyof DisgoverEvents, Set<Listener<never>>>();
-
+export class Events extends Emitter<DisgoverEvents> {
   /** `onListenerError` is called for every listener that throws or rejects. */
   constructor(onListenerError: (event: keyof DisgoverEvents, cause: unknown) => void = () => {}) {
-    this.#onListenerError = onListenerError;
-  }
-
-  /** Returns a function that removes the listener. */
-  on<Name extends keyof DisgoverEvents>(name: Name, listener: Listener<Name>): () => void {
-    const listeners = this.#listeners.get(name) ?? new Set();
-    this.#listeners.set(name, listeners.add(listener));
-    return () => listeners.delete(listener);
-  }
-
-  hasListener(name: keyof DisgoverEvents): boolean {
-    return (this.#listeners.get(name)?.size ?? 0) > 0;
-  }
-
-  emit<Name extends keyof DisgoverEvents>(name: Name, event: DisgoverEvents[Name]): void {
-    const onFault = (cause: unknown) => {
-      this.#onListenerError(name, cause);
+    super((event, cause) => {
+      onListenerError(event, cause);
       // Avoid endless recursion when a listener of `observerError` throws.
-      if (name !== 'observerError') this.emit('observerError', { event: name, cause });
-    };
-    for (const listener of [...(this.#listeners.get(name) ?? [])]) {
-      try {
-        catchRejection((listener as Listener<Name>)(event), onFault);
-      } catch (cause) {
-        onFault(cause);
-      }
-    }
+      if (event !== 'observerError') this.emit('observerError', { event, cause });
+    });
   }
 }

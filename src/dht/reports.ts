@@ -2,6 +2,7 @@
 
 import { warn } from '#platform';
 import { UNDECLARED_SET_ADVICE } from '../base/arbiter/sets.js';
+import type { Condition, Reporter } from '../base/conditions.js';
 import type { Logger } from '../base/contracts/logger.js';
 import type { Metrics } from '../base/contracts/metrics.js';
 import {
@@ -14,13 +15,13 @@ import {
   type Refusal,
 } from '../base/errors.js';
 import { limits } from '../base/limits.js';
-import { addressesOf } from '../base/wire/addresses.js';
+import type { Alarms } from '../base/runtime/alarms.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import type { DialTarget } from '../net/session/dial-policy.js';
 import type { ArbiterFault } from './contacts/arbitrate.js';
 import { type DisgoverEvents, Events } from './events.js';
 import type { JoinState } from './join-report.js';
-import { Warnings } from './warnings.js';
+import type { ResolvedOptions } from './options.js';
+import { type Problem, Warnings } from './warnings.js';
 
 const MAX_REMEMBERED_WARNINGS = 100;
 /**
@@ -43,19 +44,43 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
 
 const ID_TAKEN_CODES: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ']);
 
-export class Reports {
-  readonly events = new Events((event, cause) => this.#warnOfListenerError(event, cause));
-  readonly warnings = new Warnings();
+export interface ReportsDeps {
+  /** If `hasLogger` is false, `logger` is a silent stub, and warnings are emitted with `process.emitWarning`. */
+  readonly options: Pick<ResolvedOptions, 'logger' | 'metrics' | 'hasLogger' | 'runtime'>;
+  readonly alarms: Alarms;
+}
+
+export class Reports implements Reporter {
+  readonly events = new Events((event, cause) => this.onListenerError(event, cause));
+  readonly warnings: Warnings;
   readonly #logger: Logger;
   readonly #metrics: Metrics;
   readonly #hasLogger: boolean;
-  #hasWarnedOfIsolation = false;
 
-  /** If `hasLogger` is false, `logger` is a silent stub, and warnings are emitted with `process.emitWarning`. */
-  constructor(logger: Logger, metrics: Metrics, hasLogger = true) {
+  constructor({ options: { logger, metrics, hasLogger, runtime }, alarms }: ReportsDeps) {
     this.#logger = logger;
     this.#metrics = metrics;
     this.#hasLogger = hasLogger;
+    this.warnings = new Warnings({
+      now: () => runtime.now(),
+      alarms,
+      hasLogger,
+      onBegun: (problem) => {
+        if (hasLogger) this.#log(problem.level ?? 'warn', problem);
+        else if (problem.isLoud) warnProcess(problem.warning);
+      },
+      onEnded: (problem, totals) =>
+        logger.info({ ...fieldsOf(problem), ...totals }, `ended: ${titleOf(problem)}`),
+    });
+  }
+
+  raise(condition: Condition): boolean {
+    return this.warnings.add(condition);
+  }
+
+  record(counter: string, code: string | undefined, fieldsOf: () => object): void {
+    this.count(counter, code);
+    if (this.#hasLogger) this.#logger.debug({ ...fieldsOf(), ...(code && { code }) }, counter);
   }
 
   count(name: string, code?: string): void {
@@ -90,12 +115,6 @@ export class Reports {
     this.events.emit('state', { state });
   }
 
-  seedFailed(seed: DialTarget, { code, message }: DisgoverError): void {
-    // A node that is waiting for admission to a cluster retries often, so warnings would flood the log.
-    const level = code === 'ERR_GUEST' ? 'debug' : 'warn';
-    this.#logger[level]({ seed: addressesOf(seed), code, detail: message }, 'seed failed');
-  }
-
   /** Reports that we refused a peer, or a contact or response from it. `remote` is the peer's address or id. */
   refused(remote: string, { code, detail }: Refusal, by?: DisgoverEvents['refused']['by']): void {
     this.count('refused', code);
@@ -108,10 +127,14 @@ export class Reports {
     this.count('registrationRefused', code);
     const advice = adviceByCode[code] ?? 'see docs/ERRORS.md';
     const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${advice}`;
-    const fields = { ...event, detail };
-    // An id that another owner has taken is not a fault of this node, so it is only logged.
-    if (ID_TAKEN_CODES.has(code)) this.#logger.warn(fields, 'registration refused');
-    else this.#warnOnce(new DisgoverError(code, detail), fields, 'registration refused');
+    const problem = {
+      warning: new DisgoverError(code, detail),
+      fields: event,
+      title: 'registration refused',
+    };
+    // An id that another owner has taken is no lasting fault of this node.
+    if (ID_TAKEN_CODES.has(code)) this.raise({ ...problem, name: 'registrationRefused', key: code });
+    else this.#warnOnce(problem);
     this.events.emit('registrationRefused', event);
   }
 
@@ -121,21 +144,8 @@ export class Reports {
     const outcome = 'the known contact is kept, the arriving one ignored';
     const advice = candidate.data === undefined ? ' (it has no data: nodes are contacts, too)' : '';
     const warning = new DisgoverError(code, `${detail}; ${outcome}${advice}`, { cause: fault.cause });
-    this.#warnOnce(warning, { code, detail, id: candidate.id }, 'arbiter fault');
+    this.#warnOnce({ warning, fields: { detail, id: candidate.id }, title: 'arbiter fault' });
     this.events.emit('arbiterFault', fault);
-  }
-
-  /** Warns once that no other node is reachable. */
-  warnOfIsolation(lastSeedError: DisgoverError | undefined): void {
-    if (this.#hasWarnedOfIsolation) return;
-    this.#hasWarnedOfIsolation = true;
-    const reason =
-      lastSeedError === undefined
-        ? 'no source names another node'
-        : `no seed lets this node in, last: ${lastSeedError.message}`;
-    const detail = `${reason}; other nodes cannot find its registrations. See node.bootstrap.explain()`;
-    const warning = new DisgoverError('NO_NODES', detail);
-    this.#warnOnce(warning, { state: 'isolated', code: warning.fault, detail }, 'no node is reachable');
   }
 
   warnOfOtherArbiter(peer: EncodedContact, ourDescription: string, peerDescription: string): void {
@@ -143,66 +153,71 @@ export class Reports {
     const peerArbiter = quoteArbiterText(peerDescription);
     const detail = `a peer uses the arbiter ${peerArbiter}, this node ${ourArbiter}: start all with the same arbiter`;
     const warning = new DisgoverError('ARBITER_MISMATCH', detail);
-    this.#warnOnce(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');
+    this.#warnOnce({ warning, fields: { peer: peer.id }, title: 'another arbiter' });
   }
 
   warnOfOtherReplicas(peer: EncodedContact, ourReplicas: number, peerReplicas: number): void {
     const detail = `a peer has replicas: ${peerReplicas}, this node ${ourReplicas}: start all with the same value`;
     const warning = new DisgoverError('REPLICAS_MISMATCH', detail);
-    this.#warnOnce(warning, { code: warning.fault, detail, peer: peer.id }, 'another number of replicas');
+    this.#warnOnce({ warning, fields: { peer: peer.id }, title: 'another number of replicas' });
   }
 
   warnOfOtherQuorum(peer: EncodedContact, ours: number | undefined, theirs: number | undefined): void {
     const detail = `a peer has quorum: ${theirs ?? 'none'}, this node ${ours ?? 'none'}: start all with the same value`;
     const warning = new DisgoverError('QUORUM_MISMATCH', detail);
-    this.#warnOnce(warning, { code: warning.fault, detail, peer: peer.id }, 'another quorum');
+    this.#warnOnce({ warning, fields: { peer: peer.id }, title: 'another quorum' });
   }
 
   warnOfUndeclaredSet(id: string): void {
-    const detail = UNDECLARED_SET_ADVICE;
-    this.#warnOnce(
-      new DisgoverError('UNDECLARED_SET', detail),
-      { code: 'UNDECLARED_SET', id, detail },
-      'a set is not declared',
-    );
+    const warning = new DisgoverError('UNDECLARED_SET', UNDECLARED_SET_ADVICE);
+    this.#warnOnce({ warning, fields: { id }, title: 'a set is not declared' });
   }
 
   /** Reports a bug, or a plugin or hook that breaks its contract. */
   fault(cause: unknown): void {
     const isFromAdmitHook = cause instanceof DisgoverError && cause.code === 'ERR_NOT_ADMITTED';
     this.count('fault', isFromAdmitHook ? cause.fault : undefined);
-    this.#logger.error({ cause }, isFromAdmitHook ? 'the admit hook failed' : 'internal error');
-    const warning = asDisgoverError(cause);
-    const isNewCause = this.warnings.add(warning);
-    if (isNewCause && !this.#hasLogger) warnProcess(warning);
+    const title = isFromAdmitHook ? 'the admit hook failed' : 'internal error';
+    this.#warnOnce({ warning: asDisgoverError(cause), fields: { cause, err: cause }, title, level: 'error' });
   }
 
-  /** Reports a warning that has no event of its own. */
+  /** Reports a mistake that has no event of its own. */
   warn(warning: DisgoverError): void {
-    this.#warnOnce(warning, { code: warning.fault, detail: detailOf(warning) }, warning.message);
+    this.#warnOnce({ warning });
+  }
+
+  onListenerError(event: string, cause: unknown): void {
+    const detail = `a listener of ${event} threw ${quoteThrown(cause)}`;
+    const warning = new DisgoverError('LISTENER_THREW', detail, { cause });
+    this.#warnOnce({ warning, fields: { event, cause }, title: 'listener threw' });
   }
 
   #warnOfKeyUsedTwice({ candidate: { id } }: DisgoverEvents['equivocation']): void {
     const detail = 'a key has signed two contacts with one seq: two processes use it, or it was stolen';
-    this.#warnOnce(new DisgoverError('KEY_USED_TWICE', detail), { id }, 'a key is used twice');
+    const warning = new DisgoverError('KEY_USED_TWICE', detail);
+    this.#warnOnce({ warning, fields: { id }, title: 'a key is used twice' });
   }
 
-  #warnOfListenerError(event: keyof DisgoverEvents, cause: unknown): void {
-    const detail = `a listener of ${event} threw ${quoteThrown(cause)}`;
-    this.#warnOnce(
-      new DisgoverError('LISTENER_THREW', detail, { cause }),
-      { event, cause },
-      'listener threw',
+  /** Warns at the first occurrence of each mistake. Repeats are logged at debug level. */
+  #warnOnce(mistake: Problem): void {
+    if (!this.warnings.add({ ...mistake, isLoud: true })) this.#log('debug', mistake);
+  }
+
+  #log(level: keyof Logger, problem: Problem): void {
+    const { cause } = problem.warning;
+    this.#logger[level](
+      { ...(cause !== undefined && { err: cause }), ...fieldsOf(problem) },
+      titleOf(problem),
     );
   }
+}
 
-  /** Warns at the first occurrence of each cause. Repeats are logged at debug level. */
-  #warnOnce(warning: DisgoverError, fields: object, title: string): void {
-    const isNewCause = this.warnings.add(warning);
-    if (!isNewCause) this.#logger.debug(fields, title);
-    else if (this.#hasLogger) this.#logger.warn(fields, title);
-    else warnProcess(warning);
-  }
+function fieldsOf({ name, warning, fields }: Problem): object {
+  return { ...(name && { condition: name }), code: warning.fault, detail: detailOf(warning), ...fields };
+}
+
+function titleOf({ title, warning }: Problem): string {
+  return title ?? warning.message;
 }
 
 /** Escapes an arbiter description, which may come from a peer. Quotation marks stay readable. */

@@ -1,6 +1,6 @@
 // Forwards request outcomes, and the events of the routing table and the contacts, to the parts of the node that react to them.
 
-import type { DisgoverError } from '../base/errors.js';
+import { DisgoverError } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Bootstrap } from '../dht/bootstrap/bootstrap.js';
@@ -11,7 +11,9 @@ import type { Contacts } from '../dht/contacts/contacts.js';
 import type { HostCopy } from '../dht/contacts/copy.js';
 import type { ContactEvents } from '../dht/contacts/deps.js';
 import type { Handoff } from '../dht/holder/handoff.js';
+import type { GroupSize } from '../dht/liveness/group-size.js';
 import type { Liveness } from '../dht/liveness/liveness.js';
+import type { PeerReports } from '../dht/liveness/peer-reports.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { Bridges } from '../dht/relay/bridges.js';
 import type { Reports } from '../dht/reports.js';
@@ -24,7 +26,8 @@ export interface DispatcherDeps {
   readonly routing: { storedContactOf(node: EncodedContact): EncodedContact | undefined };
   readonly liveness: Liveness;
   readonly self: { readonly contact: EncodedContact };
-  readonly groupSize: { onNodeAdded(node: EncodedContact): void };
+  readonly groupSize: Pick<GroupSize, 'onNodeAdded' | 'reportIfBelowQuorum'>;
+  readonly peerReports: PeerReports;
   readonly indirectProbes: { onFailure(): void };
   readonly reports: Reports;
   readonly contacts: Contacts;
@@ -59,8 +62,11 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
     const { reports, peers, liveness, routing } = this.#deps;
     reports.count('requestFailed', error.fault);
-    if (target instanceof EncodedContact)
-      liveness.recordFailure(target, error, routing.storedContactOf(target) !== undefined);
+    if (target instanceof EncodedContact) {
+      const isInTable = routing.storedContactOf(target) !== undefined;
+      liveness.recordFailure(target, error, isInTable);
+      if (isInTable) this.#deps.peerReports.onFailed(target, error);
+    }
     this.#deps.indirectProbes.onFailure();
     peers.onFailed(target, error, askedAt);
   }
@@ -87,6 +93,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
   onRemoved(node: EncodedContact): void {
     const { reports, peers, contacts, registrar, handoff, bootstrap } = this.#deps;
     reports.emitTableChange('nodeRemoved', node);
+    this.#deps.groupSize.reportIfBelowQuorum();
     peers.onRemoved(node);
     contacts.onHostLeft(node);
     registrar.triggers.onTableChanged('removed');
@@ -108,6 +115,14 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
 
   onSetFull(id: ContactId): void {
     this.#deps.reports.registrationRefused({ id, holder: this.#deps.self.contact.id, code: 'SET_FULL' });
+  }
+
+  onStoreFull(): void {
+    const { reports, contacts } = this.#deps;
+    const detail =
+      'this node has no room for the contacts that it should hold, so finds may miss them and claims may fail: raise heldBytes, or lower replicas';
+    const warning = new DisgoverError('TOO_MANY_CONTACTS', detail);
+    reports.raise({ name: 'storeFull', warning, lasts: () => contacts.held.hasEvictedRecently });
   }
 
   onKeyReused(earlier: HostCopy): void {

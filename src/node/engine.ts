@@ -32,6 +32,7 @@ import { arbitrateNode } from '../dht/contacts/node-conflicts.js';
 import { GroupSize } from '../dht/liveness/group-size.js';
 import { IndirectProbes } from '../dht/liveness/indirect-probes.js';
 import { Liveness } from '../dht/liveness/liveness.js';
+import { PeerReports } from '../dht/liveness/peer-reports.js';
 import { Quorum } from '../dht/liveness/quorum.js';
 import { UnevenPartitions } from '../dht/liveness/uneven-partitions.js';
 import { CacheConflicts } from '../dht/lookup/cache-conflicts.js';
@@ -77,9 +78,10 @@ export class Engine extends WithOptions {
   /** Contacts that the application reported with `unreachable`. */
   readonly unreachable = new Quarantine(limits.unreachableDecayMs);
   readonly liveness = new Liveness(this.options.runtime);
-  readonly reports = new Reports(this.options.logger, this.options.metrics, this.options.hasLogger);
   readonly self = new OwnNode(this.options);
   readonly alarms: Alarms = new Alarms(this.options.runtime, () => this.registrar.triggers.onStalled());
+  readonly reports: Reports = new Reports(this);
+  readonly peerReports: PeerReports = new PeerReports(this);
   /** Limits the batches of announced contacts that one turn of the event loop stores. */
   readonly tickBudget = new TickBudget(this.options.runtime, limits.partsInTurn);
   readonly extensions = new Extensions((error) => this.reports.fault(error));
@@ -173,6 +175,7 @@ export class Engine extends WithOptions {
     if (infos.length > 0) await serve(this);
     for (const info of infos) this.pool.rememberOwn(info);
     this.self.setAddresses(infos);
+    this.groupSize.reportIfBelowQuorum();
   }
 
   /** Whether this node hosts the contact: it has our addresses, or is our own relayed registration. */

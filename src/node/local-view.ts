@@ -8,6 +8,7 @@ import type { Engine } from './engine.js';
 export function localViewOfEngine(engine: Engine): LocalView {
   const { contacts, routing, claims, roundTrip, options } = engine;
   return {
+    reports: engine.reports,
     knownContact: (id) => contacts.bestKnown(id)?.contact,
     isHolder: (id) =>
       engine.handoff !== undefined &&

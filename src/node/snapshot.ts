@@ -19,7 +19,7 @@ export interface Snapshot {
   /** The nodes of the routing table. They can be the seeds of the next start. */
   readonly nodes: readonly Contact[];
   readonly collections: readonly CollectionSize[];
-  /** Errors that lose contacts or make nodes disagree: one for each cause, and at most 8 for each code. */
+  /** The present conditions, and past errors that lose contacts or make nodes disagree. At most 8 of each kind. */
   readonly warnings: readonly Warning[];
 }
 

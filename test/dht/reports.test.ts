@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
 import { Reports } from '../../src/dht/reports.js';
+import { VirtualRuntime } from '../../src/testing/index.js';
 import { contactOf, encodedOf } from '../support/contacts.js';
 
 type Line = readonly [level: string, fields: object, message: string];
@@ -14,12 +16,14 @@ function recorded(hasLogger = true) {
     (level: string) =>
     (...[fields, message]: [object, string]) =>
       logged.push([level, fields, message]);
-  const reports = new Reports(
-    { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') },
-    { increment: (...count) => counted.push(count) },
-    hasLogger,
-  );
-  return { reports, counted, logged };
+  const runtime = new VirtualRuntime();
+  const logger = { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
+  const metrics = { increment: (...count: unknown[]) => counted.push(count) };
+  const reports = new Reports({
+    options: { logger, metrics, hasLogger, runtime },
+    alarms: new Alarms(runtime),
+  });
+  return { reports, counted, logged, runtime };
 }
 
 /** The warnings of the process that the run causes. */
@@ -38,12 +42,45 @@ const thrown = (detail: string, cause?: unknown) =>
   ({ code: 'ARBITER_THREW', detail, incumbent: undefined, candidate, cause }) as const;
 
 describe('Reports', () => {
-  it('logs which seed failed, and why', () => {
-    const { reports, logged } = recorded();
-    const seed = { type: 'tcp', host: '127.0.0.1', port: 1 };
-    reports.seedFailed(seed, new DisgoverError('DIAL_FAILED', 'x'));
-    const fields = { seed: [seed], code: 'ERR_DIAL_FAILED', detail: 'DIAL_FAILED: x' };
-    expect(logged).to.deep.equal([['warn', fields, 'seed failed']]);
+  describe('a condition', () => {
+    const condition = { name: 'paused', warning: new DisgoverError('TIMEOUT', 'x') } as const;
+    const fields = { condition: 'paused', code: 'TIMEOUT', detail: 'x' };
+
+    it('is logged when it begins and a minute after it last occurred, and is listed meanwhile', async () => {
+      const { reports, logged, runtime } = recorded();
+      for (let i = 0; i < 10; i++) {
+        reports.raise(condition);
+        await runtime.advance(50_000);
+      }
+      expect(reports.warnings.all).to.deep.equal([
+        { code: 'ERR_TIMEOUT', message: 'TIMEOUT: x', count: 10, condition: 'paused' },
+      ]);
+      await runtime.advance(12_000);
+      expect(logged).to.deep.equal([
+        ['warn', fields, 'TIMEOUT: x'],
+        ['info', { ...fields, count: 10, durationMs: 450_000 }, 'ended: TIMEOUT: x'],
+      ]);
+      expect(reports.warnings.all).to.deep.equal([]);
+    });
+
+    for (const [lastsMs, levels] of [
+      [4_000, []],
+      [7_000, ['warn', 'info']],
+    ] as const)
+      it(`that must last for 5 s gives ${levels.length} lines if it lasts for ${lastsMs} ms`, async () => {
+        const { reports, logged, runtime } = recorded();
+        const endsAt = runtime.now() + lastsMs;
+        reports.raise({ ...condition, afterMs: 5_000, lasts: () => runtime.now() < endsAt });
+        await runtime.advance(10_000);
+        expect(logged.map(([level]) => level)).to.deep.equal(levels);
+      });
+
+    it('also ends without a logger', async () => {
+      const { reports, runtime } = recorded(false);
+      reports.raise(condition);
+      await runtime.advance(60_000);
+      expect(reports.warnings.all).to.deep.equal([]);
+    });
   });
 
   const faults: readonly [string, unknown, string, object | undefined][] = [
@@ -60,7 +97,12 @@ describe('Reports', () => {
       const { reports, counted, logged } = recorded();
       reports.fault(cause);
       expect(counted).to.deep.equal([['fault', labels]]);
-      expect(logged).to.deep.equal([['error', { cause }, message]]);
+      reports.fault(cause);
+      expect(logged.map(([level, , title]) => [level, title])).to.deep.equal([
+        ['error', message],
+        ['debug', message],
+      ]);
+      expect(logged[0]?.[1]).to.include({ cause, err: cause });
     });
   }
 

@@ -20,6 +20,12 @@ export function quoteId(id: ContactId): string {
   return quote(nameOf(id) ?? id);
 }
 
+/** The id for a line of the log. pino uses the field `name` for the logger itself. */
+export function logFieldsOf(id: ContactId): { readonly id: ContactId; readonly contactName?: string } {
+  const contactName = nameOf(id);
+  return contactName === undefined ? { id } : { id, contactName };
+}
+
 /** As `idOf`, but `undefined` for a text that cannot be a name. */
 export function idOfName(name: string): ContactId | undefined {
   try {

@@ -1,7 +1,8 @@
 // Reads and compares the addresses in a contact: those of its host and those of its relays.
 
+import { endpoint } from '../address/host.js';
 import type { TransportInfo } from '../contracts/transport.js';
-import { orThrow, Refusal } from '../errors.js';
+import { orThrow, quote, Refusal } from '../errors.js';
 import { binaryText, utf8 } from '../id/bytes.js';
 import { type ContactId, checkContactId } from '../id/contact-id.js';
 import { EncodedContact } from './contact-codec.js';
@@ -99,3 +100,14 @@ export function processOf(node: EncodedContact): string {
 function isRelayed({ via }: TransportInfo): boolean {
   return via !== undefined;
 }
+
+/** The addresses for a message, such as `tcp://10.0.0.7:6742`. They may come from a peer, so they are escaped. */
+export function placeTextOf({ addresses }: { readonly addresses: readonly TransportInfo[] }): string {
+  const textOf = (address: TransportInfo) =>
+    typeof address.host === 'string' && typeof address.port === 'number'
+      ? `${address.type}://${endpoint(address.host, address.port)}`
+      : JSON.stringify(address);
+  return quote(addresses.map(textOf).join(', '), PLACE_TEXT_LENGTH).slice(1, -1);
+}
+
+const PLACE_TEXT_LENGTH = 200;

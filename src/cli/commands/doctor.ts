@@ -119,8 +119,11 @@ function examination(
   control: ControlState,
   warnings: readonly Warning[],
 ): Examination {
-  // The report itself explains why no seed accepts the node.
-  const others = warnings.filter(({ code }) => code !== 'ERR_NO_NODES');
+  // The report itself explains which seeds and sources fail, and why none accepts the node.
+  const others = warnings.filter(
+    ({ code, condition }) =>
+      code !== 'ERR_NO_NODES' && condition !== 'seedFailing' && condition !== 'sourceFailing',
+  );
   const inWords = others.map((warning) => ({ ...warning, message: inFlags(warning.message) }));
   return { ...translated(report), control, warnings: inWords };
 }

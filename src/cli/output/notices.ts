@@ -72,8 +72,6 @@ export class Notices {
   }
 
   #onSeedFailed({ seed, code, message }: SeedError): void {
-    // A list of seeds that all nodes share contains the node's own address.
-    if (code === 'SELF_CONNECT') return;
     const address = transportText(seed);
     for (const { host = '' } of seed) this.#kindsOfSeeds.add(kindOf(host, code));
     const reported = `${address} ${code}`;

@@ -13,6 +13,7 @@ export interface SeedError {
 }
 
 interface Fields {
+  readonly condition?: string;
   readonly seed?: readonly TransportInfo[];
   readonly source?: string;
   readonly code?: string;
@@ -29,19 +30,24 @@ export function seedErrorLogger(
   onSourceError: (source: string, message: string) => void = () => {},
   onWarning: (message: string, code?: string) => void = () => {},
 ): Logger {
+  const warn: Logger['warn'] = (fields, message) => {
+    const { seed, source, code = '', detail, state } = fields as Fields;
+    if (seed !== undefined)
+      onSeedError({ seed, code: code.slice('ERR_'.length) as FaultCode, message: detail ?? '' });
+    else if (source !== undefined) onSourceError(source, detail ?? '');
+    // Changes of state are also reported by events.
+    else if (state === undefined) onWarning(detail === undefined ? message : `${code}: ${detail}`, code);
+  };
   return {
     debug() {},
     info: (fields, message) => {
-      if ('entity' in fields) onWarning(message);
+      const { condition, seed, source, state } = fields as Fields;
+      const hasEnded = condition !== undefined && (seed ?? source ?? state) === undefined;
+      if ('entity' in fields || hasEnded) onWarning(message);
+      // A seed that has just gone down.
+      else if (seed !== undefined && condition === undefined) warn(fields, message);
     },
-    warn: (fields, message) => {
-      const { seed, source, code = '', detail, state } = fields as Fields;
-      if (seed !== undefined)
-        onSeedError({ seed, code: code.slice('ERR_'.length) as FaultCode, message: detail ?? '' });
-      else if (source !== undefined) onSourceError(source, detail ?? '');
-      // Changes of state are also reported by events.
-      else if (state === undefined) onWarning(detail === undefined ? message : `${code}: ${detail}`, code);
-    },
+    warn,
     error: (fields, message) => {
       const { err, cause = err, requestId } = fields as Fields;
       const request = requestId === undefined ? '' : ` (request ${requestId})`;

@@ -124,7 +124,7 @@ function seedFault(error: DisgoverError): BootstrapFault {
   return { code: error.code, message: error.message, ...(hint !== undefined && { hint }) };
 }
 
-function hintForSeedError(error: DisgoverError): string | undefined {
+export function hintForSeedError(error: DisgoverError): string | undefined {
   const { code: systemCode = '', status } = Object(error.cause) as { code?: string; status?: number };
   // An HTTP status shows that the server is reachable, so a hint about the network would mislead.
   if (status !== undefined) return undefined;

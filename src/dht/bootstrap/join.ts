@@ -77,7 +77,7 @@ export interface JoinDeps {
   /** How many sources have not reported yet, and whether all sources work. */
   readonly sources: () => JoinFacts['sources'];
   readonly onState: (state: JoinState) => void;
-  readonly onSeedFailed: (seed: DialTarget, fault: DisgoverError) => void;
+  readonly onSeedFailed: (seed: KnownSeed, fault: DisgoverError) => void;
 }
 
 /**
@@ -410,10 +410,10 @@ export class Join {
     if (!this.#deps.selfLookup.isRequested) this.#spreadUntriedSeeds();
   }
 
-  /** Records the seed's error and schedules a retry. While joined, a repeated error is not reported again. */
+  /** Records the seed's error and schedules a retry. A repeated error is not reported again. */
   #recordFailure(seed: KnownSeed, fault: DisgoverError): void {
     if (this.#isClosed) return;
-    const isRepeatedFault = seed.fault?.code === fault.code && (this.#state === 'joined' || seed.isSelf);
+    const isRepeatedFault = seed.fault?.code === fault.code;
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
     seed.fault = fault;
     this.#recordEvidence(seed, fault);
@@ -423,7 +423,7 @@ export class Join {
     if (!seed.isSelf || this.lastFault === undefined) this.lastFault = fault;
     this.#countFailureAndBackOff(seed);
     if (seed.isSelf && !this.#deps.mayLeadElsewhere?.(seed.target)) seed.nextTryAt = NEVER;
-    if (!isRepeatedFault) this.#deps.onSeedFailed(seed.target, fault);
+    if (!isRepeatedFault) this.#deps.onSeedFailed(seed, fault);
   }
 
   /** Records whether the seed is this node, or rejects it. A rejection ends when the seed exits, or has been silent for long. */

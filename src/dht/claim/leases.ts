@@ -18,14 +18,17 @@
 // The monotonic clock stands still while a machine sleeps. So a lease also ends if the wall clock jumps ahead by its length.
 // A large step of that clock then costs the claims too, which is safe.
 
+import type { Reporter } from '../../base/conditions.js';
+import { DisgoverError } from '../../base/errors.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { processOf } from '../../base/wire/addresses.js';
+import type { LossCause } from './losses.js';
 import { Resumption, type ResumptionDeps, resumableUntil } from './resumption.js';
 import { Witnesses, type WitnessesDeps } from './witnesses.js';
 
-export type LeasesDeps = ResumptionDeps & WitnessesDeps;
+export type LeasesDeps = ResumptionDeps & WitnessesDeps & { readonly reports: Reporter };
 
 export interface LeaseTerms {
   /** How long a claim lasts while this node is cut off. */
@@ -36,7 +39,7 @@ export interface LeaseTerms {
 
 export interface LeasedClaims {
   /** Ends the claims with these terms that were won at or before `cutoff`. Returns when the oldest remaining one was won. */
-  endExpired(terms: LeaseTerms, cutoff: number): number;
+  endExpired(terms: LeaseTerms, cutoff: number, cause: LossCause): number;
   /** Ends the claims with these terms whose contacts the holders may not have stored yet. */
   endUnfinished(terms: LeaseTerms): void;
 }
@@ -49,6 +52,8 @@ interface LeaseGroup extends LeaseTerms {
   earliestWonAt: number;
   /** After a pause of this process, an expired lease may be suspended until this time. */
   graceUntil: number;
+  /** When the last pause ended that has cost a renewal. */
+  pausedAt: number;
   /** Set while the lease is suspended. */
   resumption?: Resumption | undefined;
 }
@@ -109,6 +114,7 @@ export class Leases {
       count: 1,
       earliestWonAt: wonAt,
       graceUntil: NEVER,
+      pausedAt: NEVER,
     });
     this.renewOrExpire();
   }
@@ -141,6 +147,7 @@ export class Leases {
     let nextCheckAt = Number.POSITIVE_INFINITY;
     for (const group of this.#groups.values()) {
       const { leaseMs, isResumable } = group;
+      this.#notePause(group, now);
       if (group.resumption !== undefined) this.#settleSuspension(group, group.resumption, now);
       else if (isResumable) this.#suspendIfPaused(group, now);
       if (group.resumption === undefined && this.#expiryOf(group) <= now) this.#endExpiredClaims(group, now);
@@ -184,7 +191,8 @@ export class Leases {
     const jumpMs = offsetMs - this.#clockOffsetMs;
     this.#clockOffsetMs = offsetMs;
     for (const group of this.#groups.values())
-      if (jumpMs > GIVE_UP_FRACTION * group.leaseMs) this.#claims.endExpired(group, Number.POSITIVE_INFINITY);
+      if (jumpMs > GIVE_UP_FRACTION * group.leaseMs)
+        this.#claims.endExpired(group, Number.POSITIVE_INFINITY, 'slept');
   }
 
   /** A lease runs from its last renewal or from when the claim was won, whichever is later. */
@@ -198,7 +206,20 @@ export class Leases {
 
   /** Keeps the claims that are still within their first lease. */
   #endExpiredClaims(group: LeaseGroup, now: number): void {
-    group.earliestWonAt = this.#claims.endExpired(group, now - GIVE_UP_FRACTION * group.leaseMs);
+    const cause = group.pausedAt >= this.#leaseStartOf(group) ? 'paused' : group.witnesses.whyNotReached;
+    group.earliestWonAt = this.#claims.endExpired(group, now - GIVE_UP_FRACTION * group.leaseMs, cause);
+  }
+
+  #notePause(group: LeaseGroup, now: number): void {
+    const pausedMs = Math.round(now - this.#nextCheckAt);
+    if (pausedMs >= RENEW_FRACTION * group.leaseMs) group.pausedAt = now;
+    if (pausedMs < PAUSE_FRACTION * group.leaseMs) return;
+    const detail = `this process was stopped, or its event loop was blocked, for at least ${pausedMs} ms of a lease of ${group.leaseMs} ms: find the cause, or raise leaseMs`;
+    this.#deps.reports.raise({
+      name: 'paused',
+      warning: new DisgoverError('TIMEOUT', detail),
+      fields: { pausedMs },
+    });
   }
 
   /** Suspends a lease that has expired during a pause of this process, or just after one. */

@@ -112,7 +112,7 @@ export type VoteKind = 'grants' | 'unsure' | 'abstains' | 'silent';
  * - `needsQuorum`: granted only if most of the id's closest nodes also respond to a PING.
  * - `changing`: most grants come from joining or closing voters, so the claim should retry soon.
  */
-export type Tally = 'granted' | 'needsQuorum' | 'changing' | 'undecided';
+export type Tally = 'granted' | 'needsQuorum' | 'changing' | 'abstained' | 'undecided';
 
 interface CountOptions {
   /** Whether the claim replaces an unresponsive owner. */
@@ -131,7 +131,8 @@ export function countVotes(
   const unsureGrants = countOf('unsure');
   const silentVoters = countOf('silent');
   // A voter that abstains would not block another claimant, so grants must outnumber abstentions.
-  if (sureGrants + unsureGrants <= countOf('abstains')) return 'undecided';
+  if (sureGrants + unsureGrants <= countOf('abstains'))
+    return votes.includes('abstains') ? 'abstained' : 'undecided';
   // Without responses from a majority, this node may be on the smaller side of a partition.
   if (allClosestNodesVote && silentVoters >= votes.length / 2) return 'undecided';
   if (sureGrants < unsureGrants) return 'changing';

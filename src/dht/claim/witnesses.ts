@@ -50,6 +50,12 @@ export class Witnesses {
     return [...this.#formerNodes, ...this.#nodes];
   }
 
+  get whyNotReached(): 'noRelay' | 'noQuorum' | 'cutOff' {
+    const { options, self } = this.#deps;
+    if (self.isClientOnly && this.#enoughReachedAt() > this.reachedAt) return 'noRelay';
+    return (options.quorum ?? 0) > this.#halfOfNodes ? 'noQuorum' : 'cutOff';
+  }
+
   /** These witnesses, or a copy without those that a ballot at that time no longer had to count. */
   thatCountedAt(time: number): Witnesses {
     const nodes = this.#nodes.filter((node) => !this.#deps.liveness.isSilentTooLong(node, time));
@@ -92,9 +98,11 @@ export class Witnesses {
 
   /** How many other nodes must respond to renew a lease. */
   get #needed(): number {
-    const nodeCount = this.#nodes.length + this.#selfCount;
-    const halfOfNodes = Math.max(Math.ceil(nodeCount / 2), 1);
-    return Math.max(halfOfNodes, this.#deps.options.quorum ?? 0) - this.#selfCount;
+    return Math.max(this.#halfOfNodes, this.#deps.options.quorum ?? 0) - this.#selfCount;
+  }
+
+  get #halfOfNodes(): number {
+    return Math.max(Math.ceil((this.#nodes.length + this.#selfCount) / 2), 1);
   }
 
   #choose(): void {

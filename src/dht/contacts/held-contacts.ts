@@ -43,6 +43,7 @@ export class HeldContacts {
   readonly maxSize: number;
   /** Called after the copies of an id were replaced or removed. */
   onChange: (id: ContactId) => void = ignore;
+  onEvicted: () => void = ignore;
   readonly #maxBytes: number;
   /** The first bits of our own key. */
   readonly #ownPrefix: number;
@@ -110,10 +111,11 @@ export class HeldContacts {
 
   /** Whether a copy with this key may have been evicted, without its host knowing. */
   mayHaveEvicted(key: Key): boolean {
-    return (
-      this.#distanceOf({ key }) >= this.#recentEvictions.minDistance &&
-      this.#now() < this.#recentEvictions.until
-    );
+    return this.#distanceOf({ key }) >= this.#recentEvictions.minDistance && this.hasEvictedRecently;
+  }
+
+  get hasEvictedRecently(): boolean {
+    return this.#now() < this.#recentEvictions.until;
   }
 
   /**
@@ -244,6 +246,7 @@ export class HeldContacts {
       ? Math.min(cutoff, this.#recentEvictions.minDistance)
       : cutoff;
     this.#recentEvictions = { minDistance, until: now + REPUBLISHED_WITHIN_MS };
+    this.onEvicted();
   }
 
   /** The first 31 bits of the XOR distance. V8 stores larger numbers as heap objects. */

@@ -10,6 +10,7 @@
 // Two quorums share a node, but that node may have restarted and lost an owner's copy. So while some node is silent, and
 // could have that copy, nodes count towards a claimant's quorum only once they have had the time to fetch it.
 
+import type { Reporter } from '../../base/conditions.js';
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -25,7 +26,7 @@ export interface GroupSizeDeps {
   readonly options: Pick<ResolvedOptions, 'k' | 'expected' | 'quorum' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact' | 'isClientOnly'>;
   readonly routing: Pick<Routing, 'size' | 'closest'>;
-  readonly reports: { warn(warning: DisgoverError): void };
+  readonly reports: Pick<Reporter, 'raise'>;
   readonly liveness: Pick<Liveness, 'reachedAt' | 'recentlySilentNodes'>;
   readonly quorum: Pick<Quorum, 'ping'>;
 }
@@ -33,10 +34,14 @@ export interface GroupSizeDeps {
 /** Within this time, a new node has asked all its seeds, and the holders that it has met so have sent their copies. */
 export const NEW_NODE_MS = 15_000;
 
+/** When a whole group stops, its last nodes lack the quorum for a moment. */
+const QUORUM_LOST_MS = 10_000;
+
 export class GroupSize {
   readonly #deps: GroupSizeDeps;
   /** The group may have shrunk since `expect` was chosen, so the wait for it ends at this time. */
   #formingUntil: number;
+  #hasHadQuorum = false;
   /** With `quorum`, when the latest nodes have entered the routing table. */
   readonly #addedAt = new LatestMap<string, number>(limits.changesRemembered);
 
@@ -56,16 +61,36 @@ export class GroupSize {
   }
 
   onNodeAdded(node: EncodedContact): void {
-    const { options, routing, reports } = this.#deps;
+    const { options, reports } = this.#deps;
     const { expected = 1, quorum, k } = options;
-    const seen = routing.size + this.#selfCount;
+    const seen = this.#knownCount;
     // A routing table never lists a large group in full, hence the limit of k.
     if (seen > expected / 2 || seen >= k) this.onFormedPeer();
     if (quorum === undefined) return;
     this.#addedAt.set(node.id, options.runtime.now());
+    if (seen >= quorum) this.#hasHadQuorum = true;
     if (seen < 2 * quorum) return;
     const detail = `the group has twice as many nodes as quorum: ${quorum}, so both sides of a partition could own a name`;
-    reports.warn(new DisgoverError('QUORUM_TOO_SMALL', detail));
+    const warning = new DisgoverError('QUORUM_TOO_SMALL', detail);
+    reports.raise({
+      name: 'quorumTooSmall',
+      warning,
+      lasts: () => this.#knownCount >= 2 * quorum,
+      isLoud: true,
+    });
+  }
+
+  /** A claim with `wait` never rejects, so without this a job could run nowhere unnoticed. */
+  reportIfBelowQuorum(): void {
+    const { options, self, reports } = this.#deps;
+    const { quorum = 0 } = options;
+    const lasts = () => this.#knownCount < quorum;
+    // The table of a client-only node is incomplete. Its undecided claims are reported instead.
+    if (self.isClientOnly || !lasts()) return;
+    const detail = `fewer nodes respond than quorum: ${quorum}, so no claims or actors run here: start more nodes, or check the network`;
+    const afterMs = this.#hasHadQuorum ? QUORUM_LOST_MS : times.silentNodeMs;
+    const warning = new DisgoverError('CLAIM_UNDECIDED', detail);
+    reports.raise({ name: 'belowQuorum', warning, fields: { quorum }, afterMs, lasts, isLoud: true });
   }
 
   /** Whether as many nodes respond as the option `quorum` demands, including this one. Never rejects. */
@@ -86,6 +111,10 @@ export class GroupSize {
       for (const ping of pings) void ping.then(() => isEnough() && resolve(true));
       void Promise.all(pings).then(() => resolve(isEnough()));
     });
+  }
+
+  get #knownCount(): number {
+    return this.#deps.routing.size + this.#selfCount;
   }
 
   get #selfCount(): number {

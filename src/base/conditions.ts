@@ -1,0 +1,48 @@
+// Trouble that begins and ends, such as a missing quorum. docs/MONITORING.md explains each name.
+
+import type { DisgoverError } from './errors.js';
+
+export type ConditionName =
+  | 'seedFailing'
+  | 'sourceFailing'
+  | 'isolated'
+  | 'undiallable'
+  | 'peerUnresponsive'
+  | 'belowQuorum'
+  | 'quorumTooSmall'
+  | 'paused'
+  | 'claimLost'
+  | 'claimUndecided'
+  | 'takeover'
+  | 'storeFull'
+  | 'registrationRefused'
+  | 'certificateExpiring'
+  | 'actorFailing'
+  | 'deactivateHanging'
+  | 'actorsFull';
+
+export interface Condition {
+  readonly name: ConditionName;
+  /** Tells several conditions of one name apart, such as those of two seeds. */
+  readonly key?: string;
+  /** Its message gives the cause and the remedy. Its `cause` is logged as `err`. */
+  readonly warning: DisgoverError;
+  /** The message in the log. Default: that of the warning. */
+  readonly title?: string;
+  readonly fields?: object;
+  /** It is not reported if it ends within this time. Default 0. */
+  readonly afterMs?: number;
+  /** Whether it still holds. By default, it does until a minute after it was last raised. */
+  readonly lasts?: () => boolean;
+  /** Whether a node without a logger emits it as a process warning. */
+  readonly isLoud?: boolean;
+}
+
+/** How the parts of this package report to a node's logger, metrics and warnings. */
+export interface Reporter {
+  /** Call it at each occurrence. Returns whether this one was logged. */
+  raise(condition: Condition): boolean;
+  /** Counts a single event, such as a failed call, and logs it at the level `debug`. */
+  record(counter: string, code: string | undefined, fieldsOf: () => object): void;
+  onListenerError(event: string, cause: unknown): void;
+}
