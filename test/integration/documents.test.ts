@@ -148,7 +148,7 @@ describe('the documents', () => {
     expect((await linesOf(inline(`${arbiter}\n${rest}`))).join('\n')).to.equal(shown);
   });
 
-  it('have a node that keeps its key, and refuses a node without the secret @slow', async () => {
+  it('have a node that gets a new key at each start, and refuses a node without the secret @slow', async () => {
     writeFileSync(join(folder, 'group.secret'), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
     const started = inFolder(sample('secured-node'));
     const rest = `const options = { transport: tcp(), group: 'shop-production', seeds: [node.contact] };
@@ -158,7 +158,13 @@ describe('the documents', () => {
       console.log(node.id);`;
     const [told, id] = await linesOf(inline(`${started}\n${rest}`));
     expect(told).to.equal('isolated ERR_BAD_SECRET');
-    expect((await linesOf(inline(`${started}\n${rest}`)))[1]).to.equal(id);
+    expect((await linesOf(inline(`${started}\n${rest}`)))[1]).not.to.equal(id);
+  });
+
+  it('have a node that keeps its key @slow', async () => {
+    const program = inline(`${inFolder(sample('kept-key'))}\nconsole.log(node.id); await node.close();`);
+    const [id] = await linesOf(program);
+    expect(await linesOf(program)).to.deep.equal([id]);
   });
 
   it('have a set that several nodes fill @slow', async () => {

@@ -1,6 +1,7 @@
 // What users install. `npm test` leaves it to CI, since it takes a minute: npm test -- test/package/package.test.ts
 
 import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -10,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { build } from 'esbuild';
+import { freePort } from '../support/free-port.js';
 import { sample } from '../support/manual.js';
 import { suiteNeeds } from '../support/needs.js';
 
@@ -186,6 +188,23 @@ describe('the package', function () {
       const entries = names.map((name, i) => `  ['${name}', Object.keys(entry${i}).length > 0],`);
       const program = [...imports, 'console.log(JSON.stringify([', ...entries, ']));', ''].join('\n');
       expect(JSON.parse(await runProgram(program))).to.deep.equal(names.map((name) => [name, true]));
+    });
+
+    it('has a production example that compiles, starts and stops when it is copied', async () => {
+      const host = join(consumer, 'host');
+      await cp(join(consumer, 'node_modules/disgover/examples/production'), host, { recursive: true });
+      const config = { extends: '../tsconfig.json', compilerOptions: { skipLibCheck: true }, include: ['.'] };
+      await writeFile(join(host, 'tsconfig.json'), JSON.stringify(config));
+      await runNode([inModules('typescript/bin/tsc'), '-p', '.'], host);
+      await writeFile(join(host, 'secret'), randomBytes(32).toString('base64'), { mode: 0o600 });
+      const ports = { PORT: `${await freePort()}`, NODE_PORT: `${await freePort()}`, ADMIN_PORT: '0' };
+      const settings = { HOST_IP: '127.0.0.1', GROUP: 'shop', SECRET_FILE: 'secret', SHUTDOWN_DELAY_MS: '0' };
+      const running = execute(process.execPath, ['main.js'], {
+        cwd: host,
+        env: { ...env, ...ports, ...settings, SEEDS: `tcp://127.0.0.1:${ports.NODE_PORT}` },
+      });
+      running.child.stdout?.once('data', () => running.child.kill('SIGTERM'));
+      expect((await running).stdout).to.include('host stopped');
     });
 
     it('can be loaded with require()', async () => {

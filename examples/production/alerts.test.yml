@@ -1,0 +1,154 @@
+# promtool test rules alerts.test.yml
+rule_files: [alerts.yml]
+tests:
+  - name: a host that stays down alerts, and one that restarts does not
+    interval: 1m
+    input_series:
+      - series: up{job="disgover", instance="host-1"}
+        values: 1 0x9
+      - series: up{job="disgover", instance="host-2"}
+        values: 1 1 0 0 1x6
+    alert_rule_test:
+      - { alertname: DisgoverHostDown, eval_time: 2m, exp_alerts: [] }
+      - alertname: DisgoverHostDown
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: disgover, instance: host-1 }
+            exp_annotations:
+              summary: host-1 is down, or Prometheus cannot reach it.
+
+  - name: a group without hosts alerts
+    interval: 1m
+    input_series:
+      - series: disgover_joined{job="disgover", instance="host-1"}
+        values: 1 stale
+    alert_rule_test:
+      - { alertname: DisgoverNoHosts, eval_time: 2m, exp_alerts: [] }
+      - alertname: DisgoverNoHosts
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: disgover }
+            exp_annotations:
+              summary: No host reports metrics.
+
+  - name: a host below its quorum alerts
+    interval: 1m
+    input_series:
+      - series: disgover_conditions{job="disgover", instance="host-1", condition="belowQuorum", code="ERR_CLAIM_UNDECIDED"}
+        values: _ 1x9
+    alert_rule_test:
+      - { alertname: DisgoverHostCutOff, eval_time: 1m, exp_alerts: [] }
+      - alertname: DisgoverHostCutOff
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: disgover, instance: host-1, condition: belowQuorum }
+            exp_annotations:
+              summary: host-1 cannot run actors or jobs (belowQuorum). Check the other hosts and the network.
+
+  - name: a job that runs nowhere alerts, and one that moves does not
+    interval: 1m
+    input_series:
+      - series: disgover_job_running{job="disgover", instance="host-1"}
+        values: 1 0x9
+      - series: disgover_job_running{job="disgover", instance="host-2"}
+        values: 0 0 1 0x7
+    alert_rule_test:
+      - { alertname: DisgoverJobNotRunning, eval_time: 1m, exp_alerts: [] }
+      - alertname: DisgoverJobNotRunning
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: disgover }
+            exp_annotations:
+              summary: No host runs the singleton job.
+
+  - name: a job that runs twice alerts, and one that moves does not
+    interval: 1m
+    input_series:
+      - series: disgover_job_running{job="disgover", instance="host-1"}
+        values: 1 1 0 1x7
+      - series: disgover_job_running{job="disgover", instance="host-2"}
+        values: 0 1x9
+    alert_rule_test:
+      - { alertname: DisgoverJobRunsTwice, eval_time: 1m, exp_alerts: [] }
+      - alertname: DisgoverJobRunsTwice
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: disgover }
+            exp_annotations:
+              summary: Several hosts run the singleton job, so the group is split. Compare their settings.
+
+  - name: a single lost claim alerts for five minutes
+    interval: 1m
+    input_series:
+      - series: disgover_conditions{job="disgover", instance="host-1", condition="claimLost", code="ERR_CLAIM_LOST"}
+        values: _ 1 stale
+    alert_rule_test:
+      - { alertname: DisgoverFailover, eval_time: 7m, exp_alerts: [] }
+      - alertname: DisgoverFailover
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: disgover, instance: host-1, condition: claimLost }
+            exp_annotations:
+              summary: host-1 reports claimLost, so actors or the job may have been interrupted. See its log.
+
+  - name: a deactivate that hangs alerts, and a single undecided claim does not
+    interval: 1m
+    input_series:
+      - series: disgover_conditions{job="disgover", instance="host-1", condition="deactivateHanging", code="ERR_TIMEOUT"}
+        values: _ 1x9
+      - series: disgover_conditions{job="disgover", instance="host-2", condition="claimUndecided", code="ERR_CLAIM_UNDECIDED"}
+        values: _ 1 1 stale
+    alert_rule_test:
+      - { alertname: DisgoverActorsStuck, eval_time: 2m, exp_alerts: [] }
+      - alertname: DisgoverActorsStuck
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: disgover, instance: host-1, condition: deactivateHanging }
+            exp_annotations:
+              summary: Some actors cannot start, because host-1 reports deactivateHanging. See its log.
+
+  - name: steady failures alert, and a short burst does not
+    interval: 1m
+    input_series:
+      - series: disgover_events_total{job="disgover", instance="host-1", event="actorFailed", code="activate"}
+        values: 0+60x9
+      - series: disgover_events_total{job="disgover", instance="host-1", event="actorFailed", code="route"}
+        values: 0 0 0 500x6
+    alert_rule_test:
+      - { alertname: DisgoverActorsFailing, eval_time: 3m, exp_alerts: [] }
+      - alertname: DisgoverActorsFailing
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: disgover, code: activate }
+            exp_annotations:
+              summary: Actors keep failing during activate. Search the logs for actorFailing.
+
+  - name: a lasting queue alerts
+    interval: 1m
+    input_series:
+      - series: disgover_actor_calls_waiting{job="disgover", instance="host-1"}
+        values: 0 500x9
+      - series: disgover_actor_calls_waiting{job="disgover", instance="host-2"}
+        values: 5x9
+    alert_rule_test:
+      - { alertname: DisgoverCallsWaiting, eval_time: 2m, exp_alerts: [] }
+      - alertname: DisgoverCallsWaiting
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: disgover, instance: host-1 }
+            exp_annotations:
+              summary: Calls queue up at host-1. Check its load, and how long activate takes.
+
+  - name: any warning alerts if it lasts
+    interval: 1m
+    input_series:
+      - series: disgover_conditions{job="disgover", instance="host-1", condition="quorumTooSmall", code="ERR_QUORUM_TOO_SMALL"}
+        values: _ 1x9
+    alert_rule_test:
+      - { alertname: DisgoverWarningPersists, eval_time: 5m, exp_alerts: [] }
+      - alertname: DisgoverWarningPersists
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: disgover, instance: host-1, condition: quorumTooSmall, code: ERR_QUORUM_TOO_SMALL }
+            exp_annotations:
+              summary: host-1 keeps reporting quorumTooSmall. Its log has the cause and the remedy.

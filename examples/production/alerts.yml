@@ -1,0 +1,76 @@
+# Prometheus alert rules for one group of hosts. Scrape them at least every 30 seconds, with `job_name: disgover`.
+groups:
+  - name: disgover
+    rules:
+      - alert: DisgoverHostDown
+        expr: up{job="disgover"} == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is down, or Prometheus cannot reach it.'
+
+      - alert: DisgoverNoHosts
+        expr: absent(disgover_joined{job="disgover"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No host reports metrics.'
+
+      - alert: DisgoverHostCutOff
+        expr: sum by (job, instance, condition) (disgover_conditions{condition=~"isolated|undiallable|belowQuorum"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot run actors or jobs ({{ $labels.condition }}). Check the other hosts and the network.'
+
+      - alert: DisgoverJobNotRunning
+        expr: sum by (job) (disgover_job_running) == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No host runs the singleton job.'
+
+      # Hosts are scraped at different times, so a job that moves can be counted twice for a moment.
+      - alert: DisgoverJobRunsTwice
+        expr: sum by (job) (disgover_job_running) > 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Several hosts run the singleton job, so the group is split. Compare their settings.'
+
+      # This reads the gauge, because increase() misses a counter's first event.
+      - alert: DisgoverFailover
+        expr: sum by (job, instance, condition) (max_over_time(disgover_conditions{condition=~"claimLost|takeover|paused"}[5m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.condition }}, so actors or the job may have been interrupted. See its log.'
+
+      - alert: DisgoverActorsStuck
+        expr: sum by (job, instance, condition) (disgover_conditions{condition=~"claimUndecided|deactivateHanging|storeFull"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Some actors cannot start, because {{ $labels.instance }} reports {{ $labels.condition }}. See its log.'
+
+      # Adjust the failures per second to your traffic.
+      - alert: DisgoverActorsFailing
+        expr: sum by (job, code) (rate(disgover_events_total{event="actorFailed"}[2m])) > 0.1
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Actors keep failing during {{ $labels.code }}. Search the logs for actorFailing.'
+
+      - alert: DisgoverCallsWaiting
+        expr: disgover_actor_calls_waiting > 100
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Calls queue up at {{ $labels.instance }}. Check its load, and how long activate takes.'
+
+      # This covers all other warnings, such as a seed that is down or a quorum that is too small.
+      - alert: DisgoverWarningPersists
+        expr: disgover_conditions > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} keeps reporting {{ $labels.condition }}. Its log has the cause and the remedy.'

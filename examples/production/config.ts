@@ -1,0 +1,48 @@
+// The settings of a host, from environment variables. A missing or malformed one stops the start.
+
+import { BlockList, isIPv6 } from 'node:net';
+import { seedsOfEnvironment } from 'disgover/bootstrap';
+
+export type Config = ReturnType<typeof readConfig>;
+
+export function readConfig(env: NodeJS.ProcessEnv) {
+  function required(name: string): string {
+    if (!env[name]) throw new Error(`${name} must be set`);
+    return env[name];
+  }
+  function integer(name: string, fallback: number): number {
+    if (!/^\d*$/.test(env[name] ?? '')) throw new Error(`${name} must be a whole number, got ${env[name]}`);
+    return Number(env[name] || fallback);
+  }
+
+  const ip = required('HOST_IP');
+  const port = integer('PORT', 8080);
+  return {
+    ip,
+    port,
+    url: `http://${isIPv6(ip) ? `[${ip}]` : ip}:${port}`,
+    nodePort: integer('NODE_PORT', 6742),
+    adminPort: integer('ADMIN_PORT', 9464),
+    group: required('GROUP'),
+    secretFile: required('SECRET_FILE'),
+    seeds: seedsOfEnvironment({ DISGOVER_SEEDS: required('SEEDS') }),
+    // Five hosts with a quorum of four survive one failure, and leave room for two more hosts in a deploy.
+    hosts: integer('HOSTS', 5),
+    quorum: integer('QUORUM', 4),
+    leaseMs: integer('LEASE_MS', 10_000),
+    trustProxy: isInSubnets(env.TRUSTED_PROXIES?.match(/[^\s,]+/g) ?? []),
+    shutdownDelayMs: integer('SHUTDOWN_DELAY_MS', 5_000),
+    logLevel: env.LOG_LEVEL || 'info',
+  };
+}
+
+function isInSubnets(subnets: readonly string[]): (address: string) => boolean {
+  const familyOf = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
+  const list = new BlockList();
+  for (const subnet of subnets) {
+    const [, address, bits] = /^(.+)\/(\d+)$/.exec(subnet) ?? [];
+    if (!address) throw new Error(`TRUSTED_PROXIES must list subnets such as 10.0.1.0/24, got ${subnet}`);
+    list.addSubnet(address, Number(bits), familyOf(address));
+  }
+  return (address) => list.check(address, familyOf(address));
+}

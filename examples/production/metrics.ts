@@ -1,0 +1,58 @@
+// The Prometheus metrics that alerts.yml reads.
+
+import type { Disgover, Metrics } from 'disgover';
+import type { Actors } from 'disgover/actors';
+import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+
+/** The value for a node's option `metrics`. */
+export function nodeMetrics(registry: Registry): Metrics {
+  const events = new Counter({
+    name: 'disgover_events_total',
+    help: 'Events of the node and its actors.',
+    labelNames: ['event', 'code'],
+    registers: [registry],
+  });
+  const durations = new Histogram({
+    name: 'disgover_duration_seconds',
+    help: 'Durations of finds, and of requests to other nodes.',
+    labelNames: ['name'],
+    registers: [registry],
+  });
+  return {
+    increment: (event, labels) => events.inc({ event, ...labels }),
+    timing: (name, ms) => durations.observe({ name }, ms / 1000),
+  };
+}
+
+export function addGauges(
+  registry: Registry,
+  node: Disgover,
+  actors: Pick<Actors<unknown>, 'counters'>,
+  isJobRunning: () => boolean,
+): void {
+  const registers = [registry];
+  const gauge = (name: string, help: string, read: () => number | boolean) =>
+    new Gauge({
+      name,
+      help,
+      registers,
+      collect() {
+        this.set(Number(read()));
+      },
+    });
+  gauge('disgover_joined', '1 while the node has joined its group.', () => node.state === 'joined');
+  gauge('disgover_actors', 'Actors that run on this host.', () => actors.counters.active);
+  gauge('disgover_actor_calls_waiting', 'Calls that wait for their actors.', () => actors.counters.waiting);
+  gauge('disgover_job_running', '1 while this host runs the singleton job.', isJobRunning);
+
+  new Gauge({
+    name: 'disgover_conditions',
+    help: 'Current warnings of the node. The log has the cause and the remedy of each.',
+    labelNames: ['condition', 'code'],
+    registers,
+    collect() {
+      this.reset();
+      for (const { condition = 'other', code } of node.snapshot().warnings) this.inc({ condition, code });
+    },
+  });
+}
