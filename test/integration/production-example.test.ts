@@ -22,7 +22,14 @@ const REPORTS_STALLS = `
     const isLoaded = process.listenerCount('SIGTERM') > 0;
     if (isLoaded) deadline = performance.now() + 2000;
   }, 100).unref();`;
-const CONDITIONS_OF_STALLS = ['seedFailing', 'isolated', 'undiallable', 'peerUnresponsive', 'belowQuorum'];
+const CONDITIONS_OF_STALLS = [
+  'seedFailing',
+  'isolated',
+  'undiallable',
+  'peerUnresponsive',
+  'belowQuorum',
+  'claimUndecided',
+];
 
 async function get(port: string, path: string) {
   const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { connection: 'close' } });

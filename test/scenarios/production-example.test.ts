@@ -9,6 +9,7 @@ import { startHost } from '../../examples/production/host.js';
 import { suiteNeeds } from '../support/needs.js';
 import { readInRoot, root } from '../support/programs.js';
 import { expectRuleTestsToPass, SCRAPE_MS, Scrapes } from '../support/scrapes.js';
+import { seed } from '../support/seed.js';
 
 type Host = Awaited<ReturnType<typeof startHost>>;
 
@@ -20,7 +21,7 @@ const ENV = { HOST_IP: '10.0.0.1', GROUP: 'shop', SECRET_FILE: 'unused', SEEDS: 
 
 /** The example's hosts in virtual time, with clients and a Prometheus. */
 class Group {
-  readonly runtime = new VirtualRuntime({ seed: Number(process.env.DISGOVER_TEST_SEED ?? 1) });
+  readonly runtime = new VirtualRuntime({ seed });
   readonly network = new SimulatedNetwork(this.runtime, { latencyMs: { min: 1, max: 5 } });
   readonly hosts = new Map<string, Host>();
   readonly scrapes = new Scrapes();
