@@ -163,6 +163,12 @@ export const keys = {
     default: '[`~/.local/state/disgover/8642`](#the-data-directory)',
     example: '"/var/lib/disgover"',
   }),
+  held_bytes: one(integer(limits.frameBytes, limits.heldBytesMost), {
+    flag: '--held-bytes <number>',
+    about: 'Memory for the replicas that this node holds, in bytes. Each 16 MiB holds up to 50,000 replicas.',
+    default: `\`${limits.heldBytes}\``,
+    example: String(limits.heldBytes * 4),
+  }),
   arbiter: one(arbiter, {
     flag: '--arbiter <arbiter>',
     about:

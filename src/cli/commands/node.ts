@@ -77,7 +77,7 @@ export function define(command: Command, context: Context): void {
 }
 
 async function start(
-  { listen = DEFAULT_LISTEN, advertise = [], origin, seed, expect, ...flags }: NodeFlags,
+  { listen = DEFAULT_LISTEN, advertise = [], origin, seed, expect, heldBytes, ...flags }: NodeFlags,
   { output, interruption: signal }: Context,
   logger: Logger,
 ): Promise<Disgover> {
@@ -87,7 +87,10 @@ async function start(
     { listen: '--listen', advertise: '--advertise', origins: '--origin' },
   );
   const seeds = seedsOption(seed);
-  return Disgover.start({ transport, seeds, ...defined({ expect }), logger, ...options }, { signal });
+  return Disgover.start(
+    { transport, seeds, ...defined({ expect, heldBytes }), logger, ...options },
+    { signal },
+  );
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_DUPLICATE_FLAG`. */

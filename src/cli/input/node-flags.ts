@@ -16,6 +16,7 @@ export interface NodeFlags extends GroupFlags {
   readonly origin?: readonly string[];
   readonly seed?: readonly string[];
   readonly expect?: number;
+  readonly heldBytes?: number;
   readonly register?: readonly ContactInput[];
   /** False with `--no-cluster`. */
   readonly cluster?: boolean;
@@ -42,6 +43,7 @@ export function addNodeFlags(command: Command): Command {
     .addOption(keyFlag('origins'))
     .addOption(seedFlag())
     .addOption(keyFlag('expect', parseInteger('--expect', 1, limits.expectedNodes)))
+    .addOption(keyFlag('held_bytes', parseInteger('--held-bytes', limits.frameBytes, limits.heldBytesMost)))
     .addOption(keyFlag('roles', parseRole))
     .addOption(keyFlag('tags', parseTag))
     .addOption(listFlag('--register <json>', 'host an entity, see below (repeatable)', parseRegistration))

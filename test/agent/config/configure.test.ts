@@ -304,6 +304,11 @@ describe('configure', () => {
     });
   }
 
+  it('gives held_bytes to the node', async () => {
+    expect((await read('held_bytes = 4_294_967_296')).options.node.heldBytes).to.equal(2 ** 32);
+    expect((await mistakes(read('held_bytes = 256')))[0]).to.match(/^1 BAD_OPTION: held_bytes/);
+  });
+
   it('refuses a port that is taken, unless the agent may run already', async () => {
     const server = createServer();
     const port = await new Promise((resolve) => {
