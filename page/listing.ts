@@ -1,6 +1,7 @@
 // The members, services and contacts, sorted and formatted for display. Changes are applied one by one; the
 // lists are built when they are read.
 
+import { HOST_KEY } from '../src/base/local-view.js';
 import type { ClusterChange, Contact, EntryHealth, Member, Order } from '../src/client/index.js';
 import { isFailing } from '../src/cluster/directory/row-state.js';
 import { endpointOf, targetOf } from '../src/resolve/endpoint.js';
@@ -175,7 +176,8 @@ function memberItem(member: Member): MemberItem {
   return { ...member, label, isNamed, called: label, title: folded(label), text, member, isHere, addresses };
 }
 
-export function contactItem(contact: Contact, health?: EntryHealth): ContactItem {
+/** Leaves out an actor's key, because people share screenshots of the page. */
+export function contactItem({ [HOST_KEY]: _key, ...contact }: Contact, health?: EntryHealth): ContactItem {
   const { id, transport, data } = contact;
   const service = typeof contact.service === 'string' ? contact.service : undefined;
   const addresses = addressesOf(transport);

@@ -27,6 +27,11 @@ describe('notFoundText', () => {
 });
 
 describe('contactLines', () => {
+  it('leaves out the key of an actor', () => {
+    const contact = { id: idOf('room/a'), data: 1 };
+    expect(contactLines({ ...contact, actorKey: 's3cret' })).to.deep.equal(contactLines(contact));
+  });
+
   const id = idOf('a');
 
   it('shows each field, and addresses as --seed takes them', () => {

@@ -7,7 +7,7 @@ describe('logAt', () => {
     const program = `
       import { logAt } from './src/cli/output/log.ts';
       const headers = { authorization: 'Bearer s3cret', accept: 'all' };
-      logAt('info').info({ token: 's3cret', group: { secret: 's3cret' }, request: { headers } }, 'said');
+      logAt('info').info({ token: 's3cret', group: { secret: 's3cret', actorKey: 's3cret' }, request: { headers } }, 'said');
       logAt('info').debug({}, 'not said');`;
     const args = [
       '--import=tsx/esm',
@@ -21,7 +21,7 @@ describe('logAt', () => {
     expect(JSON.parse(stderr)).to.deep.include({
       msg: 'said',
       token: '[Redacted]',
-      group: { secret: '[Redacted]' },
+      group: { secret: '[Redacted]', actorKey: '[Redacted]' },
       request: { headers: { authorization: '[Redacted]', accept: 'all' } },
     });
   });

@@ -26,6 +26,11 @@ describe('the lists of the page', () => {
     expect(labels(contacts)).to.deep.equal(['web 9', 'web 10', random.id]);
   });
 
+  it('leave out the key of an actor', () => {
+    const { contacts } = listed([], [contact('room/a', { actorKey: 's3cret' })]).lists;
+    expect(JSON.stringify(contacts)).to.include('room/a').and.not.include('s3cret');
+  });
+
   it('follow each change', () => {
     const listing = listed([member('a')], [contact('x')]);
     const changes = [

@@ -3,6 +3,7 @@
 import { endpoint } from '../../base/address/host.js';
 import { bytesOfContactId } from '../../base/id/contact-id.js';
 import { nameOf as nameInId } from '../../base/id/name.js';
+import { HOST_KEY } from '../../base/local-view.js';
 import type { Entry, HealthFilter } from '../../client/index.js';
 import type { Member } from '../../cluster/index.js';
 import type { Contact, ContactId, TransportInfo } from '../../index.js';
@@ -12,8 +13,8 @@ const CELL = 120;
 /** Shortest length of ids that are random or derived from a key. Shorter ids come from names. */
 export const MIN_RANDOM_BYTES = 16;
 
-/** One line per field. Long values are cut; `--json` prints them whole. */
-export function contactLines({ id, transport, ...fields }: Contact): string[] {
+/** One line per field. Long values are cut, and an actor's key is left out; `--json` prints everything. */
+export function contactLines({ id, transport, [HOST_KEY]: _key, ...fields }: Contact): string[] {
   return aligned([
     ['id', idText(id)],
     ['transport', transportText(transport)],

@@ -2,6 +2,7 @@
 
 import { pino } from 'pino';
 import type { LogLevel } from '../../agent/config/log-levels.js';
+import { HOST_KEY } from '../../base/local-view.js';
 import type { Logger } from '../../index.js';
 
 const STDERR = 2;
@@ -16,6 +17,7 @@ const SECRETS = [
   'cookie',
   'x-consul-token',
   'privateKey',
+  HOST_KEY,
 ].flatMap((name) => ['', '*.', '*.*.'].map((within) => `${within}["${name}"]`.replace('.[', '[')));
 
 export function logAt(level: LogLevel): Logger {
