@@ -5,13 +5,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Agent, startAgent } from '../../src/agent/index.js';
+import { agentOf } from '../../src/cli/input/agent-flags.js';
 import { failureOf } from '../../src/cli/output/failure.js';
 import { Output } from '../../src/cli/output/output.js';
 import { makeProgram } from '../../src/cli/program.js';
 import { asksNetwork } from '../../src/cli/requests/question.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { withAgents } from '../support/agents.js';
+import { pair, pem } from '../support/certificates.js';
 import { expectThrowsCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
+import { savedForms } from '../support/saved-forms.js';
 
 describe('asksNetwork', () => {
   const seeds = { DISGOVER_SEEDS: 'tcp://10.0.0.7:6742' };
@@ -67,7 +71,8 @@ describe('a command that asks an agent', () => {
       TOKEN: file('token', `# of this agent\n${secret} read\n`),
       WRONG: file('wrong', 'another-token-of-many-characters'),
       EMPTY: file('empty', '\n'),
-      LARGE: file('large', 'x'.repeat(10_000)),
+      LARGE: file('large', 'x'.repeat(2 ** 20 + 1)),
+      BINARY: file('binary', 'ab\0cd'),
     };
   });
 
@@ -76,6 +81,25 @@ describe('a command that asks an agent', () => {
     other.close();
     rmSync(folder, { recursive: true });
   });
+
+  it('reads a long token file in every form that an editor saves', async () => {
+    const text = `${'# für alle\n'.repeat(1_000)}${secret} read # the first\n`;
+    const tokenFile = join(folder, 'saved');
+    for (const [form, bytes] of [...savedForms(text), ['Latin-1', Buffer.from(text, 'latin1')] as const]) {
+      writeFileSync(tokenFile, bytes);
+      const client = await agentOf({ agent: agent.http, tokenFile });
+      expect((await client.members()).members, form).to.have.length(1);
+    }
+  });
+
+  it('reads a CA file in UTF-16, as the agent does', () =>
+    withAgents(1, { http: { host: '127.0.0.1', port: 0, tls: pair('server') } }, async ([{ http }]) => {
+      const path = join(folder, 'ca');
+      writeFileSync(path, `\uFEFF${pem('ca.crt')}`, 'utf16le');
+      process.env.DISGOVER_AGENT_CA = path;
+      const client = await agentOf({ agent: http }).finally(() => delete process.env.DISGOVER_AGENT_CA);
+      expect((await client.members()).members).to.have.length(1);
+    }));
 
   /** The command, its exit code, and its message. */
   const refused: [args: string, code: number, message: RegExp][] = [
@@ -101,7 +125,8 @@ describe('a command that asks an agent', () => {
       /^TOKEN_FILE_MISSING: "\/missing" cannot be read: ENOENT/,
     ],
     ['members --agent AGENT --token-file EMPTY', 66, /^TOKEN_FILE_EMPTY: /],
-    ['members --agent AGENT --token-file LARGE', 66, /^TOKEN_FILE_TOO_LARGE: .* longer than 4096 B$/],
+    ['members --agent AGENT --token-file LARGE', 66, /^TOKEN_FILE_TOO_LARGE: .* longer than 1048576 B$/],
+    ['members --agent AGENT --token-file BINARY', 65, /^BAD_ENCODING: /],
     ['members --token s3cret', 64, /^SECRET_ON_COMMAND_LINE: use --token-file or DISGOVER_TOKEN$/],
     ['members --agent 127.0.0.1', 64, /^BAD_URL: /],
     [

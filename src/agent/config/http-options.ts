@@ -3,9 +3,8 @@
 import { isLoopback } from '../../base/address/host.js';
 import { asDisgoverError, DisgoverError, detailOf, quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { decodeText } from '../../io/files/decode-text.js';
 import { readFileBytes } from '../../io/files/read-file.js';
-import { readSecretFile } from '../../io/files/read-secret-file.js';
+import { readTokenFile } from '../../io/files/token-file.js';
 import { defined } from '../defined.js';
 import { serverTls } from '../http/encryption.js';
 import { parseTokens, type Token } from '../http/guards/tokens.js';
@@ -14,8 +13,6 @@ import type { Findings } from './findings.js';
 import { type KeyName, type Settings, snakeCase } from './keys.js';
 
 export const DEFAULT_HTTP = { host: '127.0.0.1', port: 8_642 };
-/** Enough for 10,000 tokens. */
-const TOKEN_FILE_BYTES = 1_048_576;
 
 export async function httpOptions(settings: Settings, findings: Findings): Promise<HttpOptions> {
   const {
@@ -66,8 +63,7 @@ async function tlsOf(settings: Settings, findings: Findings): Promise<HttpOption
 
 /** @throws DisgoverError `ERR_TOKEN_FILE_…`, `ERR_BAD_ENCODING`, `ERR_BAD_TOKEN`. */
 async function readTokens(path: string): Promise<readonly Token[]> {
-  const bytes = await readSecretFile(path, 'TOKEN_FILE_MISSING', TOKEN_FILE_BYTES, 'TOKEN_FILE_TOO_LARGE');
-  const { text, fault } = decodeText(bytes);
+  const { text, fault } = await readTokenFile(path);
   if (fault !== undefined) throw new DisgoverError('BAD_ENCODING', `${quote(path)}: ${fault}`);
   return parseTokens(text, quote(path));
 }

@@ -4,8 +4,9 @@
 import type { Command } from 'commander';
 import { checkNotEmpty, DisgoverError, quote } from '../../base/errors.js';
 import { AgentClient } from '../../client/index.js';
+import { pemOf } from '../../io/files/pem.js';
 import { readFileBytes } from '../../io/files/read-file.js';
-import { readSecretFile } from '../../io/files/read-secret-file.js';
+import { readTokenFile, tokenLines } from '../../io/files/token-file.js';
 import { fetchByHttp } from '../requests/fetch-by-http.js';
 import { flag, timeoutFlag, tokenFlag } from './flags.js';
 
@@ -14,9 +15,6 @@ export interface AgentFlags {
   readonly tokenFile?: string;
   readonly timeout?: number;
 }
-
-/** A larger file cannot be a token file. */
-const MAX_BYTES = 4_096;
 
 /** Also adds --timeout, as the last of the command's own flags. */
 export function addAgentFlags(command: Command): Command {
@@ -30,7 +28,7 @@ export function addAgentFlags(command: Command): Command {
     .addOption(tokenFlag('use --token-file or DISGOVER_TOKEN'));
 }
 
-/** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`, `ERR_TOKEN_FILE_…`. */
+/** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`, `ERR_BAD_ENCODING`, `ERR_TOKEN_FILE_…`. */
 export async function agentOf({ agent, tokenFile, timeout }: AgentFlags): Promise<AgentClient> {
   const url = agent ?? process.env.DISGOVER_AGENT;
   const variable = checkNotEmpty('BAD_OPTION', 'DISGOVER_TOKEN', process.env.DISGOVER_TOKEN);
@@ -48,7 +46,10 @@ async function tlsOfEnvironment(): Promise<object> {
   const tls: Record<string, Buffer> = {};
   for (const name of ['ca', 'cert', 'key']) {
     const path = process.env[`DISGOVER_AGENT_${name.toUpperCase()}`];
-    if (path) tls[name] = Buffer.from(await readFileBytes(path, 'KEY_FILE_UNREADABLE'));
+    if (!path) continue;
+    const saved = await readFileBytes(path, 'KEY_FILE_UNREADABLE');
+    // A file without PEM is left for TLS to refuse.
+    tls[name] = Buffer.from(pemOf(saved) || saved);
   }
   // An intermediate authority needs no root.
   return { ...tls, allowPartialTrustChain: true };
@@ -57,12 +58,11 @@ async function tlsOfEnvironment(): Promise<object> {
 /** Reads the first word of the file, so that the token file of an agent works as well. */
 async function readToken(file: string): Promise<string> {
   checkNotEmpty('BAD_OPTION', '--token-file', file);
-  const bytes = await readSecretFile(file, 'TOKEN_FILE_MISSING', MAX_BYTES, 'TOKEN_FILE_TOO_LARGE');
-  const [token] = new TextDecoder()
-    .decode(bytes)
-    .replace(/^\s*#.*$/gm, '')
-    .trim()
-    .split(/\s/);
+  const { text, fault } = await readTokenFile(file);
+  const [token = ''] = tokenLines(text).flat();
+  // Invalid bytes elsewhere in the file do not concern a command.
+  if (fault !== undefined && token.includes('\uFFFD'))
+    throw new DisgoverError('BAD_ENCODING', `${quote(file)}: ${fault}`);
   if (token) return token;
   throw new DisgoverError('TOKEN_FILE_EMPTY', `${quote(file)} holds no token`);
 }

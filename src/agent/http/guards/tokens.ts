@@ -5,7 +5,7 @@ import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { nameOf } from '../../../base/id/name.js';
 import { nearest } from '../../../base/option-names.js';
-import { decodeText } from '../../../io/files/decode-text.js';
+import { tokenLines } from '../../../io/files/token-file.js';
 
 /**
  * `read`: all requests that change nothing. `write`: register and withdraw any entity. `register:web-*`:
@@ -31,9 +31,7 @@ export function parseTokens(text: string, where: string): readonly Token[] {
   // Token → line number. Bounded by the file.
   const lines = new Map<string, number>();
   const tokens: Token[] = [];
-  for (const [i, line] of decodeText(text).text.split('\n').entries()) {
-    const words = line.replace(/(^|\s)#.*/, '').split(/\s+/);
-    const [token, ...scopes] = words.filter((word) => word !== '');
+  for (const [i, [token, ...scopes]] of tokenLines(text).entries()) {
     if (token === undefined) continue;
     const here = `${where}: line ${i + 1}`;
     tokens.push(checkToken({ token, scopes: scopes as Scope[] }, here));
