@@ -3,10 +3,10 @@
 
 import { isatty } from 'node:tty';
 import { DisgoverError } from '../base/errors.js';
+import { JOB_SIGNALS } from './job/signals.js';
 import { Interrupted } from './output/failure.js';
 
 const GRACE_MS = { SIGINT: 2_000, SIGTERM: 5_000, SIGHUP: 5_000 } as const;
-const DIVERTED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 
 let isDiverted = false;
 let onHangUp: (() => void) | undefined;
@@ -38,11 +38,11 @@ export function divertSignals(handle: (signal: NodeJS.Signals) => void): () => v
   const ignore = () => {};
   isDiverted = true;
   process.on('SIGTSTP', ignore);
-  for (const name of DIVERTED) process.on(name, handle);
+  for (const name of JOB_SIGNALS) process.on(name, handle);
   return () => {
     isDiverted = false;
     process.off('SIGTSTP', ignore);
-    for (const name of DIVERTED) process.off(name, handle);
+    for (const name of JOB_SIGNALS) process.off(name, handle);
   };
 }
 

@@ -45,6 +45,23 @@ describe('disgover claim', () => {
     expect(await standby.ended).to.include({ code: 0, stdout: 'second\n' });
   });
 
+  it('keeps the command running when its guard gets the signals, too', async () => {
+    const names = ['USR2', 'USR1', 'QUIT', 'HUP', 'INT', 'ALRM', 'VTALRM', 'IO'] as const;
+    const program = `for (const name of ${JSON.stringify(names)}) process.on('SIG' + name, () => console.log(name));
+      process.on('SIGTERM', () => process.exit(3));
+      setTimeout(() => {}, 600_000);
+      console.log(String(process.ppid));`;
+    const owner = new Command(['claim', ...target, '--', process.execPath, '-e', program]);
+    const guard = Number(await owner.line(/^\d+$/));
+    for (const name of names) {
+      process.kill(guard, `SIG${name}`);
+      owner.signal(`SIG${name}`);
+      await owner.line(new RegExp(name));
+    }
+    owner.signal('SIGTERM');
+    expect(await owner.ended).to.include({ code: 3 });
+  });
+
   it('kills the command and its children when the name is lost', async () => {
     const owner = start(STUBBORN, '--grace', '100ms');
     await owner.line(/started/);

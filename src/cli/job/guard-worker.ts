@@ -7,6 +7,7 @@
 import { asDisgoverError, detailOf, type FaultCode } from '../../base/errors.js';
 import { JobProcesses } from './job-processes.js';
 import { type Invocation, runProgram } from './program.js';
+import { JOB_SIGNALS } from './signals.js';
 
 /** First the program, and then each process of the job that `claim` has seen. */
 export type ToGuard = Invocation | { readonly found: string };
@@ -19,7 +20,7 @@ export type FromGuard =
 
 // `killall node` and `pkill disgover` must spare the guard.
 process.title = 'job-guard';
-for (const name of ['SIGHUP', 'SIGINT', 'SIGTERM', 'SIGUSR1']) process.on(name, () => {});
+for (const name of JOB_SIGNALS) process.on(name, () => {});
 
 // The callback takes the error if `claim` is gone.
 const report = (message: FromGuard) => process.send?.(message, () => {});
