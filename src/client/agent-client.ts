@@ -20,10 +20,10 @@ import {
 } from './connection.js';
 import type { Control, Decision, Orders, Place } from './control.js';
 import type { AgentChange, Entry, HealthFilter } from './entry.js';
-import { warnOfMiss } from './miss.js';
 import type { AgentWarning, Reloaded } from './operations.js';
 import { type CheckResult, type PutOptions, put, type Report } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
+import { warnOfContact, warnOfMiss } from './warnings.js';
 import { type WatchOptions, watch } from './watch.js';
 
 export interface FindOptions extends HealthFilter, CallOptions {
@@ -186,12 +186,17 @@ export class AgentClient {
    * process has died. It does not keep the process running. A later registration of the id supersedes it, and
    * `ended` rejects.
    */
-  register(contact: ContactArgument<unknown, string>, options: RegisterOptions = {}): Promise<Registration> {
+  async register(
+    contact: ContactArgument<unknown, string>,
+    options: RegisterOptions = {},
+  ): Promise<Registration> {
+    warnOfContact(contact, options.onWarning);
     return Registration.begin(this.#connection, contact, options);
   }
 
   /** Registers a contact until `deregister`. It outlives this program, and a restart with a data directory. */
   async put(contact: ContactArgument<unknown, string>, options: PutOptions = {}): Promise<Entry> {
+    warnOfContact(contact, options.onWarning);
     return (await put(this.#connection, contact, options)).contact;
   }
 

@@ -1,6 +1,7 @@
 // The request that registers a contact, and the types of its checks.
 
 import type { ContactArgument } from '../base/contracts/contact.js';
+import type { DisgoverError } from '../base/errors.js';
 import type { CallOptions, Connection } from './connection.js';
 import type { Entry } from './entry.js';
 import { Deadline } from './timing.js';
@@ -87,6 +88,8 @@ export interface PutOptions extends CallOptions {
    * release, the call rejects with `ERR_VERSION_MISMATCH`.
    */
   readonly standby?: boolean | undefined;
+  /** Gets a probable mistake in the contact, such as an address outside `data`. By default the process warns once. */
+  readonly onWarning?: ((warning: DisgoverError) => void) | undefined;
 }
 
 export interface Registered {

@@ -102,7 +102,8 @@ export function define(command: Command, context: Context): void {
       // Agents of earlier releases know only `check`.
       const checked = checks.length > 1 ? { checks } : { check: checks[0] };
       await askOnlyAgent(flags, context, async (agent, call) => {
-        const terms = { ...call, ...checked, standby };
+        const onWarning = ({ message }: DisgoverError) => output.notice(`warning: ${message}`);
+        const terms = { ...call, ...checked, standby, onWarning };
         const registration = detach
           ? undefined
           : await agent.register(contact, { ...terms, ttlMs: ttl, ...connectionNotices(context) });

@@ -83,7 +83,7 @@ export class Guard {
     return {
       'Access-Control-Allow-Origin': origin,
       'Access-Control-Expose-Headers':
-        'ETag, Location, Retry-After, X-Disgover-Index, X-Disgover-Handle, X-Disgover-Health',
+        'ETag, Location, Retry-After, X-Disgover-Index, X-Disgover-Handle, X-Disgover-Health, X-Disgover-Warning',
       Vary: 'Origin',
     };
   }
