@@ -60,6 +60,7 @@ export type {
 } from './base/contracts/extension.js';
 export type { Attach, MemoryAddress, MemoryNetwork, Wire, WireEnd } from './base/contracts/memory-network.js';
 export type {
+  CertificateEnd,
   DialGuard,
   DialOptions,
   Link,

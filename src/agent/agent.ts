@@ -2,7 +2,8 @@
 
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { renewTls, tlsOf } from '../../transports/sockets/renew-tls.js';
+import { hideCertificates, renewTls, tlsOf } from '../../transports/sockets/renew-tls.js';
+import type { CertificateEnd } from '../base/contracts/transport.js';
 import { DisgoverError, detailOf, shown } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
@@ -21,7 +22,7 @@ import { Disgover, type DisgoverOptions, type Logger, type Runtime, type Seed } 
 import { openIdentity } from '../io/key-file.js';
 import { checkPrefer } from '../resolve/nearness.js';
 import { startBeacon } from './beacon.js';
-import { type CertificateEnd, certificateEnds } from './certificate-ends.js';
+import { certificateEnds } from './certificate-ends.js';
 import { defined } from './defined.js';
 import type { AgentDeps, AgentState } from './deps.js';
 import { type DnsAddress, type DnsOptions, parseNetwork, settingsOf } from './dns/options.js';
@@ -178,6 +179,8 @@ export async function startAgentOn(
   };
   try {
     const nodeOptions = await withStore(options, store, () => state === 'starting');
+    // `warnings.ts` reports them, with the keys of the configuration.
+    hideCertificates(nodeOptions.transport);
     node = await Disgover.start({ ...nodeOptions, dial, runtime, metrics }, call);
     const directory = store.directory(node.id);
     const host = node;
@@ -251,7 +254,7 @@ export async function startAgentOn(
       reloads: new Reloads({
         reload: onReload && (async () => onReload(agent)),
         servicesProblem,
-        onRefused: (message) => log.warn({ code: 'ERR_RELOAD_FAILED' }, message),
+        log,
       }),
       servicesProblem,
       log,
@@ -321,7 +324,7 @@ function controllerOf(
   return controller(openControl(control, { runtime }), {
     ...(joins === 'manual' && { admit: () => 'guest' }),
     ...defined({ permissions, readers, orders }),
-    onFault: ({ code, message }) => log.warn({ code }, message),
+    onFault: (err) => log.warn({ code: err.code, err }, err.message),
   });
 }
 

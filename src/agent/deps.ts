@@ -1,9 +1,9 @@
 // The parts of a running agent, which its servers and metrics use.
 
+import type { CertificateEnd } from '../base/contracts/transport.js';
 import type { Cluster } from '../cluster/index.js';
 import type { Controller } from '../control/index.js';
 import type { Disgover, DisgoverError, Logger, Runtime } from '../index.js';
-import type { CertificateEnd } from './certificate-ends.js';
 import type { AgentMetrics } from './metrics/agent-metrics.js';
 import type { Instances } from './registry/instances.js';
 import type { Registry } from './registry/registry.js';

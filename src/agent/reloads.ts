@@ -1,5 +1,6 @@
 // Runs the reloads that an operator asks for, one at a time, and remembers whether the last one was refused.
 
+import type { Logger } from '../base/contracts/logger.js';
 import { asDisgoverError, DisgoverError } from '../base/errors.js';
 import type { Reloaded } from '../client/operations.js';
 import { ConfigurationError, textOfProblem } from './config/problem.js';
@@ -9,7 +10,7 @@ export interface ReloadsDeps {
   readonly reload: (() => Promise<Reloaded>) | undefined;
   /** Why services differ from the configuration, if they do. */
   readonly servicesProblem: () => string | undefined;
-  readonly onRefused: (message: string) => void;
+  readonly log: Logger;
 }
 
 export class Reloads {
@@ -30,7 +31,7 @@ export class Reloads {
   }
 
   async #reload(): Promise<Reloaded> {
-    const { reload, servicesProblem, onRefused } = this.#deps;
+    const { reload, servicesProblem, log } = this.#deps;
     if (reload === undefined)
       throw new DisgoverError('RELOAD_FAILED', 'this agent is part of a program that has no onReload');
     const result = await reload().catch((cause) => {
@@ -39,9 +40,12 @@ export class Reloads {
           ? cause.problems.map(textOfProblem)
           : [asDisgoverError(cause).message];
       this.problem = `the configuration was not reloaded: ${causes.join('; ')}`;
-      onRefused(this.problem);
+      // The causes of a mistake in the configuration may quote its secrets.
+      const fields = cause instanceof ConfigurationError ? {} : { err: cause };
+      log.warn({ kind: 'reload', code: 'ERR_RELOAD_FAILED', ...fields }, this.problem);
       throw new DisgoverError('RELOAD_FAILED', this.problem, { cause });
     });
+    if (this.problem !== undefined) log.info({ kind: 'reload' }, `ended: ${this.problem}`);
     this.problem = undefined;
     const left = servicesProblem();
     if (left !== undefined) throw new DisgoverError('RELOAD_FAILED', `the rest is in effect, but ${left}`);

@@ -1,56 +1,75 @@
 // Trouble that does no harm yet. The health route, the metrics and the log all read it here.
 
+import type { ConditionName } from '../base/conditions.js';
 import type { Contact } from '../base/contracts/contact.js';
+import type { CertificateEnd } from '../base/contracts/transport.js';
 import { quote } from '../base/errors.js';
 import { wallClock } from '../base/runtime/wall-clock.js';
 import type { AgentWarning } from '../client/operations.js';
 import type { Cluster } from '../cluster/index.js';
 import { addressOf } from '../cluster/member.js';
-import type { CertificateEnd } from './certificate-ends.js';
+import { expiryText } from '../node/certificate-expiry.js';
 import type { AgentDeps } from './deps.js';
 import type { DiskSpace } from './store/disk-space.js';
 
 const MIB = 2 ** 20;
-/** Tools renew a certificate when a third of its life is left. So at a fifth, a renewal is overdue. */
-const CERTIFICATE = { share: 1 / 5, maxMs: 30 * 86_400_000 };
 const DISK = { share: 1 / 10, maxBytes: 1_024 * MIB };
 /** The most names that are reported, and the most members for each. */
 const MAX_LISTED = 5;
 const LOG_MS = 60_000;
 
-const sources: Readonly<Record<string, (deps: AgentDeps) => readonly (string | undefined)[]>> = {
-  reload: ({ reloads }) => [reloads.problem],
-  services: ({ servicesProblem }) => [servicesProblem()],
+/** `subject` tells the warnings of a kind apart, and stays the same when the message changes. */
+type Finding = readonly [message: string | undefined, subject?: string];
+
+const sources: Readonly<Record<string, (deps: AgentDeps) => readonly Finding[]>> = {
+  reload: ({ reloads }) => [[reloads.problem]],
+  services: ({ servicesProblem }) => [[servicesProblem()]],
   certificate: ({ certificates, runtime }) =>
     certificates().map((end) => ofCertificate(end, wallClock(runtime))),
-  disk: ({ diskSpace }) => [ofDisk(diskSpace())],
+  disk: ({ diskSpace }) => [[ofDisk(diskSpace())]],
   name: ({ cluster }) => ofNames(cluster),
 };
 
 export const WARNING_KINDS = Object.keys(sources);
+/** Reloads and services log their own warnings, as soon as they begin or end. */
+const POLLED_KINDS = WARNING_KINDS.filter((kind) => kind !== 'reload' && kind !== 'services');
 
 export function warningsOf(deps: AgentDeps): readonly AgentWarning[] {
-  return Object.entries(sources).flatMap(([kind, read]) =>
-    read(deps).flatMap((message) => (message === undefined ? [] : { kind, message })),
-  );
+  return [...bySubject(deps, WARNING_KINDS).values()];
 }
 
-/** Logs each new warning, except those about reloads and services. Returns a function that stops it. */
+function bySubject(deps: AgentDeps, kinds: readonly string[]): Map<string, AgentWarning> {
+  const warnings = new Map<string, AgentWarning>();
+  for (const kind of kinds)
+    for (const [message, subject = ''] of sources[kind]?.(deps) ?? [])
+      if (message !== undefined) warnings.set(`${kind} ${subject}`, { kind, message });
+  return warnings;
+}
+
+/** Logs each warning when it begins, changes and ends. Returns a function that stops it. */
 export function logWarnings(deps: AgentDeps): () => void {
-  let logged: readonly string[] = [];
+  let logged = new Map<string, AgentWarning>();
   const check = () => {
-    const warnings = warningsOf(deps).filter(({ kind }) => kind !== 'reload' && kind !== 'services');
-    for (const { kind, message } of warnings) if (!logged.includes(message)) deps.log.warn({ kind }, message);
-    logged = warnings.map(({ message }) => message);
+    const warnings = bySubject(deps, POLLED_KINDS);
+    for (const [subject, { kind, message }] of logged)
+      if (!warnings.has(subject)) deps.log.info(fieldsOf(kind), `ended: ${message}`);
+    for (const [subject, { kind, message }] of warnings)
+      if (logged.get(subject)?.message !== message) deps.log.warn(fieldsOf(kind), message);
+    logged = warnings;
     timer = deps.runtime.setTimer(LOG_MS, check);
   };
   let timer = deps.runtime.setTimer(LOG_MS, check);
   return () => timer.cancel();
 }
 
-function ofCertificate({ key, from, to, validTo }: CertificateEnd, now: number): string | undefined {
-  if (to - now > Math.min(CERTIFICATE.share * (to - from), CERTIFICATE.maxMs)) return undefined;
-  return `the certificate in ${key} ${to < now ? 'has expired' : 'expires'} at ${validTo}: renew it, and reload`;
+/** One search of the logs finds the certificates of agents and of other nodes. */
+function fieldsOf(kind: string): { kind: string; condition?: ConditionName } {
+  return kind === 'certificate' ? { kind, condition: 'certificateExpiring' } : { kind };
+}
+
+function ofCertificate(end: CertificateEnd, now: number): Finding {
+  const text = expiryText(end, now);
+  return [text && `${text}: renew it, and reload`, end.key];
 }
 
 function ofDisk(disk: DiskSpace | undefined): string | undefined {
@@ -61,7 +80,7 @@ function ofDisk(disk: DiskSpace | undefined): string | undefined {
     : undefined;
 }
 
-function ofNames(cluster: Cluster): string[] {
+function ofNames(cluster: Cluster): Finding[] {
   // Keyed by the name in lower case, because DNS and Consul's routes ignore case. `name` is as it was configured.
   const groups = new Map<string, { readonly name: string; readonly at: string[] }>();
   for (const { id, state, tags, transport } of cluster.members()) {
@@ -74,8 +93,8 @@ function ofNames(cluster: Cluster): string[] {
   return [...groups.values()]
     .filter(({ at }) => at.length > 1)
     .slice(0, MAX_LISTED)
-    .map(
-      ({ name, at }) =>
-        `the members at ${at.join(', ')} share the name ${quote(name)}, so Consul's clients take them for one: give each its own`,
-    );
+    .map(({ name, at }) => [
+      `the members at ${at.join(', ')} share the name ${quote(name)}, so Consul's clients take them for one: give each its own`,
+      name.toLowerCase(),
+    ]);
 }

@@ -27,6 +27,7 @@ export const faultCodes = [
   'KEY_FILE_PERMISSIONS',
   'TLS_KEY_MISMATCH',
   'TLS_EXPIRED',
+  'TLS_EXPIRING',
 
   // Use of a node
   'CLOSED',

@@ -56,6 +56,7 @@ import { RateLimiter } from '../net/session/rate-limiter.js';
 import { SharedRoundTrip } from '../net/session/round-trip.js';
 import { SeenNonces } from '../net/session/seen-nonces.js';
 import { SessionPool } from '../net/session/session-pool.js';
+import { watchCertificates } from './certificate-expiry.js';
 import { Dispatcher } from './dispatcher.js';
 import { sessionHostOf } from './inbound.js';
 import type { ServingParts } from './serving.js';
@@ -175,6 +176,7 @@ export class Engine extends WithOptions {
     if (infos.length > 0) await serve(this);
     for (const info of infos) this.pool.rememberOwn(info);
     this.self.setAddresses(infos);
+    watchCertificates(this);
     this.groupSize.reportIfBelowQuorum();
   }
 

@@ -1,10 +1,46 @@
 import { expect } from 'chai';
 import { certificateEnds } from '../../src/agent/certificate-ends.js';
-import { warningsOf } from '../../src/agent/warnings.js';
+import { Reloads } from '../../src/agent/reloads.js';
+import { logWarnings, warningsOf } from '../../src/agent/warnings.js';
 import { pem } from '../support/certificates.js';
 import { put, story } from '../support/simulated-agents.js';
 
 const [DAY_MS, GIB] = [86_400_000, 2 ** 30];
+
+function recordingLog() {
+  const lines: object[] = [];
+  const at = (level: string) => (fields: object) => void lines.push({ level, ...fields });
+  return { lines, log: { debug() {}, info: at('info'), warn: at('warn'), error: at('error') } };
+}
+
+describe('an agent logs the end of a warning', () => {
+  it(
+    'when a certificate is renewed, and not when it expires',
+    story(async ({ world, a, sleep }) => {
+      const { lines, log } = recordingLog();
+      const end = { key: 'tls.cert_file', from: 0, to: world.runtime.wallClock() + 90_000 };
+      const stop = logWarnings(Object.assign(Object.create(a.agent), { log, certificates: () => [end] }));
+      await sleep(190_000);
+      end.to += 90 * DAY_MS;
+      await sleep(120_000);
+      stop();
+      const fields = { kind: 'certificate', condition: 'certificateExpiring' };
+      expect(lines).to.deep.equal(['warn', 'warn', 'info'].map((level) => ({ level, ...fields })));
+    }),
+  );
+
+  it('when a reload succeeds, after it has logged the error of the last one as err', async () => {
+    const { lines, log } = recordingLog();
+    const err = new Error('no configuration');
+    const reload = async () => (lines.length === 0 ? Promise.reject(err) : { needsRestart: [], notes: [] });
+    const reloads = new Reloads({ reload, log, servicesProblem: () => undefined });
+    await Promise.allSettled([reloads.run(), reloads.run(), reloads.run()]);
+    expect(lines).to.deep.equal([
+      { level: 'warn', kind: 'reload', code: 'ERR_RELOAD_FAILED', err },
+      { level: 'info', kind: 'reload' },
+    ]);
+  });
+});
 
 describe('an agent warns', () => {
   it(

@@ -5,7 +5,8 @@ import {
   type SecureContextOptions,
   type TlsOptions as ServerOptions,
 } from 'node:tls';
-import { checkHost, isLiteral, limits, typeName } from '../../src/plugin.js';
+import { type CertificateEnd, checkHost, isLiteral, limits, typeName } from '../../src/plugin.js';
+import { endsOf } from './certificate-ends.js';
 import {
   checkPairs,
   checkValidity,
@@ -25,6 +26,8 @@ export interface CheckedTls {
   /** For `tls.connect`, together with `rejectUnauthorized: true`. */
   readonly secureContext: SecureContext;
   readonly servername: string | undefined;
+  /** For `Transport.certificates`. */
+  certificates: readonly CertificateEnd[] | undefined;
 }
 
 const FIELDS = ['cert', 'key', 'passphrase', 'ca', 'requestCert', 'servername'];
@@ -52,6 +55,7 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
     server: { ...context, requestCert, rejectUnauthorized: true, handshakeTimeout: limits.handshakeMs },
     secureContext: makeContext(option, context),
     servername: servername === undefined ? undefined : checkServername(option, servername),
+    certificates: endsOf(context, 'tls.cert', 'tls.ca'),
   };
 }
 

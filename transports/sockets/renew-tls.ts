@@ -17,6 +17,12 @@ export function renewTls(running: Transports, fresh: Transports = []): void {
   }
 }
 
+/** Keeps a node from warning of its certificates, for a caller that does so itself. Call it before the node starts. */
+export function hideCertificates(transports: Transports | undefined): void {
+  for (const transport of [transports].flat())
+    if (transport?.tls?.certificates) transport.tls.certificates = undefined;
+}
+
 /** The current TLS settings of the first transport that has any. */
 export function tlsOf(transports: Transports): CheckedTls | undefined {
   return [transports].flat().find(({ tls }) => tls !== undefined)?.tls;

@@ -41,6 +41,10 @@ export class TcpTransport implements Transport {
     return this.#options.tls;
   }
 
+  get certificates(): Transport['certificates'] {
+    return this.tls?.certificates;
+  }
+
   async listen(onLink: (link: Link) => void): Promise<TransportInfo | undefined> {
     this.#checkOpen();
     if (this.#wasListened) refuseOption('tcp', ONE_NODE);

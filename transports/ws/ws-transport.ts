@@ -33,6 +33,10 @@ export class WsTransport implements Transport {
     return this.#options.tls;
   }
 
+  get certificates(): Transport['certificates'] {
+    return this.tls?.certificates;
+  }
+
   async listen(onLink: (link: Link) => void): Promise<TransportInfo | undefined> {
     this.#checkOpen();
     if (this.#wasListened) refuseOption('ws', ONE_NODE);

@@ -98,14 +98,18 @@ export class Declared {
         result.status === 'rejected' && result.reason !== OVERTAKEN ? result.reason : undefined,
       );
       this.#failed = all.filter((_, i) => errors[i] !== undefined);
-      this.problem = undefined;
-      if (this.#failed.length === 0) return;
+      if (this.#failed.length === 0) {
+        if (this.problem !== undefined) this.#deps.log.info({ kind: 'services' }, `ended: ${this.problem}`);
+        this.problem = undefined;
+        return;
+      }
       const causes = all.flatMap(({ service }, i) =>
         errors[i] ? `${quote(service)}: ${asDisgoverError(errors[i]).message}` : [],
       );
       const more = causes.length > MAX_NAMED ? ` (and ${causes.length - MAX_NAMED} more)` : '';
       this.problem = `services of the configuration are not up to date: ${causes.slice(0, MAX_NAMED).join('; ')}${more}`;
-      this.#deps.log.warn({ code: asDisgoverError(errors.find(Boolean)).code }, this.problem);
+      const err = asDisgoverError(errors.find(Boolean));
+      this.#deps.log.warn({ kind: 'services', code: err.code, err }, this.problem);
     });
     await this.#last;
   }

@@ -51,7 +51,7 @@ export async function restore(deps: RestoreDeps): Promise<void> {
     } catch (error) {
       // The record stays in the store for the next start.
       const { code, message } = error as DisgoverError;
-      log.warn({ id: contact.id, code }, `a stored registration is refused: ${message}`);
+      log.warn({ id: contact.id, code, err: error }, `a stored registration is refused: ${message}`);
     }
   };
   // A signature covers the address, so signed contacts are read as they were stored.

@@ -161,11 +161,11 @@ export class GroupCommit {
     }
   }
 
-  #warn({ code, message }: DisgoverError): void {
+  #warn(err: DisgoverError): void {
     const now = this.#runtime.now();
     if (now - this.#reportedAt < WARN_MS) return;
     this.#reportedAt = now;
-    this.#logger.warn({ code }, `${message}: nothing can be registered`);
+    this.#logger.warn({ code: err.code, err }, `${err.message}: nothing can be registered`);
   }
 
   /** Runs one flush at a time. Commits during a flush share the next one. */

@@ -36,6 +36,16 @@ export interface DialOptions {
   readonly guard?: DialGuard | undefined;
 }
 
+/** The lifetime of a certificate. Times are milliseconds since the Unix epoch. */
+export interface CertificateEnd {
+  /** The option or configuration key that has the certificate, such as `tls.cert`. */
+  readonly key: string;
+  readonly from: number;
+  readonly to: number;
+  /** `to`, as the certificate shows it. */
+  readonly validTo: string;
+}
+
 /**
  * A way to reach other nodes, such as `tcp({ host, port })` or `memory({ network })`. One instance serves one
  * node. Test your own transport with the compliance suite of `disgover/testing`.
@@ -46,6 +56,9 @@ export interface Transport {
 
   /** Only for simulated networks: true once the node's host has crashed. */
   readonly hasCrashed?: boolean;
+
+  /** The certificates in use. If it is set after `listen`, the node keeps reading it, and warns before one expires. */
+  readonly certificates?: readonly CertificateEnd[] | undefined;
 
   /**
    * Starts accepting links and resolves to the address that peers dial. Resolves to `undefined` if the

@@ -141,8 +141,8 @@ async function rememberProtections(
   log: AgentLog,
 ): Promise<void> {
   if (dataDir === undefined) return;
-  await saveProtections(configuration, dataDir).catch(({ message }) =>
-    log.warn(`the next start cannot notice an emptied configuration file: ${message}`),
+  await saveProtections(configuration, dataDir).catch((err) =>
+    log.warn(`the next start cannot notice an emptied configuration file: ${err.message}`, { err }),
   );
 }
 

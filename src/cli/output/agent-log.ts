@@ -86,9 +86,9 @@ export class AgentLog {
     else this.#log.info({}, text);
   }
 
-  warn(text: string): void {
+  warn(text: string, fields = {}): void {
     if (this.#log === undefined) this.#output.notice(text);
-    else this.#log.warn({}, text);
+    else this.#log.warn(fields, text);
   }
 
   get #current(): Logger {

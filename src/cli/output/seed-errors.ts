@@ -43,7 +43,7 @@ export function seedErrorLogger(
     info: (fields, message) => {
       const { condition, seed, source, state } = fields as Fields;
       const hasEnded = condition !== undefined && (seed ?? source ?? state) === undefined;
-      if ('entity' in fields || hasEnded) onWarning(message);
+      if ('entity' in fields || 'kind' in fields || hasEnded) onWarning(message);
       // A seed that has just gone down.
       else if (seed !== undefined && condition === undefined) warn(fields, message);
     },

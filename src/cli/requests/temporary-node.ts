@@ -13,6 +13,7 @@ import { seedsOption, seedTexts } from '../input/seeds.js';
 import { bounded } from '../interruption.js';
 import { exitCodeOfSeeds } from '../output/exit-codes.js';
 import { SeedsRefused } from '../output/failure.js';
+import { inFlags } from '../output/flag-names.js';
 import { seedErrorLogger } from '../output/seed-errors.js';
 
 export interface ClientFlags extends GroupFlags {
@@ -25,6 +26,15 @@ export interface Call {
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
 }
+
+/** The warnings about the command's own input. */
+const SHOWN_WARNINGS: readonly FaultCode[] = [
+  'QUORUM_MISMATCH',
+  'QUORUM_TOO_SMALL',
+  'OPTION_IN_CONTACT',
+  'TLS_EXPIRING',
+  'TLS_EXPIRED',
+];
 
 const READ_ONLY =
   'this cluster has a control plane, and lets a command with --seed only read: register at an agent, or claim in another --group';
@@ -63,7 +73,7 @@ export async function withTemporaryNode<Answer>(
       sourceError = `source ${source}: ${message}`;
     },
     (warning, code) => {
-      if (code === 'QUORUM_MISMATCH' || code === 'QUORUM_TOO_SMALL') output.notice(`warning: ${warning}`);
+      if (SHOWN_WARNINGS.some((shown) => shown === code)) output.notice(`warning: ${inFlags(warning)}`);
       if (code === 'GUEST') notAdmitted.reject(new DisgoverError('GUEST', READ_ONLY));
     },
   );
