@@ -60,8 +60,8 @@ export const faultCodes = [
   'OPTION_IN_CONTACT',
   'KEY_USED_TWICE',
   'EXTENSION_FAILED',
-  'LISTENER_THREW',
   'ACTOR_FAILED',
+  'LISTENER_THREW',
   'INTERNAL',
 
   // Sources of seeds

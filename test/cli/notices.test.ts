@@ -52,10 +52,13 @@ describe('Notices', () => {
     ]);
   });
 
-  it('ignores a seed that is the node itself', () => {
-    const { lines, seedFails } = notices();
-    seedFails('SELF_CONNECT', 'SELF_CONNECT: the address is our own');
-    expect(lines).to.deep.equal([]);
+  it('says that a seed has gone down, and when a condition other than that of a seed has ended', () => {
+    const { lines, told } = notices();
+    const ofSeed = { seed: [SEED], code: 'ERR_TIMEOUT', detail: 'TIMEOUT: x' };
+    told.logger.info(ofSeed, 'seed failed');
+    told.logger.info({ ...ofSeed, condition: 'seedFailing' }, 'ended: seed failed');
+    told.logger.info({ condition: 'paused' }, 'ended: TIMEOUT: y');
+    expect(lines).to.deep.equal(['seed tcp://10.0.0.7:6742: TIMEOUT: x', 'ended: TIMEOUT: y']);
   });
 
   it('says when the node joins, and when it loses all others; then seeds are reported again', () => {

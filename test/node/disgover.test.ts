@@ -137,8 +137,13 @@ describe('Disgover', () => {
       await nodes.run(async () => {
         const node = await nodes.start('late', ['seed', 'another']);
         await nodes.runtime.sleep(300 * SECOND);
-        const [warning, ...others] = node.snapshot().warnings;
-        expect(others).to.deep.equal([]);
+        const { warnings } = node.snapshot();
+        expect(warnings.map(({ condition }) => condition)).to.deep.equal([
+          'seedFailing',
+          'seedFailing',
+          'isolated',
+        ]);
+        const warning = warnings.at(-1);
         expect(warning).to.include({ code: 'ERR_NO_NODES', count: 1 });
         expect(warning?.message).to.match(/DIAL_FAILED.*node\.bootstrap\.explain\(\)/);
         expect((await nodes.start('first')).snapshot().warnings).to.deep.equal([]);

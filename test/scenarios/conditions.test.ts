@@ -33,7 +33,11 @@ const observe = (
       const logger = pino({ level: 'debug' }, { write: (line) => lines.push(JSON.parse(line)) });
       const increment = (name: string, labels = {}) =>
         counted.push([name, ...Object.values(labels)].join(' '));
-      const node = await nodes.start(HOST, ['node-0', 'node-1'], { logger, metrics: { increment }, ...own });
+      const node = await nodes.start(HOST, ['node-0', 'node-1', HOST], {
+        logger,
+        metrics: { increment },
+        ...own,
+      });
       await nodes.runtime.sleep(20_000);
       await scenario({
         nodes,
@@ -84,6 +88,11 @@ describe('a lost claim', () => {
 });
 
 describe('the log of a node', () => {
+  it('ignores a seed that is the node itself', () =>
+    observe(async ({ linesAt }) => {
+      expect([...linesAt(INFO), ...linesAt(WARN)].map(({ msg }) => msg)).to.deep.equal(['state']);
+    }));
+
   it('names a host that has crashed, and says that its names are taken over', () =>
     observe(async ({ nodes, linesAt }) => {
       await nodes.claimAll('node-3', namesOf(20), leased);

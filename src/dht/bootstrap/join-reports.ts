@@ -119,16 +119,17 @@ export class JoinReports {
   }
 
   #onLackingPeers(state: JoinState): void {
-    const { wasJoined } = this.#join;
-    const detail = wasJoined
-      ? 'all peers have stopped, or this node is cut off from them: check them and the network'
-      : 'no other node is known: start another one, or check the seeds';
-    this.#deps.reports.raise({
+    const { options, reports } = this.#deps;
+    const title = state === 'alone' ? 'alone: a group of its own' : 'no node is reachable';
+    // The first node of a group needs no seeds, so this may be a mistake, but is no trouble.
+    if (!this.#join.wasJoined) return options.logger.warn({ state }, title);
+    const detail = 'all peers have stopped, or this node is cut off from them: check them and the network';
+    reports.raise({
       name: 'isolated',
       warning: new DisgoverError('NO_NODES', detail),
-      title: state === 'alone' ? 'alone: a group of its own' : 'no node is reachable',
+      title,
       fields: { state },
-      afterMs: wasJoined ? LAST_NODE_MS : this.#startMs,
+      afterMs: LAST_NODE_MS,
       lasts: this.#isNotJoined,
     });
   }

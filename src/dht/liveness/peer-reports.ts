@@ -1,5 +1,6 @@
 // Tells the operator which nodes of the routing table have stopped responding, or have exited without closing.
 
+import type { Reporter } from '../../base/conditions.js';
 import { DisgoverError } from '../../base/errors.js';
 import { evidenceOf, PeerClosed } from '../../base/evidence.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -7,10 +8,12 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { placeTextOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { NodeDeps } from '../deps.js';
+import type { ResolvedOptions } from '../options.js';
 import type { Liveness } from './liveness.js';
 
-export interface PeerReportsDeps extends Pick<NodeDeps, 'options' | 'reports'> {
+export interface PeerReportsDeps {
+  readonly options: Pick<ResolvedOptions, 'runtime' | 'logger' | 'hasLogger'>;
+  readonly reports: Reporter;
   readonly liveness: Liveness;
 }
 

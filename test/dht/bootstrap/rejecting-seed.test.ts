@@ -32,7 +32,8 @@ describe('a new node that may run alone', () => {
         const { first, second } = await startInTurn(nodes, options);
         expect([first.state, second.state]).to.deep.equal(['alone', 'isolated']);
         expect([await claim(first), await claim(second)]).to.deep.equal([true, 'ERR_CLAIM_UNDECIDED']);
-        expect(second.snapshot().warnings[0]?.message).to.include('does not run alone').and.include(code);
+        const isolation = second.snapshot().warnings.find(({ condition }) => condition === 'isolated');
+        expect(isolation?.message).to.include('does not run alone').and.include(code);
         expect(second.bootstrap.explain().hint).to.include('rejects it');
       }));
 

@@ -64,7 +64,7 @@ describe('the count of a ballot', () => {
     ['grants unsure unsure', '', 'changing'],
     ['unsure silent silent', '', 'changing'],
     ['grants grants abstains', '', 'granted'],
-    ['grants abstains abstains', '', 'undecided'],
+    ['grants abstains abstains', '', 'abstained'],
     ['grants grants silent', 'of the k closest', 'granted'],
     ['grants grants silent silent', 'of the k closest', 'undecided'],
   ];
