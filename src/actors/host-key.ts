@@ -8,9 +8,15 @@ import type { Runtime } from '../base/contracts/runtime.js';
 import { HOST_KEY } from '../base/local-view.js';
 
 const KEY_BYTES = 12;
+/** Ends the key of a host that knows the header `disgover-name`. Earlier releases take it as a part of the key. */
+const CHECKS_NAMES = '.n';
 
 export function newHostKey(runtime: Runtime): string {
-  return Buffer.from(runtime.randomBytes(KEY_BYTES)).toString('base64url');
+  return Buffer.from(runtime.randomBytes(KEY_BYTES)).toString('base64url') + CHECKS_NAMES;
+}
+
+export function checksNames(host: Contact): boolean {
+  return hostKeyOf(host)?.endsWith(CHECKS_NAMES) === true;
 }
 
 /** `undefined` for a host of release 0.5.0. */

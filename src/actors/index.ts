@@ -10,7 +10,7 @@ import { type CallOptions, checkCall, NO_OPTIONS } from '../base/call-options.js
 import { DisgoverError, detailOf, quote } from '../base/errors.js';
 import { localViewOf } from '../base/local-view.js';
 import type { Disgover } from '../node/disgover.js';
-import { ActivationFailed, Activations } from './activations.js';
+import { Activations, causeOf } from './activations.js';
 import { Deactivations } from './deactivations.js';
 import { newHostKey, withoutHostKey } from './host-key.js';
 import { type Attachment, attach } from './http/attach.js';
@@ -66,7 +66,7 @@ export function actors<Actor, Data extends object = object>(
     while (!activations.takesCall(name)) {
       const contact = await deactivations
         .guardLocalCall(name, signal, (stop) => locator.wait(name, since, () => locator.step(name), stop))
-        .catch(throwCause);
+        .catch((error) => Promise.reject(causeOf(error)));
       if (contact !== undefined)
         return { isMine: false, contact: withoutHostKey(contact) } as Elsewhere<Data>;
     }
@@ -93,7 +93,7 @@ export function actors<Actor, Data extends object = object>(
       }),
     actorOf: (request) => router.actorOf(request),
     fetch: async (name, path = '/', init = undefined) =>
-      fetchActor({ ...shared, activations, delivery }, normalName(name), path, init).catch(throwCause),
+      fetchActor({ ...shared, activations, delivery }, normalName(name), path, init),
     route: (name, request, response, handle) =>
       router.route(name, new IncomingRequest(request as IncomingMessage, response as ServerResponse), handle),
     upgrade: (name, request, socket, head, handle) =>
@@ -113,11 +113,6 @@ export function actors<Actor, Data extends object = object>(
       return { active: activations.size, waiting: locator.waiting + router.waiting, ...reports.counts };
     },
   };
-}
-
-/** A caller in this process gets the very error of `activate`. */
-function throwCause(error: unknown): never {
-  throw error instanceof ActivationFailed ? error.cause : error;
 }
 
 function checkPrefix({ prefix }: Settings, inUse: ReadonlySet<string>): void {

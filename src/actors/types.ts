@@ -120,7 +120,8 @@ export interface UpgradeSocket {
 export interface Actors<Actor, Data extends object = object> {
   /**
    * Takes the server's requests and upgrades before any of its listeners, and forwards each to the host of its actor.
-   * The listeners run only there, and get the actor from `actorOf`. `nameOf` runs at each host that a request reaches.
+   * The listeners run only there, and get the actor from `actorOf`. `nameOf` runs at each host that a request reaches,
+   * and must return the same name there. On a forwarded request, `request.socket` is the forwarding host's.
    * Returns a function that undoes this.
    * @throws DisgoverError `ERR_BAD_OPTION`.
    */
@@ -132,7 +133,7 @@ export interface Actors<Actor, Data extends object = object> {
   actorOf(request: HttpRequest): Actor;
   /**
    * Sends an HTTP request to an actor, wherever it runs, and starts the actor if it runs nowhere. The path, by default
-   * `/`, has no say in which actor gets it, and `nameOf` is not asked. Redirects are not followed.
+   * `/`, has no say in which actor gets it, and `nameOf` is not asked. `init` may be a `Request`. Redirects are not followed.
    * @throws DisgoverError `ERR_LINK_LOST` if the actor may have seen the request; `ERR_UNSUPPORTED`; as `locate`.
    */
   fetch(name: string, path?: string, init?: RequestInit): Promise<Response>;

@@ -5,6 +5,7 @@ import { runInThisContext } from 'node:vm';
 import { checkType } from '../base/call-options.js';
 import { DisgoverError, quote } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
+import { withOptions } from '../base/request-init.js';
 import { abortable } from '../base/runtime/abort.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import { Attempts } from './attempts.js';
@@ -84,7 +85,7 @@ export async function fetchByName(
   const options = { key: () => init?.key, signal, onFailed, name };
   const dispatcher = { dispatch: intercept(pools, send, options, true) };
   try {
-    return await fetch(input, withDispatcher(init ?? {}, dispatcher));
+    return await fetch(input, withOptions(init ?? {}, { dispatcher }));
   } catch (error) {
     if (typeof input === 'string' && !URL.canParse(input))
       throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(input)}`);
@@ -97,15 +98,6 @@ export async function fetchByName(
 async function ifRegistered(pools: Pools, name: string): Promise<string | undefined> {
   const pool = await pools.get(name, false, true).catch(() => undefined);
   return pool?.endpoints.length ? name : undefined;
-}
-
-/** `fetch` also reads inherited options and getters, such as those of a `Request`. A copy alone lacks them. */
-function withDispatcher(init: RequestInit, dispatcher: object): RequestInit {
-  // `fetch` refuses it.
-  if (Object(init) !== init) return init;
-  return new Proxy(Object.assign({}, init, { dispatcher }) as RequestInit, {
-    get: (copy, name) => Reflect.get(Object.hasOwn(copy, name) ? copy : init, name),
-  });
 }
 
 /**

@@ -16,12 +16,14 @@ import { DisgoverError, shown } from '../../base/errors.js';
 import { type Emit, ServerEvents } from '../../io/sockets/server-events.js';
 import { badOption, type Settings } from '../options.js';
 import type { Reports } from '../reports.js';
+import { failActiveSpan } from '../spans.js';
 import type { Destination } from '../types.js';
 import { isForKey, namesActor } from './called-actor.js';
+import { emitWebSockets } from './gateway.js';
 import { type Incoming, IncomingRequest } from './incoming.js';
-import { IncomingUpgrade } from './incoming-upgrade.js';
+import { destroySoon, IncomingUpgrade } from './incoming-upgrade.js';
 import { refuse } from './refuse.js';
-import { closeAfter, misdirect, type Router } from './router.js';
+import { closeAfter, misdirect, type Router, spanOf } from './router.js';
 
 export interface Attachment {
   readonly runtime: Runtime;
@@ -64,11 +66,16 @@ export function attach(server: Server, attachment: Attachment): () => void {
   // New actors take the place of drained ones with the same prefix.
   const others = keep((other) => !other.router.isLeaving || other.settings.prefix !== settings.prefix);
   attachmentsOf.set(server, [...others, attachment]);
+  if (isGateway(attachment)) emitWebSockets(server, () => keep(isGateway).length > 0);
   return () =>
     void attachmentsOf.set(
       server,
       keep((other) => other !== attachment),
     );
+}
+
+function isGateway({ settings }: Attachment): boolean {
+  return settings.maxActors === 0;
 }
 
 function interceptorOf(server: Server, emit: Emit): Emit {
@@ -81,15 +88,24 @@ function interceptorOf(server: Server, emit: Emit): Emit {
     if (event !== 'request') seen.add(request);
     if (event !== 'upgrade' && attachments.every(({ router }) => router.isLeaving)) closeAfter(response);
     let incoming: Incoming | undefined;
-    dispatch(attachments, {
+    const arrival: Arrival = {
       request,
       incoming: (runtime) =>
         (incoming ??=
           event === 'upgrade'
             ? new IncomingUpgrade(request, response, firstBytes, runtime)
             : new IncomingRequest(request, response, event !== 'request')),
-      emit: () => emit(event, ...given),
-    });
+      emit() {
+        if (event !== 'upgrade' || server.listenerCount(event) > 0) return emit(event, ...given);
+        // A gateway does not forward this WebSocket. Without `attach`, Node.js would have made it a plain request.
+        const { socket, response } = arrival.incoming(
+          (attachments[0] as Attachment).runtime,
+        ) as IncomingUpgrade;
+        socket.once('end', () => destroySoon(socket)).resume();
+        return emit('request', request, response);
+      },
+    };
+    dispatch(attachments, arrival);
     return true;
   };
 }
@@ -128,6 +144,7 @@ function serveWithoutActor({ reports, runtime }: Attachment, arrival: Arrival): 
     arrival.emit();
   } catch (error) {
     reports.fail('', 'handle', error);
+    failActiveSpan(error);
     refuse(arrival.incoming(runtime), 500, 'the request has failed');
   }
 }
@@ -138,7 +155,11 @@ function follow(destination: NonNullable<Destination>, attachment: Attachment, a
   if (typeof destination === 'string') return void router.route(destination, incoming, arrival.emit);
   const { name, start, status, headers } = destination as Record<string, unknown>;
   if (typeof status === 'number' && status >= 300 && status < 600)
-    return refuse(incoming, status, STATUS_CODES[status] ?? '', checkedHeaders(headers));
+    return turnAway(incoming, attachment, {
+      status,
+      text: STATUS_CODES[status] ?? '',
+      headers: checkedHeaders(headers),
+    });
   if (typeof name === 'string') return void router.route(name, incoming, arrival.emit, start !== false);
   const detail = `actors: nameOf must return a name, { name }, { status } or nothing, got ${shown(destination)}`;
   onThrown(new DisgoverError('BAD_OPTION', detail), attachment, arrival);
@@ -157,13 +178,32 @@ function checkedHeaders(given: unknown = {}): OutgoingHttpHeaders {
   return headers;
 }
 
-function onThrown(error: unknown, { reports, runtime }: Attachment, arrival: Arrival): void {
+function onThrown(error: unknown, attachment: Attachment, arrival: Arrival): void {
+  const { reports, runtime } = attachment;
   const incoming = arrival.incoming(runtime);
   // `decodeURIComponent` and `new URL` throw these for what a client has sent.
   const isBadPath = error instanceof URIError || (error as { code?: unknown })?.code === 'ERR_INVALID_URL';
-  if (isBadPath) return refuse(incoming, 400, 'ERR_BAD_ID');
+  if (isBadPath) return turnAway(incoming, attachment, { status: 400, text: 'ERR_BAD_ID' });
   reports.fail('', 'nameOf', error);
-  refuse(incoming, 500, 'the request could not be routed');
+  turnAway(incoming, attachment, { status: 500, text: 'the request could not be routed', error });
+}
+
+/** Refuses a request for which `nameOf` has named no actor. */
+function turnAway(
+  incoming: Incoming,
+  { settings }: Attachment,
+  {
+    status,
+    text,
+    headers,
+    error,
+  }: { status: number; text: string; headers?: OutgoingHttpHeaders; error?: unknown },
+): void {
+  const span = spanOf(incoming, settings, '');
+  span?.setStatusCode(status);
+  if (error !== undefined) span?.fail(error);
+  span?.end();
+  refuse(incoming, status, text, headers);
 }
 
 function isPromiseLike(value: unknown): value is PromiseLike<Destination> {

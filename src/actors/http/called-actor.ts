@@ -1,8 +1,13 @@
-// The header with which a request of `fetch` names its actor. `host-key.ts` explains the key.
+// The headers with which a request names its actor.
+//
+// That of `fetch` selects the actor, so it needs the key that `host-key.ts` explains. That of a forwarded request only
+// has to agree with the receiver's own choice. It needs no key, since a client that forges it can only be refused.
 
 import type { IncomingMessage } from 'node:http';
-import { isSameKey } from '../host-key.js';
-import { ACTOR } from './headers.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { checksNames, isSameKey } from '../host-key.js';
+import { ACTOR, FORWARDED, NAME } from './headers.js';
 
 export interface CalledActor {
   readonly name: string;
@@ -13,6 +18,21 @@ const FROM_DEACTIVATE = 'deactivate';
 
 export function actorHeader(key: string, { name, isFromDeactivate }: CalledActor): string {
   return `${key} ${encodeURIComponent(name)}${isFromDeactivate ? ` ${FROM_DEACTIVATE}` : ''}`;
+}
+
+/** An earlier release would show the header to its actor, which might pass it on to another one. */
+export function addChosenName(headers: string[], owner: Contact, fullName: string): void {
+  if (checksNames(owner)) headers.push(NAME, encodeURI(fullName));
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION` if another host has forwarded the request for another actor. */
+export function checkChosenName({ headers }: IncomingMessage, fullName: string): void {
+  const chosen = headers[NAME];
+  if (chosen === undefined || !(FORWARDED in headers) || chosen === encodeURI(fullName)) return;
+  throw new DisgoverError(
+    'BAD_OPTION',
+    `actors: a request was forwarded for ${quote(String(chosen))}, but this host has chosen ${quote(fullName)}: take the name from the path or the headers, since request.socket is the forwarding host's`,
+  );
 }
 
 export function namesActor({ headers }: IncomingMessage): boolean {

@@ -16,6 +16,7 @@ import { hostKeyOf } from '../host-key.js';
 import type { Locator } from '../locator.js';
 import type { Settings } from '../options.js';
 import type { Reports } from '../reports.js';
+import type { ActorSpan } from '../spans.js';
 import { connect, originOf } from './connect.js';
 import { Exchange, type Message, REFUSED, type Receiver } from './exchange.js';
 import { FORWARDED } from './headers.js';
@@ -32,6 +33,7 @@ export interface DeliveryDeps {
 export interface Errand<Result> extends Receiver<Result> {
   readonly name: string;
   readonly mayStart: boolean;
+  readonly span: ActorSpan | undefined;
   /** Aborts when nobody waits for the result any more. */
   readonly signal: Abortable;
   /** Whether the actor at this host takes the request now. */
@@ -70,6 +72,7 @@ export class Delivery {
       if (owner === undefined) continue;
       const target = { name, owner };
       const host = this.#hostOf(target);
+      errand.span?.setHost(host.url);
       const socket = host.connections.takeIdle() ?? (await this.#connectionTo(host, target, since, signal));
       if (!(socket instanceof Error)) {
         // While the request has waited, the host may have drained.
@@ -123,7 +126,7 @@ export class Delivery {
       const purpose = errand.mayStart && !activations.takesActors ? 'activate' : 'call';
       exchange = new Exchange(host, socket, target, {
         ...message,
-        headers: [FORWARDED, purpose, ...message.headers],
+        headers: [FORWARDED, purpose, ...(errand.span?.propagate(message.headers) ?? message.headers)],
       });
     } catch (error) {
       host.connections.release(socket);
@@ -131,6 +134,7 @@ export class Delivery {
     }
     errand.onExchange(exchange);
     const result = await exchange.send(errand);
+    errand.span?.setStatusCode(exchange.status);
     if (result !== REFUSED && host.url !== settings.url) reports.counts.forwarded++;
     if (result === REFUSED && !exchange.isRepeatable)
       throw new DisgoverError(

@@ -53,7 +53,7 @@ export class Exchange implements Watched {
     this.#message = message;
     const agent = { keepAlive: true, addRequest: (outgoing: ClientRequest) => outgoing.onSocket(socket) };
     // OpenTelemetry and Datadog wrap `http.request`, and copy `headers` as if it were an object. That garbles a list,
-    // and only a list keeps the order and spelling of repeated headers.
+    // and only a list keeps the order and spelling of repeated headers. `spans.ts` continues the trace instead.
     this.outgoing = new ClientRequest({
       agent: agent as unknown as Agent,
       method,
@@ -62,6 +62,10 @@ export class Exchange implements Watched {
       maxHeaderSize: HEADER_BYTES,
     });
     this.outgoing.maxHeadersCount = 0;
+  }
+
+  get status(): number | undefined {
+    return this.#answer?.statusCode;
   }
 
   get isAnswered(): boolean {

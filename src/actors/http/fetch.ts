@@ -1,18 +1,20 @@
 // `fetch` of an actor. The global function knows neither the dial policy nor `tls`, and cannot send a body again.
 
 import type { IncomingMessage } from 'node:http';
-import { PassThrough, pipeline, Readable } from 'node:stream';
-import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib';
+import { Readable } from 'node:stream';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { microtask } from '../../base/microtask.js';
+import { withOptions } from '../../base/request-init.js';
 import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
-import type { Activations } from '../activations.js';
+import { type Activations, causeOf } from '../activations.js';
 import { type Deactivations, isCalledFromDeactivate } from '../deactivations.js';
 import { hostKeyOf } from '../host-key.js';
 import { badOption, type Settings } from '../options.js';
+import { ActorSpan } from '../spans.js';
 import { Body } from './body.js';
 import { actorHeader } from './called-actor.js';
+import { decodedBody } from './decode.js';
 import type { Delivery, Errand } from './delivery.js';
 import type { Message } from './exchange.js';
 import { ACTOR, Head, pairsOf, responseHeaders } from './headers.js';
@@ -25,7 +27,6 @@ export interface FetchDeps {
 }
 
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
-const DECODERS = { gzip: createGunzip, deflate: createInflate, br: createBrotliDecompress };
 
 /** @throws as `Delivery.deliver`; what `new Request` throws; the reason of the signal. */
 export async function fetchActor(
@@ -40,14 +41,16 @@ export async function fetchActor(
     throw badOption('a path', 'a string that begins with "/"', path);
   const isFromDeactivate = isCalledFromDeactivate();
   const signal = init?.signal ?? undefined;
-  const request = new Request(new URL(settings.url).origin + path, { ...init, signal: null });
+  const request = new Request(new URL(settings.url).origin + path, withOptions(init ?? {}, { signal: null }));
   const upload =
     request.body && Symbol.asyncIterator in Object(init?.body) ? uploadOf(request.body) : undefined;
   const body = upload?.body ?? (request.body ? Buffer.from(await request.arrayBuffer()) : undefined);
   // The caller's signal, or a failure of the stream that it has given as the body.
   const aborted = upload === undefined ? (signal ?? new AbortScope()) : failureOf(upload.stream, signal);
+  const span = ActorSpan.start('fetch', settings, name, request.headers);
   const errand = (stop: Abortable): Errand<Response> => ({
     name,
+    span,
     mayStart: true,
     signal: stop,
     isLocal: () => activations.takesCall(name),
@@ -61,15 +64,15 @@ export async function fetchActor(
     },
     onResponse: (answer) => responseOf(request, answer, aborted),
   });
-  try {
-    return await deactivations.guardLocalCall(name, aborted, (stop) =>
-      delivery.deliver(errand(stop ?? aborted)),
-    );
-  } catch (error) {
-    upload?.body.rewind();
-    upload?.stream.destroy();
-    throw aborted.aborted ? aborted.reason : error;
-  }
+  const send = () =>
+    deactivations
+      .guardLocalCall(name, aborted, (stop) => delivery.deliver(errand(stop ?? aborted)))
+      .catch((error) => {
+        upload?.body.rewind();
+        upload?.stream.destroy();
+        throw aborted.aborted ? aborted.reason : causeOf(error);
+      });
+  return span === undefined ? send() : span.cover(send);
 }
 
 function failureOf(stream: Readable, signal: AbortSignal | undefined): AbortSignal {
@@ -143,25 +146,19 @@ function responseOf(request: Request, answer: IncomingMessage, aborted: Abortabl
   return new Response(hasBody ? streamOf(answer, aborted) : null, init);
 }
 
-/** Like the global `fetch`, it decodes a compressed body. */
 function streamOf(answer: IncomingMessage, aborted: Abortable): ReadableStream<Uint8Array> {
-  const coding = answer.headers['content-encoding'] ?? '';
-  const decoder = Object.hasOwn(DECODERS, coding)
-    ? DECODERS[coding as keyof typeof DECODERS]()
-    : new PassThrough();
-  // The stream between takes a short body at once. That frees the connection, even if the caller never reads it.
-  pipeline(answer, decoder, () => {});
-  const chunks = decoder[Symbol.asyncIterator]();
+  const body = decodedBody(answer);
+  const chunks = body[Symbol.asyncIterator]();
   return new ReadableStream({
     async pull(controller) {
       const { done, value } = await chunks.next().catch((cause) => {
         throw aborted.aborted
           ? aborted.reason
-          : new DisgoverError('LINK_LOST', 'the response is cut off', { cause });
+          : new DisgoverError('LINK_LOST', 'the response is cut off, or cannot be decoded', { cause });
       });
       if (done) controller.close();
       else controller.enqueue(value);
     },
-    cancel: () => void decoder.destroy(),
+    cancel: () => void body.destroy(),
   });
 }

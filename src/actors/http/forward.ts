@@ -2,10 +2,13 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import type { Contact } from '../../base/contracts/contact.js';
 import { microtask } from '../../base/microtask.js';
 import { AbortScope } from '../../base/runtime/abort.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
+import type { ActorSpan } from '../spans.js';
 import { flushHeaders } from './body.js';
+import { addChosenName } from './called-actor.js';
 import type { Errand } from './delivery.js';
 import type { Exchange, Message } from './exchange.js';
 import { pairsOf, requestHeaders, responseHeaders } from './headers.js';
@@ -17,6 +20,8 @@ import { writeHead } from './write-head.js';
 export interface ForwardingOptions {
   readonly name: string;
   readonly mayStart: boolean;
+  readonly prefix: string;
+  readonly span: ActorSpan | undefined;
   readonly trustProxy: (address: string) => boolean;
   readonly isLocal: () => boolean;
   readonly serve: () => Promise<void>;
@@ -32,6 +37,7 @@ export class Forwarding implements Errand<Accepted> {
   readonly name: string;
   readonly mayStart: boolean;
   readonly isLocal: () => boolean;
+  readonly span: ActorSpan | undefined;
   readonly signal = new AbortScope();
   readonly #incoming: Incoming;
   readonly #options: ForwardingOptions;
@@ -41,6 +47,7 @@ export class Forwarding implements Errand<Accepted> {
   constructor(incoming: Incoming, options: ForwardingOptions) {
     this.name = options.name;
     this.mayStart = options.mayStart;
+    this.span = options.span;
     this.isLocal = options.isLocal;
     this.#incoming = incoming;
     this.#options = options;
@@ -51,11 +58,12 @@ export class Forwarding implements Errand<Accepted> {
     return { ended: this.#options.serve() };
   }
 
-  messageTo(): Message {
+  messageTo(owner: Contact): Message {
     const incoming = this.#incoming;
     const { request, head, connection } = incoming;
     const method = request.method as string;
     const headers = requestHeaders(head, connection, this.#options.trustProxy);
+    addChosenName(headers, owner, this.#options.prefix + this.name);
     const isUpgrade = incoming instanceof IncomingUpgrade;
     if (isUpgrade) headers.push('connection', 'upgrade', 'upgrade', head.get('upgrade') ?? '');
     if (incoming.hasOpenExpectation) headers.push('expect', head.get('expect') ?? '');

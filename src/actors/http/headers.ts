@@ -11,13 +11,15 @@ export const FORWARDED = 'disgover-forwarded';
 export const EXPECT = 'disgover-expect';
 /** On a request of `fetch`: the receiver's key, the name of the actor, and whether the caller is a `deactivate`. */
 export const ACTOR = 'disgover-actor';
+/** On a client's request: the prefix and name of the actor that the forwarding host has chosen. */
+export const NAME = 'disgover-name';
 /** On a response with the status 421: no actor has seen the request. */
 export const MISDIRECTED = 'disgover-misdirected';
 
 /** `call`: only for an actor that the receiver has. `activate`: the receiver should also start it. */
 export type Purpose = 'call' | 'activate';
 
-const OWN: ReadonlySet<string> = new Set([FORWARDED, EXPECT, ACTOR]);
+const OWN: ReadonlySet<string> = new Set([FORWARDED, EXPECT, ACTOR, NAME]);
 const CODINGS = 'transfer-encoding';
 /** It is sent last, since Node.js garbles a `content-disposition` that follows it. */
 const LENGTH = 'content-length';

@@ -5,14 +5,25 @@
 //
 // Invariant: an upgrade at a reserved path reaches one handler, and neither the interceptor nor a listener. That holds
 // in whatever order they are added and removed, because they share one `emit`.
+//
+// A tracing library wraps the `emit` of the servers' prototype, and begins a request's span there. The interceptor must
+// run inside that wrapper, or the span would miss all that it delays or answers. So a request is first emitted on a
+// stand-in for the server, whose only listener is the interceptor. The real listeners then run without the wrapper.
 
-import type { IncomingMessage, Server } from 'node:http';
+import { EventEmitter } from 'node:events';
+import { type IncomingMessage, Server } from 'node:http';
+import { Server as SecureServer } from 'node:https';
 import type { Socket } from 'node:net';
 
 export type Emit = (event: string, ...given: unknown[]) => boolean;
 type UpgradeHandler = (request: IncomingMessage, socket: Socket, head: Buffer) => void;
 
 const eventsOfServers = new WeakMap<Server, ServerEvents>();
+
+/** An object with the properties of the server, and with only this listener. */
+function standInFor(server: Server, onRequest: (...given: unknown[]) => void): Server {
+  return Object.assign(Object.create(server), new EventEmitter().on('request', onRequest));
+}
 
 export class ServerEvents {
   readonly #server: Server;
@@ -31,10 +42,19 @@ export class ServerEvents {
     this.#server = server;
     const own = Object.hasOwn(server, 'emit') ? server.emit : undefined;
     // A tracing library may still replace the `emit` of the prototype.
-    this.#emit = (...given) => (own ?? Object.getPrototypeOf(server).emit).apply(server, given);
-    server.emit = (event: string, ...given: unknown[]) =>
-      (event === 'upgrade' && this.#takeUpgrade(...(given as Parameters<UpgradeHandler>))) ||
-      this.#emit(event, ...given);
+    const original = (): Emit => own ?? Object.getPrototypeOf(server).emit;
+    // Any other `emit` is the application's, which may need the real server.
+    const isStock =
+      own === undefined && [Server, SecureServer].some(({ prototype }) => prototype.emit === server.emit);
+    const isTraced = (event: string) =>
+      isStock && event === 'request' && original() !== EventEmitter.prototype.emit;
+    const standIn = standInFor(server, (...given) => this.#emit('request', ...given));
+    this.#emit = (...given) =>
+      (isTraced(given[0]) ? EventEmitter.prototype.emit : original()).apply(server, given);
+    server.emit = (event: string, ...given: unknown[]) => {
+      if (event === 'upgrade' && this.#takeUpgrade(...(given as Parameters<UpgradeHandler>))) return true;
+      return isTraced(event) ? original().call(standIn, event, ...given) : this.#emit(event, ...given);
+    };
   }
 
   /** Passes all events but the reserved upgrades to the function that `wrap` returns. `emit` runs the listeners. */

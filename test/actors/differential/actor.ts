@@ -11,8 +11,8 @@ export interface Cues {
   readonly responseHasBegun: Promise<unknown>;
 }
 
-/** The reference documents these: they concern one connection, or name the client. */
-const DOCUMENTED = /^(connection|upgrade|te|expect|x-forwarded-(for|proto))$/;
+/** The reference documents these: they concern one connection, or name the client or the trace. */
+const DOCUMENTED = /^(connection|upgrade|te|expect|traceparent|x-forwarded-(for|proto))$/;
 const FRAMING = /^(content-length|transfer-encoding)$/;
 
 function headOf({ method, url, rawHeaders, headers }: IncomingMessage): object {

@@ -49,9 +49,11 @@ class Stage {
   readonly differences: Difference[] = [];
   readonly hosts = new Set<Host>();
   readonly #package: Package;
+  readonly #onServed: () => void;
   readonly #scenes = new Map<string, Scene>();
 
-  constructor(given: Package) {
+  constructor(given: Package, onServed: () => void) {
+    this.#onServed = onServed;
     this.#package = given;
   }
 
@@ -89,6 +91,7 @@ class Stage {
   }
 
   #play({ url = '' }: IncomingMessage, act: (scene: Scene) => Promise<unknown>): unknown {
+    this.#onServed();
     const scene = this.#scenes.get(/^\/\d+\/\w+\/\d+/.exec(url)?.[0] ?? '');
     if (scene !== undefined) return scene.seen[scene.seen.push(act(scene).catch(String)) - 1];
     this.differences.push({
@@ -129,8 +132,8 @@ class Stage {
 }
 
 /** Resolves to the differences in the conversations of these seeds, and to the number of requests in them. */
-export async function compareWays(given: Package, firstSeed: number, count: number) {
-  const stage = new Stage(given);
+export async function compareWays(given: Package, firstSeed: number, count: number, onServed = () => {}) {
+  const stage = new Stage(given, onServed);
   const start = async (options = {}) => {
     const host = await stage.startHost(options);
     stage.hosts.add(host);

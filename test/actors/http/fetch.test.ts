@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
-import { gzipSync } from 'node:zlib';
+import { deflateSync, gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import { type ActorHost, ActorHosts, post } from '../../support/actor-hosts.js';
@@ -36,12 +36,12 @@ describe('`fetch` of an actor', () => {
 
   it('cannot be imitated by a client, and shows its key neither to the actor nor to `locate`', async () => {
     const [owner, front] = await hosts.ownerAndFront(closed, closed);
-    const forged = { 'disgover-actor': `${'x'.repeat(16)} a`, 'disgover-forwarded': 'call' };
+    const forged = { 'disgover-actor': `${'x'.repeat(16)}.n a`, 'disgover-forwarded': 'call' };
     expect(await post(owner, '/a', '', forged)).to.include({ status: 421 });
     hosts.handle = async ({ headers, rawHeaders, headersDistinct }, response) =>
       response.end(JSON.stringify([headers, rawHeaders, headersDistinct]));
     const key = (await front.node.find({ name: 'room/a' }))?.actorKey as string;
-    expect(key).to.have.length(16);
+    expect(key).to.have.length(18);
     expect(JSON.stringify([await send(front, 'a'), await front.rooms.locate('a')])).not.to.include(key);
   });
 
@@ -63,6 +63,35 @@ describe('`fetch` of an actor', () => {
     expect(await send(front, 'a')).to.deep.equal([302, '0', 'moved']);
     hosts.handle = async (_request, response) => response.writeHead(204).end();
     expect(await send(front, 'a')).to.deep.equal([204, '0', '']);
+  });
+
+  it('rejects a compressed body that is corrupt, is cut off, or has too many codings', async () => {
+    const [, front] = await hosts.ownerAndFront();
+    for (const coding of ['gzip', 'deflate', 'br', 'a,b,c,d,e,f']) {
+      hosts.handle = async (_request, response) =>
+        response.setHeader('content-encoding', coding).end(Buffer.alloc(20, 0xff));
+      await expectCode(send(front, 'a'), 'ERR_LINK_LOST');
+    }
+    hosts.handle = async ({ socket }, response) =>
+      response
+        .setHeader('content-encoding', 'deflate')
+        .write(deflateSync('hello').subarray(0, 5), () => socket.destroy());
+    await expectCode(send(front, 'a'), 'ERR_LINK_LOST');
+  });
+
+  it('ends at the actor when a compressed body is cancelled', async () => {
+    const [owner, front] = await hosts.ownerAndFront();
+    for (const [coding, encode] of Object.entries({ gzip: gzipSync, deflate: deflateSync })) {
+      hosts.handle = async (_request, response) =>
+        response.setHeader('content-encoding', coding).write(encode('hello').subarray(0, -4));
+      const [{ body }, [, response]] = await Promise.all([
+        front.rooms.fetch('a'),
+        once(owner.server, 'request'),
+      ]);
+      const reader = body?.getReader();
+      await reader?.read();
+      await Promise.all([reader?.cancel(), once(response, 'close')]);
+    }
   });
 
   it('ends at the actor when its signal aborts, before or during the response', async () => {

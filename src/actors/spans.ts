@@ -1,0 +1,158 @@
+// Spans for OpenTelemetry, if the application has registered its SDK.
+//
+// All copies of `@opentelemetry/api` 1.x in a process share the SDK through one global symbol. Reading it needs no
+// dependency, and costs one lookup for each request if there is no SDK.
+//
+// Invariant: the application's handlers run in the span of its own HTTP instrumentation, if the request has one. So
+// our span of a request is passed along as a value, and becomes the active span only where there is no other.
+
+import { DisgoverError, quoteThrown } from '../base/errors.js';
+import type { Settings } from './options.js';
+
+type Carrier = Readonly<Record<string, unknown>>;
+
+interface Context {
+  getValue(key: symbol): unknown;
+  setValue(key: symbol, value: unknown): Context;
+  deleteValue(key: symbol): Context;
+}
+
+interface Span {
+  isRecording(): boolean;
+  setAttribute(name: string, value: unknown): void;
+  setStatus(status: { code: number; message: string }): void;
+  recordException(error: Error | string): void;
+  end(): void;
+}
+
+/** The parts of OpenTelemetry's API that are used. */
+interface Api {
+  readonly trace: {
+    getTracer(name: string): { startSpan(name: string, options: object, parent: Context): Span };
+  };
+  readonly context: { active(): Context; with<Result>(context: Context, work: () => Result): Result };
+  readonly propagation?: {
+    extract(context: Context, headers: Carrier, getter: typeof GETTER): Context;
+    inject(context: Context, headers: Record<string, string>, setter: typeof SETTER): void;
+  };
+}
+
+const API = Symbol.for('opentelemetry.js.api.1');
+const ACTIVE_SPAN = Symbol.for('OpenTelemetry Context Key SPAN');
+const STATUS_ERROR = 2;
+/** The `SpanKind` of each operation: internal, server or client. */
+const KINDS = { route: 0, activate: 0, upgrade: 1, fetch: 2 };
+const GETTER = { keys: Object.keys, get: (headers: Carrier, name: string) => headers[name] };
+const SETTER = {
+  set(headers: Record<string, string>, name: string, value: string) {
+    headers[name.toLowerCase()] = value;
+  },
+};
+
+type Operation = keyof typeof KINDS;
+
+function registeredApi(): Api | undefined {
+  // biome-ignore lint/style/noRestrictedGlobals: OpenTelemetry keeps its SDK under a symbol, which has no name.
+  const api = (globalThis as { [API]?: Partial<Api> })[API];
+  return api?.trace && api.context && (api as Api);
+}
+
+export class ActorSpan {
+  readonly #api: Api;
+  readonly #span: Span;
+  readonly #context: Context;
+  readonly #becomesActive: boolean;
+
+  /** `undefined` without an SDK. `name` is empty if there is no actor. `headers` name the parent if no span is active. */
+  static start(
+    operation: Operation,
+    { prefix }: Settings,
+    name: string,
+    headers: Carrier | Headers = {},
+  ): ActorSpan | undefined {
+    const api = registeredApi();
+    if (api === undefined) return undefined;
+    const attributes = { 'disgover.actor.prefix': prefix, ...(name && { 'disgover.actor.name': name }) };
+    return new ActorSpan(
+      api,
+      operation,
+      attributes,
+      Symbol.iterator in headers ? Object.fromEntries(headers as Headers) : headers,
+    );
+  }
+
+  private constructor(api: Api, operation: Operation, attributes: object, headers: Carrier) {
+    // The HTTP instrumentation skips upgrades, so an active span could only be one that has started the server.
+    const active =
+      operation === 'upgrade' ? api.context.active().deleteValue(ACTIVE_SPAN) : api.context.active();
+    const isFirst = active.getValue(ACTIVE_SPAN) === undefined;
+    const parent = (isFirst && api.propagation?.extract(active, headers, GETTER)) || active;
+    const options = { kind: KINDS[operation], attributes };
+    this.#api = api;
+    this.#span = api.trace.getTracer('disgover').startSpan(`disgover.${operation}`, options, parent);
+    this.#context = parent.setValue(ACTIVE_SPAN, this.#span);
+    this.#becomesActive = isFirst || operation !== 'route';
+  }
+
+  /** Spans that `work` starts belong to the same trace. */
+  run<Result>(work: () => Result): Result {
+    return this.#becomesActive ? this.#api.context.with(this.#context, work) : work();
+  }
+
+  /** Like `run`, and ends the span with the outcome. */
+  async cover<Result>(work: () => Result | PromiseLike<Result>): Promise<Result> {
+    try {
+      return await this.run(work);
+    } catch (error) {
+      this.fail(error);
+      throw error;
+    } finally {
+      this.end();
+    }
+  }
+
+  /** Returns the list of names and values, with the headers that make this span the parent of the receiver's. */
+  propagate(headers: readonly string[]): string[] {
+    const added: Record<string, string> = {};
+    this.#api.propagation?.inject(this.#context, added, SETTER);
+    const kept = headers.filter(
+      (_, i) => !Object.hasOwn(added, (headers[i - (i % 2)] as string).toLowerCase()),
+    );
+    return [...Object.entries(added).flat(), ...kept];
+  }
+
+  /** The host that has the actor, or that was tried last. */
+  setHost(url: string | undefined): void {
+    this.#span.setAttribute('disgover.actor.host', url);
+  }
+
+  setStatusCode(status: number | undefined): void {
+    if (this.#span.isRecording()) this.#span.setAttribute('http.response.status_code', status);
+  }
+
+  fail(error: unknown): void {
+    markFailed(this.#span, error);
+  }
+
+  /** Idempotent. */
+  end(): void {
+    if (this.#span.isRecording()) this.#span.end();
+  }
+}
+
+/** Records an error that we have caught from a handler, and that the HTTP instrumentation therefore cannot see. */
+export function failActiveSpan(error: unknown): void {
+  markFailed(registeredApi()?.context.active().getValue(ACTIVE_SPAN) as Span | undefined, error);
+}
+
+function markFailed(span: Span | undefined, error: unknown): void {
+  if (!span?.isRecording()) return;
+  const isError = error instanceof Error;
+  const message = isError ? error.message : quoteThrown(error);
+  span.setAttribute(
+    'error.type',
+    error instanceof DisgoverError ? error.code : isError ? error.name : '_OTHER',
+  );
+  span.recordException(isError ? error : message);
+  span.setStatus({ code: STATUS_ERROR, message });
+}

@@ -1,0 +1,10 @@
+// Changes some of the options that a caller has given for `fetch`.
+
+/** `fetch` also reads inherited options and getters, such as those of a `Request`. A copy alone lacks them. */
+export function withOptions(init: RequestInit, changed: object): RequestInit {
+  // `fetch` refuses it.
+  if (Object(init) !== init) return init;
+  return new Proxy(Object.assign({}, init, changed), {
+    get: (copy, name) => Reflect.get(Object.hasOwn(copy, name) ? copy : init, name),
+  });
+}
