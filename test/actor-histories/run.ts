@@ -16,6 +16,7 @@ const STARTING_MS = 10_000;
 const REST_MS = 25_000;
 /** The largest group whose hosts keep their actors after a pause. */
 const K = 20;
+const ROUTINE: readonly Change[] = ['deploy', 'scale out', 'scale in', 'quiet'];
 
 const addressesOf = (hosts: readonly Host[]) => hosts.map(({ address }) => address);
 const startSome = (scene: Scene, count: number) =>
@@ -125,6 +126,7 @@ const changes: Record<Change, (scene: Scene, choose: Choose) => Promise<unknown>
 
 async function play(scene: Scene, { nodes, steps }: History): Promise<void> {
   let open = 0;
+  let isHealthy = true;
   for (let i = 0; i < nodes; i++) await scene.start();
   for (const { index, kind, seed } of steps) {
     const choose = chooser(seed);
@@ -150,6 +152,8 @@ async function play(scene: Scene, { nodes, steps }: History): Promise<void> {
     await scene.runtime.sleep(2_000);
     scene.check(scene.running.has(JOB), 'no host runs the job', `after ${kind}`);
     scene.checkOwners();
+    isHealthy &&= ROUTINE.includes(kind);
+    if (isHealthy) scene.checkNoWarnings();
     isOver = true;
   }
   await scene.runtime.sleep(REST_MS);

@@ -157,6 +157,15 @@ export class Scene {
     for (const activation of [...this.#activations.values()].flat()) this.#owns(activation);
   }
 
+  /** Some starts fail on purpose, and the seeds are hosts that leave. */
+  checkNoWarnings(): void {
+    for (const { node, address } of this.serving)
+      for (const { code, condition, message } of node.snapshot().warnings) {
+        const isExpected = code === 'ERR_ACTOR_FAILED' || condition === 'seedFailing';
+        this.check(isExpected, `a healthy group warns of ${condition ?? code}`, `${address}: ${message}`);
+      }
+  }
+
   check(isRight: boolean, kind: string, detail: string): void {
     this.counts.checks++;
     if (this.runtime.now() >= this.troubledUntil) this.counts.exact++;
