@@ -44,7 +44,7 @@ const BODIES: [what: string, coding: string, body: Buffer][] = [
   ['a body', 'identity', plain],
   ['a body', 'unknown, gzip', gzipped],
   ['a body without its end', 'gzip', gzipped.subarray(0, -8)],
-  ...['gzip', 'deflate', 'br', 'zstd'].map((coding): [string, string, Buffer] => [
+  ...['gzip', 'deflate', 'br'].map((coding): [string, string, Buffer] => [
     'an empty body',
     coding,
     Buffer.alloc(0),

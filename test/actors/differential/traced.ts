@@ -2,6 +2,7 @@
 
 import { trace } from '@opentelemetry/api';
 import { startTracing } from '../../support/open-telemetry.js';
+import { conversationOf } from './conversation.js';
 import { compareWays, type Package } from './run.js';
 
 /** Also counts the requests that lack a whole trace of their own, and the traces that belong to no request. */
@@ -10,11 +11,14 @@ export async function compareTracedWays(given: Package, firstSeed: number, count
   const served = new Set<string | undefined>();
   const onServed = () => served.add(trace.getActiveSpan()?.spanContext().traceId);
   const result = await compareWays(given, firstSeed, count, onServed).finally(tracing.stop);
-  // The test also starts actors without a request.
-  const spans = tracing.spans().filter((span) => span.name !== 'disgover.activate' || span.parentSpanContext);
-  // A request with too many headers reaches no actor.
-  for (const span of spans)
-    if (span.attributes['http.response.status_code'] === 431) served.add(span.spanContext().traceId);
+  // A request with too many headers reaches no actor. Newer versions of Node.js refuse it before any span begins.
+  const turns = Array.from({ length: count }, (_, i) => conversationOf(firstSeed + i).turns).flat();
+  const expected = 3 * turns.filter(({ request }) => request.headers.length < 1_000).length;
+  const spans = tracing
+    .spans()
+    .filter(({ attributes }) => attributes['http.response.status_code'] !== 431)
+    // The test also starts actors without a request.
+    .filter((span) => span.name !== 'disgover.activate' || span.parentSpanContext);
   const ids = new Set<string | undefined>(spans.map((span) => span.spanContext().spanId));
   // A span whose parent is missing counts as a root.
   const rootsOfTraces = new Map<string, number>();
@@ -23,5 +27,5 @@ export async function compareTracedWays(given: Package, firstSeed: number, count
     rootsOfTraces.set(traceId, (rootsOfTraces.get(traceId) ?? 0) + 1);
   }
   const whole = [...rootsOfTraces].filter(([id, roots]) => roots === 1 && served.has(id)).length;
-  return { ...result, untraced: 3 * result.requests - whole, strayTraces: rootsOfTraces.size - whole };
+  return { ...result, untraced: expected - whole, strayTraces: rootsOfTraces.size - whole };
 }
