@@ -2,6 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { compareWays, explain, type Package } from '../../test/actors/differential/run.js';
+import { compareTracedWays } from '../../test/actors/differential/traced.js';
 import type { Figure } from '../lib/figures.js';
 import { exportsOf } from '../lib/released.js';
 import type { Parameters } from './flags.js';
@@ -9,9 +10,27 @@ import type { Parameters } from './flags.js';
 const SHOWN = 20;
 
 export async function differential({ released, seed, conversations }: Parameters): Promise<Figure[]> {
-  const folder = released ?? fileURLToPath(new URL('../..', import.meta.url));
-  const given = await exportsOf<Package>(folder, ['', '/actors', '/transports/tcp']);
-  const { differences, requests } = await compareWays(given, seed, conversations);
+  return figuresOf(conversations, await compareWays(await packageIn(released), seed, conversations));
+}
+
+/** The same with OpenTelemetry's SDK and HTTP instrumentation. */
+export async function tracing({ released, seed, conversations }: Parameters): Promise<Figure[]> {
+  const result = await compareTracedWays(await packageIn(released), seed, conversations);
+  return [
+    ...figuresOf(conversations, result),
+    { name: 'requests without one whole trace', value: result.untraced, unit: '', most: 0 },
+    { name: 'other traces', value: result.strayTraces, unit: '', most: 0 },
+  ];
+}
+
+function packageIn(folder = fileURLToPath(new URL('../..', import.meta.url))): Promise<Package> {
+  return exportsOf<Package>(folder, ['', '/actors', '/transports/tcp']);
+}
+
+function figuresOf(
+  conversations: number,
+  { differences, requests }: Awaited<ReturnType<typeof compareWays>>,
+): Figure[] {
   for (const difference of differences.slice(0, SHOWN)) console.log(explain(difference));
   return [
     { name: 'conversations', value: conversations, unit: '' },

@@ -12,6 +12,7 @@ const PARTS = [
   'overload',
   'upgrade',
   'differential',
+  'tracing',
   'frameworks',
   'frames',
 ] as const;
@@ -24,8 +25,10 @@ export const flags = {
   kills: integer(0, 20, 'faults: hosts that are killed', 10),
   overloads: choices(['pause', 'kills'], 'overload: its causes', ['pause', 'kills']),
   baseline: choice(['redis', 'released', 'none'], 'overload: what else runs the same job', 'redis'),
-  conversations: integer(1, 1_000_000, 'differential: conversations', 20_000),
-  released: text('a built clone of an earlier release, for upgrade, rollback, overload and differential'),
+  conversations: integer(1, 1_000_000, 'differential and tracing: conversations', 20_000),
+  released: text(
+    'a built clone of an earlier release, for upgrade, rollback, overload, forwarding, differential and tracing',
+  ),
   seed: seed(1),
   json: file('where the results are written'),
 };

@@ -1,16 +1,19 @@
-// The throughput of a host that forwards, beside a bare proxy to the same owner.
+// The throughput of a host that forwards, beside a bare proxy to the same owner, or beside an earlier release.
 
 import { Pool } from 'undici';
 import { inFlight } from '../actors/nodes.js';
 import type { Figure } from '../lib/figures.js';
 import { cpuMsOf } from '../lib/processor-time.js';
 import { median } from '../lib/stats.js';
-import { type RoomProcess, withProcesses } from './processes.js';
+import type { Parameters } from './flags.js';
+import { type RoomProcess, releasedFolder, withProcesses } from './processes.js';
 
 const ROOMS = 100;
 const REQUESTS = 10_000;
 const IN_FLIGHT = 32;
 const ROUNDS = 5;
+/** Short turns, so that a change in the machine's speed hits both releases alike. */
+const TURNS = { requests: 1_000, count: 100, toWarmUp: 20 };
 const body = 'x'.repeat(200);
 
 async function measure(url: string, { pid }: RoomProcess, count = REQUESTS) {
@@ -26,13 +29,43 @@ async function measure(url: string, { pid }: RoomProcess, count = REQUESTS) {
   return result;
 }
 
-export function forwarding(): Promise<Figure[]> {
+export function forwarding({ released }: Parameters): Promise<Figure[]> {
+  return released === undefined ? besideProxy() : besideRelease(releasedFolder('forwarding', released));
+}
+
+/** Makes a group of the two, in which the owner has all rooms. */
+async function startPair(owner: RoomProcess, front: RoomProcess) {
+  await front.call('join', { seeds: [await owner.call('join', { seeds: [] })] });
+  const [ownerUrl, frontUrl] = [await owner.call('host'), await front.call('host')];
+  await measure(ownerUrl, owner, ROOMS);
+  return { ownerUrl, frontUrl };
+}
+
+function besideRelease(folder: string): Promise<Figure[]> {
+  return withProcesses([{ folder }, { folder }, {}, {}], async (processes) => {
+    const sideAt = async (first: number) => {
+      const [owner, front] = processes.slice(first) as [RoomProcess, RoomProcess];
+      return { ...(await startPair(owner, front)), front, rates: [] as number[] };
+    };
+    const [old, ours] = [await sideAt(0), await sideAt(2)];
+    for (let turn = -TURNS.toWarmUp; turn < TURNS.count; turn++)
+      for (const { frontUrl, front, rates } of turn % 2 === 0 ? [old, ours] : [ours, old]) {
+        const { rate } = await measure(frontUrl, front, TURNS.requests);
+        if (turn >= 0) rates.push(rate);
+      }
+    const ratios = ours.rates.map((rate, turn) => rate / (old.rates[turn] as number));
+    return [
+      { name: 'POSTs through hosts of the release', value: Math.round(median(old.rates)), unit: '/s' },
+      { name: 'through hosts of this clone, over that', value: median(ratios), unit: '', least: 0.95 },
+    ];
+  });
+}
+
+function besideProxy(): Promise<Figure[]> {
   return withProcesses(3, async (processes) => {
     const [owner, front, proxy] = processes as [RoomProcess, RoomProcess, RoomProcess];
-    await front.call('join', { seeds: [await owner.call('join', { seeds: [] })] });
-    const [ownerUrl, frontUrl] = [await owner.call('host'), await front.call('host')];
+    const { ownerUrl, frontUrl } = await startPair(owner, front);
     const proxyUrl = await proxy.call('proxy', ownerUrl);
-    await measure(ownerUrl, owner, ROOMS);
     const all = [];
     for (let round = 0; round <= ROUNDS; round++)
       all.push({ bare: await measure(proxyUrl, proxy), ours: await measure(frontUrl, front) });

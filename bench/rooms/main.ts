@@ -3,7 +3,7 @@
 import { printFigures, type Run } from '../lib/figures.js';
 import { enterNamespace } from '../lib/namespace.js';
 import { record } from '../lib/results.js';
-import { differential } from './differential.js';
+import { differential, tracing } from './differential.js';
 import type { Parameters } from './flags.js';
 import { forwarding } from './forwarding.js';
 import { frames } from './frames.js';
@@ -24,6 +24,7 @@ const parts = {
   overload,
   upgrade,
   differential,
+  tracing,
   frameworks,
   frames,
 };
