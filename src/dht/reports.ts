@@ -42,6 +42,9 @@ const adviceByCode: Partial<Record<FaultCode, string>> = {
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };
 
+/** These refusals hit all ids alike, and end without a change to the program. */
+const PASSING_CODES: ReadonlySet<FaultCode> = new Set(['DIAL_FAILED', 'TOO_MANY_CONTACTS']);
+/** An id that another owner has taken is no fault of this node. */
 const ID_TAKEN_CODES: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ']);
 
 export interface ReportsDeps {
@@ -132,8 +135,9 @@ export class Reports implements Reporter {
       fields: event,
       title: 'registration refused',
     };
-    // An id that another owner has taken is no lasting fault of this node.
-    if (ID_TAKEN_CODES.has(code)) this.raise({ ...problem, name: 'registrationRefused', key: code });
+    const isTaken = ID_TAKEN_CODES.has(code);
+    if (isTaken || PASSING_CODES.has(code))
+      this.raise({ ...problem, name: 'registrationRefused', key: code, isLoud: !isTaken });
     else this.#warnOnce(problem);
     this.events.emit('registrationRefused', event);
   }

@@ -160,6 +160,17 @@ describe('the log of a node', () => {
       expect(conditions()).to.include.members(['isolated', 'seedFailing', 'claimUndecided']);
     }));
 
+  it('has no warning about a claim that has waited for its group to form', () =>
+    observe(
+      async ({ nodes, node, courseOf, counted }) => {
+        await node.claim({ name: 'job' }).catch(() => nodes.runtime.sleep(2_000));
+        expect(counted).to.include('claimFailed CLAIM_UNDECIDED');
+        expect(courseOf('claimUndecided')).to.deep.equal([]);
+      },
+      {},
+      { group: 'another', expect: 5 },
+    ));
+
   it('has the error of a listener under `err`', () =>
     observe(async ({ nodes, node, linesAt }) => {
       node.on('nodeAdded', () => Promise.reject(new Error('the database is down')));

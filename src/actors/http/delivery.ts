@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import type { Contact } from '../../base/contracts/contact.js';
-import { DisgoverError, quote } from '../../base/errors.js';
+import { DisgoverError, detailOf, quote } from '../../base/errors.js';
 import { idOf } from '../../base/id/contact-id.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -115,7 +115,12 @@ export class Delivery {
   #connectionTo(host: RemoteHost, target: Target, since: number, signal: Abortable): Promise<Socket | Error> {
     return this.#deps.locator
       .wait(target.name, since, (stop) => host.waitForConnection(target, stop), signal)
-      .catch((error) => (error?.code === 'ERR_DIAL_FAILED' ? error : Promise.reject(error)));
+      .catch((error) => {
+        if (error?.code === 'ERR_DIAL_FAILED') return error;
+        if (error?.code !== 'ERR_TIMEOUT') throw error;
+        const cause = `there is no connection to its host at ${host.url}; check that url, the firewall and its load`;
+        throw new DisgoverError('TIMEOUT', `${detailOf(error)}: ${cause}`);
+      });
   }
 
   async #send<Result>(errand: Errand<Result>, host: RemoteHost, socket: Socket, target: Target) {
