@@ -41,7 +41,7 @@ const API = Symbol.for('opentelemetry.js.api.1');
 const ACTIVE_SPAN = Symbol.for('OpenTelemetry Context Key SPAN');
 const STATUS_ERROR = 2;
 /** The `SpanKind` of each operation: internal, server or client. */
-const KINDS = { route: 0, activate: 0, upgrade: 1, fetch: 2 };
+const KINDS = { route: 0, activate: 0, deactivate: 0, upgrade: 1, fetch: 2 };
 const GETTER = { keys: Object.keys, get: (headers: Carrier, name: string) => headers[name] };
 const SETTER = {
   set(headers: Record<string, string>, name: string, value: string) {
@@ -83,8 +83,9 @@ export class ActorSpan {
 
   private constructor(api: Api, operation: Operation, attributes: object, headers: Carrier) {
     // The HTTP instrumentation skips upgrades, so an active span could only be one that has started the server.
-    const active =
-      operation === 'upgrade' ? api.context.active().deleteValue(ACTIVE_SPAN) : api.context.active();
+    // Likewise, the timer that stops an actor still has the span of the request that started it.
+    const isActiveStale = operation === 'upgrade' || operation === 'deactivate';
+    const active = isActiveStale ? api.context.active().deleteValue(ACTIVE_SPAN) : api.context.active();
     const isFirst = active.getValue(ACTIVE_SPAN) === undefined;
     const parent = (isFirst && api.propagation?.extract(active, headers, GETTER)) || active;
     const options = { kind: KINDS[operation], attributes };

@@ -18,6 +18,7 @@ export async function compareTracedWays(given: Package, firstSeed: number, count
     .spans()
     .filter(({ attributes }) => attributes['http.response.status_code'] !== 431)
     // The test also starts actors without a request.
+    .filter((span) => span.name !== 'disgover.deactivate')
     .filter((span) => span.name !== 'disgover.activate' || span.parentSpanContext);
   const ids = new Set<string | undefined>(spans.map((span) => span.spanContext().spanId));
   // A span whose parent is missing counts as a root.

@@ -66,6 +66,13 @@ describe('actors with OpenTelemetry', () => {
     expect(inOrderOfEnds).to.deep.equal(['load', 'disgover.activate', 'disgover.route', 'POST']);
   });
 
+  it('give the stop of an idle actor a trace of its own', async () => {
+    const deactivate = () => trace.getTracer('test').startSpan('save').end();
+    await post(await hosts.start({ ...byPath, deactivate, idleMs: 50 }), '/a');
+    await spanAt('disgover.deactivate > save');
+    expect((await spanAt('disgover.deactivate')).parentSpanContext).to.equal(undefined);
+  });
+
   const fail = () => {
     throw new RangeError('no database');
   };
