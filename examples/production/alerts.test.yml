@@ -91,6 +91,20 @@ tests:
             exp_annotations:
               summary: host-1 reports claimLost, so actors or the job may have been interrupted. See its log.
 
+  - name: a second restart alerts, and the first does not
+    interval: 1m
+    input_series:
+      - series: process_start_time_seconds{job="disgover", instance="host-1"}
+        values: 0 0 100 100 220
+    alert_rule_test:
+      - { alertname: DisgoverHostRestarting, eval_time: 3m, exp_alerts: [] }
+      - alertname: DisgoverHostRestarting
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: disgover, instance: host-1 }
+            exp_annotations:
+              summary: host-1 keeps restarting. See the end of its previous log.
+
   - name: a deactivate that hangs alerts, and a single undecided claim does not
     interval: 1m
     input_series:

@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.condition }}, so actors or the job may have been interrupted. See its log.'
 
+      # A host that restarts at once needs no takeover, so its peers report none. A deploy restarts it only once.
+      - alert: DisgoverHostRestarting
+        expr: changes(process_start_time_seconds{job="disgover"}[15m]) > 1
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} keeps restarting. See the end of its previous log.'
+
       - alert: DisgoverActorsStuck
         expr: sum by (job, instance, condition) (disgover_conditions{condition=~"claimUndecided|deactivateHanging|storeFull"}) > 0
         for: 2m
