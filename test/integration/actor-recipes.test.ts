@@ -59,7 +59,9 @@ describe('the recipes for actors', () => {
     await say(leaving);
     const [shutDown] = process.listeners('SIGTERM');
     const exited = shutDown?.();
-    for (let i = 0; i < 20; i++) await say(leaving).then(() => sleep(100));
+    // The recipe closes the server after 5 s.
+    const balancerNotices = AbortSignal.timeout(2_000);
+    while (!balancerNotices.aborted) await say(leaving).then(() => sleep(100));
     await exited;
     await say(site.serving[1] as SiteHost);
   });
