@@ -29,6 +29,8 @@ export interface Condition {
   readonly warning: DisgoverError;
   /** The message in the log. Default: that of the warning. */
   readonly title?: string;
+  /** The message at its end, if that is no recovery. Default: `ended: ` and the title. */
+  readonly endTitle?: () => string | undefined;
   readonly fields?: object;
   /** It is not reported if it ends within this time. Default 0. */
   readonly afterMs?: number;

@@ -73,7 +73,10 @@ export class Reports implements Reporter {
         else if (problem.isLoud) warnProcess(problem.warning);
       },
       onEnded: (problem, totals) =>
-        logger.info({ ...fieldsOf(problem), ...totals }, `ended: ${titleOf(problem)}`),
+        logger.info(
+          { ...fieldsOf(problem), ...totals },
+          problem.endTitle?.() ?? `ended: ${titleOf(problem)}`,
+        ),
     });
   }
 

@@ -160,6 +160,35 @@ describe('the log of a node', () => {
       expect(conditions()).to.include.members(['isolated', 'seedFailing', 'claimUndecided']);
     }));
 
+  for (const [cutMs, ending] of [
+    [15_000, /^ended: /],
+    [120_000, /has not come back/],
+  ] as const)
+    it(`says how the silence of a peer has ended that was cut off for ${cutMs} ms`, () =>
+      observe(async ({ nodes, linesAt }) => {
+        await nodes.claim(HOST, leased);
+        nodes.runtime.setTimer(cutMs, nodes.cutOff('node-3'));
+        await nodes.ownersSeenBy(HOST, ['absent']);
+        await nodes.runtime.sleep(130_000);
+        expect(linesAt(INFO).find(({ condition }) => condition === 'peerUnresponsive')?.msg).to.match(ending);
+      }));
+
+  it('mentions a seed once that is cut off for a while, and does not warn after its return', () =>
+    observe(
+      async ({ nodes, node, linesAt, courseOf }) => {
+        nodes.runtime.setTimer(20_000, nodes.cutOff('node-1'));
+        for (let i = 0; i < 3; i++) await node.bootstrap.retry();
+        for (const name of namesOf(30)) {
+          await nodes.ownersSeenBy(HOST, [name]);
+          await nodes.runtime.sleep(5_000);
+        }
+        expect(courseOf('seedFailing')).to.deep.equal([]);
+        expect(linesAt(INFO).filter(({ msg }) => msg === 'seed failed')).to.have.length(1);
+      },
+      {},
+      { listen: false, seeds: ['memory://node-0:1', 'memory://node-1:1'] },
+    ));
+
   it('has no warning about a claim that has waited for its group to form', () =>
     observe(
       async ({ nodes, node, courseOf, counted }) => {

@@ -14,7 +14,7 @@ import type { Reachability } from './reachability.js';
 import { isListed, type KnownSeed } from './seed-list.js';
 import type { SourceWatch } from './source-watch.js';
 
-export type JoinReportsDeps = Pick<NodeDeps, 'options' | 'reports' | 'routing'>;
+export type JoinReportsDeps = Pick<NodeDeps, 'options' | 'self' | 'reports' | 'routing'>;
 
 const SEED_DOWN_MS = 60_000;
 const DOWN_CODES: ReadonlySet<FaultCode> = new Set([
@@ -47,16 +47,17 @@ export class JoinReports {
     if (error.fault === 'SELF_CONNECT' || error.fault === 'GUEST') return options.logger.debug(fields, title);
     const mayBeDown = routing.size > 0 || this.#join.wasJoined || this.#startsWithOthers;
     const address = placeTextOf({ addresses });
+    const isDown = DOWN_CODES.has(error.fault);
     const isLogged = reports.raise({
       name: 'seedFailing',
-      key: `${address} ${error.code}`,
+      key: isDown ? address : `${address} ${error.code}`,
       warning: new DisgoverError(error.fault, `the seed ${address} fails: ${detailOf(error)}`),
       title,
       fields,
-      afterMs: mayBeDown && DOWN_CODES.has(error.fault) ? SEED_DOWN_MS : 0,
-      lasts: () => seed.fault !== undefined && !seed.isSelf && isListed(seed),
+      afterMs: mayBeDown && isDown ? SEED_DOWN_MS : 0,
+      lasts: () => seed.fault !== undefined && !seed.isFaultStale && !seed.isSelf && isListed(seed),
     });
-    if (!isLogged) options.logger.info(fields, title);
+    if (!isLogged && seed.failures === 1) options.logger.info(fields, title);
   }
 
   onSourceFailed(source: SourceWatch, error: DisgoverError): void {
@@ -79,7 +80,8 @@ export class JoinReports {
     if (this.#reachability.isUndiallable) {
       const warning = new DisgoverError('DIAL_FAILED', UNDIALLABLE_HINT);
       const lasts = () => this.#reachability.isUndiallable;
-      reports.raise({ name: 'undiallable', warning, afterMs: SETTLE_MS, lasts, isLoud: true });
+      const fields = { address: placeTextOf(this.#deps.self.contact) };
+      reports.raise({ name: 'undiallable', warning, fields, afterMs: SETTLE_MS, lasts, isLoud: true });
     } else if (!wasJoined && (state === 'isolated' || hasFailedSeed)) this.#onJoinFailed(hasFailedSeed);
     else if (needsPeers) this.#onLackingPeers(state);
   }

@@ -321,10 +321,15 @@ export class Join {
       const dueAt =
         this.#pausedUntil === undefined ? seed.nextTryAt : Math.max(seed.nextTryAt, this.#pausedUntil);
       if (dueAt > this.#now) return dueAt;
-      // A skipped request is rescheduled as if the seed had answered.
-      if (this.#canSkipRequest(seed)) this.#countAnswerAndReschedule(seed);
+      if (this.#canSkipRequest(seed)) this.#skip(seed);
       else this.#askWithHeadStart(seed);
     }
+  }
+
+  /** A skipped request is rescheduled as if the seed had answered. */
+  #skip(seed: KnownSeed): void {
+    seed.isFaultStale = true;
+    this.#countAnswerAndReschedule(seed);
   }
 
   /** Whether a seed that is due need not be asked: it is no longer listed, or we know it and do not poll it. */
@@ -413,9 +418,10 @@ export class Join {
   /** Records the seed's error and schedules a retry. A repeated error is not reported again. */
   #recordFailure(seed: KnownSeed, fault: DisgoverError): void {
     if (this.#isClosed) return;
-    const isRepeatedFault = seed.fault?.code === fault.code;
+    const isRepeatedFault = seed.fault?.code === fault.code && !seed.isFaultStale;
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
     seed.fault = fault;
+    seed.isFaultStale = false;
     this.#recordEvidence(seed, fault);
     // A refusal shows that the regular seed is alive, so the fallback seeds are not needed.
     if (hasNotAdmittedUs(seed) && !isFallbackSeed(seed)) this.#hasRegularSeedAnswered = true;

@@ -37,6 +37,8 @@ export interface KnownSeed {
   triedAt: number | undefined;
   /** The error of the last attempt. */
   fault: DisgoverError | undefined;
+  /** Whether a request was skipped as unnecessary since then, so that the seed may have recovered unnoticed. */
+  isFaultStale?: boolean;
   /** Consecutive failures. */
   failures: number;
   /** How many requests the seed has answered. A request that we skipped as unnecessary counts as answered. */

@@ -14,6 +14,7 @@ import type { Reporter } from '../../base/conditions.js';
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
+import { placeTextOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
@@ -82,7 +83,7 @@ export class GroupSize {
 
   /** A claim with `wait` never rejects, so without this a job could run nowhere unnoticed. */
   reportIfBelowQuorum(): void {
-    const { options, self, reports } = this.#deps;
+    const { options, self, routing, reports } = this.#deps;
     const { quorum = 0 } = options;
     const lasts = () => this.#knownCount < quorum;
     // The table of a client-only node is incomplete. Its undecided claims are reported instead.
@@ -90,7 +91,16 @@ export class GroupSize {
     const detail = `fewer nodes respond than quorum: ${quorum}, so no claims or actors run here: start more nodes, or check the network`;
     const afterMs = this.#hasHadQuorum ? QUORUM_LOST_MS : times.silentNodeMs;
     const warning = new DisgoverError('CLAIM_UNDECIDED', detail);
-    reports.raise({ name: 'belowQuorum', warning, fields: { quorum }, afterMs, lasts, isLoud: true });
+    reports.raise({
+      name: 'belowQuorum',
+      warning,
+      get fields() {
+        return { quorum, peers: routing.closest(self.contact.key, quorum).map(placeTextOf) };
+      },
+      afterMs,
+      lasts,
+      isLoud: true,
+    });
   }
 
   /** Whether as many nodes respond as the option `quorum` demands, including this one. Never rejects. */

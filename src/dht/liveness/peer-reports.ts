@@ -45,6 +45,10 @@ export class PeerReports {
       key: node.id,
       warning: new DisgoverError(error.fault, `requests to the peer at ${address} fail: ${remedy}`),
       fields: { peer: node.id, address, lastError: error.message },
+      endTitle: () =>
+        liveness.isSilent(node) || liveness.isGone(node)
+          ? `the peer at ${address} has not come back, and no longer counts`
+          : undefined,
       afterMs: UNRESPONSIVE_MS,
       lasts: () => liveness.isSilent(node) && !liveness.isSilentTooLong(node),
     });
