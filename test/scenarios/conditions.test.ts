@@ -176,8 +176,11 @@ describe('the log of a node', () => {
   it('mentions a seed once that is cut off for a while, and does not warn after its return', () =>
     observe(
       async ({ nodes, node, linesAt, courseOf }) => {
-        nodes.runtime.setTimer(20_000, nodes.cutOff('node-1'));
-        for (let i = 0; i < 3; i++) await node.bootstrap.retry();
+        // By then a client-only node no longer polls the seeds that it knows.
+        await nodes.runtime.sleep(600_000);
+        const heal = nodes.cutOff('node-1');
+        await node.bootstrap.retry();
+        heal();
         for (const name of namesOf(30)) {
           await nodes.ownersSeenBy(HOST, [name]);
           await nodes.runtime.sleep(5_000);
