@@ -32,6 +32,8 @@ const POSITIONS = 60;
 const DIGEST_GROUPS = 4;
 /** Number of nodes that are asked at the same time whether they are members. */
 const MAX_PARALLEL = 8;
+/** Number of questions about buckets that one comparison has in flight. */
+const MAX_BUCKET_QUESTIONS = 8;
 /** Number of members that a newcomer asks for rows before it asks the leader. */
 const BEFORE_LEADER = 3;
 /** Up to this many members, a comparison is cheap and does not wait for other ones. */
@@ -272,16 +274,30 @@ export class AntiEntropy {
     let updates: Item[] = first === undefined ? [] : [{ type: 'update', update: first }];
     count.sent += updates.length;
     let groups = list.hashes().length;
-    for (let rounds = 0; rounds <= 4 * groups; rounds++) {
-      const question: Item = { type: 'groups', hashes: list.hashes(groups) };
-      const answer = await this.#ask(contact, question, count, updates);
-      const theirs = answer?.find((item) => item.type === 'groups');
+    let theirs: Uint32Array | undefined;
+    let questions = [list.hashes(groups)];
+    for (let asked = 0; asked <= 4 * groups; ) {
+      const sizeBefore = list.size;
+      const answers = await Promise.all(
+        questions.map((hashes, i) =>
+          this.#ask(contact, { type: 'groups', hashes }, count, i === 0 ? updates : []),
+        ),
+      );
+      asked += questions.length;
+      const items = answers.flatMap((answer) => answer ?? []);
+      const before = theirs;
+      theirs = items.findLast((item) => item.type === 'groups')?.hashes;
       if (theirs === undefined) return;
-      groups = theirs.hashes.length;
-      for (const item of answer ?? [])
+      groups = theirs.length;
+      for (const item of items)
         if (item.type === 'update') exchanged.set(item.update.contact.id, item.update.incarnation);
-      const differing = list.differing(theirs.hashes);
-      if (differing.length === 0) return;
+      const own = list.hashes(groups);
+      const differing = list.differing(theirs);
+      const hasGrown = list.size > sizeBefore;
+      // A bucket may differ although this node knows none of its members yet.
+      if (differing.length === 0 && (!hasGrown || equalHashes(own, theirs))) return;
+      const isSteady = before !== undefined && equalHashes(before, theirs);
+      questions = isSteady && hasGrown ? splitQuestion(own, theirs) : [own];
       const news = differing.filter(({ contact, incarnation }) => exchanged.get(contact.id) !== incarnation);
       updates = news.flatMap((update) => this.#itemsOf(update));
       for (const { contact, incarnation } of news) exchanged.set(contact.id, incarnation);
@@ -389,6 +405,23 @@ export class AntiEntropy {
     digest.set(directory.digest, 4 * DIGEST_GROUPS);
     return digest;
   }
+}
+
+function equalHashes(a: Uint32Array, b: Uint32Array): boolean {
+  return a.length === b.length && a.every((hash, group) => hash === b[group]);
+}
+
+/**
+ * Deals the differing buckets out to several questions, because an answer has room for only about one bucket. Each
+ * question repeats the other member's hashes for all other buckets, so no two answers have the same members. That holds
+ * only while the other list does not change: a changed bucket would be in all answers.
+ */
+function splitQuestion(own: Uint32Array, theirs: Uint32Array): Uint32Array[] {
+  const differing = [...own.keys()].filter((group) => own[group] !== theirs[group]);
+  const questions = differing.slice(0, MAX_BUCKET_QUESTIONS).map(() => theirs.slice());
+  for (const [i, group] of differing.entries())
+    (questions[i % questions.length] as Uint32Array)[group] = own[group] as number;
+  return questions;
 }
 
 /** Resolves to true when the first comparison succeeds, and to false when all have failed. */

@@ -1,10 +1,13 @@
-// Sends missing rows to a member, in order. Messages are pipelined, since each holds few rows.
+// Sends missing rows to a member, in order. Messages are pipelined, since each holds few rows. Short batches of several
+// origins share a message, because each member that has left in the last day is still an origin.
 
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import { DisgoverError } from '../../base/errors.js';
+import { joinBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import type { Batch } from '../directory/batch.js';
 import type { Directory } from '../directory/directory.js';
 import type { KnownMembers } from '../members/member-list.js';
 import { hasEnded } from '../members/state.js';
@@ -43,6 +46,12 @@ interface Wanted {
   alarm: Alarm;
 }
 
+interface Unsent {
+  readonly items: Uint8Array[];
+  room: number;
+  readonly sent: Promise<boolean>;
+}
+
 export class Deliveries {
   readonly #deps: DeliveriesDeps;
   // One for each pair of member and origin.
@@ -53,6 +62,8 @@ export class Deliveries {
   readonly #wanted = new Map<ContactId, Wanted>();
   // One for each comparison.
   readonly #awaited = new Set<Awaited>();
+  // The last message to each member, until it is sent in the next microtask.
+  readonly #unsent = new Map<ContactId, Unsent>();
 
   constructor(deps: DeliveriesDeps) {
     this.#deps = deps;
@@ -169,12 +180,30 @@ export class Deliveries {
     const { directory } = this.#deps;
     const inFlight = new Set<Promise<boolean>>();
     for (const batch of directory.batches(origin, after, limits.partsBytes)) {
-      const sent = this.#send(peer, itemBytes({ type: 'batch', batch })).finally(() => inFlight.delete(sent));
+      const sent = this.#sendBatch(peer, batch).finally(() => inFlight.delete(sent));
       void sent.then((isTaken) => isTaken && this.#deps.onSent(peer, batch.rows.length));
       inFlight.add(sent);
       if (inFlight.size >= MAX_IN_FLIGHT && !(await Promise.race(inFlight))) return false;
     }
     return (await Promise.all(inFlight)).every(Boolean);
+  }
+
+  /** Like `#send`. Only the last message takes further batches, so they all stay in order. */
+  #sendBatch(peer: ContactId, batch: Batch): Promise<boolean> {
+    const bytes = itemBytes({ type: 'batch', batch });
+    const last = this.#unsent.get(peer);
+    if (last !== undefined && bytes.length <= last.room) {
+      last.items.push(bytes);
+      last.room -= bytes.length;
+      return last.sent;
+    }
+    const items = [bytes];
+    const sent = Promise.resolve().then(() => {
+      this.#unsent.delete(peer);
+      return this.#send(peer, joinBytes(items));
+    });
+    this.#unsent.set(peer, { items, room: limits.partsBytes - bytes.length, sent });
+    return sent;
   }
 
   /** Resolves to whether to send more. A timeout does not stop it: a busy member is only late. */

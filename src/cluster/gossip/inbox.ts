@@ -6,6 +6,7 @@ import type { Batch } from '../directory/batch.js';
 import { CONTROL } from '../directory/control-origin.js';
 import { hasStates, runOf } from '../list/runs.js';
 import type { MemberUpdate } from '../members/member-update.js';
+import { isLiving } from '../members/state.js';
 import { Challenges } from '../twins/challenges.js';
 import { type Item, readItems } from '../wire/codec.js';
 import type { GossipDeps } from './deps.js';
@@ -89,6 +90,9 @@ export class Inbox {
     if (outcome === 'known') outbox.rows.knows(peer, origin, upTo);
     if (outcome !== 'applied' && outcome !== 'collected') return 0;
     antiEntropy.deliveries.onRows(origin);
+    // What a newcomer fetches about former members is no news to the others.
+    const isOld = !antiEntropy.hasCompared && !isLiving(list.get(origin)) && origin !== CONTROL;
+    if (isOld && directory.origin(origin)?.isHidden) return rows.length;
     // A whole table also removes rows, so it is forwarded as a whole table.
     if (outcome === 'applied') outbox.addRows(origin, part === undefined ? before : 0, peer);
     return rows.length;
