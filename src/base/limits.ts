@@ -23,7 +23,7 @@ export const limits = Object.freeze({
   greetingBytes: 128,
   extensionBytes: 1_024,
   addressesInContact: 4,
-  /** Entries of the contact interner, shared by all nodes of the process: at most 4 MiB. */
+  /** Entries of the contact interner, shared by all nodes of the process. Unused ones expire. */
   contactsMet: 16_384,
   contactMetBytes: 256,
   /** A session that sends more unsolicited replies is closed. */

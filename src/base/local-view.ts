@@ -3,6 +3,7 @@
 import type { Reporter } from './conditions.js';
 import type { Contact } from './contracts/contact.js';
 import type { ContactId } from './id/contact-id.js';
+import type { Alarms } from './runtime/alarms.js';
 
 /** The key of a node's `LocalView`. */
 export const LOCAL_VIEW = Symbol.for('disgover.localView');
@@ -12,6 +13,8 @@ export const HOST_KEY = 'actorKey';
 
 export interface LocalView {
   readonly reports: Reporter;
+  /** Timers that end when the node closes. */
+  readonly alarms: Pick<Alarms, 'after'>;
   /** The best contact that the node holds or has cached. Its host may have ended it. */
   knownContact(id: ContactId): Contact | undefined;
   /** Whether hosts announce the id to this node, so that a search is unlikely to find more than `knownContact`. */

@@ -23,6 +23,7 @@ import type { DialTarget } from '../net/session/dial-policy.js';
 import type { Session } from '../net/session/session.js';
 
 export interface DispatcherDeps {
+  readonly options: { readonly runtime: { now(): number } };
   readonly routing: { storedContactOf(node: EncodedContact): EncodedContact | undefined };
   readonly liveness: Liveness;
   readonly self: { readonly contact: EncodedContact };
@@ -36,6 +37,7 @@ export interface DispatcherDeps {
   readonly notices: Notices;
   readonly handoff: Handoff | undefined;
   readonly registrar: Registrar;
+  readonly interner: { dropUnused(now: number): void };
   readonly reservations: { dropExpired(): void };
   readonly formerOwners: { dropExpired(): void };
   readonly claims: { readonly ownerships: { readonly leases: Leases } };
@@ -74,6 +76,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents, ContactEvents {
   onTick(): void {
     const { contacts, registrar, reservations, formerOwners, claims, peers } = this.#deps;
     contacts.dropExpired();
+    this.#deps.interner.dropUnused(this.#deps.options.runtime.now());
     reservations.dropExpired();
     formerOwners.dropExpired();
     claims.ownerships.leases.renewOrExpire();

@@ -12,7 +12,7 @@ import { TickBudget } from '../base/runtime/tick-budget.js';
 import { wallClock } from '../base/runtime/wall-clock.js';
 import { addressesOf, haveSameAddresses, isRelayedOnly } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { interner } from '../base/wire/contact-interner.js';
+import { type InternerUse, interner } from '../base/wire/contact-interner.js';
 import type { Nodes } from '../base/wire/messages.js';
 import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import { Peers } from '../dht/bootstrap/peers.js';
@@ -163,7 +163,7 @@ export class Engine extends WithOptions {
     answerAsClient(request, session, this);
 
   // This comes last, so that a constructor that throws leaves nothing to release.
-  readonly #releaseInterner: () => void = interner.open();
+  readonly interner: InternerUse = interner.open();
 
   /** Listens on every transport. @throws the errors of the transports. */
   async listen(): Promise<void> {
@@ -267,7 +267,7 @@ export class Engine extends WithOptions {
     this.pool.close();
     this.alarms.close();
     this.tickBudget.close();
-    this.#releaseInterner();
+    this.interner.release();
     return sourcesClosed;
   }
 }

@@ -9,6 +9,7 @@ export function localViewOfEngine(engine: Engine): LocalView {
   const { contacts, routing, claims, roundTrip, options } = engine;
   return {
     reports: engine.reports,
+    alarms: engine.alarms,
     knownContact: (id) => contacts.bestKnown(id)?.contact,
     isHolder: (id) =>
       engine.handoff !== undefined &&

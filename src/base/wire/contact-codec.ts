@@ -17,7 +17,7 @@ import {
   parseCanonicalJson,
   parseJson,
 } from './json.js';
-import { copyOf, keptCopyOf } from './slab.js';
+import { copyOf, internedCopyOf, keptCopyOf, lastingCopyOf } from './slab.js';
 
 const NOWHERE: readonly TransportInfo[] = Object.freeze([]);
 
@@ -176,7 +176,10 @@ export class EncodedContact {
   }
 
   get key(): Key {
-    this.#key ??= copyOf(keyOf(this.idBytes)) as Key;
+    if (this.#key === undefined) {
+      const key = (this.isShared ? internedCopyOf : copyOf)(keyOf(this.idBytes));
+      this.#key = ((this.#marks & KEPT) > 0 ? keptCopyOf(key) : key) as Key;
+    }
     return this.#key;
   }
 
@@ -219,16 +222,24 @@ export class EncodedContact {
   /** For long storage: moves the contact out of the slab that it shares with short-lived ones. */
   keep(): void {
     this.forgetParsed();
-    if ((this.#marks & KEPT) === 0) this.#key = keptCopyOf(this.key) as Key;
     this.keepBytes();
   }
 
-  /** Like `keep`, for a contact that needs no key. */
+  /** Like `keep`, but the parsed form stays. */
   keepBytes(): void {
-    if ((this.#marks & KEPT) > 0) return;
+    if ((this.#marks & (KEPT | SHARED)) === 0) this.#move(keptCopyOf);
+  }
+
+  /** For a stored contact that has turned out to last: moves it away from those that were stored at the same time. */
+  keepLonger(): void {
+    this.#move(lastingCopyOf);
+  }
+
+  #move(copy: (bytes: Uint8Array) => Uint8Array): void {
     this.#marks |= KEPT;
     this.#idBytes = undefined;
-    this.bytes = keptCopyOf(this.bytes);
+    this.bytes = copy(this.bytes);
+    this.#key &&= copy(this.#key) as Key;
   }
 
   /** The parsed contact, for bytes that are known to be valid. @throws DisgoverError if they are not. */

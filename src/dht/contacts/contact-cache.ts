@@ -49,6 +49,7 @@ export class ContactCache {
     const now = this.#now();
     const servedUntil = Math.min(copy.expiresAt, now + maxMs);
     this.#notFound.delete(id);
+    copy.contact.keepBytes();
     if (servedUntil > now) this.#found.set(id, { copy, servedUntil });
     else this.#found.delete(id);
   }
@@ -69,6 +70,13 @@ export class ContactCache {
   forgetHost(host: EncodedContact): void {
     for (const [id, { copy }] of [...this.#found])
       if (haveSameAddresses(copy.contact, host)) this.#found.delete(id);
+  }
+
+  dropExpired(): void {
+    const now = this.#now();
+    for (const [id, { copy }] of [...this.#found]) if (copy.expiresAt < now) this.#found.delete(id);
+    for (const [id, missedAt] of this.#notFound)
+      if (now - missedAt > limits.missMs) this.#notFound.delete(id);
   }
 
   /** Caches a "not found" for the id. */

@@ -8,7 +8,7 @@ import { prefixOf } from '../../base/id/prefix.js';
 import { limits } from '../../base/limits.js';
 import { isSurelyAt } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { keptCopyOf } from '../../base/wire/slab.js';
+import { keptCopyOf, lastingCopyOf } from '../../base/wire/slab.js';
 import { type Copy, type HostCopy, isHostCopy, lifetimeMsOf } from './copy.js';
 import { Tombstones } from './tombstones.js';
 
@@ -16,7 +16,7 @@ import { Tombstones } from './tombstones.js';
 interface PackedCopy extends Pick<Copy, 'status' | 'stamp' | 'host' | 'leaseMs'> {
   expiresAt: number;
   seenAt: number | undefined;
-  readonly bytes: Uint8Array;
+  bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
   readonly isMerge: boolean | undefined;
   /**
@@ -54,6 +54,8 @@ export class HeldContacts {
   #parseCache: { readonly id: ContactId; readonly contacts: WeakMap<Uint8Array, EncodedContact> } | undefined;
   #size = 0;
   #bytes = 0;
+  /** No copy expires before this time, so `dropExpired` need not look. */
+  #noExpiryBefore = Number.POSITIVE_INFINITY;
   /** The distance of the nearest key that the last eviction dropped. */
   #lastEvictionCutoff = Number.POSITIVE_INFINITY;
   /** Copies at `minDistance` or further may have been evicted. Their hosts will send them again by `until`. */
@@ -78,6 +80,12 @@ export class HeldContacts {
 
   ids(): Iterable<ContactId> {
     return this.#listsById.keys();
+  }
+
+  /** The first 31 bits of a stored id's key, without the cost of hashing it. */
+  shortPrefixOf(id: ContactId): number | undefined {
+    const entry = this.#listsById.get(id);
+    return entry && entry.distance ^ (this.#ownPrefix >>> 1);
   }
 
   /** The id's unexpired copies. A merge is returned only while some host's copy remains. */
@@ -135,6 +143,7 @@ export class HeldContacts {
     this.#updateTotals(oldList, 'subtract');
     this.#listsById.set(id, newList);
     this.#updateTotals(newList, 'add');
+    for (const { expiresAt } of copies) this.#noteExpiry(expiresAt);
     this.onChange(id);
     this.#makeRoom();
   }
@@ -153,6 +162,8 @@ export class HeldContacts {
     if (!isFromItsHost) return false;
     entry.seenAt = now;
     entry.expiresAt = now + lifetimeMsOf(contact);
+    this.#noteExpiry(entry.expiresAt);
+    entry.bytes = lastingCopyOf(entry.bytes);
     return true;
   }
 
@@ -182,8 +193,17 @@ export class HeldContacts {
 
   dropExpired(): void {
     const now = this.#now();
-    this.dropWhere(({ expiresAt }) => expiresAt <= now);
     this.tombstones.dropExpired();
+    if (now < this.#noExpiryBefore) return;
+    this.#noExpiryBefore = Number.POSITIVE_INFINITY;
+    this.dropWhere(({ expiresAt }) => {
+      if (expiresAt > now) this.#noteExpiry(expiresAt);
+      return expiresAt <= now;
+    });
+  }
+
+  #noteExpiry(expiresAt: number): void {
+    if (expiresAt < this.#noExpiryBefore) this.#noExpiryBefore = expiresAt;
   }
 
   /** Caches the parsed contacts of one id at a time, because a merged set is read many times in a row. */

@@ -27,7 +27,7 @@ export class Tombstones {
    * node.
    */
   add(contact: EncodedContact, sender?: ContactId): void {
-    contact.forgetParsed();
+    contact.keep();
     this.#tombstones.set(keyFor(contact.id, sender), {
       contact,
       expiresAt: this.#now() + limits.registrationMs,

@@ -24,7 +24,7 @@ export interface AnnouncerDeps {
     Publisher,
     'isShareable' | 'announce' | 'announceMany' | 'withdraw' | 'withdrawMany' | 'isWorthSweeping' | 'hasNodes'
   >;
-  readonly registrations: Pick<LocalRegistrations, 'has' | 'lifetimeMs'>;
+  readonly registrations: Pick<LocalRegistrations, 'has' | 'get' | 'lifetimeMs'>;
 }
 
 /** The progress of a closing node that withdraws all its registrations. */
@@ -72,7 +72,12 @@ export class Announcer {
       onDone: (id, ackLevel) => this.#onSent(id, ackLevel),
       onNoNodes: () => this.#shutdown?.stopWaiting(),
     });
-    this.#schedule = new RepublishSchedule({ ...deps, onDue: (ids) => this.#queue.add(ids) });
+    this.#schedule = new RepublishSchedule({ ...deps, onDue: (ids) => this.#onDue(ids) });
+  }
+
+  #onDue(ids: readonly ContactId[]): void {
+    for (const id of ids) this.#deps.registrations.get(id)?.keepLonger();
+    this.#queue.add(ids);
   }
 
   /** The scheduled republishes and the pending withdrawals, for snapshots. */

@@ -60,14 +60,26 @@ describe('contactIn', () => {
 });
 
 describe('ContactInterner', () => {
+  it('forgets unused contacts within two hours and keeps the others, whatever the clocks of its nodes show', () => {
+    const met = new ContactInterner();
+    const nodes = Array.from({ length: 10 }, () => met.open());
+    const [used, unused] = [framed(contactOf('used')), framed(contactOf('unused'))];
+    const known = [met.contactIn(...used), met.contactIn(...unused)];
+    for (let minute = 0; minute <= 120; minute++) {
+      for (const [i, node] of nodes.entries()) node.dropUnused(i * 1e9 + minute * 60_000);
+      if (minute % 40 === 0) expect(met.contactIn(...used)).to.equal(known[0]);
+    }
+    expect(met.contactIn(...unused)).to.not.equal(known[1]);
+  });
+
   it('forgets its contacts when the last node closes', () => {
     const met = new ContactInterner();
     const contact = framed(contactOf('forgotten'));
     const [first, second] = [met.open(), met.open()];
     const known = met.contactIn(...contact);
-    first();
+    first.release();
     expect(met.contactIn(...contact)).to.equal(known);
-    second();
+    second.release();
     expect(met.contactIn(...contact)).to.not.equal(known);
   });
 });

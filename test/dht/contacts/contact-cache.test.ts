@@ -35,6 +35,17 @@ describe('ContactCache', () => {
     expect(cache.get(contact.id)).to.equal(undefined);
   });
 
+  it('frees its entries when they have expired', () => {
+    const { cache, clock, set } = setUp();
+    set(contact, 60_000);
+    set(encodedOf('b'), 5_000);
+    cache.setNotFound(idOf('c'));
+    clock.now += 59_000;
+    cache.dropExpired();
+    expect([cache.size, cache.notFoundCount]).to.deep.equal([1, 0]);
+    expect(cache.incumbent(contact.id)?.contact).to.equal(contact);
+  });
+
   it('does not keep an expired contact', () => {
     const { cache, set } = setUp();
     set(contact, 0);

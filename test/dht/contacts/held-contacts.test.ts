@@ -32,6 +32,19 @@ const HOUR = limits.registrationMs;
 const contact = encodedOf('a', { data: 1 });
 
 describe('HeldContacts', () => {
+  it('frees each copy when it expires, in whatever order they were stored', () => {
+    const holder = new Holder();
+    for (const [name, ttls] of Object.entries({ a: [4], b: [1, 3], c: [2] }))
+      holder.held.set(
+        idOf(name),
+        ttls.map((ttlMs) => holder.copy(encodedOf(name, { data: ttlMs }), ttlMs)),
+      );
+    for (; holder.now <= 4; holder.now++) {
+      holder.held.dropExpired();
+      expect(holder.held.size).to.equal(4 - holder.now);
+    }
+  });
+
   it('keeps an announced contact for an hour', () => {
     const holder = new Holder();
     holder.announce(contact);

@@ -42,7 +42,11 @@ class Announcing {
   readonly announcer = new Announcer({
     runtime: this.runtime,
     alarms: new Alarms(this.runtime),
-    registrations: { has: (id) => !this.unregistered.has(id), lifetimeMs: () => this.lifetimeMs },
+    registrations: {
+      get: () => undefined,
+      has: (id) => !this.unregistered.has(id),
+      lifetimeMs: () => this.lifetimeMs,
+    },
     publisher: {
       announce: async (id) => {
         this.announced.push([id, this.runtime.now() - this.startMs]);
