@@ -3,7 +3,8 @@
 // unresponsive when a closing node left their copies here.
 //
 // After the routing table has changed, one pass compares each id's holders before and after. Of the holders that had the
-// copy, the one closest to a new holder sends for all.
+// copy, the one closest to a new holder sends for all. The pass skips the ids that are far from every changed node, and
+// there is no pass after a departure from a group so small that every node holds every id.
 //
 // Invariant: a copy is sent until its holder acknowledges it. That ends early only if the holder leaves the routing table,
 // which starts the next pass, or stays too busy for times.retryWindowMs, after which the host's republish takes over.
@@ -13,6 +14,7 @@ import { provesExit } from '../../base/evidence.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { keyOfId } from '../../base/id/key.js';
+import { prefixOf } from '../../base/id/prefix.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
@@ -26,7 +28,10 @@ import { addForReceiver, handedOverOf, sendCopies } from './handoff-frames.js';
 import { type Holdings, holdersAmong, nodesNear } from './holdings.js';
 import type { ShareSender } from './share-sender.js';
 
-export type ReconcilerDeps = Pick<NodeDeps, 'alarms' | 'options' | 'self' | 'routing' | 'client'>;
+export type ReconcilerDeps = Pick<
+  NodeDeps,
+  'alarms' | 'options' | 'self' | 'routing' | 'client' | 'contacts'
+>;
 
 /** Knows the joining nodes that are fetching their replicas themselves, or just have. */
 type Fetchers = Pick<ShareSender, 'newcomers' | 'newcomersSince'>;
@@ -155,9 +160,42 @@ export class Reconciler {
       visit((id) => this.#holdersInPlaceOfUs(id)),
       idsLeftHere,
     );
-    if (changes.joined.length + changes.departed.length > 0)
-      await this.#holdings.scan(visit((id) => this.#newHoldersToServe(id, changes)));
+    if (this.#mayHaveNewHolders(changes)) {
+      const isAffected = this.#filterOfIdsNear([...changes.joined, ...changes.departed]);
+      await this.#holdings.scan(visit((id) => (isAffected(id) ? this.#newHoldersToServe(id, changes) : [])));
+    }
     for (const [holder, ids] of idsByHolder) void this.#deliver(holder, new Set(ids));
+  }
+
+  #mayHaveNewHolders({ joined, departed }: Changes): boolean {
+    const { routing, options } = this.#deps;
+    const nodesBefore = 1 + routing.size + departed.length;
+    return (
+      this.#holdings.hasReplicas &&
+      (joined.length > 0 || (departed.length > 0 && nodesBefore > options.replicas))
+    );
+  }
+
+  /**
+   * A cheap test of whether one of the nodes may be, or may have been, a holder of an id. It fails only if more than
+   * `replicas` other nodes are closer to the id: enough holders, even if one of them is the host.
+   */
+  #filterOfIdsNear(nodes: readonly EncodedContact[]): (id: ContactId) => boolean {
+    const { self, routing, contacts, options } = this.#deps;
+    // Each transport has its own holders, which may be far from the id.
+    if (self.transportNames.size > 1) return () => true;
+    const shortPrefixOf = ({ key }: EncodedContact) => prefixOf(key) >>> 1;
+    const changed = nodes.map(shortPrefixOf);
+    const known = [self.contact, ...routing.closest(self.contact.key, routing.size)].map(shortPrefixOf);
+    return (id) => {
+      const target = contacts.held.shortPrefixOf(id);
+      if (target === undefined) return true;
+      const distance = changed.reduce((least, prefix) => Math.min(least, prefix ^ target), Infinity);
+      let closer = 0;
+      for (const prefix of known)
+        if ((prefix ^ target) < distance && ++closer > options.replicas) return false;
+      return true;
+    };
   }
 
   /** The id's holders, or none if this node is one of them. */

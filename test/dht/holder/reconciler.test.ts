@@ -1,8 +1,13 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
+import { closestOf } from '../../../src/base/id/closest-list.js';
+import type { ContactId } from '../../../src/base/id/contact-id.js';
+import type { Key } from '../../../src/base/id/key.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { unconfirmedCopy } from '../../../src/dht/contacts/copy.js';
+import { HeldContacts } from '../../../src/dht/contacts/held-contacts.js';
+import { LocalRegistrations } from '../../../src/dht/contacts/local-registrations.js';
 import { Holdings } from '../../../src/dht/holder/holdings.js';
 import { Reconciler } from '../../../src/dht/holder/reconciler.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
@@ -13,6 +18,7 @@ const cart = encodedOf('cart');
 const DISTANCES = [1, 2, 3, 4, 5, 6, 7];
 const nodes = DISTANCES.map((distance) => contactAtDistance(cart.key, distance));
 const nodeAt = (distance: number) => nodes[distance - 1] as EncodedContact;
+const receiver = { size: 0, ids: () => [], unconfirmedCopiesOf: () => [], copiesStillAwaited: () => [] };
 
 interface Story {
   readonly hosts?: readonly number[];
@@ -41,16 +47,16 @@ function holderAt(own: number, { hosts = [7], joined = [], departed = [], fetchi
     alarms: new Alarms(runtime),
     self: { contact: nodeAt(own), transportNames: new Set(['memory']) },
     routing: {
+      size: table.size,
       closest: (_key: unknown, count: number) => [...table].slice(0, count),
       storedContactOf: (node: EncodedContact) => (table.has(node) ? node : undefined),
     },
     contacts: {
-      held: { size: 1, ids: () => [cart.id], copiesOf: () => copies },
+      held: { size: 1, ids: () => [cart.id], shortPrefixOf: () => undefined, copiesOf: () => copies },
       registrations: { ids: () => [], has: () => false },
     },
     client: { findNode },
   } as never;
-  const receiver = { size: 0, ids: () => [], unconfirmedCopiesOf: () => [], copiesStillAwaited: () => [] };
   const fetchers = { newcomers: fetching.map(nodeAt) };
   const reconciler = new Reconciler(
     deps,
@@ -132,5 +138,55 @@ describe('a node that was handed a copy in place of its holders', () => {
       reconciler.onLeftHere(cart.id);
       await runtime.advance(10_000);
       expect(receivers).to.have.members(expected);
+    });
+});
+
+describe('the pass after a departure', () => {
+  const REPLICAS = 3;
+  const carts = Array.from({ length: 200 }, (_, i) => encodedOf(`cart-${i}`));
+
+  /** The first node has all carts, and the last one departs. Also returns the carts of which it may have been a holder. */
+  async function passAmong(count: number) {
+    const runtime = new VirtualRuntime();
+    const group = Array.from({ length: count }, (_, i) => encodedOf(`node-${i}`));
+    const [own, departed] = [group[0], group.at(-1)] as [EncodedContact, EncodedContact];
+    const read = new Set<ContactId>();
+    class NotingStore extends HeldContacts {
+      override copiesOf(id: ContactId) {
+        read.add(id);
+        return super.copiesOf(id);
+      }
+    }
+    const held = new NotingStore(own.key, () => runtime.now());
+    for (const one of carts)
+      held.set(one.id, [unconfirmedCopy(one, runtime.now() + 3_600_000, { stamp: 1 })]);
+    const deps = {
+      options: { runtime, replicas: REPLICAS },
+      alarms: new Alarms(runtime),
+      self: { contact: own, transportNames: new Set(['memory']) },
+      routing: {
+        size: count - 2,
+        closest: (key: Key, most: number) => closestOf(key, group.slice(1, -1), most),
+        storedContactOf: () => undefined,
+      },
+      contacts: { held, registrations: new LocalRegistrations(() => 0) },
+      client: { findNode: async () => ({}) },
+    } as never;
+    const fetchers = { newcomers: [], newcomersSince: () => [] };
+    new Reconciler(deps, new Holdings(deps, receiver as never), fetchers).onNodeLeft(departed);
+    await runtime.advance(10_000);
+    const near = carts.filter(({ key }) => closestOf(key, group, REPLICAS + 1).includes(departed));
+    return { read: [...read], near: near.map(({ id }) => id) };
+  }
+
+  it('reads no copy if every node was a holder of every id', async () => {
+    expect((await passAmong(REPLICAS)).read).to.deep.equal([]);
+  });
+
+  for (const count of [REPLICAS + 1, 10, 40])
+    it(`reads exactly the copies near the departed node, among ${count} nodes`, async () => {
+      const { read, near } = await passAmong(count);
+      expect(near.length).to.be.above(0);
+      expect(read).to.have.members(near);
     });
 });
