@@ -34,3 +34,9 @@ export async function costOf(
     bytes: (sent.bytes - before.bytes) / count,
   };
 }
+
+export function heapBytes(): number {
+  for (let i = 0; i < 3; i++) gc?.();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}

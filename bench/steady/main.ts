@@ -11,16 +11,25 @@ import { CALLS, type Cost } from './cost.js';
 import { startOthers } from './others.js';
 import type { Commands } from './program.js';
 
-const PARTS = ['calls', 'idle'] as const;
+const PARTS = ['calls', 'idle', 'ended', 'crash', 'former'] as const;
 const WIDTHS = [1, 64];
-const STEP_MS = 600_000;
+const STEP_MS = 1_800_000;
 
 export const flags = {
   parts: choices(PARTS, 'calls needs etcd and redis-server', PARTS),
-  released: text('a built clone of release 0.4.0 or later, which is measured too'),
+  released: text('a built clone of release 0.4.0 or later (0.6.0 for ended), which is measured too'),
   calls: integer(100, 100_000, 'calls: of each kind in a round', 1_000),
   rounds: integer(1, 25, 'calls: a figure is their median', 5),
   claims: integer(1_000, 150_000, 'idle: claimed names', 50_000),
+  actors: integer(
+    1_000,
+    1_000_000,
+    'ended: short-lived actors. The heap is also measured after a tenth',
+    200_000,
+  ),
+  names: integer(1_000, 150_000, 'crash: registered names', 100_000),
+  replicas: integer(1, 20, 'crash: holders of a name, among 10 nodes', 20),
+  former: integer(1, 5_000, 'former: members that have left before the join', 300),
   json: file('where the results are written'),
 };
 
@@ -43,7 +52,7 @@ export async function run(parameters: Parameters): Promise<void> {
   for (const part of parts) {
     const versions = folders.map((folder) => new Version(new URL('program.ts', import.meta.url), [folder]));
     try {
-      results[part] = await { calls, idle }[part](versions, parameters);
+      results[part] = await { calls, idle, ended, crash, former }[part](versions, parameters);
     } finally {
       for (const version of versions) version.end();
     }
@@ -104,19 +113,31 @@ async function calls(
   ];
 }
 
-async function idle(versions: readonly Version[], { claims }: Parameters): Promise<string[][]> {
-  const results = [];
-  for (const version of versions) results.push(await version.call('idle', claims));
-  return [
+const idle = (versions: readonly Version[], { claims }: Parameters) =>
+  inTurn(versions, (version) => version.call('idle', claims));
+
+const ended = (versions: readonly Version[], { actors }: Parameters) =>
+  inTurn(versions, (version) => version.call('ended', actors));
+
+const crash = (versions: readonly Version[], { names, replicas }: Parameters) =>
+  inTurn(versions, (version) => version.call('crash', names, replicas));
+
+const former = (versions: readonly Version[], parameters: Parameters) =>
+  inTurn(versions, (version) => version.call('former', parameters.former));
+
+/** `measure` resolves to figures by their titles. */
+async function inTurn(
+  versions: readonly Version[],
+  measure: (version: Version) => Promise<Record<string, number>>,
+): Promise<string[][]> {
+  const results: Record<string, number>[] = [];
+  for (const version of versions) results.push(await measure(version));
+  return Object.keys(results[0] ?? {}).map((title) =>
     rowOf(
-      'heap of a claimed name in all nodes, bytes',
-      results.map(({ heapBytes }) => heapBytes),
+      title,
+      results.map((figures) => figures[title] as number),
     ),
-    rowOf(
-      'an idle hour in all nodes, cpu s',
-      results.map(({ hourSeconds }) => hourSeconds),
-    ),
-  ];
+  );
 }
 
 function rowOf(title: string, [now = Number.NaN, released]: readonly number[]): string[] {

@@ -1,4 +1,4 @@
-// The process with the 20 nodes of one version.
+// The process with the nodes of one version.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Disgover, DisgoverOptions } from '../../src/index.js';
@@ -7,7 +7,8 @@ import { inFlight } from '../actors/nodes.js';
 import { serve } from '../lib/child.js';
 import { exportsOf } from '../lib/released.js';
 import { median } from '../lib/stats.js';
-import { CALLS, type Call, costOf, DATA, sent } from './cost.js';
+import { crash, ended, former } from './age.js';
+import { CALLS, type Call, costOf, DATA, heapBytes, sent } from './cost.js';
 
 type Package = typeof import('../../src/index.js') &
   typeof import('../../src/testing/index.js') &
@@ -72,13 +73,11 @@ async function simulate<Result>(
   return runtime.run(play, { maxMs: 4 * HOUR_MS });
 }
 
-function heapBytes(): number {
-  for (let i = 0; i < 3; i++) gc?.();
-  const { heapUsed, arrayBuffers } = process.memoryUsage();
-  return heapUsed + arrayBuffers;
-}
-
 const commands = {
+  ended,
+  crash,
+  former,
+
   async start() {
     const { tcp } = await loading;
     const replace = (frame: Uint8Array) => {
@@ -116,7 +115,10 @@ const commands = {
       await inFlight(1, claims, () => group.make('claim'));
       const grown = heapBytes() - before;
       const { us } = await costOf(1, 1, () => runtime.sleep(HOUR_MS));
-      return { heapBytes: grown / claims, hourSeconds: us / 1e6 };
+      return {
+        'heap of a claimed name in all nodes, bytes': grown / claims,
+        'an idle hour in all nodes, cpu s': us / 1e6,
+      };
     }),
 };
 
