@@ -1,7 +1,7 @@
 // Hosts on a processor quota are overloaded by a pause or by kills, under traffic that does not slow down for them. The
-// same job on Redis, or on an earlier release, gets the same quota.
+// same job on Redis runs at the same relative load, and on an earlier release with the same quota.
 
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +12,7 @@ import type { Figure } from '../lib/figures.js';
 import { chooser } from '../lib/random.js';
 import type { Parameters } from './flags.js';
 import { pauseAll, type RoomProcess, releasedFolder, root, withProcesses } from './processes.js';
+import { limitProgram } from './quota.js';
 
 const HOSTS = 5;
 const WARM_UP_MS = 35_000;
@@ -102,13 +103,20 @@ class Traffic {
   }
 }
 
-/** Without `givenShare`, the quota is such that the traffic takes the cause's `load` of it. */
+interface Setup {
+  readonly startHost: StartHost;
+  /** The quota of each host, in cores. By default, the traffic takes the cause's `load` of it. */
+  readonly givenShare?: number;
+  /** Of the hosts' package. */
+  readonly folder?: string;
+  /** Gets the quota of one host. It is nearly idle before the fault, so its own load cannot set one. */
+  readonly server?: ChildProcess;
+}
+
 function measure(
   parameters: Parameters,
   cause: Cause,
-  startHost: StartHost,
-  givenShare?: number,
-  folder = root,
+  { startHost, givenShare, folder = root, server }: Setup,
 ) {
   return withProcesses(Array(2 * HOSTS).fill({ folder }), async (processes) => {
     const [spare, hosts] = [[...processes], [] as Host[]];
@@ -132,6 +140,7 @@ function measure(
       const usedShare = ((await total('usedMs')) - before) / (2 * WINDOW_MS * HOSTS);
       share = givenShare ?? usedShare / cause.load;
       await Promise.all(hosts.map((host) => host.process.call('limit', share)));
+      if (server !== undefined) limitProgram(server, share);
       await sleep(WINDOW_MS);
       await cause.play(hosts, addHost);
       const recoveryMs = await traffic.recoveryMs(parameters);
@@ -154,14 +163,14 @@ const startWithDisgover: StartHost = async (process, others) => {
   return { process, contact, url: await process.call('host') };
 };
 
-async function measureOnRedis(parameters: Parameters, cause: Cause, share: number) {
+async function measureOnRedis(parameters: Parameters, cause: Cause) {
   const port = await freePort();
   const redis = spawn('redis-server', ['--bind', '127.0.0.1', '--port', `${port}`, '--save', ''], {
     stdio: 'ignore',
   });
   await once(redis, 'spawn');
   const startHost: StartHost = async (process) => ({ process, url: await process.call('hostOnRedis', port) });
-  return measure(parameters, cause, startHost, share).finally(() => redis.kill());
+  return measure(parameters, cause, { startHost, server: redis }).finally(() => redis.kill('SIGKILL'));
 }
 
 const sumOf = (failures: ReadonlyMap<string, number>) =>
@@ -207,6 +216,7 @@ function figuresOf(
 function figuresOfBaseline(title: string, baseline: Measured | undefined): Figure[] {
   if (baseline === undefined) return [];
   return [
+    { name: `  ${title}: quota`, value: baseline.share, unit: 'cores' },
     { name: `  ${title}: load`, value: baseline.load, unit: '' },
     { name: `  ${title}: full service after`, value: baseline.recoveryMs / 1_000, unit: 's' },
     { name: `  ${title}: POSTs that failed`, value: sumOf(baseline.failures), unit: '' },
@@ -218,9 +228,15 @@ export async function overload(parameters: Parameters): Promise<Figure[]> {
   const old = baseline === 'released' ? releasedFolder('this baseline', parameters.released) : undefined;
   const figures: Figure[] = [];
   for (const cause of parameters.overloads.map((name) => causes[name])) {
-    const ours = await measure(parameters, cause, startWithDisgover);
-    const redis = baseline === 'redis' ? await measureOnRedis(parameters, cause, ours.share) : undefined;
-    const released = old ? await measure(parameters, cause, startWithDisgover, ours.share, old) : undefined;
+    const ours = await measure(parameters, cause, { startHost: startWithDisgover });
+    const redis = baseline === 'redis' ? await measureOnRedis(parameters, cause) : undefined;
+    const released = old
+      ? await measure(parameters, cause, {
+          startHost: startWithDisgover,
+          givenShare: ours.share,
+          folder: old,
+        })
+      : undefined;
     figures.push(
       ...figuresOf(cause, ours, released),
       ...figuresOfBaseline('on Redis', redis),

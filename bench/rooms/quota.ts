@@ -1,4 +1,7 @@
-// A processor quota for this process, as a container has one. It needs no privileges.
+// A processor quota for a process, as a container has one. It needs no privileges.
+
+import type { ChildProcess } from 'node:child_process';
+import { cpuMsOf } from '../lib/processor-time.js';
 
 const PERIOD_MS = 20;
 /** Unused time is saved up for this long, as within one period of Linux's scheduler. */
@@ -13,11 +16,28 @@ export function usedMs(): number {
 /** From now on, blocks the event loop whenever the process has used more than this share of a core. */
 export function limitProcessor(share: number): void {
   const blocker = new Int32Array(new SharedArrayBuffer(4));
-  let [at, used, creditMs] = [performance.now(), usedMs(), 0];
-  setInterval(() => {
-    const [now, usedNow] = [performance.now(), usedMs()];
+  meter(share, usedMs, (waitMs) => {
+    if (waitMs > 0) Atomics.wait(blocker, 0, 0, waitMs);
+  });
+}
+
+/** The same for another program, which is stopped meanwhile. End it with `SIGKILL`. */
+export function limitProgram(program: ChildProcess, share: number): void {
+  const timer = meter(
+    share,
+    () => cpuMsOf(program.pid),
+    (waitMs) => program.kill(waitMs > 0 ? 'SIGSTOP' : 'SIGCONT'),
+  );
+  program.once('exit', () => clearInterval(timer));
+}
+
+/** In each period, tells `throttle` how long the process must wait to be within its share again. */
+function meter(share: number, readUsedMs: () => number, throttle: (waitMs: number) => void): NodeJS.Timeout {
+  let [at, used, creditMs] = [performance.now(), readUsedMs(), 0];
+  return setInterval(() => {
+    const [now, usedNow] = [performance.now(), readUsedMs()];
     creditMs = Math.min(creditMs + (now - at) * share - (usedNow - used), SAVED_MS * share);
     [at, used] = [now, usedNow];
-    if (creditMs < 0) Atomics.wait(blocker, 0, 0, -creditMs / share);
+    throttle(Math.max(0, -creditMs / share));
   }, PERIOD_MS);
 }
