@@ -7,12 +7,20 @@ import { packagesOf } from '../lib/released.js';
 import { digits, printTable } from '../lib/report.js';
 import { record } from '../lib/results.js';
 import { median } from '../lib/stats.js';
-import type { Command, Step } from './network.js';
+import type { Command, Cost, Step } from './network.js';
+
+const PEERS = ['dht-rpc', 'dht-rpc-tuned', 'libp2p', 'libp2p-tuned', 'disgover-tls'] as const;
+/** The adapters that store entities, where their names differ from those of the columns. */
+const ADAPTERS: Readonly<Record<string, string>> = {
+  disgover: 'disgover-tcp',
+  'dht-rpc': 'dht-rpc-store',
+  libp2p: 'libp2p-store',
+};
 
 export const flags = {
   nodes: integer(32, 1_000, 'nodes', 128),
   entities: integer(4, 100, 'entities of each node', 10),
-  peers: choices(['dht-rpc', 'libp2p'], 'the libraries to compare with', ['dht-rpc']),
+  peers: choices(PEERS, 'the libraries to compare with', ['dht-rpc', 'dht-rpc-tuned']),
   rounds: integer(1, 15, 'networks of each library; a figure is their median', 3),
   silence: integer(0, 600, 'seconds without requests before each cold step', 70),
   released: text('a built clone of an earlier release, which is measured too'),
@@ -21,10 +29,12 @@ export const flags = {
 
 const ROWS: Readonly<Record<Step, string>> = {
   join: 'join, cpu µs',
-  memory: 'memory after the joins, KiB',
+  memory: 'heap after the joins, KiB',
   table: 'routing table after the joins, entries',
   upkeep: 'upkeep until the tables settle, cpu µs',
-  settledMemory: 'memory when settled and silent, KiB',
+  settledMemory: 'heap when settled and silent, KiB',
+  settledResident: 'resident memory then, KiB',
+  settledLinks: 'open connections then',
   settledTable: 'routing table then, entries',
   register: 'register, cold, cpu µs',
   findCold: 'find of an entity, cold, cpu µs',
@@ -38,7 +48,7 @@ const ROWS: Readonly<Record<Step, string>> = {
 /** A silence comes before each group but the first. */
 const GROUPS: readonly (readonly Step[])[] = [
   ['join', 'memory', 'table', 'upkeep'],
-  ['settledMemory', 'settledTable', 'register'],
+  ['settledMemory', 'settledResident', 'settledLinks', 'settledTable', 'register'],
   ['findCold'],
   ['findTrusting'],
   ['miss', 'findYoung', 'findOld'],
@@ -49,16 +59,16 @@ const STEP_MS = 600_000;
 
 /** One network in a process of its own. */
 interface Network {
-  readonly library: Command['library'];
+  readonly library: string;
   readonly child: Child;
-  readonly figures: Partial<Record<Step, number>>;
+  readonly figures: Partial<Record<Step, Cost>>;
   silentUntil: number;
 }
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
   const { nodes, entities, peers, rounds, silence, released, json } = parameters;
   const folder = released && packagesOf(released, '').old;
-  const libraries: Command['library'][] = ['disgover', ...peers, ...(folder ? (['released'] as const) : [])];
+  const libraries = ['disgover', ...peers, ...(folder ? ['released'] : [])];
   // Each round begins with another library, so that no library is always the first to work after a silence.
   const orderOf = (round: number) => {
     const first = round % libraries.length;
@@ -78,7 +88,10 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
         await sleep(Math.max(0, network.silentUntil - performance.now()));
         const { library, child, figures } = network;
         for (const step of group)
-          figures[step] = await child.ask({ step, library, nodes, entities, folder }, STEP_MS);
+          figures[step] = await child.ask(
+            { step, library: ADAPTERS[library] ?? library, nodes, entities, folder },
+            STEP_MS,
+          );
         network.silentUntil = performance.now() + 1_000 * silence;
       }
     }
@@ -87,20 +100,28 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
     for (const { child } of networks) child.end();
   }
 
-  const medianOf = (name: string, step: Step) =>
-    median(networks.filter(({ library }) => library === name).map(({ figures }) => figures[step] as number));
+  const medianOf = (name: string, step: Step, what: keyof Cost) =>
+    median(
+      networks.filter(({ library }) => library === name).map(({ figures }) => figures[step]?.[what] ?? 0),
+    );
   const others = libraries.slice(1);
+  const rowsOf = (title: string, step: Step, what: keyof Cost) => {
+    const ours = medianOf('disgover', step, what);
+    if (what === 'requests' && ours === 0) return [];
+    const places = what === 'requests' ? 1 : 0;
+    const cells = (figure: number) =>
+      figure === 0 ? ['', ''] : [digits(figure, places), digits(figure / ours, 2)];
+    return [[title, digits(ours, places), ...others.flatMap((name) => cells(medianOf(name, step, what)))]];
+  };
   console.log(
     `costs / ${nodes} nodes, median of ${rounds}; a ratio is the other library's figure over disgover's`,
   );
   printTable([
     ['for each node or call', 'disgover', ...others.flatMap((name) => [name, 'ratio'])],
-    ...(Object.entries(ROWS) as [Step, string][]).map(([step, title]) => {
-      const ours = medianOf('disgover', step);
-      const cells = (figure: number) =>
-        figure === 0 ? ['', ''] : [digits(figure, 0), digits(figure / ours, 2)];
-      return [title, digits(ours, 0), ...others.flatMap((name) => cells(medianOf(name, step)))];
-    }),
+    ...(Object.entries(ROWS) as [Step, string][]).flatMap(([step, title]) => [
+      ...rowsOf(title, step, 'value'),
+      ...rowsOf('  requests', step, 'requests'),
+    ]),
   ]);
   const results = networks.map(({ library, figures }) => ({ library, ...figures }));
   record(json, { bench: 'costs', parameters, results });
@@ -110,6 +131,6 @@ async function measureCachedFinds(networks: readonly Network[], shared: Omit<Com
   const samples = new Map(networks.map((network) => [network, [] as number[]]));
   for (let turn = 0; turn < CACHED_TURNS; turn++)
     for (const [{ child, library }, figures] of samples)
-      figures.push(await child.ask({ step: 'findCached', library, ...shared }, STEP_MS));
-  for (const [network, figures] of samples) network.figures.findCached = median(figures);
+      figures.push((await child.ask<Cost>({ step: 'findCached', library, ...shared }, STEP_MS)).value);
+  for (const [network, figures] of samples) network.figures.findCached = { value: median(figures) };
 }

@@ -5,6 +5,7 @@ import { serve } from '../lib/child.js';
 import { closest } from '../lib/closest.js';
 import { chooser, shuffle } from '../lib/random.js';
 import { meanOf } from '../lib/stats.js';
+import { loadLibrary } from '../peers/libraries.js';
 import { used } from '../peers/measure-memory.js';
 import { settled, startNetwork } from '../peers/network.js';
 import type { Library, PeerNode } from '../peers/peer.js';
@@ -13,12 +14,21 @@ export type Step = keyof typeof steps;
 
 export interface Command {
   readonly step: Step;
-  readonly library: 'dht-rpc' | 'libp2p' | 'disgover' | 'released';
+  /** The name of an adapter, or `released`. */
+  readonly library: string;
   readonly nodes: number;
   /** Of each node. */
   readonly entities: number;
   /** The package of the earlier release. */
   readonly folder?: string | undefined;
+}
+
+/** For each node or call. */
+export interface Cost {
+  /** Memory in KiB, a count, or µs of processor time. */
+  readonly value: number;
+  /** That all nodes have sent during a call. */
+  readonly requests?: number;
 }
 
 interface Find {
@@ -33,39 +43,42 @@ const REHEARSED = 4;
 /** Finds by each node in a cold step. More would reuse the sessions of the first ones. */
 const COLD_FINDS = 2;
 const CACHED_FINDS = 50_000;
-/** Copies need a confirmation after 30 s, and idle sessions close after 60 s. */
+/** Copies need a confirmation after 30 s. */
 const AGING_MS = 31_000;
 
 let library: Library;
 let nodes: readonly PeerNode[];
-let heapBefore: number;
+let usedBefore: Awaited<ReturnType<typeof used>>;
 /** The finds of entities, by node. */
 const finds = new Map<PeerNode, Find[]>();
 
-/** Memory is in KiB, and a table in entries, for each node. The other figures are µs of processor time for each node or call. */
 const steps = {
-  async join(command: Command): Promise<number> {
+  async join(command: Command): Promise<Cost> {
     library = await load(command);
-    for (const node of await startNetwork(library, REHEARSED, {}, false)) await node.close();
-    heapBefore = (await used()).heap;
+    for (const node of await startNetwork(library, REHEARSED, { counts: true }, false)) await node.close();
+    usedBefore = await used();
     return timed(command.nodes, async () => {
-      nodes = await startNetwork(library, command.nodes, {}, false);
+      nodes = await startNetwork(library, command.nodes, { counts: true }, false);
     });
   },
 
-  memory,
+  memory: () => memory('heap', 0),
 
   table,
 
   upkeep: () => timed(nodes.length, () => settled(nodes)),
 
-  settledMemory: memory,
+  settledMemory: () => memory('heap'),
+
+  settledResident: () => memory('resident'),
+
+  settledLinks: async () => ({ value: meanOf(nodes.map((node) => node.links?.() ?? 0)) }),
 
   settledTable: table,
 
-  async register({ entities }: Command): Promise<number> {
+  async register({ entities }: Command): Promise<Cost> {
     const ids: string[] = [];
-    const figure = await timed(nodes.length, async () => {
+    const figure = await timedCalls(nodes.length, async () => {
       for (const node of nodes) ids.push(await node.register());
     });
     while (ids.length < entities * nodes.length) for (const node of nodes) ids.push(await node.register());
@@ -79,20 +92,20 @@ const steps = {
 
   miss: () => find(some(0, COLD_FINDS).map(({ asker }) => ({ asker, id: library.unusedId() }))),
 
-  async findYoung(): Promise<number> {
+  async findYoung(): Promise<Cost> {
     // These finds open the sessions to the holders, and from the holders to the hosts. They renew the copies.
     for (let i = 0; i < 2; i++) await find(some(), 0);
     return find(some());
   },
 
-  async findOld(): Promise<number> {
+  async findOld(): Promise<Cost> {
     await sleep(AGING_MS);
     return find(some());
   },
 
   /** In nanoseconds. 0 for a library without a cache. */
-  async findCached(): Promise<number> {
-    if (nodes[0]?.findCached === undefined) return 0;
+  async findCached(): Promise<Cost> {
+    if (nodes[0]?.findCached === undefined) return { value: 0 };
     const planned = some();
     const findAll = async () => {
       for (let i = 0; i < CACHED_FINDS; i++) {
@@ -102,23 +115,21 @@ const steps = {
     };
     // This fills the caches with young copies.
     await find(planned, 0);
-    return 1_000 * (await timed(CACHED_FINDS, findAll));
+    return { value: 1_000 * (await timed(CACHED_FINDS, findAll)).value };
   },
 };
 
-async function memory(): Promise<number> {
-  return ((await used(0)).heap - heapBefore) / nodes.length / 1_024;
+async function memory(kind: keyof typeof usedBefore, pauseMs?: number): Promise<Cost> {
+  return { value: ((await used(pauseMs))[kind] - usedBefore[kind]) / nodes.length / 1_024 };
 }
 
-async function table(): Promise<number> {
-  return meanOf(nodes.map((node) => node.tableSize()));
+async function table(): Promise<Cost> {
+  return { value: meanOf(nodes.map((node) => node.tableSize())) };
 }
 
 async function load({ library: name, folder }: Command): Promise<Library> {
-  if (name === 'dht-rpc') return (await import('../peers/dht-rpc.js')).dhtRpcStore;
-  if (name === 'libp2p') return (await import('../peers/libp2p.js')).libp2pStore;
-  const { overTcp, ofPackage } = await import('../peers/disgover.js');
-  return name === 'released' ? ofPackage(folder as string) : overTcp;
+  if (name !== 'released') return loadLibrary(name);
+  return (await import('../peers/disgover.js')).ofPackage(folder as string);
 }
 
 /**
@@ -149,8 +160,8 @@ function some(from = 0, to?: number): readonly Find[] {
   );
 }
 
-function find(planned: readonly Find[], maxAgeMs?: number): Promise<number> {
-  return timed(planned.length, async () => {
+function find(planned: readonly Find[], maxAgeMs?: number): Promise<Cost> {
+  return timedCalls(planned.length, async () => {
     for (const { asker, id, where } of planned) {
       const isRight =
         where === undefined ? await asker.misses?.(id) : (await asker.find(id, maxAgeMs)) === where;
@@ -159,11 +170,17 @@ function find(planned: readonly Find[], maxAgeMs?: number): Promise<number> {
   });
 }
 
-async function timed(count: number, work: () => Promise<unknown>): Promise<number> {
+async function timed(count: number, work: () => Promise<unknown>): Promise<Cost> {
   const before = process.cpuUsage();
   await work();
   const { user, system } = process.cpuUsage(before);
-  return (user + system) / count;
+  return { value: (user + system) / count };
+}
+
+async function timedCalls(count: number, work: () => Promise<unknown>): Promise<Cost> {
+  const sent = () => nodes.reduce((sum, node) => sum + (node.requests?.() ?? 0), 0);
+  const before = sent();
+  return { ...(await timed(count, work)), requests: (sent() - before) / count };
 }
 
 serve((command: Command) => steps[command.step](command));

@@ -1,7 +1,7 @@
 // A transport that counts the FIND-NODEs that it sends, their bytes, and the bytes of PINGs and PONGs.
 
 import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
-import type { Transport } from './disgover.js';
+import type { Link, Transport } from './disgover.js';
 
 /** docs/PROTOCOL.md: the first byte of a frame. */
 const FIND_NODE = 0x11;
@@ -30,4 +30,19 @@ export function counted(inner: Transport): CountingTransport {
   const tap = { onFrame: countPing, replace: countSent };
   const transport = { ...tapped(inner, () => tap), sent: 0, sentBytes: 0, pingBytes: 0 };
   return transport;
+}
+
+/**
+ * Calls `onRequest` for each PING and FIND-NODE that is sent. All links share one function, so that they take no more
+ * memory. They must be instances of a class.
+ */
+export function watchRequests(transport: Transport, onRequest: () => void): void {
+  function send(this: Link, frame: Uint8Array): boolean {
+    if (frame[0] === FIND_NODE || frame[0] === PING) onRequest();
+    return (Object.getPrototypeOf(this) as Link).send.call(this, frame);
+  }
+  const watched = (link: Link) => Object.assign(link, { send });
+  const [listen, dial] = [transport.listen.bind(transport), transport.dial.bind(transport)];
+  transport.listen = (onLink) => listen((link) => onLink(watched(link)));
+  transport.dial = (...args) => dial(...args).then(watched);
 }

@@ -17,7 +17,7 @@ interface BittorrentDht extends EventEmitter {
   readonly nodes: { count(): number };
   /** Its transport, for what the public face does not show: its traffic, and how a PING is sent. */
   readonly _rpc: {
-    readonly socket: { query: (...args: unknown[]) => unknown; readonly socket: EventEmitter };
+    readonly socket: { query: (...args: unknown[]) => unknown };
   };
   /** The nodes that the last lookup of an info-hash heard from. */
   readonly _tables: {
@@ -88,8 +88,6 @@ async function start({ seeds }: StartOptions): Promise<PeerNode> {
           else resolve(closest.map((node) => node.id.toString('hex')));
         });
       }),
-    freeze: () => void socket.socket.removeAllListeners('message'),
-    die: () => dht.destroy(),
     close: () => new Promise((resolve) => dht.destroy(resolve)),
   };
 }

@@ -29,6 +29,12 @@ interface Request {
   reply(value: Buffer | null): void;
 }
 
+interface QueryOptions {
+  readonly commit?: boolean;
+  /** Requests in flight. The default is 10. */
+  readonly concurrency?: number;
+}
+
 interface Query extends AsyncIterable<Reply> {
   readonly closestNodes: readonly From[];
   finished(): Promise<void>;
@@ -37,13 +43,12 @@ interface Query extends AsyncIterable<Reply> {
 interface DhtRpc {
   readonly id: Buffer;
   readonly table: { toArray(): unknown[] };
-  readonly stats: { readonly commands: { readonly findNode: { readonly tx: number } } };
-  readonly io: Readonly<Record<'serverSocket' | 'clientSocket', NodeJS.EventEmitter>>;
+  readonly stats: { readonly requests: { readonly total: number } };
   address(): { readonly port: number };
   fullyBootstrapped(): Promise<void>;
   ping(to: Pick<From, 'host' | 'port'>): Promise<Reply>;
   findNode(target: Buffer): Query;
-  query(request: Partial<Request>, options?: { readonly commit: boolean }): Query;
+  query(request: Partial<Request>, options?: QueryOptions): Query;
   on(event: 'request', listener: (request: Request) => void): void;
   destroy(): Promise<void>;
 }
@@ -58,6 +63,8 @@ const { default: Dht } = (await installed('dht-rpc')) as { readonly default: Dht
 export const dhtRpc = library('dht-rpc', 'nodes', (dht) => nodeOf(dht, untilClosest));
 export const dhtRpcEarly = library('dht-rpc-early', 'nodes', (dht) => nodeOf(dht, untilNamed));
 export const dhtRpcStore = library('dht-rpc-store', 'entities', storeOf);
+/** The setting that sends the fewest requests. */
+export const dhtRpcTuned = library('dht-rpc-tuned', 'entities', (dht) => storeOf(dht, { concurrency: 1 }));
 
 function library(name: string, finds: Library['finds'], adapt: (dht: DhtRpc) => PeerNode): Library {
   return {
@@ -89,7 +96,7 @@ function nodeOf(dht: DhtRpc, find: typeof untilNamed): PeerNode {
   return {
     address: { id, where: `${HOST}:${port}`, port },
     tableSize: () => dht.table.toArray().length,
-    requests: () => dht.stats.commands.findNode.tx,
+    requests: () => dht.stats.requests.total,
     meet: async (other) => ({
       send: () => dht.ping(endOf(other)),
       idIn: (answer) => (answer as Reply).from.id?.toString('hex'),
@@ -105,16 +112,12 @@ function nodeOf(dht: DhtRpc, find: typeof untilNamed): PeerNode {
       await query.finished();
       return query.closestNodes.map(({ id: closest }) => closest?.toString('hex') ?? '');
     },
-    freeze: () => {
-      for (const socket of [dht.io.serverSocket, dht.io.clientSocket]) socket.removeAllListeners('message');
-    },
-    die: () => void dht.destroy(),
     close: () => dht.destroy(),
   };
 }
 
 /** An entity is the host's address, stored at the k nodes closest to its id. A find ends at the first copy. */
-function storeOf(dht: DhtRpc): PeerNode {
+function storeOf(dht: DhtRpc, options: QueryOptions = {}): PeerNode {
   const node = nodeOf(dht, untilNamed);
   const values = new Map<string, Buffer>();
   dht.on('request', (request) => {
@@ -124,7 +127,7 @@ function storeOf(dht: DhtRpc): PeerNode {
     request.reply(request.command === GET ? (values.get(id) ?? null) : null);
   });
   const find = async (id: string) => {
-    for await (const { value } of dht.query({ command: GET, target: Buffer.from(id, 'hex') }))
+    for await (const { value } of dht.query({ command: GET, target: Buffer.from(id, 'hex') }, options))
       if (value !== null) return value.toString();
     return undefined;
   };
@@ -137,7 +140,7 @@ function storeOf(dht: DhtRpc): PeerNode {
         target: Buffer.from(id, 'hex'),
         value: Buffer.from(node.address.where),
       };
-      await dht.query(request, { commit: true }).finished();
+      await dht.query(request, { ...options, commit: true }).finished();
       return id;
     },
     find,

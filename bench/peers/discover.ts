@@ -89,8 +89,6 @@ async function start({ seeds }: StartOptions): Promise<PeerNode> {
           ),
         ),
       ),
-    freeze: () => void transport.server.removeAllListeners('connection').on('connection', () => undefined),
-    die: () => void transport.server.close(),
     close: () => new Promise((resolve) => transport.server.close(() => resolve())),
   };
 }

@@ -1,7 +1,6 @@
 // discv5 finds nodes, by the hash of the key that signs their records; every packet is of an encrypted session.
 
 import { randomBytes } from 'node:crypto';
-import type { EventEmitter } from 'node:events';
 import { freePort } from '../lib/free-port.js';
 import { installed } from '../lib/installed.js';
 import type { Library, PeerNode, StartOptions } from './peer.js';
@@ -17,7 +16,6 @@ interface Record {
 }
 
 interface Discv5 {
-  readonly sessionService: { readonly transport: EventEmitter };
   addEnr(record: string): void;
   start(): Promise<void>;
   stop(): Promise<void>;
@@ -79,8 +77,6 @@ async function start({ seeds }: StartOptions): Promise<PeerNode> {
       return found && whereOf(found);
     },
     findClosest: async (sought) => (await node.findNode(sought)).map(({ nodeId }) => nodeId),
-    freeze: () => void node.sessionService.transport.removeAllListeners('packet'),
-    die: () => void node.stop(),
     close: () => node.stop(),
   };
 }

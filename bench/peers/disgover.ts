@@ -2,9 +2,9 @@
 // the cache would have known. `closest` follows absent ids to all of the k closest nodes, where a find ends sooner.
 
 import { createHash, randomBytes } from 'node:crypto';
-import { counted } from '../lib/counting-transport.js';
+import { mutualTls } from '../../test/support/certificates.js';
+import { watchRequests } from '../lib/counting-transport.js';
 import { type Contact, Disgover, Hub, memory, type Transport, tcp, ws } from '../lib/disgover.js';
-import { FaultyTransport } from '../lib/faulty-transport.js';
 import { exportsOf } from '../lib/released.js';
 import { SparingTransport } from '../lib/sparing-transport.js';
 import type { Address, Library, PeerNode, Pingable, StartOptions } from './peer.js';
@@ -13,6 +13,7 @@ const hub = new Hub();
 
 export const overTcp = library('disgover-tcp', () => tcp());
 export const overTcpToClosest = library('disgover-tcp-closest', () => tcp(), true);
+export const overTls = library('disgover-tls', () => tcp({ tls: mutualTls }));
 export const overWs = library('disgover-ws', () => ws());
 export const inMemory = library('disgover-memory', () => memory({ network: hub }));
 
@@ -52,12 +53,12 @@ async function start(
   options: StartOptions,
   isByHand = false,
 ): Promise<PeerNode & Required<Pick<PeerNode, 'misses'>>> {
-  const { seeds, proves = true, isCrowded = false, counts = false, breaks = false } = options;
-  const spared = isCrowded && plain.name !== 'memory' ? new SparingTransport(plain) : plain;
-  const counting = counts ? counted(spared) : undefined;
-  const faulty = breaks ? new FaultyTransport(counting ?? spared) : undefined;
+  const { seeds, proves = true, isCrowded = false, counts = false } = options;
+  const transport = isCrowded && plain.name !== 'memory' ? new SparingTransport(plain) : plain;
+  let requests = 0;
+  if (counts) watchRequests(transport, () => requests++);
   const node = await engine.start({
-    transport: faulty ?? counting ?? spared,
+    transport,
     seeds: seeds.map(contactOf),
     ...(!proves && { id: unusedId() }),
   });
@@ -65,7 +66,7 @@ async function start(
     address: { id: node.id, where: whereOf(node.contact), contact: node.contact },
     tableSize: () => node.routing.size,
     links: () => node.snapshot().collections.find(({ name }) => name === 'sessions')?.size ?? 0,
-    ...(counting && { requests: () => counting.sent }),
+    ...(counts && { requests: () => requests }),
     meet: async (other) => {
       // As an application has it from a find: its bytes are known, and the answer confirms them.
       const given = (await node.ping(contactOf(other))) as Contact;
@@ -83,11 +84,6 @@ async function start(
     findClosest: async (id) => {
       const { steps } = await node.trace(id);
       return steps.filter(({ type }) => type === 'answered').map(({ id: answered }) => answered);
-    },
-    freeze: () => faulty?.freeze(),
-    die: () => {
-      faulty?.kill();
-      void node.close();
     },
     close: () => node.close(),
   };

@@ -10,9 +10,11 @@ export const BY_HAND = 'disgover-tcp, by hand';
 
 const WITHIN_ONE_PROCESS: ReadonlySet<string> = new Set(['disgover-memory']);
 /** Differs from another in its lookups alone. */
-const PINGS_ALIKE: ReadonlySet<string> = new Set(['dht-rpc-early']);
+const PINGS_ALIKE = /-(early|store|tuned)$/;
 
-export const pingers = libraryNames.filter((name) => !WITHIN_ONE_PROCESS.has(name) && !PINGS_ALIKE.has(name));
+export const pingers = libraryNames.filter(
+  (name) => !WITHIN_ONE_PROCESS.has(name) && !PINGS_ALIKE.test(name),
+);
 
 export async function startEnd(name: string): Promise<Pingable> {
   if (name === ECHO) return (await import('./echo.js')).startEcho();

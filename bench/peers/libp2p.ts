@@ -14,6 +14,20 @@ const PLENTY = 10_000;
 const PATIENCE_MS = 60_000;
 const QUERY_MS = 15_000;
 
+interface Tuning {
+  readonly node?: object;
+  readonly dht?: object;
+}
+
+/**
+ * The setting that takes the least processor time. By default, a query starts with 20 requests, and each connection is
+ * pinged every 10 s, which would count towards whichever call is being timed.
+ */
+const CHEAPEST: Tuning = {
+  node: { connectionMonitor: { enabled: false } },
+  dht: { alpha: 1, disjointPaths: 1 },
+};
+
 interface PeerId {
   toString(): string;
   toMultihash(): { readonly bytes: Uint8Array };
@@ -30,6 +44,8 @@ interface Multiaddr {
 
 interface Dht {
   readonly routingTable: { readonly size: number };
+  /** Not public. Each request passes through it once its stream is open. */
+  readonly network: { _writeReadMessage: (...args: unknown[]) => unknown };
   put(key: Uint8Array, value: Uint8Array, options: Abortable): AsyncIterable<QueryEvent>;
   get(key: Uint8Array, options: Abortable): AsyncIterable<QueryEvent>;
 }
@@ -53,10 +69,8 @@ interface Libp2p {
     getClosestPeers(key: Uint8Array): AsyncIterable<PeerInfo>;
   };
   getMultiaddrs(): readonly Multiaddr[];
-  getConnections(): readonly { abort(reason: Error): void }[];
+  getConnections(): readonly unknown[];
   dial(to: Multiaddr): Promise<unknown>;
-  unhandle(protocol: string): Promise<void>;
-  handle(protocol: string, handler: () => Promise<never>): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -101,8 +115,15 @@ export const libp2pStore: Library = {
   start: async (options) => storeOf(await start(options)),
 };
 
-async function start({ seeds }: StartOptions): Promise<Libp2p> {
+export const libp2pTuned: Library = {
+  ...libp2pStore,
+  name: 'libp2p-tuned',
+  start: async (options) => storeOf(await start(options, CHEAPEST)),
+};
+
+async function start({ seeds }: StartOptions, tuning: Tuning = {}): Promise<Libp2p> {
   const node = await createLibp2p({
+    ...tuning.node,
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
@@ -117,6 +138,7 @@ async function start({ seeds }: StartOptions): Promise<Libp2p> {
       identify: identify(),
       ping: ping({ maxInboundStreams: PLENTY, maxOutboundStreams: PLENTY }),
       dht: kadDHT({
+        ...tuning.dht,
         protocol: PROTOCOL,
         peerInfoMapper: passthroughMapper,
         clientMode: false,
@@ -132,9 +154,17 @@ async function start({ seeds }: StartOptions): Promise<Libp2p> {
 function nodeOf(node: Libp2p): PeerNode {
   const id = node.peerId.toString();
   const own = node.getMultiaddrs();
+  const { network } = node.services.dht;
+  const send = network._writeReadMessage.bind(network);
+  let requests = 0;
+  network._writeReadMessage = (...args) => {
+    requests++;
+    return send(...args);
+  };
   return {
     address: { id, where: whereOf(own), multiaddr: String(own[0]).replace(/\/p2p\/.*/, '') },
     tableSize: () => node.services.dht.routingTable.size,
+    requests: () => requests,
     links: () => node.getConnections().length,
     meet: async (other) => {
       const end = endOf(other);
@@ -156,14 +186,6 @@ function nodeOf(node: Libp2p): PeerNode {
       const { bytes } = peerIdFromString(sought).toMultihash();
       for await (const peer of node.peerRouting.getClosestPeers(bytes)) closest.push(String(peer.id));
       return closest;
-    },
-    // Its sockets are out of reach: connections and streams are accepted, and no request of the DHT is answered.
-    freeze: () => {
-      void node.unhandle(PROTOCOL).then(() => node.handle(PROTOCOL, () => new Promise(() => undefined)));
-    },
-    die: () => {
-      for (const connection of node.getConnections()) connection.abort(new Error('killed'));
-      void node.stop();
     },
     close: () => node.stop(),
   };

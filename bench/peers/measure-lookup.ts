@@ -40,10 +40,10 @@ const REHEARSED = 0.2;
 const ECHO_MS = 500;
 const ABSENT_IDS = 20_000;
 /** A find that takes longer is given up. */
-export const PATIENCE_MS = 30_000;
+const PATIENCE_MS = 30_000;
 
 /** A node, and what it is to find. */
-export interface Task {
+interface Task {
   readonly asker: PeerNode;
   readonly id: string;
   /** Where it is; absent where it is nowhere. */
@@ -112,7 +112,7 @@ function* endless(): Generator<undefined, never> {
 }
 
 /** Every node with what every other one hosts. */
-export async function pairs(nodes: readonly PeerNode[]): Promise<Required<Task>[]> {
+async function pairs(nodes: readonly PeerNode[]): Promise<Required<Task>[]> {
   const hosted: { readonly id: string; readonly host: PeerNode }[] = [];
   for (const host of nodes) hosted.push({ id: await host.register(), host });
   return nodes.flatMap((asker) =>
@@ -122,7 +122,7 @@ export async function pairs(nodes: readonly PeerNode[]): Promise<Required<Task>[
   );
 }
 
-export async function isFound({ asker, id, where }: Task): Promise<boolean> {
+async function isFound({ asker, id, where }: Task): Promise<boolean> {
   return (await asker.find(id)) === where;
 }
 
@@ -144,7 +144,7 @@ function recall(
   return meanOf(closest(id, others, k, keyOf).map((one) => Number(ended.has(one))));
 }
 
-/** With the requests of lookups that all nodes sent meanwhile. */
+/** With the requests that all nodes sent meanwhile. */
 async function counted<Answer>(
   nodes: readonly PeerNode[],
   run: () => Promise<Phase<Answer>>,

@@ -6,7 +6,6 @@ import type { Library } from './peer.js';
 
 const measures = {
   lookup: () => import('./measure-lookup.js'),
-  dead: () => import('./measure-dead.js'),
   join: () => import('./measure-join.js'),
   memory: () => import('./measure-memory.js'),
 };

@@ -24,13 +24,16 @@ export async function startNetwork(
 }
 
 /** Resolves when no table has gained or lost for two seconds, to whether that came about. */
-export async function settled(nodes: readonly PeerNode[]): Promise<boolean> {
-  const sizes = () => nodes.map((node) => node.tableSize()).join();
+export async function settled(
+  nodes: readonly { tableSize(): number | Promise<number> }[],
+  lookMs = LOOK_MS,
+): Promise<boolean> {
+  const sizes = async () => (await Promise.all(nodes.map((node) => node.tableSize()))).join();
   const startedAt = performance.now();
-  let [last, changedAt] = [sizes(), startedAt];
+  let [last, changedAt] = [await sizes(), startedAt];
   for (;;) {
-    await sleep(LOOK_MS);
-    const [now, current] = [performance.now(), sizes()];
+    await sleep(lookMs);
+    const [now, current] = [performance.now(), await sizes()];
     if (current !== last) [last, changedAt] = [current, now];
     if (now - changedAt >= QUIET_MS) return true;
     if (now - startedAt >= PATIENCE_MS) return false;

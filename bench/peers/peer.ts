@@ -27,7 +27,7 @@ export interface Pingable {
 export interface PeerNode extends Pingable {
   /** Nodes in the routing table. */
   tableSize(): number;
-  /** Requests of lookups that have left so far. Absent: they cannot be counted. */
+  /** Requests that this node has sent so far. Absent: they cannot be counted. */
   requests?(): number;
   /** Connections to others. Absent: there are none, as over UDP, or the library closes them after each request. */
   links?(): number;
@@ -41,10 +41,6 @@ export interface PeerNode extends Pingable {
   findCached?(id: string): Promise<unknown>;
   /** Looks for an id that nobody has, and resolves to the ids of the nodes that it ends with. Absent: it ends with nobody in particular. */
   findClosest?(id: string): Promise<readonly string[]>;
-  /** As a process that is stopped: what is open stays open, what comes is accepted, nothing is answered. */
-  freeze(): void;
-  /** As a process that is killed: sockets close, and nobody is told. */
-  die(): void;
 }
 
 export interface StartOptions {
@@ -56,8 +52,6 @@ export interface StartOptions {
   readonly isCrowded?: boolean;
   /** Whether requests are counted, where that takes something put between the node and its sockets. Default false. */
   readonly counts?: boolean;
-  /** Whether `freeze` and `die` will be called, likewise. Default false. */
-  readonly breaks?: boolean;
 }
 
 export interface Library {

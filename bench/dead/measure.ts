@@ -1,0 +1,109 @@
+// Finds of ids whose hosts are alive, just after other nodes were killed or stopped. Each node is a process: on a shared
+// event loop, a find would wait while all survivors handle their lost connections.
+
+import { Child } from '../lib/child.js';
+import { cpuMsOf } from '../lib/processor-time.js';
+import { chooser, shuffle } from '../lib/random.js';
+import { meanOf, type Summary, share, summarize } from '../lib/stats.js';
+import { settled } from '../peers/network.js';
+import type { Address } from '../peers/peer.js';
+import type { Calls } from './program.js';
+
+interface DeadParameters {
+  readonly nodes: number;
+  /** Of the nodes, from 0 to below 1. */
+  readonly share: number;
+  readonly dead: keyof typeof SIGNALS;
+  readonly finds: number;
+  readonly seed: number;
+  /** Seconds after which no more finds begin. */
+  readonly timeout: number;
+}
+
+/** Milliseconds of the finds, and the share that returned the right contact. */
+type Finds = Summary & { readonly right: number };
+
+export interface DeadResult {
+  readonly before: Finds;
+  readonly after: Finds;
+  /** The mean, from the fault to the end of the last find. */
+  readonly survivorCpuMs: number;
+}
+
+interface Task {
+  readonly asker: NodeProcess;
+  readonly id: string;
+  readonly where: string;
+}
+
+const SIGNALS = { closed: 'SIGKILL', frozen: 'SIGSTOP' } as const;
+/** A find that takes longer counts as wrong. */
+const PATIENCE_MS = 10_000;
+const CALL_MS = 120_000;
+const LOOK_MS = 1_000;
+
+class NodeProcess extends Child {
+  call<Name extends keyof Calls>(name: Name, given?: Parameters<Calls[Name]>[0], timeoutMs = CALL_MS) {
+    return this.ask<Awaited<ReturnType<Calls[Name]>>>({ name, given }, timeoutMs);
+  }
+
+  tableSize(): Promise<number> {
+    return this.call('tableSize');
+  }
+}
+
+export async function measure(library: string, parameters: DeadParameters): Promise<DeadResult> {
+  const nodes: NodeProcess[] = [];
+  const addresses = new Map<NodeProcess, Address>();
+  try {
+    while (nodes.length < parameters.nodes) {
+      const node = new NodeProcess(new URL('program.ts', import.meta.url));
+      nodes.push(node);
+      addresses.set(node, await node.call('start', { library, seeds: [...addresses.values()].slice(0, 1) }));
+    }
+    await settled(nodes, LOOK_MS);
+    return await findAroundFault(addresses, parameters);
+  } finally {
+    for (const node of nodes) node.end();
+  }
+}
+
+async function findAroundFault(
+  addresses: ReadonlyMap<NodeProcess, Address>,
+  { share: failed, dead, finds, seed, timeout }: DeadParameters,
+): Promise<DeadResult> {
+  const choose = chooser(seed);
+  const nodes = [...addresses.keys()];
+  // The first stays: nodes have joined through it, and some libraries fall back on it.
+  const failing = new Set(shuffle(nodes.slice(1), choose).slice(0, Math.round(failed * nodes.length)));
+  const alive = nodes.filter((node) => !failing.has(node));
+  const pairs: Task[] = [];
+  for (const host of alive) {
+    const [id, { where }] = [await host.call('register'), addresses.get(host) as Address];
+    for (const asker of alive) if (asker !== host) pairs.push({ asker, id, where });
+  }
+  const tasks = shuffle(pairs, choose);
+  const count = Math.min(finds, tasks.length / 2);
+
+  const before = await findAll(tasks.splice(0, count), timeout);
+  if (before.right === 0) throw new Error(`none of ${before.count} ids were found`);
+  const cpuMs = () => meanOf(alive.map(({ pid }) => cpuMsOf(pid)));
+  const cpuMsBefore = cpuMs();
+  for (const node of failing) node.signal(SIGNALS[dead]);
+  const after = await findAll(tasks.splice(0, count), timeout);
+  return { before, after, survivorCpuMs: cpuMs() - cpuMsBefore };
+}
+
+async function findAll(tasks: readonly Task[], seconds: number): Promise<Finds> {
+  const until = performance.now() + 1_000 * seconds;
+  const times: number[] = [];
+  const areRight: boolean[] = [];
+  for (const { asker, id, where } of tasks) {
+    const startedAt = performance.now();
+    if (startedAt > until) break;
+    const found = await asker.call('find', id, PATIENCE_MS).catch(() => undefined);
+    times.push(found?.ms ?? performance.now() - startedAt);
+    areRight.push(found?.where === where);
+  }
+  return { ...summarize(times), right: share(areRight) };
+}

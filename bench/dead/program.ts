@@ -1,0 +1,28 @@
+// The process of one node in `dead`.
+
+import { serve } from '../lib/child.js';
+import { loadLibrary } from '../peers/libraries.js';
+import type { Address, PeerNode } from '../peers/peer.js';
+
+let node: PeerNode;
+
+const calls = {
+  async start({ library, seeds }: { library: string; seeds: readonly Address[] }) {
+    node = await (await loadLibrary(library)).start({ seeds });
+    return node.address;
+  },
+
+  tableSize: () => node.tableSize(),
+
+  register: () => node.register(),
+
+  /** The time is taken here, so that it leaves out the messages to and from the bench. */
+  async find(id: string) {
+    const startedAt = performance.now();
+    return { where: await node.find(id), ms: performance.now() - startedAt };
+  },
+};
+
+export type Calls = typeof calls;
+
+serve(async ({ name, given }: { name: keyof Calls; given: never }) => calls[name](given));
