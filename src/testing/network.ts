@@ -31,6 +31,8 @@ export interface SimulatedNetworkOptions {
   readonly cuts?: DialFailure;
   /** How a dial fails at an address without a listener, such as that of a closed node. Default `refused`. */
   readonly closedPorts?: DialFailure;
+  /** A link that carries nothing for this long is cut for good, as by a NAT. Neither end is told. Default: never. */
+  readonly idleTimeoutMs?: number;
 }
 
 export interface NetworkCounts {
@@ -53,6 +55,8 @@ export class SimulatedNetwork implements MemoryNetwork {
   readonly listeners = new Map<string, Attach>();
   /** As in the options; may be changed at any time. */
   loss: number;
+  /** As in the options; may be changed at any time. */
+  idleTimeoutMs: number;
   readonly #runtime: VirtualRuntime;
   readonly #trace = new TraceHash();
   readonly #counts = { dials: 0, links: 0, frames: 0, bytes: 0, lost: 0 };
@@ -68,12 +72,21 @@ export class SimulatedNetwork implements MemoryNetwork {
 
   constructor(
     runtime: VirtualRuntime,
-    { latencyMs = 10, loss = 0, cuts = 'silent', closedPorts = 'refused' }: SimulatedNetworkOptions = {},
+    {
+      latencyMs = 10,
+      loss = 0,
+      cuts = 'silent',
+      closedPorts = 'refused',
+      idleTimeoutMs = Infinity,
+    }: SimulatedNetworkOptions = {},
   ) {
     this.#runtime = runtime;
     this.#random = () => runtime.random();
     this.latencyMs = latencyMs;
     this.loss = loss;
+    if (typeof idleTimeoutMs !== 'number' || !(idleTimeoutMs > 0))
+      throw badOption(`idleTimeoutMs must be a number above 0, got ${shown(idleTimeoutMs)}`);
+    this.idleTimeoutMs = idleTimeoutMs;
     this.cuts = cuts;
     this.closedPorts = closedPorts;
   }
@@ -254,6 +267,8 @@ export class SimulatedNetwork implements MemoryNetwork {
       this.#counts.bytes += frame.length;
       from.local.at.count(frame);
     }
+    const unusedMs = this.#runtime.now() - Math.max(from.lastArrivalMs, from.other.lastArrivalMs);
+    if (unusedMs >= this.idleTimeoutMs) from.isDropped = from.other.isDropped = true;
     const isLost =
       from.local.at.isFrozen ||
       this.#isCut(from) ||
@@ -301,8 +316,8 @@ export class SimulatedNetwork implements MemoryNetwork {
     return this.#runtime.setTimerAt(from.lastArrivalMs, arrive);
   }
 
-  #isCut({ local, remote }: SimulatedWire): boolean {
-    if (local.at.isSilent || remote.at.isSilent) return true;
+  #isCut({ local, remote, isDropped }: SimulatedWire): boolean {
+    if (isDropped || local.at.isSilent || remote.at.isSilent) return true;
     if (this.#cuts.size === 0) return false;
     for (const { from, to } of this.#cuts) if (from.has(local.host) && to.has(remote.host)) return true;
     return false;

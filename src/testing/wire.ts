@@ -21,6 +21,8 @@ export class SimulatedWire implements Wire {
   lastArrivalMs = 0;
   /** Whether the host has taken the connection. A paused process attaches its link later. */
   isAccepted = false;
+  /** Whether the link has outlasted the network's `idleTimeoutMs`. */
+  isDropped = false;
   attached: WireEnd | undefined;
   hasEnded = false;
   readonly #carry: Carry;

@@ -7,6 +7,7 @@ export interface Conditions {
   /** Never `refused`: behind a firewall that rejects, only the option `quorum` promises one owner. */
   readonly cuts: Exclude<DialFailure, 'refused'>;
   readonly closedPorts: DialFailure;
+  readonly idleTimeoutMs?: number;
 }
 
 /** The round trips of a slow node: 0.25 to 5 s. */
@@ -14,16 +15,19 @@ export const slowRoundTripsMs = Array.from({ length: 20 }, (_, i) => 250 * (i + 
 
 const unclear = ['silent', 'error', 'hang-up'] as const;
 
-/** In half of the networks, an exited node looks like one that is cut off. */
+/** In half of the networks, an exited node looks like one that is cut off. A third drop idle links. */
 export function conditionsOf(seed: number): Conditions {
   const random = new SeededRandom(seed + 0.25e9);
   const cuts = unclear[random.integer(unclear.length)] as Conditions['cuts'];
-  return { cuts, closedPorts: random.integer(2) === 0 ? 'refused' : cuts };
+  const closedPorts = random.integer(2) === 0 ? 'refused' : cuts;
+  return { cuts, closedPorts, ...(random.integer(3) === 0 && { idleTimeoutMs: 70_000 }) };
 }
 
 /** For the title of a history. */
 export function traitsOf(conditions: Conditions | undefined): string[] {
-  return conditions ? [`cuts: ${conditions.cuts}`, `closed ports: ${conditions.closedPorts}`] : [];
+  if (conditions === undefined) return [];
+  const { cuts, closedPorts, idleTimeoutMs } = conditions;
+  return [`cuts: ${cuts}`, `closed ports: ${closedPorts}`, ...(idleTimeoutMs ? ['NAT'] : [])];
 }
 
 /** The hosts that are slow at present, each with the time that it adds to a round trip. */
