@@ -42,6 +42,7 @@ export type { Runtime, Timer } from './base/contracts/runtime.js';
 export type {
   DialGuard,
   DialOptions,
+  IdleLink,
   Link,
   LinkCloseReason,
   LinkHandlers,

@@ -63,6 +63,7 @@ export type {
   CertificateEnd,
   DialGuard,
   DialOptions,
+  IdleLink,
   Link,
   LinkCloseReason,
   LinkHandlers,

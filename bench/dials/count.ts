@@ -20,7 +20,7 @@ interface Member {
 
 /** Within this time, the tables of a new network fill. */
 const SETTLE_MS = 120_000;
-/** After this time, all sessions have closed. */
+/** After this time, all sessions are idle or closed. */
 const SILENCE_MS = 70_000;
 const UPKEEP_MS = 120_000;
 /** The peers of an operation dial back within this many round trips after its end. */

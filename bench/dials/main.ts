@@ -1,21 +1,27 @@
 // Dials, signatures, requests and round trips of joins, registrations and finds, counted in virtual time.
 
-import { file, flag, type Given, integer, seed } from '../lib/parameters.js';
+import { Child } from '../lib/child.js';
+import { file, flag, type Given, integer, seed, text } from '../lib/parameters.js';
+import { packagesOf } from '../lib/released.js';
 import { digits, printTable } from '../lib/report.js';
 import { record } from '../lib/results.js';
 import { meanOf } from '../lib/stats.js';
 import { countDials } from './count.js';
+import type { IdleCost } from './idle-program.js';
 
 export const flags = {
   nodes: integer(30, 10_000, 'nodes', 128),
   samples: integer(5, 10_000, 'of each operation', 50),
   'round-trip': integer(1, 1_000, 'milliseconds between two nodes and back', 50),
   secret: flag('the group has a secret'),
+  idle: flag('measures an idle hour instead: dials, heap and processor time'),
+  released: text('with --idle, a built clone of an earlier release, which is measured too'),
   seed: seed(1),
   json: file('where the results are written'),
 };
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
+  if (parameters.idle) return runIdleHour(parameters);
   const { nodes, 'round-trip': roundTrip, secret, json } = parameters;
   const operations = await countDials(parameters);
   const columns = ['dials', 'accepts', 'signatures', 'requests', 'roundTrips'] as const;
@@ -28,4 +34,31 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
     ]),
   ]);
   record(json, { bench: 'dials', parameters, results: operations });
+}
+
+/** The builds take turns of five simulated minutes, because the speed of a machine drifts. */
+async function runIdleHour(parameters: Given<typeof flags>): Promise<void> {
+  const { nodes, released, json } = parameters;
+  const folders = [undefined, ...(released ? [packagesOf(released, '').old] : [])];
+  const children = folders.map(() => new Child(new URL('idle-program.ts', import.meta.url)));
+  const ask = <Result>(child: Child, command: object) => child.ask<Result>(command, 3_600_000);
+  try {
+    await Promise.all(
+      children.map((child, i) => ask(child, { step: 'start', ...parameters, folder: folders[i] })),
+    );
+    for (let turn = 0; turn < 12; turn++)
+      for (const child of children) await ask(child, { step: 'idle', ms: 300_000 });
+    const results = await Promise.all(children.map((child) => ask<IdleCost>(child, { step: 'report' })));
+    console.log(`dials / an idle hour of ${nodes} nodes`);
+    printTable([
+      ['for each node', 'dials', 'sessions', 'heap, KiB', 'cpu ms'],
+      ...results.map(({ dials, sessions, heapKiB, cpuMs }, i) => [
+        i === 0 ? 'disgover' : 'released',
+        ...[dials, sessions, heapKiB, cpuMs].map((figure) => digits(figure, 1)),
+      ]),
+    ]);
+    record(json, { bench: 'dials', parameters, results });
+  } finally {
+    for (const child of children) child.end();
+  }
 }

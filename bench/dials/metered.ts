@@ -40,7 +40,7 @@ export function metered(inner: Transport, counts: Counts): Transport {
   };
 }
 
-function provingHost(link: Link): Link {
+export function provingHost(link: Link): Link {
   link.attests = ({ host }) => link.remote.startsWith(`${host}:`);
   return link;
 }

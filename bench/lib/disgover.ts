@@ -27,6 +27,7 @@ export type Disgover = import('../../src/index.js').Disgover;
 export type {
   Contact,
   DisgoverError,
+  IdleLink,
   Link,
   LinkCloseReason,
   LinkHandlers,

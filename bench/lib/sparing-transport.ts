@@ -1,7 +1,7 @@
 // Nodes that share a process share its open files. Beyond a number of links, those of all nodes that were unused for longest are
-// closed, as the engine itself closes idle ones after a minute.
+// closed. The engine itself gives up only those that are unused for a minute.
 
-import type { Link, LinkCloseReason, LinkHandlers, Transport, TransportInfo } from './disgover.js';
+import type { IdleLink, Link, LinkCloseReason, LinkHandlers, Transport, TransportInfo } from './disgover.js';
 
 /** Ends of links: each is an open file. A process of its own would have as many for one node. */
 const MOST = 17_000;
@@ -84,6 +84,10 @@ class SparedLink implements Link, LinkHandlers {
 
   attests(info: TransportInfo): boolean {
     return this.#link.attests?.(info) ?? false;
+  }
+
+  setIdle(idle: IdleLink | undefined): void {
+    this.#link.setIdle?.(idle);
   }
 
   onFrame(frame: Uint8Array): void {

@@ -185,8 +185,9 @@ export interface DisgoverOptions {
   readonly refreshMs?: number;
 
   /**
-   * How long an unused session stays open, in milliseconds from 60000 (the default) to a day. A longer time saves
-   * dials, and costs memory and sockets. Use one value in the whole group, since either end can close a session.
+   * How long an unused session stays open, in milliseconds from 60000 to a day. A longer time saves dials, and costs
+   * memory and sockets. Either end can close a session. Default: 30 minutes between nodes that listen; a minute with a
+   * client-only node, and with `admit`, which judges only new sessions.
    */
   readonly sessionIdleMs?: number;
 
@@ -237,7 +238,7 @@ export interface ResolvedOptions {
   readonly alpha: number;
   readonly hintBytes: number;
   readonly refreshMs: number;
-  readonly sessionIdleMs: number;
+  readonly sessionIdleMs: number | undefined;
   readonly withdrawOnClose: boolean;
   readonly logger: Logger;
   /** Whether the application gave a logger. */
@@ -360,7 +361,7 @@ function resolveTuning(options: DisgoverOptions) {
     heldBytes = limits.heldBytes,
     hintBytes = isPage ? 0 : limits.hintBytes,
     refreshMs = limits.refreshMs,
-    sessionIdleMs = limits.idleMs,
+    sessionIdleMs,
   } = options;
   checkInteger('k', k, 1, limits.contactsInReply);
   checkInteger('concurrency', concurrency, 1, k);
@@ -368,7 +369,8 @@ function resolveTuning(options: DisgoverOptions) {
   checkInteger('heldBytes', heldBytes, limits.frameBytes, limits.heldBytesMost);
   checkInteger('hintBytes', hintBytes, 0, limits.hintBytesMost);
   checkDuration('refreshMs', refreshMs, limits.refreshLeastMs, limits.refreshMostMs);
-  checkDuration('sessionIdleMs', sessionIdleMs, limits.idleMs, limits.idleMostMs);
+  if (sessionIdleMs !== undefined)
+    checkDuration('sessionIdleMs', sessionIdleMs, limits.idleMs, limits.idleMostMs);
   return { k, replicas, heldBytes, alpha: concurrency, hintBytes, refreshMs, sessionIdleMs };
 }
 

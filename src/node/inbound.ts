@@ -18,6 +18,7 @@ import type { RateLimiter } from '../net/session/rate-limiter.js';
 import type { SharedRoundTrip } from '../net/session/round-trip.js';
 import type { SeenNonces } from '../net/session/seen-nonces.js';
 import type { SessionHost } from '../net/session/session.js';
+import type { SessionPool } from '../net/session/session-pool.js';
 
 export type InboundDeps = ReceiveDeps & {
   readonly options: ResolvedOptions;
@@ -28,6 +29,7 @@ export type InboundDeps = ReceiveDeps & {
   readonly seenNonces: SeenNonces;
   readonly rateLimiter: RateLimiter;
   readonly roundTrip: SharedRoundTrip;
+  readonly pool: Pick<SessionPool, 'idle'>;
   readonly peers: Peers;
   readonly bootstrap: { readonly reachability: { onDialled(): void } };
   readonly groupSize: GroupSize;
@@ -73,6 +75,9 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
     },
     onFrame: (session, frame) => receiver.receive(session, frame),
     onMember: (session) => deps.peers.onSession(session),
+    onIdleChanged: (session) => {
+      if (session.isIdle) deps.peers.onSessionIdle(session);
+    },
     onClosed: (session) => {
       deps.peers.onSessionClosed(session);
       deps.relayService?.forget(session);
@@ -88,10 +93,13 @@ export function sessionHostOf(deps: InboundDeps): SessionHost {
 }
 
 /** Learns what the peer says of the group, and warns if its options differ. Peers that cannot be dialled hold nothing, and may. */
-function onAdmitted(hello: Hello, { options, reports, groupSize, bootstrap }: InboundDeps): void {
+function onAdmitted(hello: Hello, { options, reports, groupSize, bootstrap, pool }: InboundDeps): void {
   const { contact: peer, arbiter, replicas = options.k } = hello;
   // Only a peer that has dialled our contact expects our id. A seed's address may differ from the advertised one.
-  if (hello.expectedId !== undefined) bootstrap.reachability.onDialled();
+  if (hello.expectedId !== undefined) {
+    bootstrap.reachability.onDialled();
+    pool.idle.onDialled();
+  }
   if (peer.contact.transport === undefined) return;
   if (!hello.isForming) groupSize.onFormedPeer();
   if (hello.quorum !== options.quorum) reports.warnOfOtherQuorum(peer, options.quorum, hello.quorum);

@@ -192,7 +192,10 @@ describe('the faults of the predecessor library', () => {
 
   context('silent-peer', () => {
     // Nothing but the find shall have a deadline.
-    beforeEach(() => victim.node.unregister(idOf('honest')));
+    beforeEach(async () => {
+      await startAgain({ sessionIdleMs: 60_000 });
+      await victim.node.unregister(idOf('honest'));
+    });
 
     const settles = async (outcome: string | undefined, isUnderWay?: () => Promise<unknown>) => {
       const before = victim.runtime.pendingTimers;

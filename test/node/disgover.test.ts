@@ -719,7 +719,11 @@ describe('Disgover', () => {
       /** A node in public, and one in private. */
       async function apart(nodes: SimulatedNodes, options: NodeOptions = {}) {
         const at = (host: string) => guarded(memory({ network: nodes.network, host, port: 6742 }));
-        const a = await nodes.start('a', [], { transport: at('8.8.8.8'), ...options });
+        const a = await nodes.start('a', [], {
+          transport: at('8.8.8.8'),
+          sessionIdleMs: limits.idleMs,
+          ...options,
+        });
         return { a, b: await nodes.start('b', [], { transport: at('10.0.0.1') }) };
       }
 

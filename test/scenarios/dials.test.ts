@@ -11,19 +11,22 @@ describe('a find without open sessions', () => {
   const groups = { 'without a secret': {}, 'with a secret': { secret: new Uint8Array(32).fill(7) } };
   for (const [group, options] of Object.entries(groups))
     it(`does not ask a second node while it dials the first, ${group}`, () =>
-      world(async (nodes) => {
-        const { id } = await nodes.get('node-0').register({});
-        await nodes.runtime.sleep(SILENCE_MS);
-        let [finds, dials] = [0, 0];
-        for (const [name, node] of nodes.byName) {
-          const [before, began] = [nodes.network.trafficOf(name).dials, nodes.runtime.now()];
-          expect(await node.find(id)).to.include({ id });
-          if (nodes.runtime.now() === began) continue;
-          finds++;
-          dials += nodes.network.trafficOf(name).dials - before;
-        }
-        expect(dials / finds).to.be.within(0.5, 1.25);
-      }, options));
+      world(
+        async (nodes) => {
+          const { id } = await nodes.get('node-0').register({});
+          await nodes.runtime.sleep(SILENCE_MS);
+          let [finds, dials] = [0, 0];
+          for (const [name, node] of nodes.byName) {
+            const [before, began] = [nodes.network.trafficOf(name).dials, nodes.runtime.now()];
+            expect(await node.find(id)).to.include({ id });
+            if (nodes.runtime.now() === began) continue;
+            finds++;
+            dials += nodes.network.trafficOf(name).dials - before;
+          }
+          expect(dials / finds).to.be.within(0.5, 1.25);
+        },
+        { ...options, sessionIdleMs: 60_000 },
+      ));
 });
 
 describe('a node that only dials', () => {

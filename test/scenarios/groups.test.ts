@@ -188,8 +188,8 @@ class Rotation {
     this.names.map((name, i) => [name, new Identity(new Uint8Array(32).fill(i + 1))]),
   );
 
-  constructor(seed: number) {
-    this.nodes = new SimulatedNodes(seed, BY_KEY, { latencyMs: { min: 5, max: 40 } });
+  constructor(seed: number, options = {}) {
+    this.nodes = new SimulatedNodes(seed, { ...BY_KEY, ...options }, { latencyMs: { min: 5, max: 40 } });
   }
 
   async start(name: string, ring: SecretRing): Promise<void> {
@@ -266,7 +266,7 @@ describe('a group that changes its secret', () => {
   ];
   for (const [what, before, steps] of changes) {
     it(`loses no find while it runs: ${what}`, async () => {
-      const rotation = new Rotation(11);
+      const rotation = new Rotation(11, { sessionIdleMs: 60_000 });
       const { nodes, names } = rotation;
       await nodes.run(async () => {
         await rotation.startAll(before);

@@ -64,6 +64,7 @@ describe('a network of nodes with keys', () => {
   it('joins, registers and finds, and needs no signatures between nodes that have met', async () => {
     const counted = new Counted();
     const nodes = new SimulatedNodes(1, {
+      sessionIdleMs: 60_000,
       ...BY_KEY,
       metrics: counted.metrics as NonNullable<typeof counted.metrics>,
     });
@@ -124,7 +125,7 @@ describe('two nodes with keys', () => {
   });
 
   it('sign nothing when they meet again, whichever dials', async () => {
-    const nodes = new SimulatedNodes(4);
+    const nodes = new SimulatedNodes(4, { sessionIdleMs: 60_000 });
     await nodes.run(async () => {
       const a = await startCounted(nodes, 'a', []);
       const b = await startCounted(nodes, 'b', ['a']);
@@ -145,7 +146,7 @@ describe('two nodes with keys', () => {
   });
 
   it('sign at one end when the dialling node knows only an address', async () => {
-    const nodes = new SimulatedNodes(5);
+    const nodes = new SimulatedNodes(5, { sessionIdleMs: 60_000 });
     await nodes.run(async () => {
       const a = await startCounted(nodes, 'a', []);
       const b = await startCounted(nodes, 'b', ['a']);

@@ -6,7 +6,7 @@ import { SimulatedNodes } from '../support/simulated-nodes.js';
 
 describe('a link that is lost before HELLO is answered', () => {
   it('counts as one failure, and the peer stays in the routing table', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedNodes(1, { sessionIdleMs: 60_000 });
     let lost = 0;
     let toLose = 0;
     const flaky = (inner: Transport): Transport => ({

@@ -28,6 +28,8 @@ export interface PeerOptions extends Answering {
   readonly requiresIdentity?: boolean;
   readonly secret?: SecretRing;
   readonly admit?: Admit;
+  /** Default: a minute, so no session becomes idle. */
+  readonly idleMs?: number;
   readonly mayConnect?: (remote: string) => boolean;
   /** The name of its id. Default the name of its host. */
   readonly id?: string;
@@ -83,7 +85,15 @@ export class SessionPeer {
 
   constructor(world: SessionNetwork, name: string, options: PeerOptions) {
     const { group = 'test', id = name, listen = true, fields = {}, ...others } = options;
-    const { identity, requiresIdentity = false, secret, admit, mayConnect, ...receive } = others;
+    const {
+      identity,
+      requiresIdentity = false,
+      secret,
+      admit,
+      mayConnect,
+      idleMs = 60_000,
+      ...receive
+    } = others;
     this.#world = world;
     this.name = name;
     this.#transport = memory({ network: world.network, host: name, port: 1, listen });
@@ -112,6 +122,7 @@ export class SessionPeer {
         onSignature: (what) => this.signatures.push(what),
       },
       admit,
+      idleMs,
       mayConnect,
       roundTrip: this.roundTrip,
       onOpen: (session) => this.opened.push(session),

@@ -1,6 +1,8 @@
 // Tracks all sockets of a transport, so that `close` can end them.
+
 import type { Socket } from 'node:net';
 import { DisgoverError, type Link } from '../../src/plugin.js';
+import { makeRoomFor } from './idle-sockets.js';
 
 export class OpenSockets {
   /** Each socket with its link, once it has one. Bounded by the engine's dials and sessions. */
@@ -21,11 +23,13 @@ export class OpenSockets {
     socket.on('close', this.#onClose);
     // An error without a listener would end the process.
     socket.on('error', ignore);
+    if (link !== undefined) makeRoomFor(socket);
   }
 
   /** From now on, `end` closes the link instead of destroying the socket. */
   carries(socket: Socket, link: Link): void {
     this.#links.set(socket, link);
+    makeRoomFor(socket);
   }
 
   /** Stops tracking a TCP socket, because the TLS socket on top of it is tracked instead. */

@@ -1,6 +1,8 @@
 // A link over a connected TCP or TLS socket: framing, back-pressure and closing.
+
 import type { Socket } from 'node:net';
 import {
+  type IdleLink,
   type Link,
   type LinkCloseReason,
   type LinkHandlers,
@@ -9,6 +11,7 @@ import {
   type TransportInfo,
 } from '../../src/plugin.js';
 import { HTTP_ANSWER, looksLikeHttp } from '../sockets/first-bytes.js';
+import { setIdle } from '../sockets/idle-sockets.js';
 import { nextTick } from '../sockets/next-tick.js';
 import { isAttested, remoteHostOf, remoteOf } from '../sockets/remote.js';
 import { isTlsError, tlsRefusal } from '../sockets/tls-errors.js';
@@ -115,6 +118,10 @@ export class TcpLink implements Link {
 
   attests(info: TransportInfo): boolean {
     return info.type === 'tcp' && isAttested(info, this.#host);
+  }
+
+  setIdle(idle: IdleLink | undefined): void {
+    setIdle(this.#socket, idle);
   }
 
   /** TLS passes bytes to the kernel in a later turn. Destroying the socket now would lose the last frame. */

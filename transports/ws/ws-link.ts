@@ -1,8 +1,17 @@
 // A `MessageLink` over the `ws` package: each binary message is one frame. The package handles fragments,
 // masks and close frames. This file adds write batching, back-pressure and limits on what a peer may cost.
+
 import type { Socket } from 'node:net';
 import WebSocket from 'ws';
-import { type LinkCloseReason, limits, MessageLink, quote, type TransportInfo } from '../../src/plugin.js';
+import {
+  type IdleLink,
+  type LinkCloseReason,
+  limits,
+  MessageLink,
+  quote,
+  type TransportInfo,
+} from '../../src/plugin.js';
+import { setIdle } from '../sockets/idle-sockets.js';
 import { nextTick } from '../sockets/next-tick.js';
 import { isAttested, remoteHostOf, remoteOf } from '../sockets/remote.js';
 import { isTlsError, tlsRefusal } from '../sockets/tls-errors.js';
@@ -27,6 +36,8 @@ const NO_STATUS = 1_005;
 const NO_CLOSE_FRAME = 1_006;
 
 export class WsLink extends MessageLink {
+  /** Whether the link may stay open while it is unused. */
+  mayIdle = true;
   /** The socket is paused while frames wait, so at most one chunk and one message are queued. */
   protected override readonly maxWaitingBytes = Number.POSITIVE_INFINITY;
   readonly #webSocket: WebSocket;
@@ -92,6 +103,11 @@ export class WsLink extends MessageLink {
 
   attests(info: TransportInfo): boolean {
     return this.#isDirect && info.type === 'ws' && isAttested(info, this.#host);
+  }
+
+  setIdle(idle: IdleLink | undefined): void {
+    if (this.mayIdle) setIdle(this.#socket, idle);
+    else idle?.close();
   }
 
   protected override get isBlocked(): boolean {

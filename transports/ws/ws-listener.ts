@@ -101,7 +101,10 @@ export class WsListener {
     }
     this.#upgrades.handleUpgrade(request, socket, head, (webSocket) => {
       this.#own?.release(socket);
-      this.#onLink(new WsLink(webSocket, socket, isDirect(request)), socket);
+      const link = new WsLink(webSocket, socket, isDirect(request));
+      // The application may revoke client certificates at its own server, and does not tell us.
+      link.mayIdle = this.#own !== undefined || !('authorized' in socket && socket.authorized);
+      this.#onLink(link, socket);
     });
   };
 }

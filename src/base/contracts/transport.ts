@@ -155,6 +155,20 @@ export interface Link {
    * the engine verifies the address by dialling back.
    */
   attests?(info: TransportInfo): boolean;
+
+  /**
+   * Called when the engine keeps the unused link only to save a later dial, and with `undefined` when that ends. Use it
+   * if idle links are costly, or must not outlast a credential. A wrapper of a link should pass it on.
+   */
+  setIdle?(idle: IdleLink | undefined): void;
+}
+
+/** A link that is open but unused. */
+export interface IdleLink {
+  /** The longest time that it stays so. */
+  readonly maxMs: number;
+  /** Closes the link, and neither end takes that for a failure. It may be called at once. */
+  close(): void;
 }
 
 /** A transport that listens at a host and a port. A node that has only this one has exactly one such address. */

@@ -18,6 +18,7 @@ import type { FindNode, Nodes, Pong } from '../../base/wire/messages.js';
 import { isBridging } from '../../base/wire/reach.js';
 import type { RpcClient } from '../../net/rpc/client.js';
 import { type DialPolicy, type DialTarget, wasNotDialled } from '../../net/session/dial-policy.js';
+import { PORT_CHECK_MS } from '../../net/session/idle-sessions.js';
 import type { RateLimiter } from '../../net/session/rate-limiter.js';
 import type { RoundTrip } from '../../net/session/round-trip.js';
 import type { Session } from '../../net/session/session.js';
@@ -32,8 +33,8 @@ import type { Routing } from '../routing/routing.js';
 import { ConcurrentJoins, type ConcurrentJoinsDeps } from './concurrent-joins.js';
 import type { SeedAnswer, SeedRequest } from './join.js';
 
-/** Closes the session after a ping. The next routine ping of the same node is about 15 minutes away. */
-const CLOSE_AFTER_REPLY = Object.freeze({ once: true });
+/** Leaves no active session. The next routine ping of the same node is about 15 minutes away. */
+const ONCE = Object.freeze({ once: true });
 
 /**
  * A peer dials our address before adding us to its routing table. We estimate that this takes as long as our own
@@ -97,9 +98,11 @@ export class Peers {
   readonly #concurrentJoins: ConcurrentJoins;
   // The sessions over which a peer has said that it is joining: at most limits.sessions.
   readonly #joiners = new LazyMap<Session, ContactId>();
+  #portsCheckedAt: number;
 
   constructor(deps: PeersDeps) {
     this.#deps = deps;
+    this.#portsCheckedAt = deps.options.runtime.now();
     this.#concurrentJoins = new ConcurrentJoins(deps);
   }
 
@@ -166,6 +169,15 @@ export class Peers {
     return peer.addresses.some((address) => this.#deps.routing.hasAnsweredAt(address, peer));
   }
 
+  /** A kept session replaces the dials that would verify the peer's address again. */
+  onSessionIdle(session: Session): void {
+    this.#joiners.delete(session);
+    const peer = session.peer as EncodedContact;
+    const attested = session.isAddressProved ? peer.addresses : [];
+    for (const address of session.isDialled ? session.reachedAt : attested)
+      this.#deps.routing.renewAddress(address, peer);
+  }
+
   /**
    * If the peer has shut down or its link broke, updates the routing table and resends replicas to any other
    * process with the peer's id.
@@ -189,11 +201,22 @@ export class Peers {
    */
   onTick(): void {
     const { pool, routing } = this.#deps;
-    for (const session of pool.open()) {
+    for (const session of pool.active()) {
       const peer = session.peer as EncodedContact;
       const mayBeListed = !session.isDialled && !session.isGuest && peer.addresses.length > 0;
       if (mayBeListed && routing.couldAdd(peer)) this.#offerToTable(session);
     }
+    this.#checkPortsIfDue();
+  }
+
+  /** Shows our nearest neighbours that their ports are open; see `PORT_CHECK_MS`. */
+  #checkPortsIfDue(): void {
+    const { options, self, routing, client } = this.#deps;
+    const now = options.runtime.now();
+    if (self.isClientOnly || options.sessionIdleMs === limits.idleMs) return;
+    if (now - this.#portsCheckedAt < PORT_CHECK_MS) return;
+    this.#portsCheckedAt = now;
+    for (const node of routing.nodesAloneInBucket()) client.visit(node).catch(() => {});
   }
 
   /** Records that a peer has answered us. If the routing table may lack the peer, tries to add it. */
@@ -254,7 +277,7 @@ export class Peers {
 
   /** The sessions of other processes that use the node's key pair at a different address. */
   #sessionsSharingKeyWith(node: EncodedContact): readonly Session[] {
-    return [...this.#deps.pool.open()].filter(({ peer, isVisit, isGuest }) => {
+    return [...this.#deps.pool.active()].filter(({ peer, isVisit, isGuest }) => {
       const mayEnterTable = !isVisit && !isGuest;
       if (!mayEnterTable) return false;
       return peer?.id === node.id && !haveSameAddresses(peer, node);
@@ -299,7 +322,7 @@ export class Peers {
       this.ping(contact).then(() => undefined, evidenceOf),
       alarms.sleep(waitMs).then(() => 'silent'),
     ]);
-    const hasReturned = pool.get(contact) !== undefined;
+    const hasReturned = pool.getActive(contact) !== undefined;
     if (evidence === 'silent' && !hasReturned) this.#acceptGoodbye(contact);
   }
 
@@ -373,10 +396,7 @@ export class Peers {
 
   /** Checks that a node of the table is alive. Resolves to its own contact. @throws as `RpcClient.ping`. */
   async ping(contact: EncodedContact): Promise<EncodedContact> {
-    return verifiedContact(
-      contact,
-      await this.#deps.client.ping(contact, contact.idBytes, CLOSE_AFTER_REPLY),
-    );
+    return verifiedContact(contact, await this.#deps.client.ping(contact, contact.idBytes, ONCE));
   }
 
   /**
@@ -395,13 +415,13 @@ export class Peers {
 
   /** Verifies one address of the contact. @throws as `pingAddress`. */
   async pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> {
-    checkId(contact, await this.#deps.client.ping([address], contact.idBytes, CLOSE_AFTER_REPLY));
+    checkId(contact, await this.#deps.client.ping([address], contact.idBytes, ONCE));
   }
 
   /** Asks a node for the nodes closest to a key, to fill the table. @throws as `RpcClient.ping`. */
   findNode(contact: EncodedContact, target: Key): Promise<readonly EncodedContact[]> {
     const { client, routing, options } = this.#deps;
-    // Close the session after the reply, except in a small group, where the same nodes are asked repeatedly.
+    // Leave no active session, except in a small group, where the same nodes are asked repeatedly.
     const isLargeGroup = routing.size >= options.k;
     return client.findNode(
       contact,
@@ -473,7 +493,7 @@ export class Peers {
    * The id of the peer at the target, or `undefined` unless we have a session there whose handshake is complete.
    */
   idAt(target: DialTarget): ContactId | undefined {
-    const session = this.#deps.pool.get(target);
+    const session = this.#deps.pool.getActive(target);
     return session?.isProved ? session.peer?.id : undefined;
   }
 

@@ -50,7 +50,7 @@ import { ShareSender } from './share-sender.js';
 /** Some of these are still undefined while `Handoff` is constructed, because `Engine` creates them later. */
 export interface HandoffDeps extends ReconcilerDeps, SetCompletionDeps, ShareDeps, DepartureDeps {
   readonly hostChecks: Pick<HostChecks, 'ask' | 'askWithin'>;
-  readonly pool: Pick<SessionPool, 'get' | 'open' | 'msSinceFrameOf'>;
+  readonly pool: Pick<SessionPool, 'getActive' | 'active' | 'msSinceFrameOf'>;
   readonly holder: Pick<Holder, 'hasQueuedAnnounce'>;
 }
 
@@ -251,12 +251,12 @@ export class Handoff {
     const { routing, self, pool } = this.#deps;
     const listed = routing.closest(self.contact.key, routing.size).filter((node, rank) => {
       // A connected node learns of the close anyway. It needs a request only to drop our registrations.
-      const isConnected = pool.get(node) !== undefined;
+      const isConnected = pool.getActive(node) !== undefined;
       return isConnected ? mustWithdraw : rank < NEIGHBOURS_TO_NOTIFY;
     });
     if (!mustWithdraw) return listed;
     // A newcomer may have fetched and confirmed our contacts, over a visit too, before we have verified its address.
-    const peers = [...pool.open()].flatMap(({ peer, isGuest, isVisit, isDialled }) =>
+    const peers = [...pool.active()].flatMap(({ peer, isGuest, isVisit, isDialled }) =>
       isGuest || (isVisit && isDialled) ? [] : (peer as EncodedContact),
     );
     return [

@@ -16,6 +16,7 @@ import type { Reach } from '../../base/wire/reach.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 import type { ClientEvents } from '../../net/rpc/rpc-call.js';
 import type { RoundTrip } from '../../net/session/round-trip.js';
+import { PROBE_ROUND_TRIPS } from '../../net/session/session.js';
 import type { ResolvedOptions } from '../options.js';
 import type { Routing } from '../routing/routing.js';
 import { DisjointLookup } from './disjoint-lookup.js';
@@ -86,7 +87,7 @@ export interface LookupRunnerDeps extends OnBehalfDeps {
   };
   readonly peers: { startNodes(target: Key, count: number): readonly EncodedContact[] };
   readonly pool: {
-    get(contact: EncodedContact): { readonly isOpen: boolean } | undefined;
+    get(contact: EncodedContact): { readonly isOpen: boolean; readonly isIdle?: boolean } | undefined;
     roundTripOf(id: ContactId): { readonly lateMs: number; readonly ms?: number | undefined };
   };
   /** The round-trip estimate over all peers. */
@@ -374,9 +375,12 @@ export class LookupRunner {
   #lateMs({ contact, isAskedAlone }: LookupPeer, confirmTrips: number): number {
     const { pool, roundTrip } = this.#deps;
     const { lateMs, ms: roundTripMs = 0 } = pool.roundTripOf(contact.id);
-    const dialTrips = pool.get(contact)?.isOpen ? 0 : DIAL_ROUND_TRIPS;
+    const session = pool.get(contact);
+    // An idle link may fail its probe, and must then be dialled again.
+    const probeTrips = session?.isIdle ? PROBE_ROUND_TRIPS : 0;
+    const dialTrips = session?.isOpen && !session.isIdle ? 0 : DIAL_ROUND_TRIPS;
     const extraTrips = dialTrips + confirmTrips;
-    const usualLimitMs = lateMs + extraTrips * roundTripMs;
+    const usualLimitMs = lateMs + (probeTrips + extraTrips) * roundTripMs;
     if (!isAskedAlone) return usualLimitMs;
     // To save requests, the lookup asks no other node until this peer answers or is late. Keep that wait short, by
     // basing it on the fastest recent round trip to any peer (`fewMs`).

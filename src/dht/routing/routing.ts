@@ -315,6 +315,12 @@ export class Routing implements CheckedTable {
     return this.#deps.runtime.now() < lastNode.answeredAt + limits.registrationMs;
   }
 
+  /** Extends `hasAnsweredAt`, if it is true. */
+  renewAddress(address: TransportInfo, contact: EncodedContact): void {
+    const lastNode = this.#lastNodeByAddress.get(addressKey(address));
+    if (lastNode && this.hasAnsweredAt(address, contact)) lastNode.answeredAt = this.#deps.runtime.now();
+  }
+
   /** Removes the node from the table, and verifies a waiting node that could take its place. */
   remove(id: ContactId): void {
     const entry = this.#table.get(id);
@@ -486,6 +492,12 @@ export class Routing implements CheckedTable {
   /** Whether the node is one of the k healthy entries closest to our own key. */
   isNeighbour({ id }: EncodedContact): boolean {
     return this.closest(this.#deps.own, this.#deps.k).some((other) => other.id === id);
+  }
+
+  /** Each node is alone in a bucket of its nearest neighbour, and on average of 1.4 nodes. */
+  nodesAloneInBucket(): EncodedContact[] {
+    const nearest = this.#table.closest(this.#deps.own, this.#deps.k, {});
+    return nearest.filter(({ bucket }) => this.#table.sizeOf(bucket) === 1).map(({ contact }) => contact);
   }
 
   /** Selects from a reply the nodes that are new to us and would be among the k closest to us. */

@@ -6,10 +6,10 @@ import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Nodes, Pong, Request } from '../../base/wire/messages.js';
+import { isAnnouncing, type Nodes, type Pong, type Request } from '../../base/wire/messages.js';
 import { type DialTarget, wasNotDialled } from '../session/dial-policy.js';
 import type { DialKind } from '../session/dialler.js';
-import type { OutgoingRequest, PendingOptions } from '../session/pending-requests.js';
+import type { OutgoingRequest, PendingOptions, RequestEffect } from '../session/pending-requests.js';
 import type { Session } from '../session/session.js';
 import type { SessionPool } from '../session/session-pool.js';
 
@@ -32,7 +32,7 @@ const STALE: ReadonlySet<string> = new Set([
 ]);
 
 export interface AskOptions extends PendingOptions, DialKind {
-  /** Closes a newly dialled session after the reply, unless it has carried other requests. Default false. */
+  /** After the reply, a new or idle session does not stay active, unless it has carried other requests. Default false. */
   readonly once?: boolean | undefined;
   /** Uses only a link that we dialled at an address of the target contact. Default false. */
   readonly atAddress?: boolean | undefined;
@@ -101,6 +101,12 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     return this.#pool.get(this.#target);
   }
 
+  get effect(): RequestEffect {
+    if (!isRead(this.#request)) return 'write';
+    // A visit gets extra time for its own sake, and not because the peer must forward it.
+    return this.waitMs === 0 && (this.extraMs === 0 || this.#options.visit) ? 'quickRead' : 'read';
+  }
+
   message(requestId: number): Request {
     this.#heardAt = this.#session?.lastUsedAt ?? 0;
     this.#request.requestId = requestId;
@@ -118,7 +124,7 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     } catch (error) {
       this.#reject(error);
     }
-    if (this.#options.once && !this.#isReused) this.#session?.closeAfterOne();
+    if (this.#options.once && session.isUsedOnce) this.#pool.release(session);
   }
 
   onFailure(reason: unknown): void {
@@ -184,4 +190,9 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
       events.onAnswered(this.#target, this.#session as Session, this.#askedAt);
     else events.onFailed(this.#target, error, this.#askedAt);
   }
+}
+
+function isRead(request: Request): boolean {
+  if (request.type === 'ping') return request.extra === undefined && request.poll === undefined;
+  return !isAnnouncing(request) && !request.watch && !request.share && !request.isJoining;
 }

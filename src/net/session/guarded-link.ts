@@ -1,6 +1,6 @@
 // Wraps the link of any transport, so that an exception or a rejection from it ends only that link.
 
-import type { Link, LinkHandlers, TransportInfo } from '../../base/contracts/transport.js';
+import type { IdleLink, Link, LinkHandlers, TransportInfo } from '../../base/contracts/transport.js';
 import { quoteThrown } from '../../base/errors.js';
 import { microtask } from '../../base/microtask.js';
 import { catchRejection } from '../../base/runtime/catch-rejection.js';
@@ -61,6 +61,10 @@ export class GuardedLink implements Link {
 
   attests(info: TransportInfo): boolean {
     return this.#link.attests?.(info) ?? false;
+  }
+
+  setIdle(idle: IdleLink | undefined): void {
+    this.#run(() => this.#link.setIdle?.(idle));
   }
 
   #run(call: () => unknown): void {

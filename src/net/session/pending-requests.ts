@@ -18,6 +18,9 @@ type Answer = Pong | Nodes;
 /** Request ids are u32 and strictly increase. They last about a day at full speed. */
 const LAST_REQUEST_ID = 2 ** 32 - 1;
 
+/** A read does no harm if it arrives twice, or late. The peer answers a `quickRead` without waiting for anything. */
+export type RequestEffect = 'quickRead' | 'read' | 'write';
+
 /**
  * A request with its callbacks. Exactly one of `onAnswer` and `onFailure` is called, once. Callbacks let the
  * caller use a single promise for the whole call (bench: `rpc`).
@@ -28,6 +31,8 @@ export interface OutgoingRequest {
   readonly extraMs: number;
   /** Extra time that the peer may use. Its answer says whether it has. */
   readonly waitMs?: number;
+  /** Default `write`. */
+  readonly effect?: RequestEffect;
   message(requestId: number): Request;
   onAnswer(answer: Answer): void;
   onFailure(reason: unknown): void;
@@ -85,6 +90,10 @@ class Pending implements Waiter {
 export interface RequestChannel {
   readonly peer?: { readonly id: string } | undefined;
   readonly roundTrip: RoundTrip;
+  /** While it is true, only reads are sent. Other requests are queued until `startQueued`. */
+  readonly isIdle?: boolean;
+  /** Called before each request while the session is idle. */
+  probe?(effect: RequestEffect | undefined): void;
   send(request: Request): void;
   /** The request has timed out or was aborted, so it need not be sent. */
   onAbandoned(requestId: number): void;
@@ -142,14 +151,30 @@ export class PendingRequests {
     if (this.#ended !== undefined) return outgoing.onFailure(DisgoverError.from(this.#ended));
     if (this.size >= limits.requestsInFlightPerPeer + limits.requestsInFlight)
       return outgoing.onFailure(new DisgoverError('BUSY', `${this.size} requests to one peer`));
+    if (this.#session.isIdle) this.#session.probe?.(outgoing.effect);
     const now = this.#node.now();
     const pending = new Pending(outgoing, this);
     pending.begin(now);
     if (signal !== undefined) wait(signal, pending);
-    if (this.#pending.length < limits.requestsInFlightPerPeer) return this.#start(pending, now);
+    if (this.#mayStart(outgoing)) return this.#start(pending, now);
     this.#waiting ??= new Set();
     this.#waiting.add(pending);
     this.#watch(pending.deadline);
+  }
+
+  #mayStart(outgoing: OutgoingRequest): boolean {
+    if (this.#pending.length >= limits.requestsInFlightPerPeer) return false;
+    // If the probe fails, the request is repeated on a new link. A write that had left could still arrive after later ones.
+    return !this.#session.isIdle || ((outgoing.effect ?? 'write') !== 'write' && !this.#waiting?.size);
+  }
+
+  /** Sends the requests that have waited for the probe of an idle session. */
+  startQueued(): void {
+    for (const pending of this.#waiting ?? []) {
+      pending.begin(this.#node.now());
+      if (this.#mayStart(pending.outgoing)) this.#startNext();
+    }
+    if (this.#waiting?.size === 0) this.#waiting = undefined;
   }
 
   /** Like `ask`, with a promise. */
@@ -272,7 +297,7 @@ export class PendingRequests {
     const at = this.#pending.indexOf(pending);
     if (at === 0) this.#pending.shift();
     else if (at > 0) this.#pending.splice(at, 1);
-    if (at >= 0) this.#startNext();
+    if (at >= 0 && !this.#session.isIdle) this.#startNext();
   }
 
   /** Queued requests come first. If they failed last, they would be sent when another one frees its place. */

@@ -1,4 +1,4 @@
-// The connection pool. Requests to a peer share one session; the pool evicts idle and surplus sessions.
+// The connection pool. Requests to a peer share one session; unused sessions become idle, or close.
 
 import { hostOfEndpoint } from '../../base/address/host.js';
 import { oldestOfMost } from '../../base/address/oldest-of-most.js';
@@ -15,17 +15,21 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from './dial-policy.js';
 import { type DialChecks, type DialKind, Dialler } from './dialler.js';
 import { GuardedLink } from './guarded-link.js';
+import { IdleSessions } from './idle-sessions.js';
 import type { RoundTrip } from './round-trip.js';
 import { type Dialled, Session, type SessionHost } from './session.js';
 
-/** The minimum time between two checks for idle sessions. A session may outlive its limit by this much. */
+/** The minimum time between two checks for unused sessions. A session may stay active for this much longer. */
 const IDLE_CHECK_MS = 5_000;
+/** The check of a peer ends within this time after its link was lost. */
+const LOSS_CHECK_MS = 10_000;
 
 export class SessionPool {
+  readonly idle: IdleSessions;
   readonly #host: SessionHost;
   readonly #dialler: Dialler;
-  // All sessions, even in the handshake. limits.sessions bounds this set and the maps (see #makeRoomFor).
-  readonly #sessions = new Set<Session>();
+  // The sessions that are not idle, even in the handshake. limits.sessions bounds all sessions and the maps (see #makeRoomFor).
+  readonly #active = new Set<Session>();
   // Accepted sessions whose peer has not proved its id yet. Bounded by limits.unprovedSessions.
   readonly #unproved = new Set<Session>();
   // The session to use for a peer whose id is known.
@@ -39,6 +43,7 @@ export class SessionPool {
   // Dialled visits (see `Session.isVisit`), by id and address. They are in none of the maps above.
   readonly #visits = new LazyMap<string, Session>();
   #idleAlarm: Alarm | undefined;
+  #linkLostAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
   constructor(transports: readonly Transport[], host: SessionHost, policy?: DialChecks) {
@@ -50,8 +55,10 @@ export class SessionPool {
         const isSelfDial = session.isOurselves || this.#detectSelfDial(session);
         if (!isSelfDial) host.onRefused(session, refusal, by);
       },
+      onIdleChanged: (session) => this.#onIdleChanged(session, host),
       onClosed: (session) => this.#onClosed(session, host),
     };
+    this.idle = new IdleSessions(host);
     this.#dialler = new Dialler({
       transports,
       alarms: host.alarms,
@@ -66,19 +73,34 @@ export class SessionPool {
   }
 
   get size(): number {
-    return this.#sessions.size;
+    return this.#active.size + this.idle.all.size;
   }
 
   /** Sessions whose handshake is complete. */
   *open(): Iterable<Session> {
-    for (const session of this.#sessions) if (session.isOpen) yield session;
+    yield* this.active();
+    yield* this.idle.all;
   }
 
+  /** Open sessions that are not idle. */
+  *active(): Iterable<Session> {
+    for (const session of this.#active) if (session.isOpen) yield session;
+  }
+
+  /** The session for a request to the target. It may be idle, or in its handshake. */
   get(target: DialTarget): Session | undefined {
     const id = idOfTarget(target);
     const known = id && this.#byId.get(id);
-    if (known !== undefined || (id !== undefined && this.#unanswered.size === 0)) return known;
+    // Another process may have taken the id to a new address, which a dial would reach.
+    if (known && (!known.isIdle || isSameProcess(known, target as EncodedContact))) return known;
+    if (id !== undefined && this.#unanswered.size === 0) return undefined;
     return this.#dialledAt(addressesOf(target), id, id === undefined);
+  }
+
+  /** Like `get`, but never an idle session, which does not show that the target is alive. */
+  getActive(target: DialTarget): Session | undefined {
+    const session = this.get(target);
+    return session?.isIdle ? undefined : session;
   }
 
   visitTo(target: DialTarget): Session | undefined {
@@ -104,18 +126,19 @@ export class SessionPool {
     return undefined;
   }
 
-  /** The time since the node's process has last sent a frame, if it has an open session. */
+  /** The time since the node's process has last sent a frame, if it has an active session. */
   msSinceFrameOf(node: EncodedContact): number | undefined {
-    const sessions = [...this.open()].filter(
+    const sessions = [...this.active()].filter(
       (session) => session.peer?.id === node.id && isSameProcess(session, node),
     );
     if (sessions.length === 0) return undefined;
     return Math.floor(this.now() - Math.max(...sessions.map(({ lastUsedAt }) => lastUsedAt)));
   }
 
-  /** Like `get`, but only sessions that we dialled at an address of the contact. */
+  /** Like `getActive`, but only sessions that we dialled at an address of the contact. */
   getAt({ id, addresses }: EncodedContact): Session | undefined {
-    return this.#dialledAt(addresses, id, true);
+    const session = this.#dialledAt(addresses, id, true);
+    return session?.isIdle ? this.#dialledAt(addresses, id, false) : session;
   }
 
   /** A session still in its handshake with `id` at one of the addresses. With `anyId`, any open one there. */
@@ -164,6 +187,14 @@ export class SessionPool {
     );
   }
 
+  /** Makes a session idle after its only request, or closes it. */
+  release(session: Session): void {
+    // If a proxy ends links within a minute, each check after a lost link would leave another one to lose.
+    const mayFollowLoss = !session.hasBeenIdle && this.now() - this.#linkLostAt < LOSS_CHECK_MS;
+    if (mayFollowLoss) session.closeIdle();
+    else this.#keepOrClose(session);
+  }
+
   /** Marks an address as this node's own, so that it is never dialled. */
   rememberOwn(address: TransportInfo): void {
     this.#dialler.rememberOwn(address);
@@ -172,7 +203,9 @@ export class SessionPool {
   close(): void {
     this.#isClosed = true;
     this.#dialler.close(new DisgoverError('CLOSED', 'the node is closed'));
-    for (const session of [...this.#sessions]) session.close('CLOSED', 'the node is closed');
+    // These peers get no goodbye. Their next check finds a node that has restarted without seeds.
+    this.idle.closeAll();
+    for (const session of [...this.#active]) session.close('CLOSED', 'the node is closed');
     this.#idleAlarm?.cancel();
   }
 
@@ -189,7 +222,7 @@ export class SessionPool {
   }
 
   #start(session: Session): void {
-    this.#sessions.add(session);
+    this.#active.add(session);
     this.#makeRoomFor(session);
     if (session.endedBy !== undefined) return;
     this.#watchIdle();
@@ -203,33 +236,43 @@ export class SessionPool {
     this.#forgetDial(session);
   }
 
+  #onIdleChanged(session: Session, host: SessionHost): void {
+    if (session.isIdle) this.#active.delete(session);
+    else {
+      this.idle.delete(session);
+      this.#active.add(session);
+    }
+    host.onIdleChanged?.(session);
+  }
+
   #onClosed(session: Session, host: SessionHost): void {
-    this.#sessions.delete(session);
+    if (session.isProved && session.endedBy?.code === 'LINK_LOST') this.#linkLostAt = this.now();
+    this.idle.delete(session);
+    this.#active.delete(session);
     this.#unproved.delete(session);
     this.#forgetDial(session);
     const { peer, dialledAddress: address, dialledId: id } = session;
-    if (peer !== undefined && forget(this.#byId, peer.id, session)) this.#useAnother(peer.id);
     if (address !== undefined) {
       forget(this.#byAddress, addressKey(address), session);
       forget(this.#visits, dialKey({ address, id }), session);
     }
+    if (peer !== undefined && forget(this.#byId, peer.id, session)) this.#useAnother(peer.id);
     host.onClosed(session);
   }
 
-  /** Makes an open session available for requests, unless the peer already has one. */
+  /** Makes an open session available for requests, unless the peer already has an active one. */
   #index(session: Session): void {
-    const { peer, dialledId, dialledAddress, isAddressProved } = session;
+    const { peer, dialledAddress } = session;
     if (session.isVisit) return;
-    // A peer that dialled us, or that we dialled only by address, may claim the id of another node.
-    const isThePeer = isAddressProved || dialledId !== undefined;
-    if (isThePeer && peer !== undefined && !this.#byId.has(peer.id)) this.#byId.set(peer.id, session);
-    const key = dialledAddress && addressKey(dialledAddress);
-    if (key !== undefined && !this.#byAddress.has(key)) this.#byAddress.set(key, session);
+    if (isWithKnownPeer(session) && peer !== undefined) offer(this.#byId, peer.id, session);
+    if (dialledAddress !== undefined) offer(this.#byAddress, addressKey(dialledAddress), session);
   }
 
   /** Indexes another open session with the peer. There is one if both nodes have dialled each other. */
   #useAnother(id: ContactId): void {
-    for (const session of this.#sessions) if (session.isOpen && session.peer?.id === id) this.#index(session);
+    if (this.#isClosed) return;
+    for (const sessions of [this.#active, this.idle.all])
+      for (const session of sessions) if (session.peer?.id === id && session.isOpen) this.#index(session);
   }
 
   #forgetDial(session: Session): void {
@@ -240,7 +283,7 @@ export class SessionPool {
   /** Whether the accepted session got a nonce that we have sent. If so, marks the dialled session and address as our own. */
   #detectSelfDial({ selfDialNonce: nonce }: Session): boolean {
     if (nonce === undefined) return false;
-    for (const session of this.#sessions) {
+    for (const session of this.#active) {
       if (!session.isDialled || session.nonce === undefined || !equalBytes(session.nonce, nonce)) continue;
       session.isOurselves = true;
       if (session.dialledAddress !== undefined) this.#dialler.rememberOwn(session.dialledAddress, 'reached');
@@ -250,12 +293,14 @@ export class SessionPool {
   }
 
   /**
-   * Evicts the least recently used session without requests in flight. If all are busy, a busy one or the new
+   * Evicts an idle session, or the least recently used one without requests in flight. If all are busy, a busy one or the new
    * one closes. Otherwise peers could exceed the limit by keeping relayed requests in flight.
    */
   #makeRoomFor(newcomer: Session): void {
-    if (this.#sessions.size <= limits.sessions) return;
-    const others = [...this.#sessions].filter((session) => session !== newcomer);
+    if (this.size <= limits.sessions) return;
+    const [longestIdle] = this.idle.all;
+    if (longestIdle !== undefined) return longestIdle.closeIdle();
+    const others = [...this.#active].filter((session) => session !== newcomer);
     const quiet = others.filter(({ pending }) => pending.size === 0);
     // Our own dial has priority over an accepted session.
     const accepted = newcomer.isDialled ? others.filter(({ isDialled }) => !isDialled) : [];
@@ -263,35 +308,48 @@ export class SessionPool {
     evicted.close('TOO_MANY_SESSIONS', `more than ${limits.sessions}`);
   }
 
-  get #idleMs(): number {
-    return this.#host.idleMs ?? limits.idleMs;
-  }
-
   /** Sets one alarm for the time when the least recently used session becomes idle. */
   #watchIdle(): void {
     if (this.#idleAlarm !== undefined || this.#isClosed) return;
     const now = this.#host.now();
     let oldest = now;
-    for (const { lastUsedAt } of this.#sessions) if (lastUsedAt < oldest) oldest = lastUsedAt;
+    for (const { lastUsedAt } of this.#active) if (lastUsedAt < oldest) oldest = lastUsedAt;
     // An idle session with requests in flight is checked again later.
-    const at = Math.max(oldest + this.#idleMs, now + IDLE_CHECK_MS);
+    const at = Math.max(oldest + limits.idleMs, now + IDLE_CHECK_MS);
     this.#idleAlarm = this.#host.alarms.at(at, () => {
       this.#idleAlarm = undefined;
-      this.#closeIdle();
-      if (this.#sessions.size > 0) this.#watchIdle();
+      this.#checkUnused();
+      if (this.size > 0) this.#watchIdle();
     });
   }
 
-  #closeIdle(): void {
+  #checkUnused(): void {
     const now = this.#host.now();
-    for (const session of this.#sessions) {
+    for (const session of this.#active) {
       const unusedMs = now - session.lastUsedAt;
-      if (unusedMs < this.#idleMs) continue;
+      if (unusedMs < limits.idleMs) continue;
+      if (session.pending.size === 0) this.#keepOrClose(session);
       // Relayed requests must not keep a silent session open for ever.
-      if (session.pending.size === 0 || unusedMs >= 2 * this.#idleMs)
-        session.close('IDLE', `unused for ${unusedMs} ms`);
+      else if (unusedMs >= 2 * limits.idleMs) session.closeIdle();
     }
+    this.idle.closeExpired();
   }
+
+  /** Two nodes need only one idle session. Its dialler closes a spare one, and a new one replaces an earlier one. */
+  #keepOrClose(session: Session): void {
+    const id = session.peer?.id as ContactId;
+    const isUsed = this.#byId.get(id) === session;
+    const isNew = !session.hasBeenIdle;
+    if ((session.isDialled && !isUsed) || !this.idle.keep(session)) return session.closeIdle();
+    if (!isNew || !isUsed || !session.isOpen) return;
+    for (const other of this.idle.all)
+      if (other.peer?.id === id && other !== session && isWithKnownPeer(other)) other.closeIdle();
+  }
+}
+
+/** A peer that dialled us, or that we dialled only by address, may claim the id of another node. */
+function isWithKnownPeer({ isAddressProved, dialledId }: Session): boolean {
+  return isAddressProved || dialledId !== undefined;
 }
 
 function leastRecentlyUsed(sessions: readonly Session[]): Session | undefined {
@@ -303,6 +361,7 @@ function leastRecentlyUsed(sessions: readonly Session[]): Session | undefined {
 
 /** Whether peer and contact share a direct address, or both have none. Relays change, so they are ignored. */
 function isSameProcess({ peer, dialledAddress }: Session, contact: EncodedContact): boolean {
+  if (peer === contact) return true;
   const named = addressesOf(peer as EncodedContact);
   const wanted = addressesOf(contact);
   const keys = [...named, ...(dialledAddress ? [dialledAddress] : [])].map(addressKey);
@@ -312,6 +371,11 @@ function isSameProcess({ peer, dialledAddress }: Session, contact: EncodedContac
 
 function dialKey({ address, id }: Dialled): string {
   return `${id ?? ''} ${addressKey(address)}`;
+}
+
+/** Sets the entry, unless it is an active session. */
+function offer<Key>(index: LazyMap<Key, Session>, key: Key, session: Session): void {
+  if (index.get(key)?.isIdle !== false) index.set(key, session);
 }
 
 /** Removes the entry if it is this session. Returns whether it was. */

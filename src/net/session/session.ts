@@ -31,7 +31,7 @@ import {
 } from '../../base/wire/messages.js';
 import { explainEarlyFrame } from './early-frame.js';
 import { Handshake, type HandshakeContext } from './handshake.js';
-import { PendingRequests, type RequestChannel } from './pending-requests.js';
+import { PendingRequests, type RequestChannel, type RequestEffect } from './pending-requests.js';
 import { RoundTrip, type SharedRoundTrip } from './round-trip.js';
 
 /** The methods of `Extensions` that a session uses. */
@@ -59,8 +59,8 @@ export interface SessionHost {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly handshake: HandshakeContext;
-  /** How long an unused session stays open. Default limits.idleMs. */
-  readonly idleMs?: number;
+  /** How long an unused session stays open. Default: see `IdleSessions`. */
+  readonly idleMs?: number | undefined;
   /** Default: every peer that completes the handshake is admitted. */
   readonly admit?: Admit | undefined;
   /** Whether to accept one more link from this address. Default: always. */
@@ -76,6 +76,8 @@ export interface SessionHost {
   readonly onFrame: (session: Session, frame: Uint8Array) => void;
   /** Reports a refusal. The caller decides whether the session ends. */
   readonly onRefused: (session: Session, refusal: Refusal, by?: RefusedBy) => void;
+  /** The session's `isIdle` has changed. */
+  readonly onIdleChanged?: (session: Session) => void;
   readonly onClosed: (session: Session) => void;
   /** Reports a bug of this node or of a plugin. */
   readonly onError: (error: unknown) => void;
@@ -110,6 +112,8 @@ const reasons: Partial<Record<FaultCode, string>> = {
 
 /** With the longest pause between retries, a dialler waits 30 seconds for a handshake. */
 const HANDSHAKE_PAUSES = 6;
+/** An idle link is replaced if its probe takes this many round trips. */
+export const PROBE_ROUND_TRIPS = 2;
 const NO_FRAMES: readonly never[] = [];
 
 export class Session implements RequestChannel {
@@ -137,6 +141,9 @@ export class Session implements RequestChannel {
   selfDialNonce: Uint8Array | undefined;
   /** Whether we have dialled ourselves. The pool sets it before the accepting end's CLOSE arrives. */
   isOurselves = false;
+  /** Whether the session is only kept to save a dial; see `idle-sessions.ts`. The peer's next frame ends that. */
+  isIdle = false;
+  readonly startedAt: number;
   readonly isDialled: boolean;
   /** The name of the link's transport. */
   readonly linkType: string;
@@ -157,6 +164,9 @@ export class Session implements RequestChannel {
   #handshakeAlarm: Alarm | undefined;
   #frameAlarm: Alarm | undefined;
   #stuckAlarm: Alarm | undefined;
+  #probeAlarm: Alarm | undefined;
+  /** The requests of both sides, when the session last became idle. */
+  #requestsUntilIdle: number | undefined;
   /** Whether the peer's HELLO has this node's id and other addresses. */
   #isTwin = false;
   #pauses = 0;
@@ -177,7 +187,7 @@ export class Session implements RequestChannel {
     this.dialledId = dialled?.id;
     this.isVisit = dialled?.isVisit === true;
     this.#handshake = new Handshake(host.handshake, this.isDialled, this.dialledId);
-    this.lastUsedAt = host.now();
+    this.startedAt = this.lastUsedAt = host.now();
     this.pending = new PendingRequests(this, host);
   }
 
@@ -311,11 +321,61 @@ export class Session implements RequestChannel {
     this.close('TIMEOUT', 'nothing arrived while a response was due', 'IDLE');
   }
 
-  /** Ends a session that was opened for one request, unless either side has sent another. */
-  closeAfterOne(): void {
-    const { sent, size } = this.pending;
-    if (sent === 1 && size === 0 && this.lastRequestId === 0)
-      this.close('IDLE', 'its one request is answered');
+  /** Whether the session has carried just one request since it was opened or idle, and that one is settled. */
+  get isUsedOnce(): boolean {
+    return this.pending.size === 0 && this.#requests === (this.#requestsUntilIdle ?? 0) + 1;
+  }
+
+  get hasBeenIdle(): boolean {
+    return this.#requestsUntilIdle !== undefined;
+  }
+
+  get #requests(): number {
+    return this.pending.sent + this.lastRequestId;
+  }
+
+  /** The link may close the session at once. */
+  becomeIdle(maxMs: number): void {
+    this.isIdle = true;
+    this.#requestsUntilIdle = this.#requests;
+    this.#host.onIdleChanged?.(this);
+    this.#link.setIdle?.({ maxMs, close: this.closeIdle.bind(this) });
+  }
+
+  closeIdle(): void {
+    this.close('IDLE', 'the connection was unused');
+  }
+
+  /**
+   * Tests an idle link before a request. If no frame arrives, the session ends and its requests dial again. That is no
+   * failure of the peer, so the wait can be short: a mistake costs only the dial that the link was to save.
+   */
+  probe(effect: RequestEffect | undefined): void {
+    if (this.#probeAlarm !== undefined) return;
+    const roundTrip = this.roundTrip.ms === undefined ? this.#host.roundTrip : this.roundTrip;
+    const waitMs = Math.min(roundTrip.fewMs(PROBE_ROUND_TRIPS), roundTrip.deadlineMs);
+    this.#probeAlarm = this.#host.alarms.after(waitMs, () => this.closeIdle());
+    if (effect === 'quickRead') return;
+    const { idBytes: id } = this.peer as EncodedContact;
+    this.pending.ask({
+      expects: 'pong',
+      effect: 'quickRead',
+      signal: undefined,
+      extraMs: 0,
+      // With an empty list of digests the PONG omits the contact.
+      message: (requestId) => ({ type: 'ping', requestId, id, digests: [] }),
+      onAnswer() {},
+      onFailure() {},
+    });
+  }
+
+  #becomeActive(): void {
+    this.isIdle = false;
+    this.#probeAlarm?.cancel();
+    this.#probeAlarm = undefined;
+    this.#link.setIdle?.(undefined);
+    this.#host.onIdleChanged?.(this);
+    this.pending.startQueued();
   }
 
   /** Handles the peer's CLOSE, which gets no reply. */
@@ -335,6 +395,7 @@ export class Session implements RequestChannel {
     this.#frameAlarm = undefined;
     this.lastUsedAt = this.#host.now();
     try {
+      if (this.isIdle && frame[0] !== Kind.close) this.#becomeActive();
       const handshake = this.#handshake;
       if (handshake === undefined) this.#host.onFrame(this, frame);
       else if (this.peer === undefined) this.#onFirstFrame(handshake, frame);
@@ -513,6 +574,8 @@ export class Session implements RequestChannel {
   #onClose(reason: LinkCloseReason | undefined): void {
     if (this.#endedBy !== undefined) return;
     const { code, detail: linkDetail = 'the link closed' } = reason ?? { code: 'LINK_LOST' as const };
+    // Proxies end idle links. A check of the peer would open a new one, again and again.
+    if (this.isIdle && code === 'LINK_LOST') return this.#end(new Refusal('IDLE', linkDetail));
     const isOfStranger = code === 'FRAME_TOO_LARGE' && !this.isProved;
     const detail = isOfStranger ? explainEarlyFrame(linkDetail, reason?.frameBytes) : linkDetail;
     if (code !== 'LINK_LOST') this.#host.onRefused(this, new Refusal(code, detail));
@@ -527,6 +590,8 @@ export class Session implements RequestChannel {
     this.#handshakeAlarm?.cancel();
     this.#frameAlarm?.cancel();
     this.#stuckAlarm?.cancel();
+    this.#probeAlarm?.cancel();
+    if (this.isIdle) this.#link.setIdle?.(undefined);
     this.#held = this.#unread = NO_FRAMES;
     // Leave the pool first, so that the retries of the failing requests do not use this session.
     this.#host.onClosed(this);

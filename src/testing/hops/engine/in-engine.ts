@@ -16,7 +16,7 @@ type OnProgress = (share: number) => void;
 
 /** The last nodes need this long to fill their buckets. */
 const SETTLE_MS = 120_000;
-/** Idle sessions close after a minute, so the lookups find none that the registrations have opened. */
+/** After a minute, the sessions that the registrations have used are idle. */
 const QUIET_MS = 70_000;
 /** Round trips between lookups. Asked nodes dial back meanwhile, and the next asker must not pay for it. */
 const PAUSE = 4;
