@@ -84,7 +84,8 @@ export async function crash(names: number, replicas: number) {
     await victim.close({ withdraw: false, timeoutMs: 0 });
     const { bytes } = network.counts;
     const after = await costOf(1, 6, async () => {
-      await Promise.allSettled(nodes.map((node) => node.ping(victim.contact)));
+      // A lookup makes each node notice the crash.
+      await Promise.allSettled(nodes.map((node) => node.find(victim.id, { fresh: true })));
       await runtime.sleep(MINUTE_MS / 6);
     });
     if (nodes.some((node) => [...node.routing.contacts()].some(({ id }) => id === victim.id)))
