@@ -1,9 +1,8 @@
 // The processor time of a claim among 20 nodes, beside a create-if-absent transaction at three etcd servers.
 // It counts all that take part: this process with the nodes or the client, and the servers.
 
-import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { EtcdServers } from '../../test/support/etcd-servers.js';
+import { startEtcd } from '../lib/etcd.js';
 import type { Figure } from '../lib/figures.js';
 import { cpuMsOf } from '../lib/processor-time.js';
 import { median } from '../lib/stats.js';
@@ -14,16 +13,15 @@ const IN_FLIGHT = 64;
 const ROUNDS = 3;
 
 export async function cost(): Promise<Figure[]> {
-  const [nodes, etcd] = [await startNodes(20, { replicas: 5 }), await EtcdServers.start(3)];
+  const [nodes, etcd] = [await startNodes(20, { replicas: 5 }), await startEtcd()];
   await sleep(30_000); // until the upkeep of the new routing tables has ended
-  const agent = new Agent({ keepAlive: true });
   const data = { mailbox: 'http://127.0.0.1:9000/1' };
   let next = 0;
   const claimAt = (hosts: number) => async () => {
     const result = await nodes[next % hosts]?.claim({ name: `cart-${next++}`, data });
     if (!result?.isMine) throw new Error('a claim of a new name has lost');
   };
-  const create = () => createAtEtcd(etcd, next++, data, agent);
+  const create = () => etcd.create(`cart-${next++}`, data);
   const usOf = async (call: () => Promise<void>, pids: readonly number[]) => {
     const cpuMs = () => pids.reduce((sum, pid) => sum + cpuMsOf(pid), cpuMsOf(process.pid));
     const before = cpuMs();
@@ -36,7 +34,6 @@ export async function cost(): Promise<Figure[]> {
     for (let round = 0; round <= ROUNDS; round++)
       rounds.push([await usOf(create, etcd.pids), await usOf(claimAt(1), []), await usOf(claimAt(20), [])]);
   } finally {
-    agent.destroy();
     await Promise.all([etcd.close(), ...nodes.map((node) => node.close({ withdraw: false, timeoutMs: 0 }))]);
   }
   const [theirs, ofOne, ofAll] = [0, 1, 2].map((i) =>
@@ -49,31 +46,4 @@ export async function cost(): Promise<Figure[]> {
     { name: 'a claim, at all 20 hosts in turn', value: ofAll, unit: 'µs' },
     { name: "etcd's over that", value: theirs / ofAll, unit: '', least: 1.5 },
   ];
-}
-
-/** Creates a key if it is absent, at each server in turn. */
-export async function createAtEtcd(
-  etcd: EtcdServers,
-  number: number,
-  data: object,
-  agent: Agent,
-): Promise<void> {
-  const [key, value] = [`cart-${number}`, JSON.stringify(data)].map((text) => btoa(text));
-  const compare = [{ key, target: 'CREATE', result: 'EQUAL', create_revision: 0 }];
-  const body = {
-    compare,
-    success: [{ request_put: { key, value } }],
-    failure: [{ request_range: { key } }],
-  };
-  const answer = await post(`${etcd.endpoints[number % 3]}/v3/kv/txn`, body, agent);
-  if (!JSON.parse(answer).succeeded) throw new Error(`etcd has answered ${answer}`);
-}
-
-function post(url: string, body: object, agent: Agent): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const sent = request(url, { method: 'POST', agent }, (response) => {
-      response.toArray().then((chunks) => resolve(chunks.join('')), reject);
-    });
-    sent.on('error', reject).end(JSON.stringify(body));
-  });
 }

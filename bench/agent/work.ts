@@ -25,13 +25,14 @@ export interface Work {
   end?(): Promise<void>;
 }
 
+/** An agent keeps its answers, so `cached` lets Consul use its cache, too, on the routes that have one. */
 export const works = {
-  names: (catalog) => reads(catalog, 500, () => '/v1/catalog/services', catalog.size.services + 1),
+  names: (catalog) => reads(catalog, 500, () => '/v1/catalog/services?cached', catalog.size.services + 1),
   all: (catalog) => reads(catalog, 40, () => '/v1/health/state/any', catalog.size.instances + 1),
   change: changes,
   service(catalog) {
     const { instances, services } = catalog.size;
-    const pathOf = (i: number) => `/v1/health/service/${catalog.serviceOf(i)}?passing`;
+    const pathOf = (i: number) => `/v1/health/service/${catalog.serviceOf(i)}?passing&cached`;
     return reads(catalog, 1_000, pathOf, instances / services);
   },
   instance: (catalog) => reads(catalog, 1_000, () => '/v1/health/service/single?passing', 1),

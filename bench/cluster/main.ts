@@ -1,4 +1,4 @@
-// How soon all members of a cluster hear of one that joins, leaves or is killed, beside Serf on the same machine.
+// How soon all members of a cluster hear of one that joins, leaves, is killed or is frozen, beside Serf on the same machine.
 
 import { file, type Given, integer } from '../lib/parameters.js';
 import { digits, printTable } from '../lib/report.js';
@@ -8,7 +8,7 @@ import { type Figures, measure } from './measure.js';
 import { hasSerf, serfCluster } from './serf-cluster.js';
 
 export const flags = {
-  members: integer(3, 50, 'members, each in a process', 5),
+  members: integer(4, 50, 'members, each in a process', 7),
   runs: integer(1, 100, 'runs of each', 3),
   quiet: integer(1, 3_600, 'seconds for which bytes are counted', 20),
   json: file('where the results are written'),
@@ -26,10 +26,12 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   console.log(
     `cluster / ${members} members, until all others have seen it: median of ${runs}, and the longest`,
   );
-  const head = ['', 'join, ms', 'leave, ms', 'kill, ms', 'B/s sent a member'];
+  const head = ['', 'join, ms', 'leave, ms', 'kill, ms', 'freeze, ms', 'B/s sent a member'];
   const rows = Object.entries(results).map(([name, figures]) => [
     name,
-    ...(['joinMs', 'leaveMs', 'killMs', 'sentPerSecond'] as const).map((field) => cell(figures, field)),
+    ...(['joinMs', 'leaveMs', 'killMs', 'freezeMs', 'sentPerSecond'] as const).map((field) =>
+      cell(figures, field),
+    ),
   ]);
   printTable([head, ...rows]);
   if (!hasSerf) console.log('serf is not installed');

@@ -1,4 +1,4 @@
-// One after the other: a member joins, leaves, is killed; and what all of them send in a quiet time.
+// One after the other: a member joins, leaves, is killed, is frozen; and what all of them send in a quiet time.
 
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -25,6 +25,8 @@ export interface Figures {
   readonly joinMs: number;
   readonly leaveMs: number;
   readonly killMs: number;
+  /** Its connections stay open, as when a machine fails. */
+  readonly freezeMs: number;
   /** Of each member, with the headers of packets. Absent where others use the loopback, too. */
   readonly sentPerSecond: number | undefined;
 }
@@ -73,7 +75,13 @@ export async function measure(
       killed.kill();
       return seen(all, 1, 'dead');
     });
-    return { joinMs, leaveMs, killMs, sentPerSecond: bytes && bytes / quietSeconds / members };
+    await sleep(SETTLED_MS);
+
+    const freezeMs = await since(() => {
+      process.kill((all.at(-1) as MemberProcess).pid, 'SIGSTOP');
+      return seen(all.slice(0, -1), 2, 'dead');
+    });
+    return { joinMs, leaveMs, killMs, freezeMs, sentPerSecond: bytes && bytes / quietSeconds / members };
   } finally {
     for (const member of all) member.kill();
   }

@@ -18,6 +18,7 @@ export async function startConsul(folder?: string): Promise<Consul | undefined> 
   const settings = `disable_update_check = true
     log_level = "err"
     recursors = []
+    dns_config { use_cache = true }
     connect { enabled = false }
     performance { raft_multiplier = 1 }
     ports { dns = ${dns}, http = ${http}, server = ${rpc}, serf_lan = ${serf}, serf_wan = -1, grpc = -1 }`;

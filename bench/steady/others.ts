@@ -2,13 +2,11 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { Agent } from 'node:http';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { EtcdServers } from '../../test/support/etcd-servers.js';
 import { freePort } from '../../test/support/free-port.js';
-import { createAtEtcd } from '../actors/cost.js';
+import { startEtcd } from '../lib/etcd.js';
 import { costOf, DATA } from './cost.js';
 
 const CLIENTS = 20;
@@ -21,8 +19,7 @@ export async function startOthers() {
   await once(redis, 'spawn');
   process.once('exit', () => redis.kill());
   const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket)).listen(0, '127.0.0.1');
-  const [etcd] = await Promise.all([EtcdServers.start(3), sleep(1_000)]);
-  const agent = new Agent({ keepAlive: true });
+  const [etcd] = await Promise.all([startEtcd(), sleep(1_000)]);
   const sockets: Socket[] = [];
   let next = 0;
 
@@ -47,12 +44,12 @@ export async function startOthers() {
       costOf(width, count, call, pids);
   return {
     calls: {
-      etcd: measuring(() => createAtEtcd(etcd, next++, DATA, agent), etcd.pids),
+      etcd: measuring(() => etcd.create(`cart-${next++}`, DATA), etcd.pids),
       Redis: measuring(lineCalls(port, /^\+OK/), [redis.pid as number]),
       echo: measuring(lineCalls((echo.address() as AddressInfo).port, /^SET/), []),
     },
     async close(): Promise<void> {
-      for (const connection of [...sockets, agent]) connection.destroy();
+      for (const socket of sockets) socket.destroy();
       echo.close();
       redis.kill();
       await etcd.close();

@@ -30,18 +30,24 @@ export class EtcdServers {
     return await EtcdServers.start(1, [...fast, ...flags]);
   }
 
-  /** Resolves when they have a leader. */
-  static async start(count = 3, flags: readonly string[] = []): Promise<EtcdServers> {
+  /** Resolves when they have a leader. Without `isRelayed` they connect directly, and cannot be isolated or restored. */
+  static async start(
+    count = 3,
+    flags: readonly string[] = [],
+    { isRelayed = true } = {},
+  ): Promise<EtcdServers> {
     const cluster = new EtcdServers();
     const places = [];
     for (let i = 0; i < count; i++) {
       const port = await freePort();
       const client = `http://127.0.0.1:${await freePort()}`;
       const secure = flags.includes('--cert-file') ? `https://127.0.0.1:${await freePort()}` : undefined;
-      places.push({ name: `e${i}`, client, secure, port, relay: await PeerRelay.before(port) });
+      const relay = await PeerRelay.before(port);
+      const peerUrl = isRelayed ? relay.url : `http://127.0.0.1:${port}`;
+      places.push({ name: `e${i}`, client, secure, port, relay, peerUrl });
     }
-    const all = places.map(({ name, relay }) => `${name}=${relay.url}`).join();
-    cluster.#servers = places.map(({ name, client, secure, port, relay }) => {
+    const all = places.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
+    cluster.#servers = places.map(({ name, client, secure, port, relay, peerUrl }) => {
       const args = [
         ...[
           '--name',
@@ -59,7 +65,7 @@ export class EtcdServers {
           '--advertise-client-urls',
           client,
         ],
-        ...['--listen-peer-urls', `http://127.0.0.1:${port}`, '--initial-advertise-peer-urls', relay.url],
+        ...['--listen-peer-urls', `http://127.0.0.1:${port}`, '--initial-advertise-peer-urls', peerUrl],
         ...['--initial-cluster', all, '--initial-cluster-state', 'new'],
         ...flags,
       ];
