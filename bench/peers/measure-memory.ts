@@ -1,4 +1,4 @@
-// What a process grows by with each node, after the tables are settled and idle connections closed.
+// What a process grows by with each node, after the tables are settled and the nodes have been idle.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
