@@ -1,7 +1,7 @@
 // The parts of idle-connections.test.ts that need a process of their own. Each prints its result as JSON.
 
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { openSync, readdirSync } from 'node:fs';
 import { Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { SkippingRuntime } from '../support/skipping-runtime.js';
@@ -14,7 +14,7 @@ const metrics = {
 };
 
 /** Without seeds, all sessions become idle. */
-async function addIdleNodes(count: number): Promise<void> {
+async function addIdleNodes(count: number, idleMs = 150_000): Promise<void> {
   for (let i = 0; i < count; i++) {
     const seeds = nodes.slice(0, 1).map(({ contact }) => contact);
     nodes.push(
@@ -22,7 +22,7 @@ async function addIdleNodes(count: number): Promise<void> {
     );
     nodes.at(-1)?.setSeeds([]);
   }
-  await runtime.skip(150_000);
+  await runtime.skip(idleMs);
 }
 
 const nft = (rules: string) => execFileSync('nft', [rules], { encoding: 'utf8' });
@@ -62,6 +62,24 @@ const parts = {
   async descriptors() {
     for (let i = 0; i < 12; i++) await addIdleNodes(2);
     return { open: readdirSync('/proc/self/fd').length };
+  },
+
+  /** The application takes all descriptors before any session has become idle. */
+  async exhausted() {
+    const openFiles = (most: number) => {
+      for (let opened = 0; opened < most; opened++)
+        try {
+          openSync('/dev/null', 'r');
+        } catch {
+          return opened;
+        }
+      return most;
+    };
+    openFiles(280);
+    await addIdleNodes(2, 0);
+    openFiles(1_000);
+    await runtime.skip(150_000);
+    return { freed: openFiles(1_000) };
   },
 };
 

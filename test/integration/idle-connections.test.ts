@@ -67,6 +67,11 @@ describe('idle connections over real sockets', function () {
     expect(failures).to.not.deep.include({ code: 'DIAL_FAILED' });
   });
 
+  it('give way after the process has run out of descriptors', async function () {
+    needs(this, 'namespaces');
+    expect((await resultOf('exhausted')).freed).to.be.at.least(2);
+  });
+
   it('close when an agent reloads its certificate authorities', async () => {
     const runtime = new SkippingRuntime();
     const optionsWith = (tls: object) => ({

@@ -20,7 +20,7 @@ const MAX_CHAIN = 10;
 // The longest idle first. Bounded by the budget.
 const idleLinks = new Map<Socket, IdleLink>();
 const chainEnds = new WeakMap<Socket, readonly string[]>();
-let budget: number | undefined;
+let limit: number | undefined;
 
 /** Implements `Link.setIdle` for a socket. */
 export function setIdle(socket: Socket, idle: IdleLink | undefined): void {
@@ -40,17 +40,20 @@ export function makeRoomFor(socket: Socket): void {
  * document that field, and Windows has none. Only idle sockets count then.
  */
 function isOverBudget(socket: Socket): boolean {
-  budget ??= Math.min(BUDGET_SHARE * descriptorLimit(), MAX_BUDGET);
+  limit ??= descriptorLimit();
+  if (limit === undefined) return true;
   const descriptor: number = Reflect.get(socket, '_handle')?.fd ?? 0;
-  return Math.max(descriptor, idleLinks.size) >= budget;
+  return Math.max(descriptor, idleLinks.size) >= Math.min(BUDGET_SHARE * limit, MAX_BUDGET);
 }
 
-function descriptorLimit(): number {
+/** `undefined` if no descriptor is left even to read it. */
+function descriptorLimit(): number | undefined {
   try {
-    const [, limit] = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? [];
-    return Number(limit ?? ASSUMED_LIMIT);
-  } catch {
-    return ASSUMED_LIMIT;
+    const [, soft] = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? [];
+    return Number(soft ?? ASSUMED_LIMIT);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    return code === 'EMFILE' || code === 'ENFILE' ? undefined : ASSUMED_LIMIT;
   }
 }
 
