@@ -60,6 +60,11 @@ export class RoundTrip {
     return Math.max(count * this.#leastMs, LATE_FLOOR_MS);
   }
 
+  /** Whether two round trips fit into the shortest wait. */
+  get isLocal(): boolean {
+    return this.#leastMs <= LATE_FLOOR_MS / 2;
+  }
+
   /** The smoothed round trip. `undefined` before the first sample. */
   get ms(): number | undefined {
     return this.#smoothedMs;

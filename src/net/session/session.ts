@@ -354,8 +354,17 @@ export class Session implements RequestChannel {
     if (this.#probeAlarm !== undefined) return;
     const roundTrip = this.roundTrip.ms === undefined ? this.#host.roundTrip : this.roundTrip;
     const waitMs = Math.min(roundTrip.fewMs(PROBE_ROUND_TRIPS), roundTrip.deadlineMs);
-    this.#probeAlarm = this.#host.alarms.after(waitMs, () => this.closeIdle());
-    if (effect === 'quickRead') return;
+    const { alarms } = this.#host;
+    const begin = () => {
+      this.#probeAlarm = alarms.after(waitMs, () => this.closeIdle());
+      if (effect !== 'quickRead') this.#sendProbe();
+    };
+    // In a local network, even a response that has waited for a third node usually arrives in time to save the PING.
+    if (effect === 'read' && roundTrip.isLocal) this.#probeAlarm = alarms.after(waitMs, begin);
+    else begin();
+  }
+
+  #sendProbe(): void {
     const { idBytes: id } = this.peer as EncodedContact;
     this.pending.ask({
       expects: 'pong',

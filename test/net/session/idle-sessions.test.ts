@@ -21,7 +21,7 @@ async function withIdleSession() {
   const client = new RpcClient(node.pool, { onAnswered() {}, onFailed() {} });
   const findNode = (announced: EncodedContact[]) =>
     void client.findNode(contact, { target: { key: contact.key }, announced }).catch(() => {});
-  return { runtime: world.runtime, node, peer, contact, session, findNode };
+  return { runtime: world.runtime, node, peer, contact, session, client, findNode };
 }
 
 describe('an idle session', () => {
@@ -31,6 +31,21 @@ describe('an idle session', () => {
     await runtime.advance(15);
     expect(peer.types).to.deep.equal(['findNode']);
   });
+
+  for (const [roundTripMs, atOnce] of [
+    [1, ['findNode']],
+    [50, ['ping', 'findNode']],
+  ] as const)
+    it(`begins a read that may wait with ${atOnce}, at a round trip of ${roundTripMs} ms`, async () => {
+      const { runtime, peer, contact, session, client } = await withIdleSession();
+      session.roundTrip.learn(roundTripMs);
+      const wanted = { maxAgeMs: 0, waitMs: 500, alive: false };
+      client.findNode(contact, { target: { id: contact.idBytes }, wanted }).catch(() => {});
+      await runtime.advance(15);
+      expect(peer.types).to.deep.equal(atOnce);
+      await runtime.advance(200);
+      expect(peer.types.slice(2)).to.deep.equal(['close', 'hello', 'findNode']);
+    });
 
   it('holds back a write, and the reads behind it, until the peer has answered a PING', async () => {
     const { runtime, peer, findNode } = await withIdleSession();
