@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 /** Directories and files that start many processes, or simulate large networks or long times. */
 const SLOW = [
   'integration/',
-  'saved-histories/',
+  'histories/saved',
   'scenarios/',
   'agent/control',
   'agent/grace',

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { chooser } from '../../test/histories/history.js';
+import { chooser } from '../../test/histories/agents/history.js';
 import { gate } from '../lib/figures.js';
 import { Firewall } from '../lib/firewall.js';
 import { enterNamespace } from '../lib/namespace.js';

@@ -4,10 +4,10 @@ import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../../src/cluster/index.js';
-import { historyOf } from '../../test/histories/history.js';
-import { Machine } from '../../test/histories/machine.js';
-import { Scene } from '../../test/histories/scene.js';
-import { checksOf } from '../../test/histories/writes.js';
+import { historyOf } from '../../test/histories/agents/history.js';
+import { Scene } from '../../test/histories/agents/scene.js';
+import { checksOf } from '../../test/histories/agents/writes.js';
+import { Machine } from '../../test/support/agent-machines.js';
 import { AgentProcess } from '../agent/agent-process.js';
 import { CheckTargets } from '../agent/check-targets.js';
 

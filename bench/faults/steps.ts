@@ -1,8 +1,8 @@
 // The steps of a run: the writes of the random histories, and faults of real processes.
 
-import { beginOutage } from '../../test/histories/faults.js';
-import { type Choose, names } from '../../test/histories/history.js';
-import { writes } from '../../test/histories/writes.js';
+import { beginOutage } from '../../test/histories/agents/faults.js';
+import { type Choose, names } from '../../test/histories/agents/history.js';
+import { writes } from '../../test/histories/agents/writes.js';
 import type { Firewall } from '../lib/firewall.js';
 import type { RealScene } from './real-scene.js';
 

@@ -1,8 +1,8 @@
 // Random histories of real agents in virtual time, compared with the reference model in test/histories.
 
-import { historyOf, titleOf } from '../../test/histories/history.js';
-import { explain, runScene } from '../../test/histories/run.js';
-import { Scene } from '../../test/histories/scene.js';
+import { historyOf, titleOf } from '../../test/histories/agents/history.js';
+import { explain, runScene } from '../../test/histories/agents/run.js';
+import { Scene } from '../../test/histories/agents/scene.js';
 import { printFigures } from '../lib/figures.js';
 import { record } from '../lib/results.js';
 import { UsageError } from '../lib/usage-error.js';

@@ -1,12 +1,12 @@
 // A history in which half of the nodes, or all, run an earlier release.
 
 import { DisgoverError } from '../../src/index.js';
-import { type Build, current } from '../../test/find-histories/build.js';
-import { type Asked, find } from '../../test/find-histories/checks.js';
-import type { History } from '../../test/find-histories/history.js';
-import { Scene } from '../../test/find-histories/scene.js';
-import type { Machine, Place } from '../../test/find-histories/world.js';
-import type { Print } from '../../test/histories/scene.js';
+import type { Print } from '../../test/histories/agents/scene.js';
+import { type Build, current } from '../../test/histories/finds/build.js';
+import { type Asked, find } from '../../test/histories/finds/checks.js';
+import type { History } from '../../test/histories/finds/history.js';
+import { Scene } from '../../test/histories/finds/scene.js';
+import type { Machine, Place } from '../../test/histories/finds/timeline.js';
 import { chooser } from '../lib/random.js';
 
 export type Network = 'released' | 'mixed';

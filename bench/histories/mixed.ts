@@ -1,10 +1,10 @@
 // Each random history of plain nodes twice: with all nodes of an earlier release, and with half of them new.
 
-import type { Build } from '../../test/find-histories/build.js';
-import { type History, historyOf, titleOf } from '../../test/find-histories/history.js';
-import { commandOf, runScene } from '../../test/find-histories/run.js';
-import { shrink } from '../../test/histories/history.js';
-import type { Print } from '../../test/histories/scene.js';
+import { shrink } from '../../test/histories/agents/history.js';
+import type { Print } from '../../test/histories/agents/scene.js';
+import type { Build } from '../../test/histories/finds/build.js';
+import { type History, historyOf, titleOf } from '../../test/histories/finds/history.js';
+import { commandOf, runScene } from '../../test/histories/finds/run.js';
 import { printFigures } from '../lib/figures.js';
 import { exportsOf, packagesOf } from '../lib/released.js';
 import { printTable } from '../lib/report.js';

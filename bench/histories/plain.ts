@@ -1,12 +1,12 @@
-// Random histories of plain nodes in virtual time, compared with the reference models in test/find-histories,
-// test/owner-histories and test/actor-histories.
+// Random histories of plain nodes in virtual time, compared with the reference models in test/histories/finds,
+// test/histories/owners and test/histories/actors.
 
-import * as actorHistories from '../../test/actor-histories/history.js';
-import * as actorRuns from '../../test/actor-histories/run.js';
-import * as findHistories from '../../test/find-histories/history.js';
-import * as findRuns from '../../test/find-histories/run.js';
-import * as ownerHistories from '../../test/owner-histories/history.js';
-import * as ownerRuns from '../../test/owner-histories/run.js';
+import * as actorHistories from '../../test/histories/actors/history.js';
+import * as actorRuns from '../../test/histories/actors/run.js';
+import * as findHistories from '../../test/histories/finds/history.js';
+import * as findRuns from '../../test/histories/finds/run.js';
+import * as ownerHistories from '../../test/histories/owners/history.js';
+import * as ownerRuns from '../../test/histories/owners/run.js';
 import { type Figure, printFigures } from '../lib/figures.js';
 import { record } from '../lib/results.js';
 import type { Parameters } from './flags.js';

@@ -1,10 +1,10 @@
 // Saves a history in a file, and replays such a file.
 
-import * as actors from '../../test/actor-histories/history.js';
-import * as finds from '../../test/find-histories/history.js';
-import * as agents from '../../test/histories/history.js';
-import * as owners from '../../test/owner-histories/history.js';
-import { readHistory, replay, type SavedHistory, writeHistory } from '../../test/saved-histories/saved.js';
+import * as actors from '../../test/histories/actors/history.js';
+import * as agents from '../../test/histories/agents/history.js';
+import * as finds from '../../test/histories/finds/history.js';
+import * as owners from '../../test/histories/owners/history.js';
+import { readHistory, replay, type SavedHistory, writeHistory } from '../../test/histories/saved.js';
 import { UsageError } from '../lib/usage-error.js';
 import type { Parameters } from './flags.js';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { World } from '../histories/machine.js';
+import { World } from '../support/agent-machines.js';
 import { put, remove, story } from '../support/simulated-agents.js';
 
 describe('an agent that lacks rows', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { DeclaredService } from '../../src/agent/index.js';
-import type { Machine } from '../histories/machine.js';
+import type { Machine } from '../support/agent-machines.js';
 import { expectThrowsCode } from '../support/expect-code.js';
 import { put, story } from '../support/simulated-agents.js';
 

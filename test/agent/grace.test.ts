@@ -3,7 +3,7 @@ import { gSet } from '../../arbiters/g-set.js';
 import { signed } from '../../arbiters/signed.js';
 import { observeCluster } from '../../src/cluster/index.js';
 import { idOf } from '../../src/index.js';
-import { identityOf, type Machine } from '../histories/machine.js';
+import { identityOf, type Machine } from '../support/agent-machines.js';
 import { dnsOf } from '../support/responders.js';
 import { outcome, plainNode, put, remove, type Story, story } from '../support/simulated-agents.js';
 import { sized } from '../support/size.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { World } from '../histories/machine.js';
+import { World } from '../support/agent-machines.js';
 import { startBeside } from '../support/agents.js';
 import { withDataFolder } from '../support/data-folder.js';
 import { until } from '../support/until.js';

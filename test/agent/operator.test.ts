@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { AgentOptions } from '../../src/agent/index.js';
 import { idOf } from '../../src/index.js';
-import { type Machine, World } from '../histories/machine.js';
+import { type Machine, World } from '../support/agent-machines.js';
 import { outcome, story } from '../support/simulated-agents.js';
 
 interface Scene {

@@ -1,7 +1,7 @@
 // An agent does not take its own trouble for a fact about its clients or its cluster.
 
 import { expect } from 'chai';
-import type { Machine } from '../histories/machine.js';
+import type { Machine } from '../support/agent-machines.js';
 import { handleOf, outcome, put, remove, restart, story } from '../support/simulated-agents.js';
 
 const health = async (machine: Machine) => (await machine.ask('GET', '/v1/health')).json;

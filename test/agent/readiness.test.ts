@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Machine } from '../histories/machine.js';
+import type { Machine } from '../support/agent-machines.js';
 import { outcome, put, restart, story } from '../support/simulated-agents.js';
 
 const READS = ['/v1/health', '/v1/export/prometheus', '/v1/export/traefik', '/v1/health/service/web'];

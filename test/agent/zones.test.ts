@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { AgentClient } from '../../src/client/index.js';
 import { Attempts } from '../../src/resolve/attempts.js';
 import { Pools } from '../../src/resolve/pools.js';
-import { type Machine, World } from '../histories/machine.js';
+import { type Machine, World } from '../support/agent-machines.js';
 import { dnsOf } from '../support/responders.js';
 import { put, remove } from '../support/simulated-agents.js';
 

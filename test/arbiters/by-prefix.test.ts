@@ -6,7 +6,7 @@ import { signed } from '../../arbiters/signed.js';
 import { type ArbiterFunction, type Contact, contactIdOfBytes, idOf } from '../../src/index.js';
 import { descriptionOf, greatest } from '../../src/plugin.js';
 import { checkArbiter } from '../../src/testing/arbiter-kit/check-arbiter.js';
-import { identityOf } from '../histories/machine.js';
+import { identityOf } from '../support/agent-machines.js';
 import { outcome, put, remove, restart, story } from '../support/simulated-agents.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { AgentLog } from '../../src/cli/output/agent-log.js';
 import type { Output } from '../../src/cli/output/output.js';
-import { World } from '../histories/machine.js';
+import { World } from '../support/agent-machines.js';
 
 describe('the log of an agent', () => {
   it('has one line for a new epoch of the control plane', () => {

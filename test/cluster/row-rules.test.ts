@@ -7,7 +7,7 @@ import { hashOf, type Tombstone } from '../../src/cluster/directory/tombstones.j
 import { RowRules } from '../../src/cluster/list/row-rules.js';
 import { contactIdOfBytes, Disgover, idOf } from '../../src/index.js';
 import { Hub, memory } from '../../transports/memory/index.js';
-import { identityOf } from '../histories/machine.js';
+import { identityOf } from '../support/agent-machines.js';
 import { story } from '../support/simulated-agents.js';
 
 describe('a tombstone in a signed group', () => {

@@ -3,9 +3,9 @@
 import { expect } from 'chai';
 import { Disgover } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
-import { ControlStore } from '../histories/control/store.js';
-import { type Machine, World } from '../histories/machine.js';
+import { type Machine, World } from '../support/agent-machines.js';
 import { put, remove } from '../support/simulated-agents.js';
+import { ControlStore } from '../support/simulated-control-store.js';
 import { sized } from '../support/size.js';
 
 type Pair = readonly [Machine, Machine];

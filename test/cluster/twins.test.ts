@@ -7,7 +7,7 @@ import type { ClusterChange } from '../../src/cluster/index.js';
 import { whyOutside } from '../../src/cluster/twins/twins.js';
 import type { DisgoverOptions } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
-import { identityOf, Machine, World } from '../histories/machine.js';
+import { identityOf, Machine, World } from '../support/agent-machines.js';
 import { expectCode } from '../support/expect-code.js';
 import { put } from '../support/simulated-agents.js';
 import { sized } from '../support/size.js';

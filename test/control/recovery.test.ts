@@ -5,11 +5,11 @@ import { certifier } from '../../src/cluster/control/certificate.js';
 import { UNCONFIRMED } from '../../src/cluster/directory/control-origin.js';
 import type { Cluster } from '../../src/cluster/index.js';
 import { type ControlBackend, copyLog } from '../../src/control/index.js';
-import { ControlStore } from '../histories/control/store.js';
 import { count } from '../support/clusters.js';
 import { StoreInMemory } from '../support/directory-members.js';
 import { expectCode } from '../support/expect-code.js';
 import { MANUAL, type Recovering, recovering } from '../support/recovering-clusters.js';
+import { ControlStore } from '../support/simulated-control-store.js';
 import { sized } from '../support/size.js';
 
 /** No member has the controller as its seed. */

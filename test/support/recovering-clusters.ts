@@ -3,8 +3,8 @@
 import { expect } from 'chai';
 import type { Cluster, ClusterOptions } from '../../src/cluster/index.js';
 import { type Controller, type ControllerOptions, controller } from '../../src/control/index.js';
-import { ControlStore } from '../histories/control/store.js';
 import { KeyedClusters } from './clusters.js';
+import { ControlStore } from './simulated-control-store.js';
 
 export const MANUAL: ControllerOptions = { admit: () => 'guest' };
 

@@ -3,7 +3,7 @@
 import type { AgentOptions } from '../../src/agent/index.js';
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
-import { type Machine, World } from '../histories/machine.js';
+import { type Machine, World } from './agent-machines.js';
 
 export interface Story {
   readonly world: World;

@@ -5,7 +5,7 @@ import { Clients } from '../../../src/agent/dns/clients.js';
 import { parseCidr } from '../../../src/base/address/cidr.js';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
-import { World } from '../../histories/machine.js';
+import { World } from '../../support/agent-machines.js';
 import { opt, queryOf, replyOf, responderOf } from '../../support/responders.js';
 import { seed } from '../../support/seed.js';
 import { sized } from '../../support/size.js';

@@ -7,7 +7,7 @@ import type { ClusterChange } from '../../../src/cluster/index.js';
 import { Feed } from '../../../src/cluster/list/feed.js';
 import { type Contact, Disgover, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { type Machine, World } from '../../histories/machine.js';
+import { type Machine, World } from '../../support/agent-machines.js';
 import { opt, responderOf, type Seen } from '../../support/responders.js';
 import { sized } from '../../support/size.js';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { consulId } from '../../../src/agent/registry/consul-id.js';
 import { limits } from '../../../src/base/limits.js';
-import type { Machine } from '../../histories/machine.js';
+import type { Machine } from '../../support/agent-machines.js';
 import { outcome, put, restart, story } from '../../support/simulated-agents.js';
 
 const TTL = { TTL: '1h', Status: 'passing' };

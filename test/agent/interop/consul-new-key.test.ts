@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
-import { identityOf, type Machine } from '../../histories/machine.js';
+import { identityOf, type Machine } from '../../support/agent-machines.js';
 import { outcome, restart, type Story, story } from '../../support/simulated-agents.js';
 
 const web = {

@@ -1,7 +1,7 @@
 // Several entries with one address, in virtual time.
 
 import { expect } from 'chai';
-import { World } from '../../histories/machine.js';
+import { World } from '../../support/agent-machines.js';
 
 describe('an address with several entries', () => {
   it('is exported once, although their paths differ', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Machine } from '../../histories/machine.js';
+import type { Machine } from '../../support/agent-machines.js';
 import { restart, story } from '../../support/simulated-agents.js';
 
 const address = '127.0.0.9:80';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { type Contact, Disgover, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { identityOf } from '../../histories/machine.js';
+import { identityOf } from '../../support/agent-machines.js';
 import { handleOf, outcome, put, remove, restart, story } from '../../support/simulated-agents.js';
 import { sized } from '../../support/size.js';
 

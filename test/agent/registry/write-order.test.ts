@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { idOf } from '../../../src/index.js';
-import type { Machine } from '../../histories/machine.js';
+import type { Machine } from '../../support/agent-machines.js';
 import { outcome, put, remove, type Story, story } from '../../support/simulated-agents.js';
 
 const PORT = '127.0.0.1:5432';

@@ -1,0 +1,295 @@
+// The hosts of one history, and the model that judges them.
+//
+// Each actor is a counter that loads its value from a store, and saves it when it stops. The model is one activation
+// and one true count for each name. Only a host that is killed, cut off or paused for about a lease may lose counts.
+// A paused host learns late of a successor, but its activation gets no more calls, and its `stillOwns` is false.
+
+import { type Actors, actors } from '../../../src/actors/index.js';
+import { Disgover, idOf } from '../../../src/index.js';
+import { SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from '../../../src/testing/index.js';
+import { memory } from '../../../transports/memory/index.js';
+import { type Choose, chooser } from '../agents/history.js';
+import type { Print } from '../agents/scene.js';
+import { SlowHosts } from '../conditions.js';
+import type { History } from './history.js';
+
+export interface Host {
+  readonly address: string;
+  readonly process: SimulatedProcess;
+  readonly node: Disgover;
+  readonly counters: Actors<Activation, { address: string }>;
+  state: 'serves' | 'drains' | 'cut off' | 'paused' | 'closed' | 'killed';
+}
+
+interface Ownership {
+  readonly signal: AbortSignal;
+  stillOwns(): boolean;
+}
+
+interface Activation extends Ownership {
+  readonly name: string;
+  readonly host: Host;
+  /** Whether `stillOwns` has returned false. */
+  isDisowned: boolean;
+  count: number;
+  calls: number;
+  isStopping: boolean;
+}
+
+export const JOB = 'job';
+export const LEASE_MS = 5_000;
+const FAILED_START = new Error('the store is down');
+const MAX_HOPS = 8;
+
+export class Scene {
+  readonly runtime: VirtualRuntime;
+  readonly network: SimulatedNetwork;
+  readonly hosts: Host[] = [];
+  readonly slowHosts = new SlowHosts();
+  /** From the start of `activate` until the end of `deactivate`, a loss or a kill. The job is among them. */
+  readonly running = new Map<string, Activation>();
+  readonly failures = new Map<string, string>();
+  readonly story: string[] = [];
+  readonly counts = { checks: 0, exact: 0 };
+  /** Calls that begin before this time may fail, and actors may be lost. */
+  troubledUntil = 0;
+  /** Set during a pause that may cost only the actors that call `stillOwns` too early. */
+  keepsActors = false;
+  readonly #history: History;
+  readonly #print: Print | undefined;
+  readonly #choose: Choose;
+  /** All activations of each name, in the order in which they began. */
+  readonly #activations = new Map<string, Activation[]>();
+  readonly #stored = new Map<string, number>();
+  readonly #trueCounts = new Map<string, number>();
+  readonly #startedAt: number;
+  #started = 0;
+
+  constructor(history: History, print?: Print) {
+    this.#history = history;
+    this.#print = print;
+    this.#choose = chooser(history.seed);
+    this.runtime = new VirtualRuntime({ seed: history.seed });
+    this.network = new SimulatedNetwork(this.runtime, {
+      latencyMs: (random, from, to) => 2 + 6 * random() + this.slowHosts.oneWayMs(from, to),
+      ...history.conditions,
+    });
+    this.#startedAt = this.runtime.now();
+  }
+
+  get serving(): Host[] {
+    return this.hosts.filter(({ state }) => state === 'serves');
+  }
+
+  async start(address = `host-${this.#started}`, id?: string): Promise<void> {
+    const { seed, replicas, idleMs } = this.#history;
+    const newId = idOf(`${seed} host-${this.#started++}`);
+    this.network.restart(address);
+    const process = this.network.startProcess(address);
+    const node = await Disgover.start({
+      id: id ?? newId,
+      transport: memory({ network: this.network, host: address, port: 7000 }),
+      seeds: this.serving.slice(-3).map((host) => host.node.contact),
+      replicas,
+      runtime: process,
+    });
+    const counters = actors(node, {
+      prefix: 'counter/',
+      data: { address },
+      idleMs,
+      activate: (name, context) => this.#activate(host, name, context),
+      deactivate: (actor, { name }) => this.#deactivate(name, actor),
+    });
+    counters.on('failed', ({ error }) =>
+      this.check(error === FAILED_START, 'an unexpected failure', String(error)),
+    );
+    const host: Host = { address, process, node, counters, state: 'serves' };
+    this.hosts.push(host);
+    this.#standBy(host).catch(({ code }) =>
+      this.check(code === 'ERR_CLOSED', 'a waiting claim rejects', code),
+    );
+  }
+
+  async leave(host: Host): Promise<void> {
+    host.state = 'drains';
+    await host.counters.drain();
+    const left = [...this.running].filter(([name, actor]) => actor.host === host && name !== JOB);
+    this.check(left.length === 0, 'an actor outlives the drain', host.address);
+    host.state = 'closed';
+    await host.node.close();
+  }
+
+  kill(host: Host): void {
+    host.state = 'killed';
+    this.network.crash(host.address);
+    void host.node.close({ timeoutMs: 0 });
+  }
+
+  /**
+   * Counts one more, at the host that `call` leads to. A caller whose host has ended asks another one. The
+   * actor then calls `friend`, and waits for that.
+   */
+  async add(first: Host, name: string, friend?: string): Promise<void> {
+    const calledAt = this.runtime.now();
+    const mayFail = () => calledAt < this.troubledUntil;
+    for (let hops = 0, host = first; hops < MAX_HOPS; hops++) {
+      await untilRunning(host);
+      try {
+        const reached = await host.counters.call(name, (actor) => this.#count(name, actor, friend));
+        if (reached.isMine) return;
+        host = this.hosts.findLast(({ address }) => address === reached.contact.data.address) as Host;
+      } catch (error) {
+        if (host.state !== 'closed' && host.state !== 'killed')
+          return this.check(
+            error === FAILED_START || mayFail(),
+            'a call fails',
+            `${name} at ${host.address}: ${error}`,
+          );
+        host = this.#choose(this.serving);
+      }
+      await this.runtime.sleep(5);
+    }
+    this.check(mayFail(), 'a call does not arrive', name);
+  }
+
+  /** Asks every activation that has ever begun. No host may be paused. */
+  checkOwners(): void {
+    for (const activation of [...this.#activations.values()].flat()) this.#owns(activation);
+  }
+
+  /** Some starts fail on purpose, and the seeds are hosts that leave. */
+  checkNoWarnings(): void {
+    for (const { node, address } of this.serving)
+      for (const { code, condition, message } of node.snapshot().warnings) {
+        const isExpected = code === 'ERR_ACTOR_FAILED' || condition === 'seedFailing';
+        this.check(isExpected, `a healthy group warns of ${condition ?? code}`, `${address}: ${message}`);
+      }
+  }
+
+  check(isRight: boolean, kind: string, detail: string): void {
+    this.counts.checks++;
+    if (this.runtime.now() >= this.troubledUntil) this.counts.exact++;
+    if (!isRight && !this.failures.has(kind)) this.failures.set(kind, this.note(`WRONG, ${kind}: ${detail}`));
+  }
+
+  note(text: string): string {
+    const line = `${((this.runtime.now() - this.#startedAt) / 1_000).toFixed(3).padStart(8)} ${text}`;
+    this.story.push(line);
+    this.#print?.(line);
+    return line;
+  }
+
+  /** Runs the job whenever this host gets it, until its node closes. */
+  async #standBy(host: Host): Promise<void> {
+    for (;;) {
+      const { lost, stillOwns } = await host.node.claim({ name: JOB }, { wait: true, leaseMs: LEASE_MS });
+      this.note(`${host.address} runs the job`);
+      this.#begin(host, JOB, { signal: lost, stillOwns });
+      await new Promise((resolve) => lost.addEventListener('abort', resolve));
+    }
+  }
+
+  #begin(host: Host, name: string, { signal, stillOwns }: Ownership): Activation {
+    const other = this.running.get(name);
+    if (other?.host.state === 'paused' && (other.host.process.isPaused || !this.#owns(other)))
+      this.#lose(other);
+    this.check(
+      !this.running.has(name),
+      'a name runs twice',
+      `${name} at ${host.address} and ${other?.host.address}`,
+    );
+    const count = this.#stored.get(name) ?? 0;
+    const activation = {
+      name,
+      host,
+      signal,
+      stillOwns,
+      count,
+      calls: 0,
+      isStopping: false,
+      isDisowned: false,
+    };
+    this.running.set(name, activation);
+    this.#activations.set(name, [...(this.#activations.get(name) ?? []), activation]);
+    signal.addEventListener('abort', () => this.#lose(activation));
+    return activation;
+  }
+
+  /** The activation ends without saving its count. */
+  #lose(activation: Activation): void {
+    const { name, host, signal } = activation;
+    if (this.running.get(name) !== activation) return;
+    this.check(
+      host.state !== 'serves' && host.state !== 'drains',
+      'a name is free before its actor has stopped',
+      `${name} at ${host.address}: ${signal.reason}`,
+    );
+    const isKept = this.keepsActors && name !== JOB && !activation.isDisowned;
+    this.check(!isKept, 'a pause of all hosts ends an actor', `${name} at ${host.address}`);
+    this.running.delete(name);
+    this.#trueCounts.set(name, this.#stored.get(name) ?? 0);
+  }
+
+  #isLatest(activation: Activation): boolean {
+    return this.#activations.get(activation.name)?.at(-1) === activation;
+  }
+
+  /** Calls `stillOwns`, and judges its result. */
+  #owns(activation: Activation): boolean {
+    const owns = activation.stillOwns();
+    const where = `${activation.name} at ${activation.host.address}`;
+    this.check(!owns || !activation.isDisowned, 'stillOwns is true again', where);
+    this.check(!owns || this.#isLatest(activation), 'stillOwns is true beside a successor', where);
+    if (!owns) {
+      activation.isDisowned = true;
+      this.#lose(activation);
+    }
+    return owns;
+  }
+
+  async #activate(host: Host, name: string, ownership: Ownership): Promise<Activation> {
+    const activation = this.#begin(host, name, ownership);
+    await this.#work(host);
+    if (this.runtime.integer(20) > 0 || !this.#owns(activation)) return activation;
+    this.running.delete(name);
+    throw FAILED_START;
+  }
+
+  async #count(name: string, actor: Activation, friend: string | undefined): Promise<void> {
+    this.check(this.#isLatest(actor), 'an actor is called after its successor has begun', name);
+    this.check(
+      this.#owns(actor) && this.running.get(name) === actor && !actor.isStopping,
+      'a stopped actor is called',
+      name,
+    );
+    this.#trueCounts.set(name, (this.#trueCounts.get(name) ?? 0) + 1);
+    this.check(++actor.count === this.#trueCounts.get(name), 'a count is lost', name);
+    actor.calls++;
+    if (this.runtime.integer(30) === 0) actor.host.counters.stop(name);
+    await this.#work(actor.host);
+    // Only some calls ask, because a false result just after a pause ends an actor that could have been kept.
+    if (this.runtime.integer(2) === 0) this.#owns(actor);
+    if (friend !== undefined) await this.add(actor.host, friend);
+    actor.calls--;
+  }
+
+  async #deactivate(name: string, actor: Activation): Promise<void> {
+    this.check(!actor.isStopping, 'an actor stops twice', name);
+    this.check(actor.calls === 0 || actor.signal.aborted, 'an actor stops during a call', name);
+    actor.isStopping = true;
+    await this.#work(actor.host);
+    if (!this.#owns(actor)) return;
+    this.#stored.set(name, actor.count);
+    this.running.delete(name);
+  }
+
+  async #work(host: Host): Promise<void> {
+    await this.runtime.sleep(this.#choose([0, 5, 50, 700]));
+    await untilRunning(host);
+  }
+}
+
+/** The program of a paused host stands still, too. */
+async function untilRunning({ process }: Host): Promise<void> {
+  if (process.isPaused) await new Promise<void>((resolve) => process.setTimer(0, resolve));
+}

@@ -1,0 +1,188 @@
+// The state of one history while it runs: the machines, the model, and what the clients remember.
+
+import { gSet } from '../../../arbiters/g-set.js';
+import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
+import { signed } from '../../../arbiters/signed.js';
+import type { Contact, DisgoverOptions } from '../../../src/index.js';
+import { vectorClock } from '../../../src/plugin.js';
+import { identityOf, type Machine, World } from '../../support/agent-machines.js';
+import type { Image } from '../../support/simulated-disk.js';
+import { ControlPlane } from './control/plane.js';
+import { arbiters as arbiterNames, type History } from './history.js';
+import { type Entry, Model } from './model.js';
+
+export interface Data {
+  /** The value of the model. */
+  readonly port: number;
+  readonly priority?: number;
+  /** In a set: its members. Each write adds one, `SLOT:VALUE`. */
+  readonly members?: readonly string[];
+  /** The same in a nested set. */
+  readonly pool?: { readonly members: readonly string[] };
+}
+
+/** A request that has registered something. */
+export interface Sent {
+  readonly machine: Machine;
+  readonly name: string;
+  readonly body: object;
+  readonly handle: string;
+  readonly entry: Entry;
+}
+
+/** What the checks of a value connect to. */
+export const targetsOf = (value: number) => [`127.0.0.1:${value}`, `127.0.0.2:${value}`];
+
+const rank = ({ data }: Contact) => `${(data as Data)?.priority ?? 0} ${(data as Data)?.port}`;
+const { arbiter: latest, arbiterDefaults } = vectorClock();
+const owner = identityOf('owner');
+
+export function membersOf(contact: Contact | undefined): readonly string[] {
+  const data = contact?.data as Data | undefined;
+  return (data?.pool ?? data)?.members ?? [];
+}
+
+/** The slots of the hosts that have members in a set. */
+export function hostsOf(contact: Contact | undefined): readonly number[] {
+  return [...new Set(membersOf(contact).map((member) => Number.parseInt(member, 10)))];
+}
+
+/** A user's arbiter that says nothing about sets. Only its results show that it merges. */
+function mergeNested(a: Contact | undefined, b: Contact): Contact {
+  if (a === undefined) return b;
+  const having = (one: Contact, members: string[]) => ({
+    ...one,
+    data: { ...(one.data as Data), pool: { members } },
+  });
+  const members = [...new Set([...membersOf(a), ...membersOf(b)])].sort();
+  return members.length === 0 ? latest(a, b) : having(latest(having(a, []), having(b, [])), members);
+}
+
+const arbiters: Record<History['arbiter'], (path: string) => Partial<DisgoverOptions>> = {
+  'vector-clock': () => ({}),
+  'last-write-wins': () => lastWriteWins(),
+  priority: () => ({
+    arbiter: (a, b) => (a && rank(a) + JSON.stringify(a) >= rank(b) + JSON.stringify(b) ? a : b),
+    arbiterDefaults: (contact) => contact,
+  }),
+  signed: () => signed({ identity: owner }),
+  'g-set': (path) => gSet({ path }),
+  'g-set with leases': (path) => gSet({ path, leases: true }),
+  'nested set': () => ({ arbiter: mergeNested, arbiterDefaults }),
+};
+
+/** Gets each line of the story, and the details between them. */
+export type Print = (line: string) => void;
+
+export class Scene {
+  readonly history: History;
+  readonly world: World;
+  readonly model: Model;
+  readonly isSet: boolean;
+  /** Whether sets have no leases. */
+  readonly isGrowing: boolean;
+  /** Whether sets are at `pool.members`. Those of `gSet` are there in every second history of each arbiter. */
+  readonly isNested: boolean;
+  readonly control: ControlPlane | undefined;
+  readonly sent: Sent[] = [];
+  readonly backups = new Map<Machine, { readonly image: Image; readonly entries: readonly Entry[] }>();
+  /** Functions that end the current partitions and pauses. */
+  readonly repairs: (() => void)[] = [];
+  /** The number of the last new key. A machine may return to a former one. */
+  keys = 1_000;
+  readonly diskRepairs: (() => void)[] = [];
+  /** The pauses and the times of failing disks. One that lasts has an infinite end. */
+  readonly outages: { slot: number; isPause: boolean; from: number; to: number }[] = [];
+  /** Since when a link has worked, by the slots at its ends. */
+  readonly linkedSince = new Map<string, number>();
+  /** When a member has last written or listed something new. */
+  readonly heardAt = new Map<Machine, number>();
+  /** What has happened, for people. */
+  readonly story: string[] = [];
+  /** Running machines that are no members, while the others are compared with the model. */
+  readonly outsiders = new Set<Machine>();
+  /** The comparisons with the model, and those of them that allow only one outcome. */
+  readonly compared = { checks: 0, exact: 0 };
+  readonly #startedAt: number;
+  readonly #print: Print | undefined;
+
+  constructor(history: History, print?: Print) {
+    this.#print = print;
+    this.history = history;
+    this.isSet = history.arbiter.includes('set');
+    this.isGrowing = this.isSet && history.arbiter !== 'g-set with leases';
+    this.isNested =
+      history.arbiter === 'nested set' || Math.floor(history.seed / arbiterNames.length) % 2 === 1;
+    const path = this.isNested ? 'pool.members' : 'members';
+    this.world = new World(history.seed, () => ({ k: history.k, ...arbiters[history.arbiter](path) }));
+    Object.assign(this.world.network, history.conditions);
+    this.#startedAt = this.now;
+    this.model = new Model({
+      now: () => this.now,
+      hasBadDisk: (slot) => this.world.machines.some((one) => one.slot === slot && one.disk.fault),
+      outageMs: (slot, since) => this.#outageMs(slot, since),
+      isUp: (slot) =>
+        this.world.machines.some((one) => one.slot === slot && one.isUp && !this.outsiders.has(one)),
+      failsCheck: (value) => targetsOf(value).some((target) => this.world.failing.has(target)),
+    });
+    this.control = history.control && new ControlPlane(this, history.control);
+    this.world.onLog = (machine, message) => this.trace(machine, `logs: ${message}`);
+  }
+
+  get now(): number {
+    return this.world.runtime.now();
+  }
+
+  sleep(ms: number): Promise<void> {
+    return this.world.runtime.sleep(ms);
+  }
+
+  /** The time in the story. */
+  get seconds(): string {
+    return ((this.now - this.#startedAt) / 1_000).toFixed(3);
+  }
+
+  get running(): Machine[] {
+    return this.world.machines.filter((one) => one.isUp && !one.isPaused && !this.outsiders.has(one));
+  }
+
+  get agents(): Machine[] {
+    return this.running.filter(({ kind }) => kind === 'agent');
+  }
+
+  /** Also those that are stopped. */
+  get agentMachines(): Machine[] {
+    return this.world.machines.filter(({ kind }) => kind === 'agent');
+  }
+
+  keyOf(name: string, { slot }: Machine): string {
+    return this.isSet ? `${name}@${slot}` : name;
+  }
+
+  note(machine: Machine | undefined, text: string): void {
+    const line = this.#lineOf(machine, text);
+    this.story.push(line);
+    this.#print?.(line);
+  }
+
+  /** Tells a detail, which is no part of the story. */
+  trace(machine: Machine | undefined, text: string): void {
+    this.#print?.(this.#lineOf(machine, text).replace(/(?<=\d) /, '     | '));
+  }
+
+  /** An agent overlooks a short pause, and learns the state of its disk only by a write. */
+  #outageMs(slot: number, since: number): [least: number, most: number] {
+    let [least, most] = [0, 0];
+    for (const { isPause, from, to } of this.outages.filter((one) => one.slot === slot)) {
+      const ms = Math.min(to, this.now) - Math.max(from, since);
+      if (isPause) least += Math.max(0, ms - 2_000);
+      most += Math.max(0, ms + 4_000);
+    }
+    return [least, most];
+  }
+
+  #lineOf(machine: Machine | undefined, text: string): string {
+    const kind = machine && (this.control?.isController(machine) ? 'controller' : machine.kind);
+    return `${this.seconds.padStart(8)} ${machine === undefined ? 'all' : `${kind} ${machine.slot}`}: ${text}`;
+  }
+}

@@ -1,0 +1,24 @@
+// What a node of a history takes from the package. A bench gives some nodes that of an earlier release.
+
+import { compose } from '../../../arbiters/compose.js';
+import { gSet } from '../../../arbiters/g-set.js';
+import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
+import { signed } from '../../../arbiters/signed.js';
+import { union } from '../../../arbiters/union.js';
+import { vectorClock } from '../../../arbiters/vector-clock.js';
+import { Disgover, Identity } from '../../../src/index.js';
+import { memory } from '../../../transports/memory/index.js';
+
+export const current = {
+  Disgover,
+  Identity,
+  memory,
+  compose,
+  gSet,
+  lastWriteWins,
+  signed,
+  union,
+  vectorClock,
+};
+
+export type Build = typeof current;

@@ -1,0 +1,329 @@
+// Compares finds, the results of `register` and `displaced` events with the model.
+
+import { type ClaimResult, type Contact, DisgoverError } from '../../../src/index.js';
+import type { Choose } from '../agents/history.js';
+import { BULK, names } from './history.js';
+import {
+  beats,
+  type Entry,
+  expected,
+  faultOf,
+  hasOneOutcome,
+  isSet,
+  MAX_AGE_MS,
+  SLACK_MS,
+  type View,
+} from './model.js';
+import type { Registration, Scene } from './scene.js';
+import type { Machine } from './timeline.js';
+
+export interface Asked {
+  readonly fresh?: boolean;
+  readonly alive?: boolean;
+  readonly maxAgeMs?: number;
+  readonly timeoutMs?: number;
+}
+
+/** A denial in the first seconds of a process counts as silence. */
+const YOUNG_PROCESS_MS = 10_000;
+/** In a calm network, a watch is at most this far behind. */
+const WATCH_MS = 3_000;
+const ways: Asked[] = [
+  {},
+  {},
+  {},
+  { fresh: true },
+  { alive: true },
+  { maxAgeMs: 5_000 },
+  { fresh: true, timeoutMs: 50 },
+];
+
+function viewOf(scene: Scene, finder: Machine, name: string, from: number, asked: Asked): View<Machine> {
+  const { world, history } = scene;
+  const isCalm = world.isCalm(from);
+  const isSteady = isCalm || world.isSteady(finder, from);
+  const maxAgeMs = asked.maxAgeMs ?? (asked.fresh ? 0 : MAX_AGE_MS);
+  return {
+    from,
+    to: scene.now,
+    // During faults, and across bridges, only the 30 s are promised.
+    maxAgeMs: isCalm && !history.isMixed ? maxAgeMs : MAX_AGE_MS,
+    isAlive: asked.alive === true,
+    isCalm,
+    reaches: (host) => isSteady && world.haveReached(finder, host, from),
+    // A relay's empty answer is silence, so a host that only dials denies nothing.
+    isDenied: ({ host }) =>
+      !host.isClientOnly &&
+      world.up.some(
+        (one) =>
+          one.address === host.address &&
+          world.haveReached(finder, one, from - (one === host ? 0 : YOUNG_PROCESS_MS)),
+      ),
+    // Holders share a transport with the host. Only a rival host can name a contact that it cannot dial.
+    isTrusted: ({ host }) =>
+      !world.canDial(finder, host) && scene.entriesOf(name).some((rival) => !world.canDial(rival.host, host)),
+    isHandedOver: (entry) => world.isGentle(entry.from),
+    isStillHeld: (entry) => isStillHeld(scene, name, entry),
+  };
+}
+
+function isStillHeld(scene: Scene, name: string, entry: Entry<Machine>): boolean {
+  const { world, kit, now } = scene;
+  const others = scene.entriesOf(name).filter(({ host }) => host !== entry.host);
+  const hasMerged = others.some(
+    (one) => Math.max(one.sureAt, entry.sureAt) < Math.min(one.endingAt, entry.endingAt) - SLACK_MS,
+  );
+  // An arbiter that declares nothing shows a set only by merging.
+  if (kit.isCustom && !hasMerged) return false;
+  const lasts = (one: Entry) =>
+    one.endingAt === Infinity || (one.leftBehind === 'surely' && one.from + one.ttlMs > now);
+  const isSuccessor = ({ from, host }: Entry<Machine>) =>
+    from > entry.from && (host.key === entry.host.key || host.address === entry.host.address);
+  if (!others.filter(isSuccessor).every(lasts)) return false;
+  const [before, holders] = [world.holdersOf(name, entry.endingAt - SLACK_MS), world.holdersOf(name, now)];
+  return holders.filter((one) => before.includes(one)).length > holders.length / 2;
+}
+
+function describe(scene: Scene, { host, values, rank, from, endedAt }: Entry<Machine>): string {
+  const end = endedAt === Infinity ? 'now' : scene.secondsOf(endedAt);
+  return `${values} (node ${host.slot}, rank ${rank}, ${scene.secondsOf(from)} to ${end})`;
+}
+
+function compare(
+  scene: Scene,
+  machine: Machine,
+  call: string,
+  entries: readonly Entry<Machine>[],
+  view: View<Machine>,
+  contact: Contact | undefined,
+): void {
+  const { kit, counts } = scene;
+  const values = contact && kit.valuesOf(contact);
+  for (const value of values ?? []) scene.found.add(value);
+  const want = expected(kit.rule, entries, view);
+  const fault = faultOf(entries, want, values);
+  // A miss of an id that no host has ever had proves little.
+  if (entries.length > 0) counts.checks++;
+  if (entries.length > 0 && hasOneOutcome(kit.rule, want)) counts.exact++;
+  if (fault === undefined && !scene.isTraced) return;
+  const least = isSet(kit.rule) ? `at least [${[...new Set([...want.must, ...want.kept])]}] of` : 'one of';
+  const text = `${call} gives ${values ?? 'undefined'}; allowed: ${least} [${want.may}]${want.canMiss ? ' or a miss' : ''}`;
+  if (fault === undefined) return scene.trace(machine, text);
+  const [verb = ''] = call.split(' ');
+  const kind = `${/find|ping/.test(verb) ? '' : `${verb}: `}${fault}${view.isCalm ? '' : ', during faults'}`;
+  scene.fail(kind, machine, `${text}. Entries: ${entries.map((one) => describe(scene, one)).join(', ')}`);
+}
+
+/** A call may reject with a `DisgoverError`, but not in a calm network. A find also bears one silent node. */
+export function checkRejection(
+  scene: Scene,
+  machine: Machine,
+  call: string,
+  from: number,
+  error: unknown,
+): void {
+  if (!(error instanceof DisgoverError)) throw error;
+  if (machine.stoppedAt <= scene.now) return;
+  const text = `${call} rejects: ${error.code}, ${error.message}`;
+  const { world } = scene;
+  if (world.isCalm(from) || (call.startsWith('find') && world.lacksOnlyOne(machine, from)))
+    scene.fail('rejection', machine, text);
+  else scene.trace(machine, text);
+}
+
+/** Finds the name, and checks the result. */
+export async function find(
+  scene: Scene,
+  finder: Machine,
+  name: string,
+  asked: Asked,
+): Promise<Contact | undefined> {
+  const from = scene.now;
+  const call = `find ${name} ${JSON.stringify(asked)}`;
+  let contact: Contact | undefined;
+  try {
+    contact = await finder.node.find({ name }, asked);
+  } catch (error) {
+    if (asked.timeoutMs === undefined) checkRejection(scene, finder, call, from, error);
+    return undefined;
+  }
+  if (finder.stoppedAt > scene.now)
+    compare(scene, finder, call, scene.entriesOf(name), viewOf(scene, finder, name, from, asked), contact);
+  return contact;
+}
+
+/** A host's answer to a ping is as true as a find, also if it is the contact of a rival. */
+async function ping(scene: Scene, asker: Machine, { name, host, entry }: Registration): Promise<void> {
+  const { rule } = scene.kit;
+  // A ping rejects a signed version that is older than a known one.
+  if (host.isClientOnly || !scene.world.canDial(asker, host) || isSet(rule) || rule === 'signed') return;
+  const from = scene.now;
+  const call = `ping ${name} at node ${host.slot}`;
+  const contact = await asker.node
+    .ping({ name, transport: host.node.contact.transport })
+    .catch((error) => checkRejection(scene, asker, call, from, error));
+  if (!contact || scene.kit.valuesOf(contact)[0] === entry.values[0]) return;
+  compare(scene, asker, call, scene.entriesOf(name), viewOf(scene, asker, name, from, {}), contact);
+}
+
+/** Compares the last value of each watch whose node has been in the network for 30 s. */
+function checkWatches(scene: Scene): void {
+  const { world, now, history } = scene;
+  for (const { machine, name, from, last } of scene.watches) {
+    if (!world.running.includes(machine) || !(world.isCalm(now) || world.isSteady(machine, now))) continue;
+    // Across bridges, a watch polls with finds.
+    const maxAgeMs = history.isMixed ? MAX_AGE_MS : WATCH_MS;
+    const view = viewOf(scene, machine, name, now, { alive: true, maxAgeMs });
+    if (last !== undefined)
+      compare(scene, machine, `watch ${name}`, scene.entriesOf(name), view, last.contact);
+    else if (view.isCalm && from < now - WATCH_MS) scene.fail('watch without a value', machine, name);
+  }
+}
+
+/** In a calm network, a claim wins only if no living host has the id, and a loser gets a value that a find may. */
+export function checkClaimed(scene: Scene, own: Registration, from: number, result: ClaimResult): void {
+  const { name, host, entry } = own;
+  const view = viewOf(scene, host, name, from, { fresh: true, alive: true });
+  if (!view.isCalm) return;
+  const others = scene.entriesOf(name).filter((other) => other !== entry);
+  // The holders of two transports vote apart, and a `register` asks no one.
+  const hasRaced = (one: Registration) => !one.isClaim || scene.history.isMixed;
+  const rivals = [...scene.registrations].filter((one) => one !== own && one.name === name);
+  const isOwner = (one: Registration) =>
+    one.entry.endingAt === Infinity && one.entry.sureAt <= (hasRaced(one) ? from - SLACK_MS : scene.now);
+  const owner = rivals.find(isOwner);
+  if (result.isMine && owner !== undefined)
+    scene.fail('claim wins against a living host', host, `${name} ${describe(scene, owner.entry)}`);
+  if (result.isMine) return;
+  const mayHaveWon =
+    scene.history.isMixed || others.some((one) => one.calledAt >= from - SLACK_MS && !one.isClaim);
+  if (scene.found.has(entry.values[0] as number) && !mayHaveWon) scene.fail('loser was found', host, name);
+  compare(scene, host, `claim ${name}`, others, view, result.contact);
+}
+
+/** Finds after a step. They are few, because a find also mends the copies that it meets. */
+export function probe(scene: Scene, choose: Choose): void {
+  checkWatches(scene);
+  for (let left = choose([0, 1, 2, 4]); left > 0; left--) {
+    const [finder, name, asked] = [choose(scene.world.running), choose(names), choose(ways)];
+    if (finder === undefined) continue;
+    for (let i = 0; i < BULK && scene.history.hasBulk && left === 4; i++)
+      finder.node.find({ name: `${i} of 0` }).catch(() => {});
+    void scene.call(finder, `find ${name}`, () => find(scene, finder, name, asked));
+  }
+}
+
+/** In a calm network, `register` resolves to what a find gives once the host's own entry counts. */
+export function checkRegistered(
+  scene: Scene,
+  name: string,
+  own: Entry<Machine>,
+  from: number,
+  result: Contact,
+): void {
+  const { kit } = scene;
+  const { host } = own;
+  const view = viewOf(scene, host, name, from, {});
+  if (!view.isCalm) return;
+  const others = scene.entriesOf(name).filter((entry) => entry.host !== host);
+  const earlier = scene.entriesOf(name).filter((entry) => entry.host === host && entry !== own);
+  const entries = [
+    ...others,
+    ...earlier.map((entry) => ({ ...entry, ttlMs: -Infinity })),
+    { ...own, sureAt: -Infinity },
+  ];
+  // The merges that the host's earlier entries met are left to the finds.
+  compare(scene, host, `register ${name}`, entries, { ...view, isHandedOver: () => false }, result);
+  const isAlone = others.every(({ sureAt, endedAt }) => Math.min(sureAt, endedAt) < from - SLACK_MS);
+  if (!kit.isVersioned || !isAlone || kit.valuesOf(result)[0] === own.values[0]) return;
+  scene.fail(
+    'register: version does not follow',
+    host,
+    `${describe(scene, own)} loses to ${kit.valuesOf(result)}`,
+  );
+}
+
+/** Each `displaced` needs a rival at another host. A rival that had long ended counts only during faults. */
+export function checkDisplacements(scene: Scene): void {
+  const { kit, world } = scene;
+  for (const { name, host, own, at } of scene.displacements.splice(0)) {
+    const entries = scene.entriesOf(name);
+    const [value] = kit.valuesOf(own);
+    const isRival = (rival: Entry<Machine>, entry: Entry<Machine>) => {
+      if (rival.from > at || beats(kit.rule, entry, rival)) return false;
+      if (kit.rule === 'signed') return rival.host !== host;
+      const isLongGone =
+        rival.endedAt < entry.from - MAX_AGE_MS - SLACK_MS && world.canDial(host, rival.host);
+      return (
+        rival.host !== host &&
+        !world.isSameHost(rival.host, host) &&
+        !(isLongGone && world.wasCalm(entry.from, at))
+      );
+    };
+    const versions = entries.filter((entry) => entry.host === host && entry.values[0] === value);
+    if (!isSet(kit.rule) && versions.some((entry) => entries.some((rival) => isRival(rival, entry))))
+      continue;
+    // A new holder whose arbiter has never merged takes a contact that includes all others for a winner.
+    const hasNewHolders = ({ from }: Entry<Machine>) =>
+      world.machines.some(({ startedAt, stoppedAt }) =>
+        [startedAt, stoppedAt].some((time) => from < time && time <= at),
+      );
+    const others = entries.filter((entry) => entry.host !== host && entry.values.length > 1);
+    if (scene.history.arbiter === 'covering set' && others.some(hasNewHolders)) continue;
+    const all = entries.map((one) => describe(scene, one)).join(', ');
+    scene.fail(
+      'displaced without a rival',
+      host,
+      `${name} ${value} at ${scene.secondsOf(at)}. Entries: ${all}`,
+    );
+  }
+}
+
+/** The last fault is 60 s past, and the last write 30 s. */
+export async function checkSettled(scene: Scene, choose: Choose): Promise<void> {
+  const { world, kit, history } = scene;
+  const { running } = world;
+  for (const { machine, text, from } of scene.calls)
+    if (machine.stoppedAt === Infinity && from < scene.now - MAX_AGE_MS)
+      scene.fail('call does not end', machine, text);
+  checkWatches(scene);
+  for (const name of names) {
+    const owners = [...scene.registrations].filter(
+      (one) => one.name === name && one.isClaim && one.entry.sureAt < scene.now - MAX_AGE_MS,
+    );
+    if (owners.length > 1)
+      scene.fail('two owners', undefined, owners.map(({ entry }) => describe(scene, entry)).join(', '));
+  }
+  // Before the finds, which could tell a host of its rival.
+  const settled = [...scene.registrations].filter(({ entry }) => entry.from < scene.now - MAX_AGE_MS);
+  for (const { name, host, entry, wasDisplaced } of settled) {
+    const winner = settled
+      .filter((one) => one.name === name && beats(kit.rule, one.entry, entry))
+      .sort((a, b) => a.entry.rank - b.entry.rank)
+      .at(-1);
+    if (winner === undefined || wasDisplaced) continue;
+    // Holders refuse a signed version that is older than an ended one, so its rivals may never hear of it.
+    if (kit.rule === 'signed' && scene.entriesOf(name).some(({ rank }) => rank > winner.entry.rank)) continue;
+    scene.fail(
+      'no displaced',
+      host,
+      `${name} ${describe(scene, entry)} lost to ${describe(scene, winner.entry)}`,
+    );
+  }
+  if (choose([true, false])) for (const one of settled) await ping(scene, choose(running), one);
+  for (const name of names.filter((one) => scene.entriesOf(one).length > 0)) {
+    const some = new Set(Array.from({ length: 5 }, () => choose(running)));
+    await Promise.all([...some].map((finder) => find(scene, finder, name, {})));
+    const found = await Promise.all(running.map((finder) => find(scene, finder, name, { alive: true })));
+    // The model allows either order of concurrent calls, but all nodes must take the same one.
+    const values = new Set(found.map((contact) => contact && kit.valuesOf(contact)[0]));
+    if (kit.rule === 'later wins a tie' && !history.isMixed && values.size > 1)
+      scene.fail('nodes disagree', undefined, `${name} is ${[...values].join(' and ')}`);
+  }
+  // A registration that has been found again must hear of its next rival, too.
+  const isAlone = (one: Registration) =>
+    [...scene.registrations].every((other) => other === one || other.name !== one.name);
+  const restored = settled.filter((one) => one.wasDisplaced && isAlone(one) && kit.rule !== 'signed');
+  if (restored.length > 0) await world.runtime.sleep(10_000);
+  for (const one of restored) one.wasDisplaced = false;
+}

@@ -1,0 +1,254 @@
+// The calls of applications. Most run beside the next steps, so that faults and other calls overlap with them.
+
+import type { Contact, GivenContact } from '../../../src/index.js';
+import type { Choose } from '../agents/history.js';
+import { workersOf } from './arbiters.js';
+import { checkRegistered, checkRejection, find } from './checks.js';
+import { BULK, names, type Operation } from './history.js';
+import { type Entry, isSet, SLACK_MS } from './model.js';
+import type { Registration, Scene } from './scene.js';
+import type { Machine } from './timeline.js';
+
+export type Action = (scene: Scene, choose: Choose) => void | Promise<void>;
+
+export const HOUR_MS = 3_600_000;
+export const numbers = Array.from({ length: 8_000 }, (_, i) => i);
+
+/** Ends the entry now, unless it has ended before. */
+export function end(scene: Scene, entry: Entry): void {
+  entry.endingAt = Math.min(entry.endingAt, scene.now);
+  entry.endedAt = Math.min(entry.endedAt, scene.now);
+  scene.wroteAt = scene.now;
+}
+
+interface Origin {
+  /** Other hosts' members of a custom set, which the host registers as its own. */
+  readonly copied?: readonly number[];
+  /** An earlier result of `register`, of which the host replaces only the data. */
+  readonly base?: Contact;
+}
+
+/** Returns the call, so that its choices are made at the step even if it starts later. */
+export function registering(
+  scene: Scene,
+  choose: Choose,
+  name: string,
+  { copied = [], base }: Origin = {},
+): (host: Machine) => Promise<void> {
+  const { kit } = scene;
+  const value = scene.newValue(choose(numbers));
+  const rank = kit.isVersioned || isSet(kit.rule) ? 0 : choose([0, 1, 1, 2, 3]);
+  const ttlMs = choose([10_000, 30_000, ...Array<number>(8).fill(HOUR_MS)]);
+  const fields = copied.length > 0 ? workersOf([...copied, value]) : kit.fieldsOf(value, rank);
+  const given = { ...(base ?? { name }), ...fields } as GivenContact;
+
+  async function register(host: Machine): Promise<void> {
+    const known = scene.registrationOf(host, name);
+    if (known?.isBusy || known?.isClaim || host.stoppedAt <= scene.now || host.process.isPaused) return;
+    const from = scene.now;
+    const old = known?.entry;
+    const values = old !== undefined && kit.rule === 'set' ? [...old.values, ...copied, value] : [value];
+    const never = { sureAt: Infinity, endingAt: Infinity, endedAt: Infinity, calledAt: Infinity };
+    const next = { host, values, rank, ttlMs, from, ...never };
+    // The arbiter also decides between a process's registration and its next one.
+    const isTieLost = kit.rule === 'greatest' && old?.rank === rank && (old.values[0] as number) > value;
+    const entry = old !== undefined && !kit.isVersioned && (old.rank > rank || isTieLost) ? old : next;
+    const registration: Registration = Object.assign(known ?? { name, host, wasDisplaced: false }, {
+      entry,
+      isBusy: true,
+    });
+    if (entry === next) scene.entriesOf(name).push(entry);
+    entry.ttlMs = Math.max(entry.ttlMs, ttlMs);
+    entry.calledAt = Infinity;
+    scene.wroteAt = from;
+    scene.registrations.add(registration);
+    const details = `${kit.isVersioned || isSet(kit.rule) ? '' : `, rank ${rank}`}${ttlMs < HOUR_MS ? `, ttlMs ${ttlMs}` : ''}`;
+    scene.note(host, `registers ${name} ${value}${details}${base ? ', in a copy of its first contact' : ''}`);
+    for (let i = 0; i < BULK && scene.history.hasBulk; i++)
+      host.node.register({ name: `${i} of ${host.slot}`, ...kit.fieldsOf(value, rank) }).catch(() => {});
+    if (scene.history.isPrefixed) host.node.register({ name: `signed/${host.slot}` }).catch(() => {});
+    const result = await host.node
+      .register(given, { ttlMs })
+      .catch((error) => checkRejection(scene, host, `register ${name}`, from, error));
+    if (host.stoppedAt <= scene.now) return;
+    registration.isBusy = false;
+    entry.calledAt = scene.wroteAt = scene.now;
+    if (old !== undefined && old !== entry) end(scene, old);
+    // A failed call undoes a new registration, and keeps a changed one.
+    if (!result && old === undefined) {
+      scene.registrations.delete(registration);
+      return end(scene, entry);
+    }
+    entry.sureAt = Math.min(entry.sureAt, scene.now);
+    if (!result) return;
+    registration.lastCall = { given, result };
+    scene.note(host, `register ${name} ${value} gives ${kit.valuesOf(result)}, rank ${kit.rankOf(result)}`);
+    checkRegistered(scene, name, entry, from, result);
+  }
+  return (host) => scene.call(host, `register ${name}`, () => register(host));
+}
+
+/** Whether another process has ever had a version that the arbiter might prefer to one of this rank. */
+function hasRival(scene: Scene, { name, host }: Registration, rank: number): boolean {
+  const mayWin = (one: Entry) => one.rank >= rank || (one.sureAt === Infinity && one.endedAt === Infinity);
+  return !isSet(scene.kit.rule) && scene.entriesOf(name).some((one) => one.host !== host && mayWin(one));
+}
+
+type Argument = 'name' | 'contact' | 'given object';
+
+function unregister(scene: Scene, registration: Registration, by: Argument): Promise<void> {
+  const { name, host } = registration;
+  return scene.call(host, `unregister ${name}`, async () => {
+    if (!idle(scene).includes(registration)) return;
+    const { entry } = registration;
+    const contact = {
+      name: undefined,
+      contact: registration.contact,
+      'given object': registration.lastCall?.given,
+    }[by];
+    const from = scene.now;
+    scene.note(host, `unregisters ${name} ${entry.values}${contact ? ` by its ${by}` : ''}`);
+    registration.isBusy = true;
+    entry.endingAt = scene.wroteAt = from;
+    const hasEnded = await host.node
+      .unregister(contact ?? { name })
+      .catch((error) => checkRejection(scene, host, `unregister ${name}`, from, error));
+    if (host.stoppedAt <= scene.now) return;
+    registration.isBusy = false;
+    if (hasEnded === false) {
+      scene.note(host, `keeps ${name}: the arbiter prefers another contact`);
+      entry.endingAt = Infinity;
+      if (by === 'given object' && !hasRival(scene, registration, entry.rank))
+        scene.fail('unregister refuses the registered object', host, `${name} ${entry.values}`);
+    } else {
+      entry.endedAt = from;
+      scene.registrations.delete(registration);
+    }
+  });
+}
+
+function idle({ registrations }: Scene): Registration[] {
+  return [...registrations].filter(({ host, isBusy }) => !isBusy && !host.process.isPaused);
+}
+
+export function hostsOf({ registrations }: Scene, name: string): Machine[] {
+  return [...registrations].filter((one) => one.name === name).map(({ host }) => host);
+}
+
+/** The name with the fewest hosts. */
+export function quietestName(scene: Scene): string {
+  return names.reduce((a, b) => (hostsOf(scene, b).length < hostsOf(scene, a).length ? b : a));
+}
+
+/** Waits for the call, and a moment more. Resolves to false if it hangs, as the call of a killed process does. */
+async function completes({ world }: Scene, call: Promise<void>): Promise<boolean> {
+  const hasEnded = await Promise.race([call.then(() => true), world.runtime.sleep(5_000).then(() => false)]);
+  await world.runtime.sleep(1_000);
+  return hasEnded;
+}
+
+export const operations: Record<Operation, Action> = {
+  register(scene, choose) {
+    const host = choose(scene.world.running);
+    if (host !== undefined) void registering(scene, choose, choose(names))(host);
+  },
+
+  change(scene, choose) {
+    const old = choose(idle(scene));
+    if (old !== undefined) void registering(scene, choose, old.name)(old.host);
+  },
+
+  /** Another host registers the name. Then the old host may unregister it. */
+  move(scene, choose) {
+    const old = choose(idle(scene));
+    const host = choose(scene.world.running.filter((one) => one !== old?.host));
+    if (old === undefined || host === undefined) return;
+    const isReleased = choose([true, true, false]);
+    void registering(
+      scene,
+      choose,
+      old.name,
+    )(host).then(async () => {
+      if (isReleased) await unregister(scene, old, 'name');
+    });
+  },
+
+  race(scene, choose) {
+    const name = choose(names);
+    for (const host of new Set(Array.from({ length: choose([2, 2, 3]) }, () => choose(scene.world.running))))
+      if (host !== undefined) void registering(scene, choose, name)(host);
+  },
+
+  /** Many hosts add to one set, so that a find meets hosts before it meets holders. */
+  crowd(scene, choose) {
+    const name = choose(names);
+    for (const host of new Set(Array.from({ length: 8 }, () => choose(scene.world.running))))
+      if (host !== undefined) void registering(scene, choose, name)(host);
+  },
+
+  /** One of the hosts of a set that has merged registers all of its members, and one more. Then it may leave. */
+  cover(scene, choose) {
+    const settled = idle(scene).filter(({ entry }) => entry.sureAt < scene.now - SLACK_MS);
+    const own = choose(
+      settled.filter((one) => settled.some((other) => other !== one && other.name === one.name)),
+    );
+    if (own === undefined) return;
+    const { name, host } = own;
+    const members = scene.entriesOf(name).flatMap(({ values }) => values);
+    const [register, isLeaving] = [
+      registering(scene, choose, name, { copied: [...new Set(members)] }),
+      choose([true, false]),
+    ];
+    scene.during(async () => {
+      await register(host);
+      await scene.world.runtime.sleep(2 * SLACK_MS);
+      if (isLeaving) await unregister(scene, own, 'name');
+    });
+  },
+
+  unregister(scene, choose) {
+    const registration = choose(idle(scene));
+    if (registration !== undefined)
+      void unregister(scene, registration, choose<Argument>(['name', 'name', 'contact']));
+  },
+
+  /** A host gives one object to `register` and to `unregister`, twice. */
+  async toggle(scene, choose) {
+    const name = choose(names);
+    const host = choose(scene.world.running.filter((one) => !scene.registrationOf(one, name)));
+    if (host === undefined) return;
+    const register = registering(scene, choose, name);
+    for (let round = 0; round < 2 && !scene.registrationOf(host, name); round++) {
+      const own = (await completes(scene, register(host))) && scene.registrationOf(host, name);
+      if (!own || !(await completes(scene, unregister(scene, own, 'given object')))) return;
+    }
+  },
+
+  /** The only host of a name keeps the first result of `register`, and registers copies of it with new data. */
+  async 'update copies'(scene, choose) {
+    const { kit, world } = scene;
+    // The contact of a host that only dials has the relays of its time.
+    const [name, host] = [quietestName(scene), choose(world.running.filter((one) => !one.isClientOnly))];
+    if (host === undefined || !kit.isVersioned || hostsOf(scene, name).length > 0) return;
+    await completes(scene, registering(scene, choose, name)(host));
+    const own = scene.registrationOf(host, name);
+    const base = own?.lastCall?.result;
+    if (own === undefined || base === undefined) return;
+    for (let round = 0; round < 3 && !hasRival(scene, own, kit.rankOf(base)); round++)
+      if (!(await completes(scene, registering(scene, choose, name, { base })(host)))) return;
+  },
+
+  /** A call to the entity has failed, so the caller reports the contact and asks again. */
+  unreachable(scene, choose) {
+    const [finder, name] = [choose(scene.world.running), choose([...scene.registrations])?.name];
+    if (finder === undefined || name === undefined) return;
+    const asked = choose([{}, { fresh: true }]);
+    void scene.call(finder, `find ${name}`, async () => {
+      const contact = await find(scene, finder, name, {});
+      if (contact === undefined || !scene.world.running.includes(finder)) return;
+      scene.note(finder, `reports ${name} ${scene.kit.valuesOf(contact)} as unreachable`);
+      finder.node.unreachable(contact);
+      await find(scene, finder, name, asked);
+    });
+  },
+};

@@ -1,0 +1,216 @@
+// The state of one history while it runs: the world, the entries of the model, the story and the failures.
+
+import { type Contact, type DisgoverOptions, type GivenContact, idOf } from '../../../src/index.js';
+import type { Print } from '../agents/scene.js';
+import { besideSignedNames, type Kit, kits } from './arbiters.js';
+import { type Build, current } from './build.js';
+import { type History, names } from './history.js';
+import type { Entry } from './model.js';
+import { type Machine, type Place, World } from './timeline.js';
+
+/** A process's registration of a name, from its first `register` to its end. */
+export interface Registration {
+  readonly name: string;
+  readonly host: Machine;
+  entry: Entry<Machine>;
+  /** The last contact that `arbiterDefaults` has made of the entry. */
+  contact?: Contact;
+  /** The argument and the result of the last `register` that has succeeded. */
+  lastCall?: { readonly given: GivenContact; readonly result: Contact };
+  /** Whether a call of `register` or `unregister` runs. */
+  isBusy: boolean;
+  wasDisplaced: boolean;
+  readonly isClaim?: boolean;
+}
+
+export interface Watch {
+  readonly machine: Machine;
+  readonly name: string;
+  readonly from: number;
+  readonly stop: AbortController;
+  /** The last value, once there is one. */
+  last?: { readonly contact: Contact | undefined };
+}
+
+const nameOf = new Map<string, string>(names.map((name) => [idOf(name), name]));
+
+export class Scene {
+  readonly history: History;
+  readonly world: World;
+  readonly kit: Kit;
+  readonly registrations = new Set<Registration>();
+  readonly watches = new Set<Watch>();
+  /** The values that finds and watches have given. */
+  readonly found = new Set<number>();
+  /** The `displaced` events that are not yet checked. */
+  readonly displacements: { name: string; host: Machine; own: Contact; at: number }[] = [];
+  /** The faults and the calls that have not ended. */
+  readonly faults = new Set<Promise<unknown>>();
+  readonly calls = new Set<{ readonly machine: Machine; readonly text: string; readonly from: number }>();
+  readonly counts = { checks: 0, exact: 0 };
+  /** What has happened, for people. */
+  readonly story: string[] = [];
+  /** The line of the story with the first failure of each kind. A kind is one broken promise. */
+  readonly failures = new Map<string, string>();
+  wroteAt = -Infinity;
+  readonly #entries = new Map(names.map((name) => [name, [] as Entry<Machine>[]]));
+  readonly #values = new Set<number>();
+  readonly #startedAt: number;
+  readonly #print: Print | undefined;
+
+  constructor(history: History, print?: Print) {
+    this.history = history;
+    this.#print = print;
+    this.kit = kits[history.arbiter];
+    this.world = new World(history);
+    this.#startedAt = this.now;
+  }
+
+  get now(): number {
+    return this.world.now;
+  }
+
+  get isTraced(): boolean {
+    return this.#print !== undefined;
+  }
+
+  get entries(): Entry<Machine>[] {
+    return [...this.#entries.values()].flat();
+  }
+
+  entriesOf(name: string): Entry<Machine>[] {
+    return this.#entries.get(name) ?? [];
+  }
+
+  registrationOf(host: Machine, name: string): Registration | undefined {
+    return [...this.registrations].find((one) => one.host === host && one.name === name);
+  }
+
+  /** An unused value of four digits, so that values and their texts have one order. */
+  newValue(wanted: number): number {
+    let value = 1_000 + (wanted % 8_000);
+    while (this.#values.has(value)) value++;
+    this.#values.add(value);
+    return value;
+  }
+
+  buildOf(_place: Place): Build {
+    return current;
+  }
+
+  async start(place: Place): Promise<Machine> {
+    const machine = await this.world.start(place, this.buildOf(place), (starting) =>
+      this.#optionsOf(starting),
+    );
+    const { node, address, transports, isClientOnly, process } = machine;
+    node.on('displaced', ({ own, standing }) => {
+      const name = nameOf.get(own.id);
+      if (name === undefined || process.hasEnded) return;
+      this.note(machine, `displaced: ${name} ${this.kit.valuesOf(own)} by ${this.kit.valuesOf(standing)}`);
+      this.displacements.push({ name, host: machine, own, at: this.now });
+      const registration = this.registrationOf(machine, name);
+      if (registration !== undefined) registration.wasDisplaced = true;
+    });
+    node.on('state', ({ state }) => this.trace(machine, `is ${state}`));
+    node.on('registrationRefused', ({ id, code }) =>
+      this.trace(machine, `${nameOf.get(id)} is refused: ${code}`),
+    );
+    const how = `${transports.join('+')}${isClientOnly ? ', dial-only' : ''}`;
+    this.trace(machine, `has started at ${address} (${how}), id ${node.id}, ${node.state}`);
+    return machine;
+  }
+
+  /** Lets a fault run beside the next steps. */
+  during(fault: () => Promise<unknown>): void {
+    const running = fault()
+      .catch((error) => this.fail('exception', undefined, error.stack))
+      .finally(() => this.faults.delete(running));
+    this.faults.add(running);
+  }
+
+  /** Lets a call run beside the next steps. The call of a killed process never ends. */
+  async call(machine: Machine, text: string, run: () => Promise<unknown>): Promise<void> {
+    const call = { machine, text, from: this.now };
+    this.calls.add(call);
+    await run().catch((error) => this.fail('exception', machine, error.stack));
+    this.calls.delete(call);
+  }
+
+  fail(kind: string, machine: Machine | undefined, text: string): void {
+    if (this.failures.has(kind)) return this.trace(machine, `wrong again, ${kind}: ${text}`);
+    this.note(machine, `WRONG, ${kind}: ${text}`);
+    this.failures.set(kind, this.story.at(-1) as string);
+  }
+
+  note(machine: Machine | undefined, text: string): void {
+    const line = this.#lineOf(machine, text);
+    this.story.push(line);
+    this.#print?.(line);
+  }
+
+  /** Tells a detail, which is no part of the story. */
+  trace(machine: Machine | undefined, text: string): void {
+    this.#print?.(this.#lineOf(machine, text).replace(/(?<=\d) /, '     | '));
+  }
+
+  secondsOf(at: number): string {
+    return ((at - this.#startedAt) / 1_000).toFixed(3);
+  }
+
+  #lineOf(machine: Machine | undefined, text: string): string {
+    return `${this.secondsOf(this.now).padStart(8)} ${machine ? `node ${machine.slot}` : 'all'}: ${text}`;
+  }
+
+  #optionsOf(machine: Machine): Partial<DisgoverOptions> {
+    const options = this.#kitOptionsOf(machine);
+    return this.history.isPrefixed ? { ...options, ...besideSignedNames(names, options) } : options;
+  }
+
+  #kitOptionsOf(machine: Machine): Partial<DisgoverOptions> {
+    const options = this.kit.options(this.buildOf(machine));
+    const { arbiter, arbiterDefaults } = options;
+    const log = (_fields: object, message: string) => this.trace(machine, `logs: ${message}`);
+    return {
+      ...options,
+      logger: { debug() {}, info() {}, warn: log, error: log },
+      ...(arbiterDefaults && {
+        arbiterDefaults: (contact, context) => {
+          const filled = arbiterDefaults(contact, context);
+          if (!context.isWithdrawal) this.#onVersion(machine, filled);
+          return filled;
+        },
+      }),
+      ...(this.kit.isCustom &&
+        arbiter && {
+          arbiter: (incumbent, candidate) => {
+            for (const contact of [incumbent, candidate])
+              if (contact) this.#checkRegistered(machine, contact);
+            return arbiter(incumbent, candidate);
+          },
+        }),
+    };
+  }
+
+  /** The node chooses versions through `arbiterDefaults`: in `register`, and again when its relays change. */
+  #onVersion(host: Machine, contact: Contact): void {
+    const name = nameOf.get(contact.id);
+    const registration = name === undefined ? undefined : this.registrationOf(host, name);
+    if (!this.kit.isVersioned || registration === undefined) return;
+    const { entry } = registration;
+    if (entry.endingAt !== Infinity || this.kit.valuesOf(contact)[0] !== entry.values[0]) return;
+    const rank = this.kit.rankOf(contact);
+    registration.contact = contact;
+    this.trace(host, `gives ${name} ${entry.values} the version ${rank}`);
+    if (entry.sureAt === Infinity) entry.rank = Math.max(entry.rank, rank);
+    if (rank <= entry.rank) return;
+    registration.entry = { ...entry, rank, from: this.now, sureAt: this.now };
+    entry.endingAt = entry.endedAt = this.wroteAt = this.now;
+    this.entriesOf(registration.name).push(registration.entry);
+  }
+
+  #checkRegistered(machine: Machine, contact: Contact): void {
+    if (!nameOf.has(contact.id) || contact.data === undefined) return;
+    if (this.kit.valuesOf(contact).every((value) => this.#values.has(value))) return;
+    this.fail('invented contact', machine, `the arbiter gets ${JSON.stringify(contact)}`);
+  }
+}

@@ -1,0 +1,296 @@
+// The processes of a history and their network. It records each fault, and tells from that which promises hold.
+
+import { createHash } from 'node:crypto';
+import { type Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
+import { SimulatedNetwork, VirtualRuntime } from '../../../src/testing/index.js';
+import { canDial } from '../../support/mixed-nodes.js';
+import { renamed } from '../../support/renamed.js';
+import { SimulatedProcess } from '../../support/simulated-process.js';
+import { SlowHosts } from '../conditions.js';
+import { positionOf } from '../owners/facts.js';
+import type { Build } from './build.js';
+import type { History } from './history.js';
+import { MAX_AGE_MS } from './model.js';
+
+/** This long after the last fault, every find equals the model. */
+export const SETTLE_MS = 60_000;
+/** A group is one network 30 s after a fault. Then the hosts need a moment to announce. */
+const REJOIN_MS = 35_000;
+/** The least time between two departures, if holders are to hand over what they hold. */
+const HAND_OVER_MS = 4_000;
+
+/** More addresses than a history uses. A cut also applies to the nodes that start during it. */
+const addresses = Array.from({ length: 500 }, (_, i) => `127.1.${i >> 7}.${1 + (i & 127)}`);
+const ports: Record<string, number> = { tcp: 7000, ws: 7001 };
+
+/** What a restart may keep. */
+export interface Place {
+  readonly slot: number;
+  readonly address: string;
+  readonly key: number;
+  readonly transports: readonly string[];
+  readonly isClientOnly: boolean;
+}
+
+export interface Machine extends Place {
+  readonly process: SimulatedProcess;
+  /** Set when the node has started. */
+  node: Disgover;
+  startedAt: number;
+  stoppedAt: number;
+}
+
+/** `upheaval`: any fault beyond the start or the stop of one node. */
+type Disturbance = 'start' | 'stop' | 'upheaval';
+
+export class World {
+  readonly runtime: VirtualRuntime;
+  readonly network: SimulatedNetwork;
+  /** Every process that has ever started. */
+  readonly machines: Machine[] = [];
+  readonly #history: History;
+  readonly #disturbances: { readonly type: Disturbance; readonly at: number }[] = [];
+  /** The addresses that each current fault of links cuts off. `undefined`: it has no clear sides. */
+  readonly #cuts = new Set<{ readonly group: readonly string[] | undefined }>();
+  readonly #pastCuts: { readonly from: number; readonly to: number }[] = [];
+  readonly #slowHosts = new SlowHosts();
+  #places = 0;
+
+  constructor(history: History) {
+    this.#history = history;
+    this.runtime = new VirtualRuntime({ seed: history.seed });
+    this.network = new SimulatedNetwork(this.runtime, {
+      latencyMs: (random, from, to) => 2 + 6 * random() + this.#slowHosts.oneWayMs(from, to),
+      ...history.conditions,
+    });
+  }
+
+  get now(): number {
+    return this.runtime.now();
+  }
+
+  /** Includes paused nodes. */
+  get up(): Machine[] {
+    return this.machines.filter(({ startedAt, stoppedAt }) => startedAt <= this.now && stoppedAt > this.now);
+  }
+
+  get running(): Machine[] {
+    return this.up.filter(({ process }) => !process.isPaused);
+  }
+
+  isSeed({ slot }: Place): boolean {
+    return slot < this.#history.seeds;
+  }
+
+  /** A slot with an address and a key that no node has had. */
+  newPlace(): Place {
+    const { isMixed, hasDialOnly, seeds } = this.#history;
+    const slot = this.#places++;
+    const isBridge = isMixed && (slot < seeds || slot % 7 === 6);
+    return {
+      slot,
+      address: addresses[slot] as string,
+      key: slot,
+      transports: isBridge ? ['tcp', 'ws'] : [isMixed && slot % 2 === 1 ? 'ws' : 'tcp'],
+      isClientOnly: hasDialOnly && !isBridge && slot % 3 === 2,
+    };
+  }
+
+  async start(
+    place: Place,
+    { Disgover, Identity, memory }: Build,
+    optionsOf: (machine: Machine) => Partial<DisgoverOptions>,
+  ): Promise<Machine> {
+    const { network } = this;
+    const { seed, seeds, k, replicas } = this.#history;
+    const { slot, address: host, key, transports, isClientOnly } = place;
+    const process = new SimulatedProcess(this.runtime);
+    const times = { startedAt: Infinity, stoppedAt: Infinity };
+    const machine = { slot, address: host, key, transports, isClientOnly, process, ...times } as Machine;
+    const [type = ''] = transports;
+    this.machines.push(machine);
+    this.disturb(this.isSeed(place) ? 'upheaval' : 'start');
+    network.restart(host);
+    const began = this.now;
+    machine.node = await Disgover.start({
+      transport: transports.map((name) => {
+        const inner = renamed(
+          memory({ network, host, port: ports[name] as number, listen: !isClientOnly }),
+          name,
+        );
+        // An ended process still reacts to its broken links, and must not dial when its host is back.
+        const dial: typeof inner.dial = (...args) =>
+          process.hasEnded ? new Promise(() => {}) : inner.dial(...args);
+        return { ...inner, dial };
+      }),
+      seeds: addresses
+        .slice(0, seeds)
+        .filter((other) => other !== host)
+        .map((other) => `${type}://${other}:${ports[type]}`),
+      ...(this.#hasKey(place)
+        ? { identity: new Identity(createHash('sha256').update(`${seed} ${key}`).digest()) }
+        : { id: idOf(`node ${seed} ${key}`) }),
+      k,
+      ...(replicas && { replicas }),
+      runtime: process,
+      ...optionsOf(machine),
+    });
+    machine.startedAt = this.now;
+    if (this.now - began > 1_000) this.disturb('start');
+    return machine;
+  }
+
+  /** Ends the process. `close` runs first. */
+  async stop(machine: Machine, close?: () => Promise<void>): Promise<void> {
+    const last = this.#disturbances.findLast(({ type }) => type === 'stop');
+    if (last !== undefined && this.now - last.at < HAND_OVER_MS) this.disturb('upheaval');
+    this.disturb('stop');
+    machine.stoppedAt = this.now;
+    if (close !== undefined) await close();
+    machine.process.end();
+    this.network.crash(machine.address);
+    await this.runtime.sleep(50);
+  }
+
+  /** Cuts the group off from all others, or only from `others`. Returns the function that heals the cut. */
+  cut(group: readonly Machine[], way: 'both' | 'out' | 'in', others?: readonly Machine[]): () => void {
+    const inside = group.map(({ address }) => address);
+    const outside = (others?.map(({ address }) => address) ?? addresses).filter(
+      (one) => !inside.includes(one),
+    );
+    const ends = [
+      way !== 'in' && this.network.cut(inside, outside),
+      way !== 'out' && this.network.cut(outside, inside),
+    ];
+    return this.#fault(others === undefined ? inside : undefined, () => {
+      for (const end of ends) if (end) end();
+    });
+  }
+
+  lose(share: number): () => void {
+    this.network.loss = share;
+    return this.#fault(undefined, () => {
+      this.network.loss = 0;
+    });
+  }
+
+  /** Returns the function that makes the node fast again. */
+  slowDown({ address }: Machine, roundTripMs: number): () => void {
+    this.#slowHosts.set(address, roundTripMs);
+    return this.#fault([address], () => this.#slowHosts.delete(address));
+  }
+
+  disturb(type: Disturbance): void {
+    this.#disturbances.push({ type, at: this.now });
+  }
+
+  get disturbedAt(): number {
+    return this.#disturbances.at(-1)?.at ?? -Infinity;
+  }
+
+  /** Whether the last fault ended 60 s before `from`, and the nodes can be one network. */
+  isCalm(from: number): boolean {
+    const isStarting = this.machines.some(({ startedAt }) => startedAt === Infinity);
+    return (
+      this.#cuts.size === 0 && !isStarting && this.disturbedAt <= from - SETTLE_MS && this.#isWhole(this.up)
+    );
+  }
+
+  /** Whether the only fault since 60 s before `from` is that one other node of many, no bridge, is cut off. */
+  lacksOnlyOne(machine: Machine, from: number): boolean {
+    const [cut, another] = this.#cuts;
+    const [away, ...more] = this.up.filter(({ address }) => cut?.group?.includes(address));
+    const before = this.#disturbances.at(-2)?.at ?? -Infinity;
+    if (another || more.length > 0 || away?.transports.length !== 1 || away === machine) return false;
+    const others = this.up.filter((one) => one !== away);
+    return before <= from - SETTLE_MS && others.length >= 7 && this.#isWhole(others);
+  }
+
+  /** Whether no fault lasted at any time from 60 s before `from` until `to`. */
+  wasCalm(from: number, to: number): boolean {
+    const isNear = this.#disturbances.some(({ at }) => at > from - SETTLE_MS && at <= to);
+    return !isNear && !this.#pastCuts.some((cut) => cut.from <= to && cut.to >= from);
+  }
+
+  /** Whether both processes have run, and all links on their side of the cuts have worked, for 30 s. */
+  haveReached(a: Machine, b: Machine, from: number): boolean {
+    const since = Math.max(a.startedAt, b.startedAt, this.#pastCuts.at(-1)?.to ?? -Infinity);
+    return (
+      since <= from - MAX_AGE_MS && Math.min(a.stoppedAt, b.stoppedAt) > this.now && this.#isLinked(a, b)
+    );
+  }
+
+  /**
+   * Whether the node has been in one network with most others for 30 s. A minority may not know its own
+   * nodes. One node may have come or gone, unless it could be a relay or a bridge.
+   */
+  isSteady(machine: Machine, from: number): boolean {
+    const { isMixed, hasDialOnly } = this.#history;
+    const recent = this.#disturbances.filter(({ at }) => at > from - REJOIN_MS);
+    if (recent.length > (isMixed || hasDialOnly ? 0 : 1) || recent[0]?.type === 'upheaval') return false;
+    const side = this.up.filter((other) => this.#isLinked(machine, other));
+    return side.length >= 0.65 * this.up.length && this.#isWhole(side);
+  }
+
+  /** Whether nodes have only come and gone one by one, from a minute before `from` on. */
+  isGentle(from: number): boolean {
+    const isRough = this.#disturbances.some(({ type, at }) => type === 'upheaval' && at > from - SETTLE_MS);
+    return !isRough && this.#cuts.size === 0 && !this.#history.isMixed;
+  }
+
+  /** The listening nodes that were closest to the name at that time, in a network of one transport. */
+  holdersOf(name: string, at: number): Machine[] {
+    const { k, replicas = k } = this.#history;
+    const target = positionOf(name);
+    const distanceOf = ({ node }: Machine) => positionOf(Buffer.from(node.id, 'base64')) ^ target;
+    return this.machines
+      .filter(({ startedAt, stoppedAt, isClientOnly }) => startedAt <= at && at < stoppedAt && !isClientOnly)
+      .sort((a, b) => Number(distanceOf(a) - distanceOf(b)))
+      .slice(0, replicas);
+  }
+
+  canDial(from: Place, to: Place): boolean {
+    return canDial(from.transports, to.transports);
+  }
+
+  /** The same proved key, or the same address, is the same host. */
+  isSameHost(a: Place, b: Place): boolean {
+    return (a.key === b.key && this.#hasKey(a)) || (a.address === b.address && !a.isClientOnly);
+  }
+
+  #hasKey({ isClientOnly }: Place): boolean {
+    return this.#history.hasKeys || isClientOnly;
+  }
+
+  #isLinked(a: Place, b: Place): boolean {
+    return [...this.#cuts].every(
+      ({ group }) => group && group.includes(a.address) === group.includes(b.address),
+    );
+  }
+
+  /** Nodes find each other through a seed. Without one, only a group that had settled stays together. */
+  #isWhole(side: readonly Machine[]): boolean {
+    if (side.some((one) => this.isSeed(one))) return side.length >= 2;
+    const seedUntil = Math.max(
+      ...this.machines.filter((one) => this.isSeed(one)).map((one) => one.stoppedAt),
+    );
+    const hasSettled = this.#disturbances.every(
+      ({ type, at }) => type === 'stop' || at < seedUntil - SETTLE_MS,
+    );
+    const listening = side.filter(({ isClientOnly }) => !isClientOnly);
+    return hasSettled && this.#cuts.size === 0 && !this.#history.isMixed && listening.length >= 3;
+  }
+
+  #fault(group: readonly string[] | undefined, repair: () => void): () => void {
+    const cut = { group };
+    const from = this.now;
+    this.#cuts.add(cut);
+    this.disturb('upheaval');
+    return () => {
+      repair();
+      this.#cuts.delete(cut);
+      this.#pastCuts.push({ from, to: this.now });
+      this.disturb('upheaval');
+    };
+  }
+}

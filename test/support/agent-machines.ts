@@ -1,0 +1,206 @@
+// A simulated machine with one process: a real agent whose routes are called without sockets, or a program
+// that uses the library.
+
+import { createHash } from 'node:crypto';
+import { type Agent, type AgentOptions, type AgentPlatform, startAgentOn } from '../../src/agent/agent.js';
+import { makeApp } from '../../src/agent/http/app.js';
+import { Permits } from '../../src/agent/http/watch/permits.js';
+import { Identity } from '../../src/base/identity/identity.js';
+import { limits } from '../../src/base/limits.js';
+import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluster/index.js';
+import { Disgover, type DisgoverOptions } from '../../src/index.js';
+import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
+import { memory } from '../../transports/memory/index.js';
+import { responseOf } from '../agent/http/response-of.js';
+import { SlowHosts } from '../histories/conditions.js';
+import { ControlStore } from './simulated-control-store.js';
+import { Disk } from './simulated-disk.js';
+import { SimulatedProcess } from './simulated-process.js';
+
+export const identityOf = (text: string) => new Identity(createHash('sha256').update(text).digest());
+
+export class World {
+  readonly runtime: VirtualRuntime;
+  readonly network: SimulatedNetwork;
+  readonly controlStore: ControlStore;
+  readonly machines: Machine[] = [];
+  readonly slowHosts = new SlowHosts();
+  /** Targets of TCP checks that refuse connections. */
+  readonly failing = new Set<string>();
+  /** The time that a check takes. */
+  probeMs = 0;
+  /** Options for every start of an agent, and of a program. */
+  agentOptions: (slot: number) => Partial<AgentOptions> = () => ({});
+  programOptions: ClusterOptions = {};
+  onLog: (machine: Machine, message: string) => void = () => {};
+  readonly nodeOptions: (slot: number) => Partial<DisgoverOptions>;
+
+  constructor(seed: number, nodeOptions: World['nodeOptions'] = () => ({})) {
+    this.runtime = new VirtualRuntime({ seed });
+    this.network = new SimulatedNetwork(this.runtime, {
+      latencyMs: (random, from, to) => 1 + 7 * random() + this.slowHosts.oneWayMs(from, to),
+    });
+    this.controlStore = new ControlStore(this.runtime);
+    this.nodeOptions = nodeOptions;
+  }
+
+  async add(kind: Machine['kind'] = 'agent', options: Partial<AgentOptions> = {}): Promise<Machine> {
+    const machine = new Machine(this, this.machines.length, kind);
+    this.machines.push(machine);
+    await machine.start(options);
+    return machine;
+  }
+
+  partition(...sides: readonly (readonly Machine[])[]): () => void {
+    return this.network.partition(...sides.map((side) => side.map(({ host }) => host)));
+  }
+}
+
+export class Machine {
+  readonly slot: number;
+  readonly kind: 'agent' | 'program';
+  readonly host: string;
+  readonly disk = new Disk();
+  readonly log: string[] = [];
+  /** The next process has this port, and the key with this number. */
+  port = 7_000;
+  key = 0;
+  /** The port of each machine, as the seeds of this process have it. */
+  seedPorts: readonly number[] = [];
+  secret: Uint8Array | undefined;
+  clockMs = 0;
+  /** The grace period of the next process. */
+  graceMs = 0;
+  /** Replaces the world's store for the controller of the next process. */
+  controlStore: ControlStore | undefined;
+  isUp = false;
+  node!: Disgover;
+  cluster!: Cluster;
+  agent!: Agent;
+  readonly #world: World;
+  #app!: ReturnType<typeof makeApp>;
+  #options!: AgentOptions;
+  #services: NonNullable<AgentOptions['services']> = [];
+  #process: SimulatedProcess | undefined;
+
+  constructor(world: World, slot: number, kind: Machine['kind'], host = `127.1.0.${slot + 1}`) {
+    this.#world = world;
+    this.slot = slot;
+    this.kind = kind;
+    this.host = host;
+  }
+
+  /** The key of the next process. */
+  get identity(): Identity {
+    return identityOf(`${this.#world.runtime.seed} ${this.slot} ${this.key}`);
+  }
+
+  /** Another machine with a copy of this one's key and disk. */
+  clone(): Machine {
+    const clone = new Machine(this.#world, this.slot, this.kind, `127.1.1.${this.slot + 1}`);
+    clone.key = this.key;
+    clone.disk.flushed = this.disk.flushed;
+    return clone;
+  }
+
+  get isPaused(): boolean {
+    return this.#process?.isPaused ?? false;
+  }
+
+  async start(options: Partial<AgentOptions> = {}, signal?: AbortSignal): Promise<void> {
+    const { network, machines, nodeOptions, agentOptions, programOptions, onLog } = this.#world;
+    const { host, port, slot } = this;
+    const write = (_fields: object, message: string) => {
+      this.log.push(message);
+      onLog(this, message);
+    };
+    network.restart(host);
+    this.seedPorts = machines.map((other) => other.port);
+    this.#process = new SimulatedProcess(this.#world.runtime, () => this.clockMs);
+    const node = {
+      transport: memory({ network, host, port }),
+      seeds: machines.filter((other) => other !== this).map(({ host, port }) => `memory://${host}:${port}`),
+      identity: this.identity,
+      ...(this.secret && { secret: this.secret }),
+      runtime: this.#process,
+      logger: { debug() {}, info: write, warn: write, error: write },
+      ...nodeOptions(slot),
+    };
+    if (this.kind === 'agent') {
+      this.#options = {
+        node,
+        name: `m${slot}`,
+        dataDir: '.',
+        http: { host, port: 0 },
+        graceMs: this.graceMs,
+        services: this.#services,
+        ...agentOptions(slot),
+        ...options,
+      };
+      this.agent = await startAgentOn(this.#platform(), this.#options, signal);
+      this.node = this.agent.node;
+      this.cluster = this.agent.cluster;
+    } else {
+      this.node = await Disgover.start(node);
+      this.cluster = await joinCluster(this.node, programOptions).catch(async (error) => {
+        await this.node.close();
+        throw error;
+      });
+    }
+    this.isUp = true;
+  }
+
+  async stop(how: 'close' | 'kill' | 'power cut' = 'kill', options?: { graceMs: number }): Promise<void> {
+    this.isUp = false;
+    if (how === 'close') await (this.agent?.close(options) ?? this.node.close());
+    if (how === 'kill') this.disk.sync();
+    this.#process?.end();
+    this.#world.network.crash(this.host);
+    // The ended process would dial again if its host returned before its links have broken.
+    await this.#world.runtime.sleep(50);
+  }
+
+  /** Changes the services of the configuration, and reloads it. */
+  declare(services: NonNullable<AgentOptions['services']>): Promise<void> {
+    this.#services = services;
+    return this.agent.reload({ ...this.#options, services });
+  }
+
+  /** Holds the timers of the process back. Returns the function that lets them run. */
+  pause(): () => void {
+    return (this.#process as SimulatedProcess).pause();
+  }
+
+  async ask(method: string, url: string, body?: object, headers: Record<string, string> = {}) {
+    const rawBody = body && Buffer.from(JSON.stringify(body));
+    const incoming = {
+      method,
+      url,
+      headers,
+      rawBody,
+      socket: { remoteAddress: '127.0.0.1', once() {}, off() {} },
+    };
+    const response = responseOf(await this.#app.answer(incoming as never, { once() {} } as never));
+    const text = await response.text();
+    const json = /^[[{]/.test(text) ? JSON.parse(text) : undefined;
+    return { status: response.status, headers: response.headers, json };
+  }
+
+  #platform(): AgentPlatform {
+    return {
+      openStore: async (_folder, runtime, log) => this.disk.open(runtime, log),
+      openControl: (_url, { runtime } = {}) =>
+        (this.controlStore ?? this.#world.controlStore).connect(this.host, runtime ?? this.#world.runtime),
+      probe: async ({ tcp = '' }) => {
+        const { runtime, probeMs, failing } = this.#world;
+        if (probeMs > 0) await runtime.sleep(probeMs);
+        return failing.has(tcp) ? { status: 'critical', reason: 'ECONNREFUSED' } : undefined;
+      },
+      serveHttp: async (deps) => {
+        const own = { permits: new Permits(() => limits.http) };
+        this.#app = makeApp(Object.assign(Object.create(deps), own));
+        return { url: `http://${this.host}`, reload() {}, close: async () => {} };
+      },
+    };
+  }
+}
