@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { chooser } from '../../test/histories/agents/history.js';
+import { chooser } from '../../test/support/choose.js';
 import { gate } from '../lib/figures.js';
 import { Firewall } from '../lib/firewall.js';
 import { enterNamespace } from '../lib/namespace.js';
@@ -32,7 +32,7 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   const scene = new RealScene(given.members, mkdtempSync(join(tmpdir(), 'disgover-faults-')));
   const firewall = new Firewall(scene.machines);
   const judge = new Judge(scene);
-  let counts = scene.counts;
+  let counts = scene.tally;
   try {
     await play(given, scene, firewall, judge);
     counts = { ...counts };

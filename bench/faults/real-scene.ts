@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../../src/cluster/index.js';
 import { historyOf } from '../../test/histories/agents/history.js';
-import { Scene } from '../../test/histories/agents/scene.js';
+import { AgentScene } from '../../test/histories/agents/scene.js';
 import { checksOf } from '../../test/histories/agents/writes.js';
 import { Machine } from '../../test/support/agent-machines.js';
 import { AgentProcess } from '../agent/agent-process.js';
@@ -13,14 +13,14 @@ import { CheckTargets } from '../agent/check-targets.js';
 
 const FIRST_GID = 20_000;
 
-export class RealScene extends Scene {
+export class RealScene extends AgentScene {
   readonly machines: readonly RealMachine[];
   readonly targets = new CheckTargets();
   /** Has the data directories and the notices of the agents. */
   readonly folder: string;
   /** If set, the agent that gets the next write is killed so many milliseconds after the request. */
   killAfterMs: number | undefined;
-  readonly counts = { acknowledged: 0, unknown: 0, kills: 0 };
+  readonly tally = { acknowledged: 0, unknown: 0, kills: 0 };
 
   constructor(members: number, folder: string) {
     super({ ...historyOf(0, 0), arbiter: 'vector-clock' });
@@ -91,7 +91,7 @@ export class RealMachine extends Machine {
     await this.#started?.catch(() => {});
     this.isUp = false;
     this.#scene.note(this, how);
-    if (how !== 'close') this.#scene.counts.kills++;
+    if (how !== 'close') this.#scene.tally.kills++;
     await this.#process?.end(how === 'close' ? 'SIGTERM' : 'SIGKILL');
     this.#started = undefined;
     if (how !== 'close') this.#scene.model.forget(this.slot);
@@ -111,7 +111,7 @@ export class RealMachine extends Machine {
     const [method, , body] = request;
     const process = this.#process as AgentProcess;
     if (method === 'GET') return process.ask(...request);
-    const { targets, world, counts, killAfterMs } = this.#scene;
+    const { targets, world, tally, killAfterMs } = this.#scene;
     for (const { tcp: target } of checksOf(body ?? {}))
       if (target !== undefined) await targets.set(target, !world.failing.has(target));
     let killed: Promise<void> | undefined;
@@ -124,11 +124,11 @@ export class RealMachine extends Machine {
     });
     clearTimeout(timer);
     if (answer !== undefined && killed === undefined) {
-      if (answer.status < 300) counts.acknowledged++;
+      if (answer.status < 300) tally.acknowledged++;
       return answer;
     }
     await killed;
-    counts.unknown++;
+    tally.unknown++;
     // The steps know an open outcome as that of a failed flush.
     this.disk.fault = 'flush';
     return { status: 503, headers: new Headers(), json: { code: 'ERR_OUTCOME_UNKNOWN' } };

@@ -1,8 +1,9 @@
 // The steps of a run: the writes of the random histories, and faults of real processes.
 
-import { beginOutage } from '../../test/histories/agents/faults.js';
-import { type Choose, names } from '../../test/histories/agents/history.js';
+import { beginOutage } from '../../test/histories/agents/changes.js';
+import { names } from '../../test/histories/agents/history.js';
 import { writes } from '../../test/histories/agents/writes.js';
+import type { Choose } from '../../test/support/choose.js';
 import type { Firewall } from '../lib/firewall.js';
 import type { RealScene } from './real-scene.js';
 

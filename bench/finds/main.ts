@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { FindOptions } from '../../src/index.js';
-import { type Choose, chooser } from '../../test/histories/agents/history.js';
+import { type Choose, chooser } from '../../test/support/choose.js';
 import { gate } from '../lib/figures.js';
 import { enterNamespace } from '../lib/namespace.js';
 import { file, flag, type Given, integer, seed, text } from '../lib/parameters.js';

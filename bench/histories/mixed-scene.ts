@@ -1,19 +1,19 @@
 // A history in which half of the nodes, or all, run an earlier release.
 
 import { DisgoverError } from '../../src/index.js';
-import type { Print } from '../../test/histories/agents/scene.js';
 import { type Build, current } from '../../test/histories/finds/build.js';
 import { type Asked, find } from '../../test/histories/finds/checks.js';
-import type { History } from '../../test/histories/finds/history.js';
-import { Scene } from '../../test/histories/finds/scene.js';
+import type { FindHistory } from '../../test/histories/finds/history.js';
+import { FindScene } from '../../test/histories/finds/scene.js';
 import type { Machine, Place } from '../../test/histories/finds/timeline.js';
+import type { Print } from '../../test/histories/scene.js';
 import { chooser } from '../lib/random.js';
 
 export type Network = 'released' | 'mixed';
 /** The nodes that run the release in both networks, and those that are new in the mixed one. */
 export type Half = 'kept' | 'upgraded';
 
-export class MixedScene extends Scene {
+export class MixedScene extends FindScene {
   /** Every wrong answer. `failures` has only the first of each kind. */
   readonly wrong: { readonly kind: string; readonly half: Half }[] = [];
   readonly #released: Build;
@@ -21,7 +21,7 @@ export class MixedScene extends Scene {
   /** `alive` and `maxAgeMs` came in 0.4.0, together with claims. */
   readonly #lacksAlive: boolean;
 
-  constructor(history: History, released: Build, network: Network, print?: Print) {
+  constructor(history: FindHistory, released: Build, network: Network, print?: Print) {
     super(history, print);
     this.#released = released;
     this.#network = network;

@@ -1,52 +1,50 @@
 // Each random history of plain nodes twice: with all nodes of an earlier release, and with half of them new.
 
-import { shrink } from '../../test/histories/agents/history.js';
-import type { Print } from '../../test/histories/agents/scene.js';
 import type { Build } from '../../test/histories/finds/build.js';
-import { type History, historyOf, titleOf } from '../../test/histories/finds/history.js';
-import { commandOf, runScene } from '../../test/histories/finds/run.js';
+import { finds } from '../../test/histories/finds/family.js';
+import { type FindHistory, historyOf } from '../../test/histories/finds/history.js';
+import { titleOf } from '../../test/histories/history.js';
+import { explain, type Family, run, shrink } from '../../test/histories/runner.js';
 import { printFigures } from '../lib/figures.js';
 import { exportsOf, packagesOf } from '../lib/released.js';
 import { printTable } from '../lib/report.js';
 import { record } from '../lib/results.js';
-import type { Parameters } from './flags.js';
+import { adjusted, type Parameters, repeatedFlags } from './flags.js';
 import { type Half, MixedScene, type Network } from './mixed-scene.js';
 
 const ARBITERS = ['compose', 'g-set', 'last-write-wins', 'signed', 'union', 'vector-clock'];
 /** Runs of a shrunk history with other ids and delays. They tell chance from a cause. */
 const VARIANTS = 20;
 
-type Play = (history: History, network: Network, until?: string, print?: Print) => Promise<MixedScene>;
+type FamilyOf = (network: Network) => Family<MixedScene>;
 
 export async function runMixed(parameters: Parameters, folder: string): Promise<void> {
-  const { seed: first, seeds, only, trace } = parameters;
+  const { seed: first, seeds, trace } = parameters;
   const subPaths = ['', '/transports/memory', ...ARBITERS.map((name) => `/arbiters/${name}`)];
   const released = await exportsOf<Build>(packagesOf(folder, '').old, subPaths);
-  const play: Play = (history, network, until, print) =>
-    runScene(new MixedScene(history, released, network, print), until);
+  const familyOf: FamilyOf = (network) => ({
+    ...finds,
+    sceneOf: (history, print) => new MixedScene(history, released, network, print),
+  });
 
   const wrong: { seed: number; network: Network; kind: string; half: Half }[] = [];
-  const suspects: { history: History; kind: string }[] = [];
+  const suspects: { history: FindHistory; kind: string }[] = [];
   for (let seed = first; seed < first + seeds; seed++) {
-    const whole = historyOf(seed, false);
-    const history = {
-      ...whole,
-      steps: whole.steps.filter(({ index }) => only.length === 0 || only.includes(index)),
-    };
+    const history = adjusted(historyOf(seed, false), parameters);
     const kinds = { released: [] as string[], mixed: [] as string[] };
     for (const network of ['released', 'mixed'] as const) {
-      if (trace) console.log(`\n${titleOf(whole)}, ${network}`);
-      const scene = await play(history, network, undefined, trace ? console.log : undefined);
+      if (trace) console.log(`\n${titleOf(history)}, ${network}`);
+      const scene = await run(familyOf(network), history, { print: trace ? console.log : undefined });
       wrong.push(...scene.wrong.map((one) => ({ seed, network, ...one })));
       kinds[network] = [...scene.failures.keys()];
     }
     const added = kinds.mixed.filter((kind) => !hasKind(kinds.released, kind));
     if (added.length > 0)
-      console.log(`seed ${seed}, ${titleOf(whole)}, only when mixed: ${added.join('; ')}`);
+      console.log(`seed ${seed}, ${titleOf(history)}, only when mixed: ${added.join('; ')}`);
     suspects.push(...added.map((kind) => ({ history, kind })));
   }
   for (const { history, kind } of suspects.slice(0, trace ? 0 : parameters.shrink))
-    console.log(`\n${await explain(play, history, kind)} --released ${folder}`);
+    console.log(`\n${await compare(familyOf, history, kind)}${repeatedFlags(parameters)}`);
 
   const among = (network: Network, kind?: string, half?: Half) =>
     wrong.filter(
@@ -95,20 +93,21 @@ function hasKind(kinds: Iterable<string>, kind: string): boolean {
 }
 
 /** The story of the shortest part that fails in this way when mixed, and how often each network fails in it. */
-async function explain(play: Play, history: History, kind: string): Promise<string> {
-  const short = await shrink(history, async (part) => (await play(part, 'mixed', kind)).failures.has(kind));
-  const { story, failures } = await play(short, 'mixed', kind);
+async function compare(familyOf: FamilyOf, history: FindHistory, kind: string): Promise<string> {
+  const short = await shrink(familyOf('mixed'), history, kind);
   const failed = { released: 0, mixed: 0 };
   for (let i = 0; i < VARIANTS; i++)
     for (const network of ['released', 'mixed'] as const) {
       // The remainder by 4 decides whether the steps begin while the network is new.
-      const scene = await play({ ...short, seed: (short.seed + 4 * i) % 2 ** 32 }, network, kind);
+      const scene = await run(
+        familyOf(network),
+        { ...short, seed: (short.seed + 4 * i) % 2 ** 32 },
+        { until: kind },
+      );
       if (hasKind(scene.failures.keys(), kind)) failed[network]++;
     }
   return [
-    titleOf(history),
-    ...story.slice(0, story.indexOf(failures.get(kind) as string) + 1),
     `Of ${VARIANTS} runs with other ids and delays, ${failed.mixed} fail so when mixed, and ${failed.released} when released.`,
-    commandOf(history, short.steps),
+    await explain(familyOf('mixed'), short, kind),
   ].join('\n');
 }

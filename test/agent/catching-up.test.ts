@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { World } from '../support/agent-machines.js';
+import { AgentMachines, groupOf } from '../support/agent-machines.js';
 import { put, remove, story } from '../support/simulated-agents.js';
 
 describe('an agent that lacks rows', () => {
@@ -18,7 +18,7 @@ describe('an agent that lacks rows', () => {
 
   for (const seed of [1, 2, 3, 4])
     it(`hears of new ones in the answers to its own deliveries (seed ${seed})`, () => {
-      const world = new World(seed);
+      const world = new AgentMachines(undefined, groupOf(seed));
       return world.runtime.run(async () => {
         const [host, newcomer] = [await world.add(), await world.add()];
         await Promise.all(Array.from({ length: 25 }, () => host.cluster.services.register('web')));

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { World } from '../support/agent-machines.js';
+import { AgentMachines } from '../support/agent-machines.js';
 import { startBeside } from '../support/agents.js';
 import { withDataFolder } from '../support/data-folder.js';
 import { until } from '../support/until.js';
@@ -29,7 +29,7 @@ describe('an agent that starts again', () => {
     ['close', 1],
   ] as const)
     it(`knows a member that joined just before its end: ${how}, after ${earlier} other members`, () => {
-      const world = new World(1, (slot) => (slot === 0 ? { seeds: [] } : {}));
+      const world = new AgentMachines((slot) => (slot === 0 ? { seeds: [] } : {}));
       return world.runtime.run(async () => {
         const seed = await world.add();
         for (let i = 0; i < earlier; i++) await world.add();

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { AgentOptions } from '../../src/agent/index.js';
 import { idOf } from '../../src/index.js';
-import { type Machine, World } from '../support/agent-machines.js';
+import { AgentMachines, type Machine } from '../support/agent-machines.js';
 import { outcome, story } from '../support/simulated-agents.js';
 
 interface Scene {
@@ -13,7 +13,7 @@ interface Scene {
 
 /** A test with one controller that admits by hand. */
 const withLeader = (tell: (scene: Scene) => Promise<void>) => async () => {
-  const world = new World(1);
+  const world = new AgentMachines();
   const sleep = (ms: number) => world.runtime.sleep(ms);
   const add: Scene['add'] = async (name, options) => {
     const machine = await world.add('agent', { name, ...options });
@@ -106,7 +106,7 @@ describe("an operator's decision", () => {
 
 describe('an agent that requires a control plane', () => {
   it('is a guest, is not ready, and names the cause', async () => {
-    const world = new World(1);
+    const world = new AgentMachines();
     await world.runtime.run(async () => {
       const agent = await world.add('agent', { requireControl: true });
       await world.runtime.sleep(60_000);

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { AgentClient } from '../../src/client/index.js';
 import { Attempts } from '../../src/resolve/attempts.js';
 import { Pools } from '../../src/resolve/pools.js';
-import { type Machine, World } from '../support/agent-machines.js';
+import { AgentMachines, type Machine } from '../support/agent-machines.js';
 import { dnsOf } from '../support/responders.js';
 import { put, remove } from '../support/simulated-agents.js';
 
@@ -12,8 +12,8 @@ const prefer = ['zone', 'region'];
 const places = ['a east', 'b east', 'c west'].map((place) => place.split(' '));
 
 /** Each zone has two instances, whose ports begin with the number of the zone. */
-const inZones = (tell: (world: World, caller: Machine) => Promise<void>) => () => {
-  const world = new World(1);
+const inZones = (tell: (world: AgentMachines, caller: Machine) => Promise<void>) => () => {
+  const world = new AgentMachines();
   return world.runtime.run(async () => {
     for (const [slot, [zone = '', region = '']] of places.entries()) {
       const machine = await world.add('agent', { tags: { zone, region }, prefer });

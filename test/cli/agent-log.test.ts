@@ -3,11 +3,11 @@
 import { expect } from 'chai';
 import { AgentLog } from '../../src/cli/output/agent-log.js';
 import type { Output } from '../../src/cli/output/output.js';
-import { World } from '../support/agent-machines.js';
+import { AgentMachines } from '../support/agent-machines.js';
 
 describe('the log of an agent', () => {
   it('has one line for a new epoch of the control plane', () => {
-    const world = new World(1);
+    const world = new AgentMachines();
     return world.runtime.run(async () => {
       const { agent, cluster } = await world.add('agent', { control: 'simulated' });
       await world.runtime.sleep(15_000);

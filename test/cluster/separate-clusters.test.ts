@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { Disgover } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
-import { type Machine, World } from '../support/agent-machines.js';
+import { AgentMachines, type Machine } from '../support/agent-machines.js';
 import { put, remove } from '../support/simulated-agents.js';
 import { ControlStore } from '../support/simulated-control-store.js';
 import { sized } from '../support/size.js';
@@ -11,7 +11,7 @@ import { sized } from '../support/size.js';
 type Pair = readonly [Machine, Machine];
 
 interface Scene {
-  readonly world: World;
+  readonly world: AgentMachines;
   readonly live: Pair;
   readonly trial: Pair;
   /** A third member of `live`. It has registered `db`. */
@@ -24,11 +24,11 @@ interface Scene {
 const addressOf = ({ host, port }: Machine) => `memory://${host}:${port}`;
 const living = ({ cluster }: Machine) => cluster.members().filter(({ state }) => state === 'alive').length;
 
-function scene(play: (scene: Scene) => Promise<void>, options: World['agentOptions'] = () => ({})) {
+function scene(play: (scene: Scene) => Promise<void>, options: AgentMachines['agentOptions'] = () => ({})) {
   return () => {
     const [one, three] = ['memory://127.1.0.1:7000', 'memory://127.1.0.3:7000'];
     const seeds = [[], [one], [], [three], [one]];
-    const world = new World(1, (slot) => ({ seeds: seeds[slot] ?? [] }));
+    const world = new AgentMachines((slot) => ({ seeds: seeds[slot] ?? [] }));
     world.agentOptions = options;
     const sleep = (ms: number) => world.runtime.sleep(ms);
     return world.runtime.run(async () => {

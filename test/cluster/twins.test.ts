@@ -7,13 +7,13 @@ import type { ClusterChange } from '../../src/cluster/index.js';
 import { whyOutside } from '../../src/cluster/twins/twins.js';
 import type { DisgoverOptions } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
-import { identityOf, Machine, World } from '../support/agent-machines.js';
+import { AgentMachines, identityOf, Machine } from '../support/agent-machines.js';
 import { expectCode } from '../support/expect-code.js';
 import { put } from '../support/simulated-agents.js';
 import { sized } from '../support/size.js';
 
 interface Scene {
-  readonly world: World;
+  readonly world: AgentMachines;
   readonly a: Machine;
   readonly b: Machine;
   /** Has registered `on-first`. */
@@ -40,10 +40,10 @@ function record({ cluster }: Machine): ClusterChange[] {
 /** `options`: of the nodes of the twins, which have the slots 2 and 3. */
 function scene(
   play: (scene: Scene) => Promise<void>,
-  options: (slot: number, world: World) => Partial<DisgoverOptions> = () => ({}),
+  options: (slot: number, world: AgentMachines) => Partial<DisgoverOptions> = () => ({}),
 ) {
   return () => {
-    const world: World = new World(1, (slot) => ({
+    const world: AgentMachines = new AgentMachines((slot) => ({
       seeds: slot === 0 ? [] : [addressOf(world.machines[0] as Machine)],
       ...(slot >= 2 && { identity: identityOf('twin'), ...options(slot, world) }),
     }));
@@ -249,7 +249,7 @@ describe('a second process with the key of a member', () => {
 
 describe('a second process that has led the control plane and held an office', () => {
   it('gives up both when it gives way, and has them again when it takes over', () => {
-    const world: World = new World(1, (slot) => ({
+    const world: AgentMachines = new AgentMachines((slot) => ({
       seeds: [],
       ...(slot < 2 && { identity: identityOf('twin') }),
     }));

@@ -1,6 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
-import { readHistory, replay } from './saved.js';
+import { families } from './families.js';
+import { run } from './runner.js';
+import { readHistory } from './saved.js';
 
 const folder = new URL('saved/', import.meta.url);
 
@@ -11,9 +13,11 @@ describe('a saved history agrees with its model', function () {
     const saved = readHistory(new URL(name, folder));
     it(`${name}: ${saved.covers}`, async () => {
       expect(saved.covers, 'the sentence in "covers"').to.not.equal('');
-      const story = await replay(saved);
-      if (story !== undefined)
-        expect.fail(`${story}\nnpm run bench -- histories --replay test/histories/saved/${name} --trace`);
+      const { failures, story } = await run(families[saved.family], saved.history);
+      if (failures.size > 0)
+        expect.fail(
+          `${story.join('\n')}\nnpm run bench -- histories --replay test/histories/saved/${name} --trace`,
+        );
     });
   }
 });

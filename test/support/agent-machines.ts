@@ -1,4 +1,4 @@
-// A simulated machine with one process: a real agent whose routes are called without sockets, or a program
+// Machines of a simulated group, each with one process: a real agent whose routes are called without sockets, or a program
 // that uses the library.
 
 import { createHash } from 'node:crypto';
@@ -9,22 +9,25 @@ import { Identity } from '../../src/base/identity/identity.js';
 import { limits } from '../../src/base/limits.js';
 import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluster/index.js';
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
-import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
+import type { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { responseOf } from '../agent/http/response-of.js';
-import { SlowHosts } from '../histories/conditions.js';
+import type { HostProcess } from './host-process.js';
 import { ControlStore } from './simulated-control-store.js';
 import { Disk } from './simulated-disk.js';
-import { SimulatedProcess } from './simulated-process.js';
+import { type Repair, SimulatedGroup } from './simulated-group.js';
 
 export const identityOf = (text: string) => new Identity(createHash('sha256').update(text).digest());
 
-export class World {
+export const groupOf = (seed: number) =>
+  new SimulatedGroup(seed, {}, { latencyMs: (random) => 1 + 7 * random() });
+
+export class AgentMachines {
+  readonly group: SimulatedGroup;
   readonly runtime: VirtualRuntime;
   readonly network: SimulatedNetwork;
   readonly controlStore: ControlStore;
   readonly machines: Machine[] = [];
-  readonly slowHosts = new SlowHosts();
   /** Targets of TCP checks that refuse connections. */
   readonly failing = new Set<string>();
   /** The time that a check takes. */
@@ -35,11 +38,10 @@ export class World {
   onLog: (machine: Machine, message: string) => void = () => {};
   readonly nodeOptions: (slot: number) => Partial<DisgoverOptions>;
 
-  constructor(seed: number, nodeOptions: World['nodeOptions'] = () => ({})) {
-    this.runtime = new VirtualRuntime({ seed });
-    this.network = new SimulatedNetwork(this.runtime, {
-      latencyMs: (random, from, to) => 1 + 7 * random() + this.slowHosts.oneWayMs(from, to),
-    });
+  constructor(nodeOptions: AgentMachines['nodeOptions'] = () => ({}), group = groupOf(1)) {
+    this.group = group;
+    this.runtime = group.runtime;
+    this.network = group.network;
     this.controlStore = new ControlStore(this.runtime);
     this.nodeOptions = nodeOptions;
   }
@@ -68,7 +70,6 @@ export class Machine {
   /** The port of each machine, as the seeds of this process have it. */
   seedPorts: readonly number[] = [];
   secret: Uint8Array | undefined;
-  clockMs = 0;
   /** The grace period of the next process. */
   graceMs = 0;
   /** Replaces the world's store for the controller of the next process. */
@@ -77,13 +78,13 @@ export class Machine {
   node!: Disgover;
   cluster!: Cluster;
   agent!: Agent;
-  readonly #world: World;
+  readonly #world: AgentMachines;
   #app!: ReturnType<typeof makeApp>;
   #options!: AgentOptions;
   #services: NonNullable<AgentOptions['services']> = [];
-  #process: SimulatedProcess | undefined;
+  #process: HostProcess | undefined;
 
-  constructor(world: World, slot: number, kind: Machine['kind'], host = `127.1.0.${slot + 1}`) {
+  constructor(world: AgentMachines, slot: number, kind: Machine['kind'], host = `127.1.0.${slot + 1}`) {
     this.#world = world;
     this.slot = slot;
     this.kind = kind;
@@ -103,6 +104,15 @@ export class Machine {
     return clone;
   }
 
+  /** How far the wall clock is ahead. */
+  get clockMs(): number {
+    return this.#world.group.clockOffsets.get(this.host) ?? 0;
+  }
+
+  set clockMs(ms: number) {
+    this.#world.group.clockOffsets.set(this.host, ms);
+  }
+
   get isPaused(): boolean {
     return this.#process?.isPaused ?? false;
   }
@@ -114,9 +124,8 @@ export class Machine {
       this.log.push(message);
       onLog(this, message);
     };
-    network.restart(host);
     this.seedPorts = machines.map((other) => other.port);
-    this.#process = new SimulatedProcess(this.#world.runtime, () => this.clockMs);
+    this.#process = this.#world.group.processOf(host);
     const node = {
       transport: memory({ network, host, port }),
       seeds: machines.filter((other) => other !== this).map(({ host, port }) => `memory://${host}:${port}`),
@@ -154,8 +163,7 @@ export class Machine {
     this.isUp = false;
     if (how === 'close') await (this.agent?.close(options) ?? this.node.close());
     if (how === 'kill') this.disk.sync();
-    this.#process?.end();
-    this.#world.network.crash(this.host);
+    this.#world.group.kill(this.host);
     // The ended process would dial again if its host returned before its links have broken.
     await this.#world.runtime.sleep(50);
   }
@@ -166,9 +174,8 @@ export class Machine {
     return this.agent.reload({ ...this.#options, services });
   }
 
-  /** Holds the timers of the process back. Returns the function that lets them run. */
-  pause(): () => void {
-    return (this.#process as SimulatedProcess).pause();
+  pause(): Repair {
+    return this.#world.group.pause(this.host);
   }
 
   async ask(method: string, url: string, body?: object, headers: Record<string, string> = {}) {

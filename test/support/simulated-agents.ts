@@ -3,10 +3,10 @@
 import type { AgentOptions } from '../../src/agent/index.js';
 import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
-import { type Machine, World } from './agent-machines.js';
+import { AgentMachines, type Machine } from './agent-machines.js';
 
 export interface Story {
-  readonly world: World;
+  readonly world: AgentMachines;
   readonly a: Machine;
   readonly b: Machine;
   readonly c: Machine;
@@ -21,7 +21,7 @@ interface StoryOptions {
 }
 
 /** A node of the library that is no member. */
-export function plainNode({ network, runtime }: World, { host, port }: Machine): Promise<Disgover> {
+export function plainNode({ network, runtime }: AgentMachines, { host, port }: Machine): Promise<Disgover> {
   const transport = memory({ network, host: '127.1.2.1', port: 7_000 });
   return Disgover.start({ transport, runtime, seeds: [`memory://${host}:${port}`] });
 }
@@ -29,7 +29,7 @@ export function plainNode({ network, runtime }: World, { host, port }: Machine):
 /** A test with three agents that know each other. */
 export function story(tell: (story: Story) => Promise<void>, { node, agent }: StoryOptions = {}) {
   return async () => {
-    const world = new World(1, node);
+    const world = new AgentMachines(node);
     const sleep = (ms: number) => world.runtime.sleep(ms);
     const agreed = async (name: string) => {
       const running = world.machines.filter(({ isUp }) => isUp);

@@ -10,7 +10,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Actors } from '../../../src/actors/index.js';
 import { withResolvers } from '../../../src/base/runtime/with-resolvers.js';
 import type { Disgover } from '../../../src/index.js';
-import { chooser } from '../../histories/agents/history.js';
+import { chooser } from '../../support/choose.js';
 import { onRequest, onUpgrade } from './actor.js';
 import { connectTo, converse } from './client.js';
 import { type Conversation, conversationOf, type Turn } from './conversation.js';

@@ -5,7 +5,7 @@ import { Clients } from '../../../src/agent/dns/clients.js';
 import { parseCidr } from '../../../src/base/address/cidr.js';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
-import { World } from '../../support/agent-machines.js';
+import { AgentMachines } from '../../support/agent-machines.js';
 import { opt, queryOf, replyOf, responderOf } from '../../support/responders.js';
 import { seed } from '../../support/seed.js';
 import { sized } from '../../support/size.js';
@@ -21,7 +21,7 @@ const withLength = (last: number) =>
   asking(...[63, 63, 63, last].flatMap((length) => label('a'.repeat(length))), ...label('disgover'), 0);
 
 const answering = (scenario: (ask: ReturnType<typeof responderOf>) => Promise<void>) => () => {
-  const world = new World(1);
+  const world = new AgentMachines();
   return world.runtime.run(async () => {
     const { agent, cluster } = await world.add();
     for (const address of ['10.0.0.1:80', '[fd00::1]:80', 'db.example:80'])

@@ -7,7 +7,7 @@ import type { ClusterChange } from '../../../src/cluster/index.js';
 import { Feed } from '../../../src/cluster/list/feed.js';
 import { type Contact, Disgover, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
-import { type Machine, World } from '../../support/agent-machines.js';
+import { AgentMachines, type Machine } from '../../support/agent-machines.js';
 import { opt, responderOf, type Seen } from '../../support/responders.js';
 import { sized } from '../../support/size.js';
 
@@ -15,7 +15,7 @@ const textOf = ({ type, data }: Seen) =>
   type === 'SRV' ? `${data.weight} ${data.port} ${data.target}` : `${type} ${data}`;
 
 /** Entities are registered at one agent, and asked for at another. */
-async function setUp(world: World, options: Partial<DnsOptions>) {
+async function setUp(world: AgentMachines, options: Partial<DnsOptions>) {
   const [host, server] = [await world.add(), await world.add()] as [Machine, Machine];
   const ask = responderOf(server.agent, options);
   const put = async (name: string, body: object) => {
@@ -50,7 +50,7 @@ const served =
     options: Partial<DnsOptions> = {},
   ) =>
   () => {
-    const world = new World(1);
+    const world = new AgentMachines();
     return world.runtime.run(async () => scenario(await setUp(world, options)));
   };
 

@@ -1,11 +1,11 @@
 // Several entries with one address, in virtual time.
 
 import { expect } from 'chai';
-import { World } from '../../support/agent-machines.js';
+import { AgentMachines } from '../../support/agent-machines.js';
 
 describe('an address with several entries', () => {
   it('is exported once, although their paths differ', () => {
-    const world = new World(1);
+    const world = new AgentMachines();
     return world.runtime.run(async () => {
       const agent = await world.add();
       for (const url of ['http://10.0.0.9:80/a', 'http://10.0.0.9:80/b', '10.0.0.9:80'])
@@ -15,7 +15,7 @@ describe('an address with several entries', () => {
   });
 
   it('stays in maintenance when an older entry arrives at another agent', () => {
-    const world = new World(1);
+    const world = new AgentMachines();
     return world.runtime.run(async () => {
       const [first, second] = [await world.add(), await world.add()];
       const entry = (last_update: number) => ({ address: '10.0.0.9:80', app_name: 'web', last_update });

@@ -1,7 +1,8 @@
-// Random histories of hosts that run `disgover/actors`, and that all wait for one job, as data.
+// Random histories of hosts that run `disgover/actors`, and that all wait for one job.
 
-import { chooser } from '../agents/history.js';
-import { type Conditions, conditionsOf, traitsOf } from '../conditions.js';
+import { chooser } from '../../support/choose.js';
+import { conditionsOf } from '../conditions.js';
+import { type History, numbered } from '../history.js';
 
 const CHANGES = [
   'deploy',
@@ -21,16 +22,13 @@ const CHANGES = [
 
 export type Change = (typeof CHANGES)[number];
 
-export interface History {
-  readonly seed: number;
+export interface ActorHistory extends History<Change> {
   readonly nodes: number;
   readonly replicas: number;
   readonly idleMs: number;
-  readonly conditions?: Conditions;
-  readonly steps: readonly { readonly index: number; readonly kind: Change; readonly seed: number }[];
 }
 
-export function historyOf(seed: number): History {
+export function historyOf(seed: number): ActorHistory {
   const choose = chooser(seed);
   return {
     seed,
@@ -38,17 +36,9 @@ export function historyOf(seed: number): History {
     replicas: choose([3, 3, 5, 20]),
     idleMs: choose([300, 3_000, 15_000]),
     conditions: conditionsOf(seed),
-    steps: Array.from({ length: 3 }, (_, index) => ({
-      index,
-      kind: choose(CHANGES),
-      seed: 1_000 * seed + index,
-    })),
+    steps: numbered(
+      seed,
+      Array.from({ length: 3 }, () => ({ kind: choose(CHANGES) })),
+    ),
   };
-}
-
-export function titleOf({ nodes, replicas, idleMs, conditions }: History): string {
-  return [
-    `actors, ${nodes} nodes, ${replicas} replicas, idle after ${idleMs} ms`,
-    ...traitsOf(conditions),
-  ].join(', ');
 }

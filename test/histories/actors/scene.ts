@@ -5,13 +5,11 @@
 // A paused host learns late of a successor, but its activation gets no more calls, and its `stillOwns` is false.
 
 import { type Actors, actors } from '../../../src/actors/index.js';
-import { Disgover, idOf } from '../../../src/index.js';
-import { SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from '../../../src/testing/index.js';
-import { memory } from '../../../transports/memory/index.js';
-import { type Choose, chooser } from '../agents/history.js';
-import type { Print } from '../agents/scene.js';
-import { SlowHosts } from '../conditions.js';
-import type { History } from './history.js';
+import { type Disgover, idOf } from '../../../src/index.js';
+import type { SimulatedProcess } from '../../../src/testing/index.js';
+import { type Choose, chooser } from '../../support/choose.js';
+import { type Print, Scene } from '../scene.js';
+import type { ActorHistory } from './history.js';
 
 export interface Host {
   readonly address: string;
@@ -41,40 +39,27 @@ export const LEASE_MS = 5_000;
 const FAILED_START = new Error('the store is down');
 const MAX_HOPS = 8;
 
-export class Scene {
-  readonly runtime: VirtualRuntime;
-  readonly network: SimulatedNetwork;
+export class ActorScene extends Scene<ActorHistory, Host> {
   readonly hosts: Host[] = [];
-  readonly slowHosts = new SlowHosts();
   /** From the start of `activate` until the end of `deactivate`, a loss or a kill. The job is among them. */
   readonly running = new Map<string, Activation>();
-  readonly failures = new Map<string, string>();
-  readonly story: string[] = [];
-  readonly counts = { checks: 0, exact: 0 };
+  openCalls = 0;
+  /** Whether the group has only been deployed and scaled. */
+  isHealthy = true;
   /** Calls that begin before this time may fail, and actors may be lost. */
   troubledUntil = 0;
   /** Set during a pause that may cost only the actors that call `stillOwns` too early. */
   keepsActors = false;
-  readonly #history: History;
-  readonly #print: Print | undefined;
   readonly #choose: Choose;
   /** All activations of each name, in the order in which they began. */
   readonly #activations = new Map<string, Activation[]>();
   readonly #stored = new Map<string, number>();
   readonly #trueCounts = new Map<string, number>();
-  readonly #startedAt: number;
   #started = 0;
 
-  constructor(history: History, print?: Print) {
-    this.#history = history;
-    this.#print = print;
+  constructor(history: ActorHistory, print?: Print) {
+    super(history, print);
     this.#choose = chooser(history.seed);
-    this.runtime = new VirtualRuntime({ seed: history.seed });
-    this.network = new SimulatedNetwork(this.runtime, {
-      latencyMs: (random, from, to) => 2 + 6 * random() + this.slowHosts.oneWayMs(from, to),
-      ...history.conditions,
-    });
-    this.#startedAt = this.runtime.now();
   }
 
   get serving(): Host[] {
@@ -82,16 +67,13 @@ export class Scene {
   }
 
   async start(address = `host-${this.#started}`, id?: string): Promise<void> {
-    const { seed, replicas, idleMs } = this.#history;
+    const { seed, replicas, idleMs } = this.history;
     const newId = idOf(`${seed} host-${this.#started++}`);
-    this.network.restart(address);
-    const process = this.network.startProcess(address);
-    const node = await Disgover.start({
+    const process = this.group.processOf(address);
+    const node = await this.group.start(address, [], {
       id: id ?? newId,
-      transport: memory({ network: this.network, host: address, port: 7000 }),
       seeds: this.serving.slice(-3).map((host) => host.node.contact),
       replicas,
-      runtime: process,
     });
     const counters = actors(node, {
       prefix: 'counter/',
@@ -121,8 +103,7 @@ export class Scene {
 
   kill(host: Host): void {
     host.state = 'killed';
-    this.network.crash(host.address);
-    void host.node.close({ timeoutMs: 0 });
+    this.group.kill(host.address);
   }
 
   /**
@@ -135,7 +116,7 @@ export class Scene {
     for (let hops = 0, host = first; hops < MAX_HOPS; hops++) {
       await untilRunning(host);
       try {
-        const reached = await host.counters.call(name, (actor) => this.#count(name, actor, friend));
+        const reached = await host.counters.call(name, (actor) => this.#increment(name, actor, friend));
         if (reached.isMine) return;
         host = this.hosts.findLast(({ address }) => address === reached.contact.data.address) as Host;
       } catch (error) {
@@ -167,23 +148,19 @@ export class Scene {
   }
 
   check(isRight: boolean, kind: string, detail: string): void {
-    this.counts.checks++;
-    if (this.runtime.now() >= this.troubledUntil) this.counts.exact++;
-    if (!isRight && !this.failures.has(kind)) this.failures.set(kind, this.note(`WRONG, ${kind}: ${detail}`));
+    this.count(this.now >= this.troubledUntil);
+    if (!isRight) this.fail(kind, undefined, detail);
   }
 
-  note(text: string): string {
-    const line = `${((this.runtime.now() - this.#startedAt) / 1_000).toFixed(3).padStart(8)} ${text}`;
-    this.story.push(line);
-    this.#print?.(line);
-    return line;
+  protected nameOf({ address }: Host): string {
+    return address;
   }
 
   /** Runs the job whenever this host gets it, until its node closes. */
   async #standBy(host: Host): Promise<void> {
     for (;;) {
       const { lost, stillOwns } = await host.node.claim({ name: JOB }, { wait: true, leaseMs: LEASE_MS });
-      this.note(`${host.address} runs the job`);
+      this.note(host, 'runs the job');
       this.#begin(host, JOB, { signal: lost, stillOwns });
       await new Promise((resolve) => lost.addEventListener('abort', resolve));
     }
@@ -255,7 +232,7 @@ export class Scene {
     throw FAILED_START;
   }
 
-  async #count(name: string, actor: Activation, friend: string | undefined): Promise<void> {
+  async #increment(name: string, actor: Activation, friend: string | undefined): Promise<void> {
     this.check(this.#isLatest(actor), 'an actor is called after its successor has begun', name);
     this.check(
       this.#owns(actor) && this.running.get(name) === actor && !actor.isStopping,

@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict';
 import type { Contact } from '../../../src/index.js';
 import type { Machine } from '../../support/agent-machines.js';
-import { faults, linkOf, start, stop } from './faults.js';
-import type { Choose } from './history.js';
+import type { Choose } from '../../support/choose.js';
+import { changes, linkOf, start, stop } from './changes.js';
 import type { Entry } from './model.js';
-import type { Data, Scene } from './scene.js';
+import type { AgentScene, Data } from './scene.js';
 import { writes } from './writes.js';
 
 /** Longer than a control plane waits for a member that has left without a grace period. */
@@ -17,12 +17,12 @@ const MARGIN_MS = 1_000;
 /** After this time, the members have mended what a fault has left behind. */
 const CALM_MS = 15_000;
 
-export async function grace(scene: Scene, choose: Choose, value: number): Promise<void> {
+export async function grace(scene: AgentScene, choose: Choose, value: number): Promise<void> {
   const { model, world } = scene;
   const machine = choose(scene.agents);
   if (machine === undefined) return;
   const waitsForCalm = choose([false, true, true]);
-  if (waitsForCalm) await faults.heal(scene);
+  if (waitsForCalm) await changes.heal(scene);
   const here: Choose = (items) => items.find((item) => item === machine) ?? choose(items);
   await writes.put(scene, here, value);
   if (waitsForCalm) await world.runtime.sleep(CALM_MS + MARGIN_MS);
@@ -80,7 +80,7 @@ export async function grace(scene: Scene, choose: Choose, value: number): Promis
 }
 
 /** The contacts of the machine that all members list, and that nothing in the model is about to end. */
-function listedOf({ model, running }: Scene, { slot, cluster, node }: Machine): Contact[] {
+function listedOf({ model, running }: AgentScene, { slot, cluster, node }: Machine): Contact[] {
   const isOnly = (entry: Entry) => {
     const allowed = model.allowed(entry.key);
     return entry.slot === slot && allowed.size === 1 && allowed.has(entry.value);
@@ -92,7 +92,7 @@ function listedOf({ model, running }: Scene, { slot, cluster, node }: Machine): 
 }
 
 /** Whether all links have worked for a while, and all running machines are members. */
-function isCalm(scene: Scene, machine: Machine): boolean {
+function isCalm(scene: AgentScene, machine: Machine): boolean {
   const { running, repairs, linkedSince, control } = scene;
   const isLinked = (one: Machine) => scene.now >= (linkedSince.get(linkOf(machine, one)) ?? 0) + CALM_MS;
   return (

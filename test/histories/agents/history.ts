@@ -1,7 +1,8 @@
-// Random histories as plain data. A step that does not apply does nothing, so any part of a history is a history.
+// Random histories of agents and of programs that are members of their cluster.
 
-import { SeededRandom } from '../../../src/testing/seeded-random.js';
-import { type Conditions, conditionsOf, traitsOf } from '../conditions.js';
+import { chooser, weighted } from '../../support/choose.js';
+import { conditionsOf } from '../conditions.js';
+import { type History, numbered } from '../history.js';
 
 /** How often each kind of step comes. */
 const weights = {
@@ -22,7 +23,7 @@ const weights = {
   restart: 4,
   grace: 4,
   blackout: 1,
-  partition: 3,
+  cut: 3,
   pause: 1,
   slow: 1,
   heal: 4,
@@ -34,7 +35,7 @@ const weights = {
   settle: 2,
 };
 /** The further steps of a history without a control plane, and with one. */
-const plainWeights = { badDay: 2, reboot: 2 };
+const plainWeights = { loss: 2, reboot: 2 };
 const controlWeights = {
   approve: 7,
   deny: 4,
@@ -49,8 +50,6 @@ const controlWeights = {
   newEpoch: 1,
   wait: 3,
 };
-const kindsOf = (often: Partial<Record<Kind, number>>) =>
-  Object.entries(often).flatMap(([kind, weight]) => Array<Kind>(weight).fill(kind as Kind));
 const waits = [0, 0, 5, 50, 300, 300, 1_000, 1_000, 4_000, 12_000];
 
 export const names = ['db', 'api', 'job'];
@@ -67,17 +66,7 @@ export const arbiters = [
 
 export type Kind = keyof typeof weights | keyof typeof plainWeights | keyof typeof controlWeights;
 
-export interface Step {
-  /** The position in the whole history. */
-  readonly index: number;
-  readonly kind: Kind;
-  /** Seeds the choices of the step: machine, name, options. */
-  readonly seed: number;
-  readonly waitMs: number;
-}
-
-export interface History {
-  readonly seed: number;
+export interface AgentHistory extends History<Kind> {
   readonly arbiter: (typeof arbiters)[number];
   readonly members: number;
   /** How many of the members are programs that use the library. */
@@ -85,8 +74,6 @@ export interface History {
   /** With a small k, most members are no holders of a name, as in a large network. */
   readonly k: number;
   readonly control?: Control;
-  readonly conditions?: Conditions;
-  readonly steps: readonly Step[];
 }
 
 export interface Control {
@@ -97,19 +84,12 @@ export interface Control {
   readonly size: number;
 }
 
-export type Choose = <Item>(items: readonly Item[]) => Item;
-
-export function chooser(seed: number): Choose {
-  const random = new SeededRandom(seed);
-  return <Item>(items: readonly Item[]) => items[random.integer(Math.max(1, items.length))] as Item;
-}
-
-export function historyOf(seed: number, length = 40, hasControl = false): History {
+export function historyOf(seed: number, length = 40, hasControl = false): AgentHistory {
   const choose = chooser(seed);
-  const kinds = kindsOf({ ...weights, ...(hasControl ? controlWeights : plainWeights) });
+  const kinds = weighted<Kind>({ ...weights, ...(hasControl ? controlWeights : plainWeights) });
   return {
     seed,
-    arbiter: arbiters[seed % arbiters.length] as History['arbiter'],
+    arbiter: arbiters[seed % arbiters.length] as AgentHistory['arbiter'],
     members: choose([5, 6, 7]),
     programs: choose([0, 1, 2]),
     k: choose([3, 20]),
@@ -117,32 +97,9 @@ export function historyOf(seed: number, length = 40, hasControl = false): Histor
       control: { controllers: choose([1, 2, 3]), joins: choose(['rule', 'manual']), size: choose([2, 3]) },
     }),
     conditions: conditionsOf(seed),
-    steps: Array.from({ length }, (_, index) => ({
-      index,
-      kind: choose(kinds),
-      seed: 1_000 * seed + index,
-      waitMs: choose(waits),
-    })),
+    steps: numbered(
+      seed,
+      Array.from({ length }, () => ({ kind: choose(kinds), waitMs: choose(waits) })),
+    ),
   };
-}
-
-export function titleOf({ arbiter, control, conditions }: History): string {
-  const title = [arbiter, ...traitsOf(conditions)].join(', ');
-  if (control === undefined) return title;
-  return `${title}, controllers: ${control.controllers}, joins: ${control.joins}, orders of ${control.size}`;
-}
-
-/** Leaves out steps for as long as the history stays wrong. */
-export async function shrink<Whole extends { readonly steps: readonly unknown[] }>(
-  history: Whole,
-  isWrong: (history: Whole) => Promise<boolean>,
-): Promise<Whole> {
-  let { steps } = history;
-  for (const size of [8, 4, 2, 1, 1]) {
-    for (let end = steps.length; end > 0; end -= size) {
-      const fewer = steps.filter((_, at) => at < end - size || at >= end);
-      if (await isWrong({ ...history, steps: fewer })) steps = fewer;
-    }
-  }
-  return { ...history, steps };
 }

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { idOf } from '../../../src/index.js';
 import type { Machine } from '../../support/agent-machines.js';
-import { faults, start, stop } from './faults.js';
-import type { Choose } from './history.js';
-import type { Data, Scene } from './scene.js';
+import type { Choose } from '../../support/choose.js';
+import { changes, start, stop } from './changes.js';
+import type { AgentScene, Data } from './scene.js';
 import { type Action, put, writes } from './writes.js';
 
 const CALM_MS = 45_000;
@@ -17,7 +17,7 @@ const preferring =
   (items) =>
     items.find((item) => wanted.includes(item)) ?? choose(items);
 
-async function missSecret(scene: Scene, machine: Machine, choose: Choose): Promise<void> {
+async function missSecret(scene: AgentScene, machine: Machine, choose: Choose): Promise<void> {
   await stop(scene, machine, choose);
   machine.secret = new Uint8Array(32);
   await start(scene, machine);
@@ -35,14 +35,14 @@ async function missSecret(scene: Scene, machine: Machine, choose: Choose): Promi
 }
 
 /** Resolves to `undefined` unless the put has made a plain registration that all have seen. */
-async function putAt(scene: Scene, machine: Machine, value: number) {
+async function putAt(scene: AgentScene, machine: Machine, value: number) {
   await writes.put(scene, (items) => (items.includes(machine as never) ? machine : items[0]) as never, value);
   const sent = scene.sent.find(({ entry }) => entry.value === value);
   await scene.sleep(2_000);
   return sent !== undefined && !scene.isSet && scene.model.exists(sent.entry) ? sent : undefined;
 }
 
-async function loseKey(scene: Scene, machine: Machine, choose: Choose, value: number): Promise<void> {
+async function loseKey(scene: AgentScene, machine: Machine, choose: Choose, value: number): Promise<void> {
   const sent = await putAt(scene, machine, value);
   if (sent === undefined) return;
   const lists = ({ cluster }: Machine) =>
@@ -55,12 +55,12 @@ async function loseKey(scene: Scene, machine: Machine, choose: Choose, value: nu
   assert(!lists(machine) || sent.entry.tombstoneAt.size === 0, 'a new key has undone a delete');
 }
 
-async function loseDisk(scene: Scene, machine: Machine, choose: Choose, value: number): Promise<void> {
+async function loseDisk(scene: AgentScene, machine: Machine, choose: Choose, value: number): Promise<void> {
   const { world } = scene;
   const sent = await putAt(scene, machine, value);
   if (sent === undefined) return;
   const { key } = machine;
-  faults.backup(scene);
+  changes.backup(scene);
   await stop(scene, machine, choose);
   await start(scene, machine, preferring(choose, 'a new disk'));
   const status = await put(scene, sent, sent.entry);
@@ -84,7 +84,7 @@ async function loseDisk(scene: Scene, machine: Machine, choose: Choose, value: n
   assert(!wasListed || isListed(), 'a backup has lost a name that was repeated under a later key');
 }
 
-async function losePower(scene: Scene, missing: Machine, choose: Choose): Promise<void> {
+async function losePower(scene: AgentScene, missing: Machine, choose: Choose): Promise<void> {
   const { id } = missing.node;
   for (const machine of scene.running) await stop(scene, machine, preferring(choose, 'power cut'));
   await Promise.all(scene.agentMachines.flatMap((one) => (one === missing ? [] : start(scene, one))));
@@ -96,8 +96,8 @@ async function losePower(scene: Scene, missing: Machine, choose: Choose): Promis
     );
 }
 
-export const badDay: Action = async (scene, choose, value) => {
-  await faults.heal(scene);
+export const loss: Action = async (scene, choose, value) => {
+  await changes.heal(scene);
   for (const machine of scene.world.machines) if (!machine.isUp) await start(scene, machine);
   await scene.sleep(CALM_MS);
   await choose([missSecret, loseKey, loseDisk, losePower])(scene, choose(scene.agents), choose, value);

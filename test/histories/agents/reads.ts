@@ -5,9 +5,9 @@ import type { Cluster } from '../../../src/cluster/index.js';
 import { type Contact, idOf } from '../../../src/index.js';
 import type { Machine } from '../../support/agent-machines.js';
 import { dnsOf } from '../../support/responders.js';
-import { linkOf } from './faults.js';
+import { linkOf } from './changes.js';
 import { names } from './history.js';
-import { type Data, hostsOf, membersOf, type Scene } from './scene.js';
+import { type AgentScene, type Data, hostsOf, membersOf } from './scene.js';
 import { SERVER } from './writes.js';
 
 /** Longer than a suspicion lasts. */
@@ -23,7 +23,7 @@ const textOf = (contacts: Iterable<Contact>) => Array.from(contacts, (one) => JS
 /** The list of each process as a watcher has it. */
 const watched = new WeakMap<Cluster, { readonly contacts: Map<string, Contact>; wrong?: string }>();
 
-async function watch(scene: Scene, machine: Machine): Promise<void> {
+async function watch(scene: AgentScene, machine: Machine): Promise<void> {
   const { cluster } = machine;
   const contacts = new Map<string, Contact>();
   watched.set(cluster, { contacts });
@@ -38,13 +38,13 @@ async function watch(scene: Scene, machine: Machine): Promise<void> {
     if (other !== undefined && scene.now > (scene.linkedSince.get(linkOf(machine, other)) ?? 0) + LINKED_MS)
       watched.set(cluster, {
         contacts,
-        wrong: `${machine.slot} takes ${other.slot} for dead at ${scene.seconds} s, which it reaches`,
+        wrong: `${machine.slot} takes ${other.slot} for dead at ${scene.secondsOf(scene.now)} s, which it reaches`,
       });
   }
 }
 
 /** What holds after every step. */
-export async function checkStep(scene: Scene): Promise<void> {
+export async function checkStep(scene: AgentScene): Promise<void> {
   const { model, running } = scene;
   for (const machine of running) if (!watched.has(machine.cluster)) void watch(scene, machine);
   await scene.sleep(0);
@@ -68,7 +68,7 @@ export async function checkStep(scene: Scene): Promise<void> {
 }
 
 /** What holds some time after the last fault. */
-export async function checkSettled(scene: Scene): Promise<void> {
+export async function checkSettled(scene: AgentScene): Promise<void> {
   const { model, running, agents, world } = scene;
   const list = running[0]?.cluster.list();
   if (list === undefined) return;
@@ -83,8 +83,7 @@ export async function checkSettled(scene: Scene): Promise<void> {
     const isRight =
       values.length > 1 ? scene.isGrowing && values.some((one) => allowed.has(one)) : allowed.has(value);
     assert(isRight, `${key} is [${values}], and should be ${[...allowed].map(String).join(' or ')}`);
-    scene.compared.checks++;
-    if (allowed.size === 1) scene.compared.exact++;
+    scene.count(allowed.size === 1);
     if (running.length === world.machines.length && !scene.isSet) model.decide(key, value);
   }
   for (const name of scene.isSet ? names : []) {
@@ -109,7 +108,7 @@ export async function checkSettled(scene: Scene): Promise<void> {
 }
 
 /** In a set, the values of the host's members. */
-function listedValues({ model }: Scene, key: string, list: readonly Contact[]): (number | undefined)[] {
+function listedValues({ model }: AgentScene, key: string, list: readonly Contact[]): (number | undefined)[] {
   const [name = '', slot] = key.split('@');
   if (key === 'server') return [serverIn(list)];
   if (slot === undefined)
@@ -157,7 +156,7 @@ async function checkRoutes(agent: Machine, list: readonly Contact[]): Promise<vo
 }
 
 async function checkFinds(
-  { running, isSet, isGrowing, model }: Scene,
+  { running, isSet, isGrowing, model }: AgentScene,
   machine: Machine,
   name: string,
 ): Promise<void> {

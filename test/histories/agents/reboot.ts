@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict';
 import type { Contact } from '../../../src/index.js';
-import { start, stop } from './faults.js';
-import type { Choose } from './history.js';
-import type { Scene } from './scene.js';
+import type { Choose } from '../../support/choose.js';
+import { start, stop } from './changes.js';
+import type { AgentScene } from './scene.js';
 
-export async function reboot(scene: Scene, choose: Choose, value: number): Promise<void> {
+export async function reboot(scene: AgentScene, choose: Choose, value: number): Promise<void> {
   const machine = choose(scene.agents.filter(({ disk }) => disk.fault === undefined));
   if (machine === undefined) return;
   const [name, tcp] = [`app-${value}`, `127.0.0.3:${value}`];

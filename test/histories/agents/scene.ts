@@ -5,10 +5,11 @@ import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import { signed } from '../../../arbiters/signed.js';
 import type { Contact, DisgoverOptions } from '../../../src/index.js';
 import { vectorClock } from '../../../src/plugin.js';
-import { identityOf, type Machine, World } from '../../support/agent-machines.js';
+import { AgentMachines, identityOf, type Machine } from '../../support/agent-machines.js';
 import type { Image } from '../../support/simulated-disk.js';
+import { type Print, Scene } from '../scene.js';
 import { ControlPlane } from './control/plane.js';
-import { arbiters as arbiterNames, type History } from './history.js';
+import { type AgentHistory, arbiters as arbiterNames } from './history.js';
 import { type Entry, Model } from './model.js';
 
 export interface Data {
@@ -58,7 +59,7 @@ function mergeNested(a: Contact | undefined, b: Contact): Contact {
   return members.length === 0 ? latest(a, b) : having(latest(having(a, []), having(b, [])), members);
 }
 
-const arbiters: Record<History['arbiter'], (path: string) => Partial<DisgoverOptions>> = {
+const arbiters: Record<AgentHistory['arbiter'], (path: string) => Partial<DisgoverOptions>> = {
   'vector-clock': () => ({}),
   'last-write-wins': () => lastWriteWins(),
   priority: () => ({
@@ -71,12 +72,8 @@ const arbiters: Record<History['arbiter'], (path: string) => Partial<DisgoverOpt
   'nested set': () => ({ arbiter: mergeNested, arbiterDefaults }),
 };
 
-/** Gets each line of the story, and the details between them. */
-export type Print = (line: string) => void;
-
-export class Scene {
-  readonly history: History;
-  readonly world: World;
+export class AgentScene extends Scene<AgentHistory, Machine> {
+  readonly world: AgentMachines;
   readonly model: Model;
   readonly isSet: boolean;
   /** Whether sets have no leases. */
@@ -97,26 +94,17 @@ export class Scene {
   readonly linkedSince = new Map<string, number>();
   /** When a member has last written or listed something new. */
   readonly heardAt = new Map<Machine, number>();
-  /** What has happened, for people. */
-  readonly story: string[] = [];
   /** Running machines that are no members, while the others are compared with the model. */
   readonly outsiders = new Set<Machine>();
-  /** The comparisons with the model, and those of them that allow only one outcome. */
-  readonly compared = { checks: 0, exact: 0 };
-  readonly #startedAt: number;
-  readonly #print: Print | undefined;
 
-  constructor(history: History, print?: Print) {
-    this.#print = print;
-    this.history = history;
+  constructor(history: AgentHistory, print?: Print) {
+    super(history, print);
     this.isSet = history.arbiter.includes('set');
     this.isGrowing = this.isSet && history.arbiter !== 'g-set with leases';
     this.isNested =
       history.arbiter === 'nested set' || Math.floor(history.seed / arbiterNames.length) % 2 === 1;
     const path = this.isNested ? 'pool.members' : 'members';
-    this.world = new World(history.seed, () => ({ k: history.k, ...arbiters[history.arbiter](path) }));
-    Object.assign(this.world.network, history.conditions);
-    this.#startedAt = this.now;
+    this.world = new AgentMachines(() => ({ k: history.k, ...arbiters[history.arbiter](path) }), this.group);
     this.model = new Model({
       now: () => this.now,
       hasBadDisk: (slot) => this.world.machines.some((one) => one.slot === slot && one.disk.fault),
@@ -127,19 +115,6 @@ export class Scene {
     });
     this.control = history.control && new ControlPlane(this, history.control);
     this.world.onLog = (machine, message) => this.trace(machine, `logs: ${message}`);
-  }
-
-  get now(): number {
-    return this.world.runtime.now();
-  }
-
-  sleep(ms: number): Promise<void> {
-    return this.world.runtime.sleep(ms);
-  }
-
-  /** The time in the story. */
-  get seconds(): string {
-    return ((this.now - this.#startedAt) / 1_000).toFixed(3);
   }
 
   get running(): Machine[] {
@@ -159,15 +134,8 @@ export class Scene {
     return this.isSet ? `${name}@${slot}` : name;
   }
 
-  note(machine: Machine | undefined, text: string): void {
-    const line = this.#lineOf(machine, text);
-    this.story.push(line);
-    this.#print?.(line);
-  }
-
-  /** Tells a detail, which is no part of the story. */
-  trace(machine: Machine | undefined, text: string): void {
-    this.#print?.(this.#lineOf(machine, text).replace(/(?<=\d) /, '     | '));
+  protected nameOf(machine: Machine): string {
+    return `${this.control?.isController(machine) ? 'controller' : machine.kind} ${machine.slot}`;
   }
 
   /** An agent overlooks a short pause, and learns the state of its disk only by a write. */
@@ -179,10 +147,5 @@ export class Scene {
       most += Math.max(0, ms + 4_000);
     }
     return [least, most];
-  }
-
-  #lineOf(machine: Machine | undefined, text: string): string {
-    const kind = machine && (this.control?.isController(machine) ? 'controller' : machine.kind);
-    return `${this.seconds.padStart(8)} ${machine === undefined ? 'all' : `${kind} ${machine.slot}`}: ${text}`;
   }
 }

@@ -4,19 +4,20 @@ import assert from 'node:assert/strict';
 import type { Check } from '../../../src/client/index.js';
 import { idOf } from '../../../src/index.js';
 import type { Machine } from '../../support/agent-machines.js';
-import { type Choose, names } from './history.js';
+import type { Choose } from '../../support/choose.js';
+import { names } from './history.js';
 import type { Write } from './model.js';
-import { type Data, hostsOf, type Scene, type Sent, targetsOf } from './scene.js';
+import { type AgentScene, type Data, hostsOf, type Sent, targetsOf } from './scene.js';
 
 /** `value`: a number that no other step has. */
-export type Action = (scene: Scene, choose: Choose, value: number) => Promise<void> | void;
+export type Action = (scene: AgentScene, choose: Choose, value: number) => Promise<void> | void;
 
 const HANDLE = 'x-disgover-handle';
 const HEARTBEAT_SECONDS = 100;
 export const SERVER = '127.0.0.9:80';
 
 /** `isSure`: the write was acknowledged. `mayCount`: it was not refused. */
-async function send(scene: Scene, machine: Machine, ...request: Parameters<Machine['ask']>) {
+async function send(scene: AgentScene, machine: Machine, ...request: Parameters<Machine['ask']>) {
   const wasOutside = scene.control && ['guest', 'refused'].includes(machine.cluster.control.state);
   const answer = await machine.ask(...request);
   const { status, json } = answer;
@@ -29,14 +30,19 @@ async function send(scene: Scene, machine: Machine, ...request: Parameters<Machi
   return { ...answer, isSure: status < 300, mayCount: status < 300 || json.code === 'ERR_OUTCOME_UNKNOWN' };
 }
 
-function contactOf(scene: Scene, { slot }: Machine, choose: Choose, port: number) {
+function contactOf(scene: AgentScene, { slot }: Machine, choose: Choose, port: number) {
   const members = [`${slot}:${port}`];
   const set = scene.isNested ? { pool: { members } } : { members };
   const data: Data = { port, priority: choose([1, 1, 1, 2]), ...(scene.isSet && set) };
   return { service: 'web', data };
 }
 
-export async function put(scene: Scene, sent: Omit<Sent, 'entry' | 'handle'>, write: Write, headers = {}) {
+export async function put(
+  scene: AgentScene,
+  sent: Omit<Sent, 'entry' | 'handle'>,
+  write: Write,
+  headers = {},
+) {
   const { machine, name, body } = sent;
   const answer = await send(scene, machine, 'PUT', `/v1/names/${name}`, body, headers);
   if (!answer.mayCount) return answer.status;
@@ -56,7 +62,7 @@ export async function put(scene: Scene, sent: Omit<Sent, 'entry' | 'handle'>, wr
 }
 
 /** One of the latest registrations whose agent runs. */
-function recent(scene: Scene, choose: Choose): Sent | undefined {
+function recent(scene: AgentScene, choose: Choose): Sent | undefined {
   return choose(scene.sent.filter(({ machine }) => scene.running.includes(machine)).slice(-4));
 }
 
@@ -65,12 +71,12 @@ export function checksOf(body: object): readonly Check[] {
   return check ? [check] : checks;
 }
 
-function certainlyHas({ model }: Scene, key: string, { slot }: Machine): boolean {
+function certainlyHas({ model }: AgentScene, key: string, { slot }: Machine): boolean {
   return model.hosted(key, slot).some((entry) => model.exists(entry));
 }
 
 /** Registers a name with a short lease. */
-export async function putLeased(scene: Scene, machine: Machine, choose: Choose, value: number) {
+export async function putLeased(scene: AgentScene, machine: Machine, choose: Choose, value: number) {
   const name = choose(names);
   const body = { ...contactOf(scene, machine, choose, value), ttl: 12 };
   const write = { key: scene.keyOf(name, machine), value, slot: machine.slot, leaseMs: 12_000 };
@@ -79,7 +85,7 @@ export async function putLeased(scene: Scene, machine: Machine, choose: Choose, 
 }
 
 /** A failing disk refuses no renewal. */
-export async function renew(scene: Scene, { machine, name, entry, handle }: Sent): Promise<void> {
+export async function renew(scene: AgentScene, { machine, name, entry, handle }: Sent): Promise<void> {
   const answer = await send(scene, machine, 'POST', `/v1/names/${name}/renew`, undefined, {
     [HANDLE]: handle,
   });

@@ -1,7 +1,7 @@
 // Compares finds, the results of `register` and `displaced` events with the model.
 
 import { type ClaimResult, type Contact, DisgoverError } from '../../../src/index.js';
-import type { Choose } from '../agents/history.js';
+import type { Choose } from '../../support/choose.js';
 import { BULK, names } from './history.js';
 import {
   beats,
@@ -14,7 +14,7 @@ import {
   SLACK_MS,
   type View,
 } from './model.js';
-import type { Registration, Scene } from './scene.js';
+import type { FindScene, Registration } from './scene.js';
 import type { Machine } from './timeline.js';
 
 export interface Asked {
@@ -38,10 +38,10 @@ const ways: Asked[] = [
   { fresh: true, timeoutMs: 50 },
 ];
 
-function viewOf(scene: Scene, finder: Machine, name: string, from: number, asked: Asked): View<Machine> {
-  const { world, history } = scene;
-  const isCalm = world.isCalm(from);
-  const isSteady = isCalm || world.isSteady(finder, from);
+function viewOf(scene: FindScene, finder: Machine, name: string, from: number, asked: Asked): View<Machine> {
+  const { timeline, history } = scene;
+  const isCalm = timeline.isCalm(from);
+  const isSteady = isCalm || timeline.isSteady(finder, from);
   const maxAgeMs = asked.maxAgeMs ?? (asked.fresh ? 0 : MAX_AGE_MS);
   return {
     from,
@@ -50,25 +50,26 @@ function viewOf(scene: Scene, finder: Machine, name: string, from: number, asked
     maxAgeMs: isCalm && !history.isMixed ? maxAgeMs : MAX_AGE_MS,
     isAlive: asked.alive === true,
     isCalm,
-    reaches: (host) => isSteady && world.haveReached(finder, host, from),
+    reaches: (host) => isSteady && timeline.haveReached(finder, host, from),
     // A relay's empty answer is silence, so a host that only dials denies nothing.
     isDenied: ({ host }) =>
       !host.isClientOnly &&
-      world.up.some(
+      timeline.up.some(
         (one) =>
           one.address === host.address &&
-          world.haveReached(finder, one, from - (one === host ? 0 : YOUNG_PROCESS_MS)),
+          timeline.haveReached(finder, one, from - (one === host ? 0 : YOUNG_PROCESS_MS)),
       ),
     // Holders share a transport with the host. Only a rival host can name a contact that it cannot dial.
     isTrusted: ({ host }) =>
-      !world.canDial(finder, host) && scene.entriesOf(name).some((rival) => !world.canDial(rival.host, host)),
-    isHandedOver: (entry) => world.isGentle(entry.from),
+      !timeline.canDial(finder, host) &&
+      scene.entriesOf(name).some((rival) => !timeline.canDial(rival.host, host)),
+    isHandedOver: (entry) => timeline.isGentle(entry.from),
     isStillHeld: (entry) => isStillHeld(scene, name, entry),
   };
 }
 
-function isStillHeld(scene: Scene, name: string, entry: Entry<Machine>): boolean {
-  const { world, kit, now } = scene;
+function isStillHeld(scene: FindScene, name: string, entry: Entry<Machine>): boolean {
+  const { timeline, kit, now } = scene;
   const others = scene.entriesOf(name).filter(({ host }) => host !== entry.host);
   const hasMerged = others.some(
     (one) => Math.max(one.sureAt, entry.sureAt) < Math.min(one.endingAt, entry.endingAt) - SLACK_MS,
@@ -80,31 +81,33 @@ function isStillHeld(scene: Scene, name: string, entry: Entry<Machine>): boolean
   const isSuccessor = ({ from, host }: Entry<Machine>) =>
     from > entry.from && (host.key === entry.host.key || host.address === entry.host.address);
   if (!others.filter(isSuccessor).every(lasts)) return false;
-  const [before, holders] = [world.holdersOf(name, entry.endingAt - SLACK_MS), world.holdersOf(name, now)];
+  const [before, holders] = [
+    timeline.holdersOf(name, entry.endingAt - SLACK_MS),
+    timeline.holdersOf(name, now),
+  ];
   return holders.filter((one) => before.includes(one)).length > holders.length / 2;
 }
 
-function describe(scene: Scene, { host, values, rank, from, endedAt }: Entry<Machine>): string {
+function describe(scene: FindScene, { host, values, rank, from, endedAt }: Entry<Machine>): string {
   const end = endedAt === Infinity ? 'now' : scene.secondsOf(endedAt);
   return `${values} (node ${host.slot}, rank ${rank}, ${scene.secondsOf(from)} to ${end})`;
 }
 
 function compare(
-  scene: Scene,
+  scene: FindScene,
   machine: Machine,
   call: string,
   entries: readonly Entry<Machine>[],
   view: View<Machine>,
   contact: Contact | undefined,
 ): void {
-  const { kit, counts } = scene;
+  const { kit } = scene;
   const values = contact && kit.valuesOf(contact);
   for (const value of values ?? []) scene.found.add(value);
   const want = expected(kit.rule, entries, view);
   const fault = faultOf(entries, want, values);
   // A miss of an id that no host has ever had proves little.
-  if (entries.length > 0) counts.checks++;
-  if (entries.length > 0 && hasOneOutcome(kit.rule, want)) counts.exact++;
+  if (entries.length > 0) scene.count(hasOneOutcome(kit.rule, want));
   if (fault === undefined && !scene.isTraced) return;
   const least = isSet(kit.rule) ? `at least [${[...new Set([...want.must, ...want.kept])]}] of` : 'one of';
   const text = `${call} gives ${values ?? 'undefined'}; allowed: ${least} [${want.may}]${want.canMiss ? ' or a miss' : ''}`;
@@ -116,7 +119,7 @@ function compare(
 
 /** A call may reject with a `DisgoverError`, but not in a calm network. A find also bears one silent node. */
 export function checkRejection(
-  scene: Scene,
+  scene: FindScene,
   machine: Machine,
   call: string,
   from: number,
@@ -125,15 +128,15 @@ export function checkRejection(
   if (!(error instanceof DisgoverError)) throw error;
   if (machine.stoppedAt <= scene.now) return;
   const text = `${call} rejects: ${error.code}, ${error.message}`;
-  const { world } = scene;
-  if (world.isCalm(from) || (call.startsWith('find') && world.lacksOnlyOne(machine, from)))
+  const { timeline } = scene;
+  if (timeline.isCalm(from) || (call.startsWith('find') && timeline.lacksOnlyOne(machine, from)))
     scene.fail('rejection', machine, text);
   else scene.trace(machine, text);
 }
 
 /** Finds the name, and checks the result. */
 export async function find(
-  scene: Scene,
+  scene: FindScene,
   finder: Machine,
   name: string,
   asked: Asked,
@@ -153,10 +156,10 @@ export async function find(
 }
 
 /** A host's answer to a ping is as true as a find, also if it is the contact of a rival. */
-async function ping(scene: Scene, asker: Machine, { name, host, entry }: Registration): Promise<void> {
+async function ping(scene: FindScene, asker: Machine, { name, host, entry }: Registration): Promise<void> {
   const { rule } = scene.kit;
   // A ping rejects a signed version that is older than a known one.
-  if (host.isClientOnly || !scene.world.canDial(asker, host) || isSet(rule) || rule === 'signed') return;
+  if (host.isClientOnly || !scene.timeline.canDial(asker, host) || isSet(rule) || rule === 'signed') return;
   const from = scene.now;
   const call = `ping ${name} at node ${host.slot}`;
   const contact = await asker.node
@@ -167,10 +170,11 @@ async function ping(scene: Scene, asker: Machine, { name, host, entry }: Registr
 }
 
 /** Compares the last value of each watch whose node has been in the network for 30 s. */
-function checkWatches(scene: Scene): void {
-  const { world, now, history } = scene;
+function checkWatches(scene: FindScene): void {
+  const { timeline, now, history } = scene;
   for (const { machine, name, from, last } of scene.watches) {
-    if (!world.running.includes(machine) || !(world.isCalm(now) || world.isSteady(machine, now))) continue;
+    if (!timeline.running.includes(machine) || !(timeline.isCalm(now) || timeline.isSteady(machine, now)))
+      continue;
     // Across bridges, a watch polls with finds.
     const maxAgeMs = history.isMixed ? MAX_AGE_MS : WATCH_MS;
     const view = viewOf(scene, machine, name, now, { alive: true, maxAgeMs });
@@ -181,7 +185,7 @@ function checkWatches(scene: Scene): void {
 }
 
 /** In a calm network, a claim wins only if no living host has the id, and a loser gets a value that a find may. */
-export function checkClaimed(scene: Scene, own: Registration, from: number, result: ClaimResult): void {
+export function checkClaimed(scene: FindScene, own: Registration, from: number, result: ClaimResult): void {
   const { name, host, entry } = own;
   const view = viewOf(scene, host, name, from, { fresh: true, alive: true });
   if (!view.isCalm) return;
@@ -202,10 +206,10 @@ export function checkClaimed(scene: Scene, own: Registration, from: number, resu
 }
 
 /** Finds after a step. They are few, because a find also mends the copies that it meets. */
-export function probe(scene: Scene, choose: Choose): void {
+export function probe(scene: FindScene, choose: Choose): void {
   checkWatches(scene);
   for (let left = choose([0, 1, 2, 4]); left > 0; left--) {
-    const [finder, name, asked] = [choose(scene.world.running), choose(names), choose(ways)];
+    const [finder, name, asked] = [choose(scene.timeline.running), choose(names), choose(ways)];
     if (finder === undefined) continue;
     for (let i = 0; i < BULK && scene.history.hasBulk && left === 4; i++)
       finder.node.find({ name: `${i} of 0` }).catch(() => {});
@@ -215,7 +219,7 @@ export function probe(scene: Scene, choose: Choose): void {
 
 /** In a calm network, `register` resolves to what a find gives once the host's own entry counts. */
 export function checkRegistered(
-  scene: Scene,
+  scene: FindScene,
   name: string,
   own: Entry<Machine>,
   from: number,
@@ -244,8 +248,8 @@ export function checkRegistered(
 }
 
 /** Each `displaced` needs a rival at another host. A rival that had long ended counts only during faults. */
-export function checkDisplacements(scene: Scene): void {
-  const { kit, world } = scene;
+export function checkDisplacements(scene: FindScene): void {
+  const { kit, timeline } = scene;
   for (const { name, host, own, at } of scene.displacements.splice(0)) {
     const entries = scene.entriesOf(name);
     const [value] = kit.valuesOf(own);
@@ -253,11 +257,11 @@ export function checkDisplacements(scene: Scene): void {
       if (rival.from > at || beats(kit.rule, entry, rival)) return false;
       if (kit.rule === 'signed') return rival.host !== host;
       const isLongGone =
-        rival.endedAt < entry.from - MAX_AGE_MS - SLACK_MS && world.canDial(host, rival.host);
+        rival.endedAt < entry.from - MAX_AGE_MS - SLACK_MS && timeline.canDial(host, rival.host);
       return (
         rival.host !== host &&
-        !world.isSameHost(rival.host, host) &&
-        !(isLongGone && world.wasCalm(entry.from, at))
+        !timeline.isSameHost(rival.host, host) &&
+        !(isLongGone && timeline.wasCalm(entry.from, at))
       );
     };
     const versions = entries.filter((entry) => entry.host === host && entry.values[0] === value);
@@ -265,7 +269,7 @@ export function checkDisplacements(scene: Scene): void {
       continue;
     // A new holder whose arbiter has never merged takes a contact that includes all others for a winner.
     const hasNewHolders = ({ from }: Entry<Machine>) =>
-      world.machines.some(({ startedAt, stoppedAt }) =>
+      timeline.machines.some(({ startedAt, stoppedAt }) =>
         [startedAt, stoppedAt].some((time) => from < time && time <= at),
       );
     const others = entries.filter((entry) => entry.host !== host && entry.values.length > 1);
@@ -280,9 +284,9 @@ export function checkDisplacements(scene: Scene): void {
 }
 
 /** The last fault is 60 s past, and the last write 30 s. */
-export async function checkSettled(scene: Scene, choose: Choose): Promise<void> {
-  const { world, kit, history } = scene;
-  const { running } = world;
+export async function checkSettled(scene: FindScene, choose: Choose): Promise<void> {
+  const { timeline, kit, history } = scene;
+  const { running } = timeline;
   for (const { machine, text, from } of scene.calls)
     if (machine.stoppedAt === Infinity && from < scene.now - MAX_AGE_MS)
       scene.fail('call does not end', machine, text);
@@ -324,6 +328,6 @@ export async function checkSettled(scene: Scene, choose: Choose): Promise<void> 
   const isAlone = (one: Registration) =>
     [...scene.registrations].every((other) => other === one || other.name !== one.name);
   const restored = settled.filter((one) => one.wasDisplaced && isAlone(one) && kit.rule !== 'signed');
-  if (restored.length > 0) await world.runtime.sleep(10_000);
+  if (restored.length > 0) await scene.sleep(10_000);
   for (const one of restored) one.wasDisplaced = false;
 }

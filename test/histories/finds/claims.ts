@@ -2,15 +2,15 @@
 // find with `alive` whose result can be read at any time.
 
 import type { GivenContact } from '../../../src/index.js';
-import type { Choose } from '../agents/history.js';
+import type { Choose } from '../../support/choose.js';
 import { checkClaimed, checkRejection } from './checks.js';
 import { type DirectoryOperation, names } from './history.js';
 import { isSet } from './model.js';
 import { type Action, end, HOUR_MS, numbers } from './operations.js';
-import type { Registration, Scene, Watch } from './scene.js';
+import type { FindScene, Registration, Watch } from './scene.js';
 import type { Machine } from './timeline.js';
 
-function claim(scene: Scene, choose: Choose, name: string, host: Machine): Promise<void> {
+function claim(scene: FindScene, choose: Choose, name: string, host: Machine): Promise<void> {
   const { kit } = scene;
   const value = scene.newValue(choose(numbers));
   const rank = kit.isVersioned ? 0 : choose([0, 1, 2]);
@@ -61,13 +61,13 @@ export const directoryOperations: Record<DirectoryOperation, Action> = {
   /** One host or several at once. */
   claim(scene, choose) {
     const name = choose(names);
-    const hosts = Array.from({ length: choose([1, 1, 2, 3, 5]) }, () => choose(scene.world.running));
+    const hosts = Array.from({ length: choose([1, 1, 2, 3, 5]) }, () => choose(scene.timeline.running));
     for (const host of isSet(scene.kit.rule) ? [] : new Set(hosts))
       if (host) void claim(scene, choose, name, host);
   },
 
   watch(scene, choose) {
-    const [machine, name] = [choose(scene.world.running), choose(names)];
+    const [machine, name] = [choose(scene.timeline.running), choose(names)];
     if (machine === undefined) return;
     const watch: Watch = { machine, name, from: scene.now, stop: new AbortController() };
     if (choose([false, false, true])) choose([...scene.watches])?.stop.abort();

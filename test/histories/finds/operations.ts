@@ -1,21 +1,21 @@
 // The calls of applications. Most run beside the next steps, so that faults and other calls overlap with them.
 
 import type { Contact, GivenContact } from '../../../src/index.js';
-import type { Choose } from '../agents/history.js';
+import type { Choose } from '../../support/choose.js';
 import { workersOf } from './arbiters.js';
 import { checkRegistered, checkRejection, find } from './checks.js';
 import { BULK, names, type Operation } from './history.js';
 import { type Entry, isSet, SLACK_MS } from './model.js';
-import type { Registration, Scene } from './scene.js';
+import type { FindScene, Registration } from './scene.js';
 import type { Machine } from './timeline.js';
 
-export type Action = (scene: Scene, choose: Choose) => void | Promise<void>;
+export type Action = (scene: FindScene, choose: Choose) => void | Promise<void>;
 
 export const HOUR_MS = 3_600_000;
 export const numbers = Array.from({ length: 8_000 }, (_, i) => i);
 
 /** Ends the entry now, unless it has ended before. */
-export function end(scene: Scene, entry: Entry): void {
+export function end(scene: FindScene, entry: Entry): void {
   entry.endingAt = Math.min(entry.endingAt, scene.now);
   entry.endedAt = Math.min(entry.endedAt, scene.now);
   scene.wroteAt = scene.now;
@@ -30,7 +30,7 @@ interface Origin {
 
 /** Returns the call, so that its choices are made at the step even if it starts later. */
 export function registering(
-  scene: Scene,
+  scene: FindScene,
   choose: Choose,
   name: string,
   { copied = [], base }: Origin = {},
@@ -89,14 +89,14 @@ export function registering(
 }
 
 /** Whether another process has ever had a version that the arbiter might prefer to one of this rank. */
-function hasRival(scene: Scene, { name, host }: Registration, rank: number): boolean {
+function hasRival(scene: FindScene, { name, host }: Registration, rank: number): boolean {
   const mayWin = (one: Entry) => one.rank >= rank || (one.sureAt === Infinity && one.endedAt === Infinity);
   return !isSet(scene.kit.rule) && scene.entriesOf(name).some((one) => one.host !== host && mayWin(one));
 }
 
 type Argument = 'name' | 'contact' | 'given object';
 
-function unregister(scene: Scene, registration: Registration, by: Argument): Promise<void> {
+function unregister(scene: FindScene, registration: Registration, by: Argument): Promise<void> {
   const { name, host } = registration;
   return scene.call(host, `unregister ${name}`, async () => {
     if (!idle(scene).includes(registration)) return;
@@ -127,29 +127,29 @@ function unregister(scene: Scene, registration: Registration, by: Argument): Pro
   });
 }
 
-function idle({ registrations }: Scene): Registration[] {
+function idle({ registrations }: FindScene): Registration[] {
   return [...registrations].filter(({ host, isBusy }) => !isBusy && !host.process.isPaused);
 }
 
-export function hostsOf({ registrations }: Scene, name: string): Machine[] {
+export function hostsOf({ registrations }: FindScene, name: string): Machine[] {
   return [...registrations].filter((one) => one.name === name).map(({ host }) => host);
 }
 
 /** The name with the fewest hosts. */
-export function quietestName(scene: Scene): string {
+export function quietestName(scene: FindScene): string {
   return names.reduce((a, b) => (hostsOf(scene, b).length < hostsOf(scene, a).length ? b : a));
 }
 
-/** Waits for the call, and a moment more. Resolves to false if it hangs, as the call of a killed process does. */
-async function completes({ world }: Scene, call: Promise<void>): Promise<boolean> {
-  const hasEnded = await Promise.race([call.then(() => true), world.runtime.sleep(5_000).then(() => false)]);
-  await world.runtime.sleep(1_000);
+/** Waits for the call, and a moment more. Resolves to false if it hangs. */
+async function completes(scene: FindScene, call: Promise<void>): Promise<boolean> {
+  const hasEnded = await Promise.race([call.then(() => true), scene.sleep(5_000).then(() => false)]);
+  await scene.sleep(1_000);
   return hasEnded;
 }
 
 export const operations: Record<Operation, Action> = {
   register(scene, choose) {
-    const host = choose(scene.world.running);
+    const host = choose(scene.timeline.running);
     if (host !== undefined) void registering(scene, choose, choose(names))(host);
   },
 
@@ -161,7 +161,7 @@ export const operations: Record<Operation, Action> = {
   /** Another host registers the name. Then the old host may unregister it. */
   move(scene, choose) {
     const old = choose(idle(scene));
-    const host = choose(scene.world.running.filter((one) => one !== old?.host));
+    const host = choose(scene.timeline.running.filter((one) => one !== old?.host));
     if (old === undefined || host === undefined) return;
     const isReleased = choose([true, true, false]);
     void registering(
@@ -175,14 +175,16 @@ export const operations: Record<Operation, Action> = {
 
   race(scene, choose) {
     const name = choose(names);
-    for (const host of new Set(Array.from({ length: choose([2, 2, 3]) }, () => choose(scene.world.running))))
+    for (const host of new Set(
+      Array.from({ length: choose([2, 2, 3]) }, () => choose(scene.timeline.running)),
+    ))
       if (host !== undefined) void registering(scene, choose, name)(host);
   },
 
   /** Many hosts add to one set, so that a find meets hosts before it meets holders. */
   crowd(scene, choose) {
     const name = choose(names);
-    for (const host of new Set(Array.from({ length: 8 }, () => choose(scene.world.running))))
+    for (const host of new Set(Array.from({ length: 8 }, () => choose(scene.timeline.running))))
       if (host !== undefined) void registering(scene, choose, name)(host);
   },
 
@@ -201,7 +203,7 @@ export const operations: Record<Operation, Action> = {
     ];
     scene.during(async () => {
       await register(host);
-      await scene.world.runtime.sleep(2 * SLACK_MS);
+      await scene.sleep(2 * SLACK_MS);
       if (isLeaving) await unregister(scene, own, 'name');
     });
   },
@@ -215,7 +217,7 @@ export const operations: Record<Operation, Action> = {
   /** A host gives one object to `register` and to `unregister`, twice. */
   async toggle(scene, choose) {
     const name = choose(names);
-    const host = choose(scene.world.running.filter((one) => !scene.registrationOf(one, name)));
+    const host = choose(scene.timeline.running.filter((one) => !scene.registrationOf(one, name)));
     if (host === undefined) return;
     const register = registering(scene, choose, name);
     for (let round = 0; round < 2 && !scene.registrationOf(host, name); round++) {
@@ -226,9 +228,9 @@ export const operations: Record<Operation, Action> = {
 
   /** The only host of a name keeps the first result of `register`, and registers copies of it with new data. */
   async 'update copies'(scene, choose) {
-    const { kit, world } = scene;
+    const { kit, timeline } = scene;
     // The contact of a host that only dials has the relays of its time.
-    const [name, host] = [quietestName(scene), choose(world.running.filter((one) => !one.isClientOnly))];
+    const [name, host] = [quietestName(scene), choose(timeline.running.filter((one) => !one.isClientOnly))];
     if (host === undefined || !kit.isVersioned || hostsOf(scene, name).length > 0) return;
     await completes(scene, registering(scene, choose, name)(host));
     const own = scene.registrationOf(host, name);
@@ -240,12 +242,12 @@ export const operations: Record<Operation, Action> = {
 
   /** A call to the entity has failed, so the caller reports the contact and asks again. */
   unreachable(scene, choose) {
-    const [finder, name] = [choose(scene.world.running), choose([...scene.registrations])?.name];
+    const [finder, name] = [choose(scene.timeline.running), choose([...scene.registrations])?.name];
     if (finder === undefined || name === undefined) return;
     const asked = choose([{}, { fresh: true }]);
     void scene.call(finder, `find ${name}`, async () => {
       const contact = await find(scene, finder, name, {});
-      if (contact === undefined || !scene.world.running.includes(finder)) return;
+      if (contact === undefined || !scene.timeline.running.includes(finder)) return;
       scene.note(finder, `reports ${name} ${scene.kit.valuesOf(contact)} as unreachable`);
       finder.node.unreachable(contact);
       await find(scene, finder, name, asked);

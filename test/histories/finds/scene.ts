@@ -1,12 +1,12 @@
-// The state of one history while it runs: the world, the entries of the model, the story and the failures.
+// The state of one history while it runs: the timeline, and the entries of the model.
 
 import { type Contact, type DisgoverOptions, type GivenContact, idOf } from '../../../src/index.js';
-import type { Print } from '../agents/scene.js';
+import { type Print, Scene } from '../scene.js';
 import { besideSignedNames, type Kit, kits } from './arbiters.js';
 import { type Build, current } from './build.js';
-import { type History, names } from './history.js';
+import { type FindHistory, names } from './history.js';
 import type { Entry } from './model.js';
-import { type Machine, type Place, World } from './timeline.js';
+import { type Machine, type Place, Timeline } from './timeline.js';
 
 /** A process's registration of a name, from its first `register` to its end. */
 export interface Registration {
@@ -34,9 +34,8 @@ export interface Watch {
 
 const nameOf = new Map<string, string>(names.map((name) => [idOf(name), name]));
 
-export class Scene {
-  readonly history: History;
-  readonly world: World;
+export class FindScene extends Scene<FindHistory, Machine> {
+  readonly timeline: Timeline;
   readonly kit: Kit;
   readonly registrations = new Set<Registration>();
   readonly watches = new Set<Watch>();
@@ -44,34 +43,16 @@ export class Scene {
   readonly found = new Set<number>();
   /** The `displaced` events that are not yet checked. */
   readonly displacements: { name: string; host: Machine; own: Contact; at: number }[] = [];
-  /** The faults and the calls that have not ended. */
-  readonly faults = new Set<Promise<unknown>>();
+  /** The calls that have not ended. */
   readonly calls = new Set<{ readonly machine: Machine; readonly text: string; readonly from: number }>();
-  readonly counts = { checks: 0, exact: 0 };
-  /** What has happened, for people. */
-  readonly story: string[] = [];
-  /** The line of the story with the first failure of each kind. A kind is one broken promise. */
-  readonly failures = new Map<string, string>();
   wroteAt = -Infinity;
   readonly #entries = new Map(names.map((name) => [name, [] as Entry<Machine>[]]));
   readonly #values = new Set<number>();
-  readonly #startedAt: number;
-  readonly #print: Print | undefined;
 
-  constructor(history: History, print?: Print) {
-    this.history = history;
-    this.#print = print;
+  constructor(history: FindHistory, print?: Print) {
+    super(history, print);
     this.kit = kits[history.arbiter];
-    this.world = new World(history);
-    this.#startedAt = this.now;
-  }
-
-  get now(): number {
-    return this.world.now;
-  }
-
-  get isTraced(): boolean {
-    return this.#print !== undefined;
+    this.timeline = new Timeline(this);
   }
 
   get entries(): Entry<Machine>[] {
@@ -99,13 +80,13 @@ export class Scene {
   }
 
   async start(place: Place): Promise<Machine> {
-    const machine = await this.world.start(place, this.buildOf(place), (starting) =>
+    const machine = await this.timeline.start(place, this.buildOf(place), (starting) =>
       this.#optionsOf(starting),
     );
-    const { node, address, transports, isClientOnly, process } = machine;
+    const { node, address, transports, isClientOnly } = machine;
     node.on('displaced', ({ own, standing }) => {
       const name = nameOf.get(own.id);
-      if (name === undefined || process.hasEnded) return;
+      if (name === undefined || machine.hasEnded) return;
       this.note(machine, `displaced: ${name} ${this.kit.valuesOf(own)} by ${this.kit.valuesOf(standing)}`);
       this.displacements.push({ name, host: machine, own, at: this.now });
       const registration = this.registrationOf(machine, name);
@@ -120,45 +101,16 @@ export class Scene {
     return machine;
   }
 
-  /** Lets a fault run beside the next steps. */
-  during(fault: () => Promise<unknown>): void {
-    const running = fault()
-      .catch((error) => this.fail('exception', undefined, error.stack))
-      .finally(() => this.faults.delete(running));
-    this.faults.add(running);
-  }
-
-  /** Lets a call run beside the next steps. The call of a killed process never ends. */
+  /** Lets a call run beside the next steps. */
   async call(machine: Machine, text: string, run: () => Promise<unknown>): Promise<void> {
     const call = { machine, text, from: this.now };
     this.calls.add(call);
-    await run().catch((error) => this.fail('exception', machine, error.stack));
+    await this.guarded(run, machine);
     this.calls.delete(call);
   }
 
-  fail(kind: string, machine: Machine | undefined, text: string): void {
-    if (this.failures.has(kind)) return this.trace(machine, `wrong again, ${kind}: ${text}`);
-    this.note(machine, `WRONG, ${kind}: ${text}`);
-    this.failures.set(kind, this.story.at(-1) as string);
-  }
-
-  note(machine: Machine | undefined, text: string): void {
-    const line = this.#lineOf(machine, text);
-    this.story.push(line);
-    this.#print?.(line);
-  }
-
-  /** Tells a detail, which is no part of the story. */
-  trace(machine: Machine | undefined, text: string): void {
-    this.#print?.(this.#lineOf(machine, text).replace(/(?<=\d) /, '     | '));
-  }
-
-  secondsOf(at: number): string {
-    return ((at - this.#startedAt) / 1_000).toFixed(3);
-  }
-
-  #lineOf(machine: Machine | undefined, text: string): string {
-    return `${this.secondsOf(this.now).padStart(8)} ${machine ? `node ${machine.slot}` : 'all'}: ${text}`;
+  protected nameOf({ slot }: Machine): string {
+    return `node ${slot}`;
   }
 
   #optionsOf(machine: Machine): Partial<DisgoverOptions> {

@@ -2,14 +2,13 @@
 
 import { createHash } from 'node:crypto';
 import { type Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
-import { SimulatedNetwork, VirtualRuntime } from '../../../src/testing/index.js';
+import type { HostProcess } from '../../support/host-process.js';
 import { canDial } from '../../support/mixed-nodes.js';
 import { renamed } from '../../support/renamed.js';
-import { SimulatedProcess } from '../../support/simulated-process.js';
-import { SlowHosts } from '../conditions.js';
 import { positionOf } from '../owners/facts.js';
+import type { Scene } from '../scene.js';
 import type { Build } from './build.js';
-import type { History } from './history.js';
+import type { FindHistory } from './history.js';
 import { MAX_AGE_MS } from './model.js';
 
 /** This long after the last fault, every find equals the model. */
@@ -19,7 +18,7 @@ const REJOIN_MS = 35_000;
 /** The least time between two departures, if holders are to hand over what they hold. */
 const HAND_OVER_MS = 4_000;
 
-/** More addresses than a history uses. A cut also applies to the nodes that start during it. */
+/** More addresses than a history uses. */
 const addresses = Array.from({ length: 500 }, (_, i) => `127.1.${i >> 7}.${1 + (i & 127)}`);
 const ports: Record<string, number> = { tcp: 7000, ws: 7001 };
 
@@ -33,40 +32,35 @@ export interface Place {
 }
 
 export interface Machine extends Place {
-  readonly process: SimulatedProcess;
+  readonly process: HostProcess;
   /** Set when the node has started. */
   node: Disgover;
   startedAt: number;
   stoppedAt: number;
+  hasEnded?: boolean;
 }
 
 /** `upheaval`: any fault beyond the start or the stop of one node. */
 type Disturbance = 'start' | 'stop' | 'upheaval';
 
-export class World {
-  readonly runtime: VirtualRuntime;
-  readonly network: SimulatedNetwork;
+export class Timeline {
   /** Every process that has ever started. */
   readonly machines: Machine[] = [];
-  readonly #history: History;
+  readonly #scene: Scene<FindHistory>;
+  readonly #history: FindHistory;
   readonly #disturbances: { readonly type: Disturbance; readonly at: number }[] = [];
   /** The addresses that each current fault of links cuts off. `undefined`: it has no clear sides. */
   readonly #cuts = new Set<{ readonly group: readonly string[] | undefined }>();
   readonly #pastCuts: { readonly from: number; readonly to: number }[] = [];
-  readonly #slowHosts = new SlowHosts();
   #places = 0;
 
-  constructor(history: History) {
-    this.#history = history;
-    this.runtime = new VirtualRuntime({ seed: history.seed });
-    this.network = new SimulatedNetwork(this.runtime, {
-      latencyMs: (random, from, to) => 2 + 6 * random() + this.#slowHosts.oneWayMs(from, to),
-      ...history.conditions,
-    });
+  constructor(scene: Scene<FindHistory>) {
+    this.#scene = scene;
+    this.#history = scene.history;
   }
 
   get now(): number {
-    return this.runtime.now();
+    return this.#scene.now;
   }
 
   /** Includes paused nodes. */
@@ -98,41 +92,33 @@ export class World {
 
   async start(
     place: Place,
-    { Disgover, Identity, memory }: Build,
+    build: Build,
     optionsOf: (machine: Machine) => Partial<DisgoverOptions>,
   ): Promise<Machine> {
-    const { network } = this;
+    const { group, network } = this.#scene;
     const { seed, seeds, k, replicas } = this.#history;
     const { slot, address: host, key, transports, isClientOnly } = place;
-    const process = new SimulatedProcess(this.runtime);
+    const process = group.processOf(host);
     const times = { startedAt: Infinity, stoppedAt: Infinity };
     const machine = { slot, address: host, key, transports, isClientOnly, process, ...times } as Machine;
     const [type = ''] = transports;
     this.machines.push(machine);
     this.disturb(this.isSeed(place) ? 'upheaval' : 'start');
-    network.restart(host);
     const began = this.now;
-    machine.node = await Disgover.start({
-      transport: transports.map((name) => {
-        const inner = renamed(
-          memory({ network, host, port: ports[name] as number, listen: !isClientOnly }),
-          name,
-        );
-        // An ended process still reacts to its broken links, and must not dial when its host is back.
-        const dial: typeof inner.dial = (...args) =>
-          process.hasEnded ? new Promise(() => {}) : inner.dial(...args);
-        return { ...inner, dial };
-      }),
+    machine.node = await group.start(host, [], {
+      build,
+      transport: transports.map((name) =>
+        renamed(build.memory({ network, host, port: ports[name] as number, listen: !isClientOnly }), name),
+      ),
       seeds: addresses
         .slice(0, seeds)
         .filter((other) => other !== host)
         .map((other) => `${type}://${other}:${ports[type]}`),
       ...(this.#hasKey(place)
-        ? { identity: new Identity(createHash('sha256').update(`${seed} ${key}`).digest()) }
+        ? { identity: new build.Identity(createHash('sha256').update(`${seed} ${key}`).digest()) }
         : { id: idOf(`node ${seed} ${key}`) }),
       k,
       ...(replicas && { replicas }),
-      runtime: process,
       ...optionsOf(machine),
     });
     machine.startedAt = this.now;
@@ -147,37 +133,32 @@ export class World {
     this.disturb('stop');
     machine.stoppedAt = this.now;
     if (close !== undefined) await close();
-    machine.process.end();
-    this.network.crash(machine.address);
-    await this.runtime.sleep(50);
+    machine.hasEnded = true;
+    this.#scene.group.kill(machine.address);
+    await this.#scene.sleep(50);
   }
 
   /** Cuts the group off from all others, or only from `others`. Returns the function that heals the cut. */
   cut(group: readonly Machine[], way: 'both' | 'out' | 'in', others?: readonly Machine[]): () => void {
     const inside = group.map(({ address }) => address);
-    const outside = (others?.map(({ address }) => address) ?? addresses).filter(
-      (one) => !inside.includes(one),
-    );
-    const ends = [
-      way !== 'in' && this.network.cut(inside, outside),
-      way !== 'out' && this.network.cut(outside, inside),
-    ];
-    return this.#fault(others === undefined ? inside : undefined, () => {
-      for (const end of ends) if (end) end();
-    });
+    const from = others?.map(({ address }) => address);
+    return this.#fault(others === undefined ? inside : undefined, this.#scene.cutOff(inside, { from, way }));
+  }
+
+  pause({ address }: Machine): () => void {
+    return this.#fault([address], this.#scene.pause(address));
   }
 
   lose(share: number): () => void {
-    this.network.loss = share;
+    this.#scene.network.loss = share;
     return this.#fault(undefined, () => {
-      this.network.loss = 0;
+      this.#scene.network.loss = 0;
     });
   }
 
   /** Returns the function that makes the node fast again. */
   slowDown({ address }: Machine, roundTripMs: number): () => void {
-    this.#slowHosts.set(address, roundTripMs);
-    return this.#fault([address], () => this.#slowHosts.delete(address));
+    return this.#fault([address], this.#scene.slowDown(address, roundTripMs));
   }
 
   disturb(type: Disturbance): void {

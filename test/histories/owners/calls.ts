@@ -1,10 +1,10 @@
 // The calls of the hosts' programs. Each result is judged at the moment at which the program gets it.
 
 import { type ClaimResult, type Contact, DisgoverError } from '../../../src/index.js';
-import type { Choose } from '../agents/history.js';
+import type { Choose } from '../../support/choose.js';
 import { type Claim, isOwner, isRunning } from './facts.js';
 import { REJOIN_MS } from './model.js';
-import type { Actor, Machine, Scene } from './scene.js';
+import type { Actor, Machine, OwnerScene } from './scene.js';
 
 /** A claim that waits for no host takes a few round trips. One that does takes `deadAfterMs`. */
 export const AT_ONCE_MS = 2_000;
@@ -17,19 +17,19 @@ interface Data {
 
 const valueIn = (contact: Contact | undefined) => (contact?.data as Data | undefined)?.value;
 
-export function termsOf({ history }: Scene, choose: Choose): Terms {
+export function termsOf({ history }: OwnerScene, choose: Choose): Terms {
   const leases = [{ leaseMs: 2_000 }, { leaseMs: 5_000 }, { leaseMs: 5_000 }, { leaseMs: 13_000 }, {}];
   return choose<Terms>(history.hasLeases ? leases : [{}, {}, {}, {}, {}, {}, {}, { ttlMs: 20_000 }]);
 }
 
 /** Whether the program may call now: it runs, and has no call for the name under way. */
-function canCall(scene: Scene, machine: Machine, name: string): boolean {
+function canCall(scene: OwnerScene, machine: Machine, name: string): boolean {
   return !machine.calling.has(name) && scene.callers.includes(machine);
 }
 
 /** Resolves to nothing if the call rejects, or if its process has stopped meanwhile. */
 async function attempt<Result>(
-  scene: Scene,
+  scene: OwnerScene,
   machine: Machine,
   verb: 'claim' | 'find' | 'update' | 'release',
   name: string,
@@ -56,7 +56,7 @@ async function attempt<Result>(
 
 /** Claims the name, and starts its actor if the claim wins. Resolves to nothing if the host made no call. */
 export async function claim(
-  scene: Scene,
+  scene: OwnerScene,
   machine: Machine,
   name: string,
   terms: Terms,
@@ -89,7 +89,7 @@ export async function claim(
 }
 
 function checkDefeat(
-  scene: Scene,
+  scene: OwnerScene,
   { name, value, host, calledAt }: Claim,
   winnerValue: number | undefined,
 ): void {
@@ -101,7 +101,7 @@ function checkDefeat(
     scene.fail('a claim loses to an ended owner', host, `${name} ${value} loses to ${winnerValue}`);
 }
 
-function startActor(scene: Scene, machine: Machine, own: Claim, won: ClaimResult): void {
+function startActor(scene: OwnerScene, machine: Machine, own: Claim, won: ClaimResult): void {
   const { model } = scene;
   const { name, value } = own;
   own.wonAt = scene.now;
@@ -126,14 +126,14 @@ function startActor(scene: Scene, machine: Machine, own: Claim, won: ClaimResult
   });
 }
 
-export function stopActor(scene: Scene, actor: Actor): void {
+export function stopActor(scene: OwnerScene, actor: Actor): void {
   scene.actors.delete(actor);
   actor.claim.endedAt = scene.now;
 }
 
 /** Resolves to nothing if the host made no call, or if the call rejected. */
 export async function find(
-  scene: Scene,
+  scene: OwnerScene,
   machine: Machine,
   name: string,
   isFresh: boolean,
@@ -159,7 +159,7 @@ export async function find(
 }
 
 /** Announces the contact again. All checks of its claim go on. */
-export async function update(scene: Scene, actor: Actor): Promise<void> {
+export async function update(scene: OwnerScene, actor: Actor): Promise<void> {
   const { machine, claim } = actor;
   if (!canCall(scene, machine, claim.name)) return;
   scene.trace(machine, `updates ${claim.name} ${claim.value}`);
@@ -168,7 +168,7 @@ export async function update(scene: Scene, actor: Actor): Promise<void> {
 
 /** Stops the actor and releases its name. Then `next`, if given, finds the name and claims it. */
 export async function passivate(
-  scene: Scene,
+  scene: OwnerScene,
   actor: Actor,
   next?: Machine,
   terms: Terms = {},

@@ -1,12 +1,12 @@
 // What happens to the processes of a history: deploys, scaling, crashes, pauses and cuts. Each change runs beside
 // the next steps until it has ended.
 
-import type { Choose } from '../agents/history.js';
+import { type Choose, some } from '../../support/choose.js';
 import { AT_ONCE_MS, claim, passivate, stopActor, termsOf } from './calls.js';
 import { type Absence, absencesOf, BUSY_MS, RELEASE_MS } from './facts.js';
 import { type Change, lateNames, names } from './history.js';
-import { type Action, claimAll, findAt, slotsOf, some } from './operations.js';
-import type { Machine, Scene } from './scene.js';
+import { type Action, claimAll, findAt, slotsOf } from './operations.js';
+import { addressesOf, type Machine, type OwnerScene } from './scene.js';
 
 const MAX_RUNNING = 44;
 /** Bounds the processor time of a history. */
@@ -17,27 +17,27 @@ const CLOSE_MS = 8_500;
 export const listenersOf = (machines: readonly Machine[]) =>
   machines.filter(({ isClientOnly }) => !isClientOnly);
 
-const namesAt = (scene: Scene, machines: readonly Machine[]) =>
+const namesAt = (scene: OwnerScene, machines: readonly Machine[]) =>
   scene.actorsAt(machines).map(({ claim }) => claim.name);
 
 /** A starting node needs its seeds. Without them, it would found a group of its own. */
-function isNeededAsSeed(scene: Scene, machine: Machine): boolean {
+function isNeededAsSeed(scene: OwnerScene, machine: Machine): boolean {
   return scene.machines.some(({ startedAt, seeds }) => startedAt === Infinity && seeds.includes(machine));
 }
 
 /** Whether a change may hit the process. */
-function isAvailable(scene: Scene, machine: Machine): boolean {
+function isAvailable(scene: OwnerScene, machine: Machine): boolean {
   return !isNeededAsSeed(scene, machine) && scene.undisturbed.includes(machine);
 }
 
 /** How many more nodes may leave. */
-function spareOf(scene: Scene): number {
+function spareOf(scene: OwnerScene): number {
   return listenersOf(scene.undisturbed).length - (scene.history.mayBeAlone ? 1 : 3);
 }
 
 /** Up to `count` processes that the group can do without. The first is usually the host of actors. */
 function victimsOf(
-  scene: Scene,
+  scene: OwnerScene,
   choose: Choose,
   count: number,
   isWanted = (_one: Machine) => true,
@@ -53,14 +53,14 @@ function victimsOf(
 }
 
 /** One process, or two holders of one name. */
-function crashingOf(scene: Scene, choose: Choose, among: readonly string[]): Machine[] {
+function crashingOf(scene: OwnerScene, choose: Choose, among: readonly string[]): Machine[] {
   const holders = scene.model.holdersOf(choose(among));
   if (choose([true, false])) return victimsOf(scene, choose, 1);
   return victimsOf(scene, choose, 2, (one) => holders.includes(one));
 }
 
 /** Ends the actors and the open claims of the process. */
-function stop(scene: Scene, machine: Machine): void {
+function stop(scene: OwnerScene, machine: Machine): void {
   machine.stoppedAt = scene.now;
   for (const actor of scene.actorsAt([machine])) stopActor(scene, actor);
   for (const name of machine.calling)
@@ -69,13 +69,13 @@ function stop(scene: Scene, machine: Machine): void {
   scene.model.onChange();
 }
 
-function kill(scene: Scene, machine: Machine): void {
+function kill(scene: OwnerScene, machine: Machine): void {
   machine.hasCrashed = true;
   stop(scene, machine);
-  scene.network.crash(machine.address);
+  scene.group.kill(machine.address);
 }
 
-async function close(scene: Scene, machine: Machine): Promise<void> {
+async function close(scene: OwnerScene, machine: Machine): Promise<void> {
   const actors = scene.actorsAt([machine]);
   const from = scene.now;
   scene.trace(machine, 'closes');
@@ -86,18 +86,18 @@ async function close(scene: Scene, machine: Machine): Promise<void> {
   if (running) scene.fail('close does not abort lost', machine, scene.describe(running.claim));
   await closed;
   if (scene.now - from > CLOSE_MS) scene.fail('close takes too long', machine, `${scene.now - from} ms`);
-  scene.network.crash(machine.address);
+  scene.group.kill(machine.address);
 }
 
 /** Starts a new host, which claims some names as soon as it has joined. */
-async function join(scene: Scene, choose: Choose, wanted: readonly string[]): Promise<Machine> {
+async function join(scene: OwnerScene, choose: Choose, wanted: readonly string[]): Promise<Machine> {
   const machine = await scene.start(scene.newPlace());
   claimAll(scene, choose, machine, wanted);
   return machine;
 }
 
 /** New hosts start, the old ones close together, and each new one claims the names of an old one. */
-async function replace(scene: Scene, choose: Choose, batch: readonly Machine[]): Promise<void> {
+async function replace(scene: OwnerScene, choose: Choose, batch: readonly Machine[]): Promise<void> {
   for (const old of batch) old.isLeaving = true;
   const successors = await Promise.all(batch.map(() => join(scene, choose, some(choose, names, 1))));
   const handoff = async (old: Machine, i: number) => {
@@ -112,7 +112,11 @@ async function replace(scene: Scene, choose: Choose, batch: readonly Machine[]):
 }
 
 /** Returns the function that ends the absence. */
-export function beginAbsence(scene: Scene, machines: readonly Machine[], type: Absence['type']): () => void {
+export function beginAbsence(
+  scene: OwnerScene,
+  machines: readonly Machine[],
+  type: Absence['type'],
+): () => void {
   const absence = { type, from: scene.now, to: Infinity };
   for (const { absences } of machines) absences.push(absence);
   scene.model.onAbsence();
@@ -124,7 +128,7 @@ export function beginAbsence(scene: Scene, machines: readonly Machine[], type: A
 }
 
 /** A rival claims some names of the absent hosts. It releases one again, so that its owner returns to no successor. */
-export function takeOver(scene: Scene, choose: Choose, absent: readonly Machine[]): void {
+export function takeOver(scene: OwnerScene, choose: Choose, absent: readonly Machine[]): void {
   const rival = choose(scene.undisturbed);
   const [released, ...kept] = some(choose, namesAt(scene, absent), 3);
   if (rival === undefined || released === undefined) return;
@@ -136,10 +140,10 @@ export function takeOver(scene: Scene, choose: Choose, absent: readonly Machine[
   });
 }
 
-const hasAbsence = (scene: Scene) => scene.running.some((one) => absencesOf(one, scene.now).length > 0);
+const hasAbsence = (scene: OwnerScene) => scene.running.some((one) => absencesOf(one, scene.now).length > 0);
 
 /** One absence at a time: two short ones on one path would add up to a long one. The others stay the majority. */
-export function absenteesOf(scene: Scene, choose: Choose, count: number): Machine[] {
+export function absenteesOf(scene: OwnerScene, choose: Choose, count: number): Machine[] {
   const listeners = listenersOf(scene.undisturbed).length;
   return hasAbsence(scene) || listeners < 3 ? [] : victimsOf(scene, choose, listeners >= 8 ? count : 1);
 }
@@ -257,7 +261,7 @@ export const changes: Record<Change, Action> = {
     if (listenersOf(scene.undisturbed).length < 5) return;
     for (const victim of crashingOf(scene, choose, [...names, ...lateNames])) {
       scene.note(victim, 'loses power');
-      scene.cut([victim]);
+      scene.group.cutOff(victim.address);
       beginAbsence(scene, [victim], 'power loss');
       kill(scene, victim);
     }
@@ -272,7 +276,7 @@ export const changes: Record<Change, Action> = {
     const end = beginAbsence(scene, [machine], 'busy');
     scene.during(async () => {
       for (let i = 0; i < times; i++) {
-        const resume = machine.process.pause();
+        const resume = scene.group.pause(machine.address);
         await scene.runtime.sleep(blockedMs);
         resume();
         await scene.runtime.sleep(200);
@@ -312,7 +316,7 @@ export const changes: Record<Change, Action> = {
     if (machine === undefined) return;
     const forMs = choose([7_000, 16_000, 40_000]);
     scene.note(machine, `is paused for ${forMs} ms`);
-    const [end, resume] = [beginAbsence(scene, [machine], 'pause'), machine.process.pause()];
+    const [end, resume] = [beginAbsence(scene, [machine], 'pause'), scene.pause(machine.address)];
     takeOver(scene, choose, [machine]);
     scene.during(async () => {
       await scene.runtime.sleep(forMs);
@@ -329,7 +333,7 @@ export const changes: Record<Change, Action> = {
     if (group.length === 0) return;
     const forMs = choose([4_000, 9_000, 18_000, 28_000, 28_000, 70_000]);
     scene.note(undefined, `nodes ${slotsOf(group)} are cut off for ${forMs} ms`);
-    const [end, heal] = [beginAbsence(scene, group, 'cut'), scene.cut(group)];
+    const [end, heal] = [beginAbsence(scene, group, 'cut'), scene.cutOff(addressesOf(group))];
     claimAll(scene, choose, choose(group), some(choose, names, 3));
     takeOver(scene, choose, group);
     scene.during(async () => {
@@ -356,7 +360,7 @@ export const changes: Record<Change, Action> = {
         scene.call(host, () => claim(scene, host, name, { leaseMs: 13_000 }));
         await runtime.sleep(4);
       }
-      const heal = scene.cut([host]);
+      const heal = scene.cutOff([host.address]);
       claimAll(scene, choose, rival, wanted);
       await runtime.sleep(18_000);
       heal();
@@ -380,7 +384,7 @@ export const changes: Record<Change, Action> = {
     const end = beginAbsence(scene, group, 'cut');
     scene.during(async () => {
       await runtime.sleep(RELEASE_MS);
-      const heal = scene.cut(group);
+      const heal = scene.cutOff(addressesOf(group));
       claimAll(scene, choose, group[0], some(choose, wanted, wanted.length / 2));
       await runtime.sleep(forMs - 4_000);
       claimAll(scene, choose, rival, wanted);

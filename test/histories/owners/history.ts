@@ -1,8 +1,9 @@
-// Random histories of hosts that run actors, as data. A step that does not apply does nothing, so any part of a
-// history is a history.
+// Random histories of hosts that claim names.
 
-import { type Choose, chooser } from '../agents/history.js';
-import { type Conditions, conditionsOf, slowRoundTripsMs, traitsOf } from '../conditions.js';
+import { type Choose, chooser, weighted } from '../../support/choose.js';
+import { conditionsOf } from '../conditions.js';
+import { slowRoundTripsMs } from '../faults.js';
+import { type History, numbered, type PlannedStep } from '../history.js';
 
 /** How often each kind of step comes. */
 const operations = { activate: 2, contend: 3, race: 1, passivate: 3, update: 1 };
@@ -23,24 +24,14 @@ const changes = {
 };
 
 /** Faults in which the nodes see different things. Most need a quiet group, so a history has one, first or last. */
-const unevenFaults = { 'broken link': 3, sleep: 2, 'slow node': 2, 'quick turns': 2 };
+const unevenFaults = { 'broken link': 3, sleep: 2, slow: 2, 'quick turns': 2 };
 
 export type Operation = keyof typeof operations;
 export type Change = keyof typeof changes;
 export type UnevenFault = keyof typeof unevenFaults;
+export type Kind = Operation | Change | UnevenFault;
 
-export interface Step {
-  /** The position in the whole history. */
-  readonly index: number;
-  readonly kind: Operation | Change | UnevenFault;
-  /** Seeds the choices of the step: hosts, names, options. */
-  readonly seed: number;
-  /** The time until the next step. Meanwhile hosts find and claim names. */
-  readonly waitMs: number;
-}
-
-export interface History {
-  readonly seed: number;
+export interface OwnerHistory extends History<Kind> {
   readonly nodes: number;
   readonly replicas: number;
   readonly arbiter: 'vector-clock' | 'last-write-wins' | 'signed';
@@ -55,8 +46,6 @@ export interface History {
   readonly startsTogether?: boolean;
   /** The round trip of a slow node. Default 2 s. */
   readonly slowMs?: number;
-  readonly conditions?: Conditions;
-  readonly steps: readonly Step[];
 }
 
 export const K = 20;
@@ -67,17 +56,14 @@ export const lateNames = Array.from({ length: 16 }, (_, i) => `order-${i}`);
 
 const CHANGES = 4;
 
-const weighted = <Key extends string>(weights: Record<Key, number>) =>
-  Object.entries<number>(weights).flatMap(([key, weight]) => Array<Key>(weight).fill(key as Key));
-
 /** A change of the group, which may overlap the next one, and then some operations. */
-function roundOf(choose: Choose): Pick<Step, 'kind' | 'waitMs'>[] {
+function roundOf(choose: Choose): PlannedStep<Kind>[] {
   const change = { kind: choose(weighted(changes)), waitMs: choose([0, 300, 3_000, 12_000, 20_000, 40_000]) };
   const operation = () => ({ kind: choose(weighted(operations)), waitMs: choose([0, 1_000, 8_000, 30_000]) });
   return [change, ...Array.from({ length: choose([0, 1, 1, 2]) }, operation)];
 }
 
-export function historyOf(seed: number): History {
+export function historyOf(seed: number): OwnerHistory {
   const choose = chooser(seed);
   const arbiter = choose(weighted({ 'vector-clock': 6, 'last-write-wins': 1, signed: 1 }));
   // Signatures make a large group slow.
@@ -97,30 +83,8 @@ export function historyOf(seed: number): History {
     hasLeases: choose([false, false, true]) || uneven.kind === 'broken link' || uneven.kind === 'sleep',
     mayBeAlone,
     startsTogether: choose([false, true]) && nodes <= K && !hasDialOnly && !mayBeAlone,
-    steps: rounds
-      .toSpliced(choose([0, 0, rounds.length]), 0, uneven)
-      .map((step, index) => ({ index, ...step, seed: 1_000 * seed + index })),
+    steps: numbered(seed, rounds.toSpliced(choose([0, 0, rounds.length]), 0, uneven)),
     slowMs: choose(slowRoundTripsMs),
     conditions: conditionsOf(seed),
   };
-}
-
-export function titleOf({
-  arbiter,
-  nodes,
-  replicas,
-  hasSkew,
-  hasDialOnly,
-  hasLeases,
-  startsTogether,
-  conditions,
-}: History): string {
-  const traits = [
-    hasSkew && 'skewed clocks',
-    hasDialOnly && 'dial-only',
-    hasLeases && 'leases',
-    startsTogether && 'start together',
-    ...traitsOf(conditions),
-  ];
-  return ['owners', arbiter, `${nodes} nodes`, `${replicas} replicas`, ...traits.filter(Boolean)].join(', ');
 }

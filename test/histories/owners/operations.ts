@@ -1,27 +1,18 @@
 // What the programs do with their actors, in steps of their own and as the load between all steps.
 
-import type { Choose } from '../agents/history.js';
+import { type Choose, some } from '../../support/choose.js';
 import { claim, find, passivate, termsOf, update } from './calls.js';
 import { isOwner } from './facts.js';
 import { lateNames, names, type Operation } from './history.js';
-import type { Machine, Scene } from './scene.js';
+import type { Machine, OwnerScene } from './scene.js';
 
-export type Action = (scene: Scene, choose: Choose) => unknown;
+export type Action = (scene: OwnerScene, choose: Choose) => unknown;
 
 /** The calls between two steps. */
 const LOAD_CALLS = 12;
 
-/** Up to `count` distinct items. */
-export function some<Item>(choose: Choose, items: readonly Item[], count: number): Item[] {
-  const left = [...items];
-  return Array.from({ length: Math.min(count, items.length) }, () => {
-    const [item] = left.splice(left.indexOf(choose(left)), 1);
-    return item as Item;
-  });
-}
-
 export function claimAll(
-  scene: Scene,
+  scene: OwnerScene,
   choose: Choose,
   machine: Machine | undefined,
   wanted: readonly string[],
@@ -30,12 +21,17 @@ export function claimAll(
   for (const name of wanted) scene.call(machine, () => claim(scene, machine, name, termsOf(scene, choose)));
 }
 
-export function findAt(scene: Scene, machine: Machine | undefined, name: string, isFresh: boolean): void {
+export function findAt(
+  scene: OwnerScene,
+  machine: Machine | undefined,
+  name: string,
+  isFresh: boolean,
+): void {
   if (machine !== undefined) scene.call(machine, () => find(scene, machine, name, isFresh));
 }
 
 /** Finds and claims at random hosts for `forMs`. Most come early, while a change is under way. */
-export async function load(scene: Scene, choose: Choose, forMs: number): Promise<void> {
+export async function load(scene: OwnerScene, choose: Choose, forMs: number): Promise<void> {
   const from = scene.now;
   for (let call = 1; call <= LOAD_CALLS && forMs > 0; call++) {
     const [machine, name] = [choose(scene.callers), choose(choose([names, scene.hotNames]))];

@@ -1,17 +1,15 @@
-// The state of one history while it runs: its processes and their network, the model, the story and the failures.
+// The state of one history while it runs: its processes, their actors and the model.
 
 import { createHash } from 'node:crypto';
 import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
 import { signed } from '../../../arbiters/signed.js';
-import type { Timer } from '../../../src/base/contracts/runtime.js';
-import { Disgover, type DisgoverOptions, Identity, idOf, type Runtime } from '../../../src/index.js';
-import { SimulatedNetwork, type SimulatedProcess, VirtualRuntime } from '../../../src/testing/index.js';
+import { type Disgover, type DisgoverOptions, Identity, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
+import type { HostProcess } from '../../support/host-process.js';
 import { backlogged, hostAttested } from '../../support/unattested.js';
-import type { Print } from '../agents/scene.js';
-import { SlowHosts } from '../conditions.js';
+import { type Print, Scene } from '../scene.js';
 import { type Absence, absencesOf, type Claim, type Host, isRunning, positionOf } from './facts.js';
-import { type History, K, lateNames, names } from './history.js';
+import { K, lateNames, names, type OwnerHistory } from './history.js';
 import { Model, REJOIN_MS } from './model.js';
 
 const PORT = 7000;
@@ -22,7 +20,7 @@ const CALLS_IN_CUT_MS = 8_000;
 /** After a cut of up to this length, it calls again at once. */
 const SHORT_CUT_MS = 15_000;
 
-/** More addresses than a history uses. A cut also applies to the nodes that start during it. */
+/** More addresses than a history uses. */
 const addresses = Array.from({ length: 500 }, (_, i) => `127.1.${i >> 7}.${1 + (i & 127)}`);
 const keyOfNames = new Identity(new Uint8Array(32).fill(7));
 
@@ -34,7 +32,7 @@ export interface Place {
 }
 
 export interface Machine extends Host, Place {
-  readonly process: SimulatedProcess;
+  readonly process: HostProcess;
   readonly seeds: readonly Machine[];
   /** The names for which a call runs. A process makes one call for a name at a time. */
   readonly calling: Set<string>;
@@ -42,8 +40,6 @@ export interface Machine extends Host, Place {
   node: Disgover;
   /** Whether a step is about to stop it, so that no other step does. */
   isLeaving: boolean;
-  /** How long the machine has been suspended. Its monotonic clock lacks that time. */
-  sleptMs: number;
 }
 
 /** A won claim, and what its owner can do with it. */
@@ -56,49 +52,25 @@ export interface Actor {
   release(): Promise<boolean>;
 }
 
-export class Scene {
-  readonly history: History;
-  readonly runtime: VirtualRuntime;
-  readonly network: SimulatedNetwork;
+export class OwnerScene extends Scene<OwnerHistory, Host> {
   readonly model: Model;
   /** Every process that has ever begun to start. */
   readonly machines: Machine[] = [];
   /** The actors that run. */
   readonly actors = new Set<Actor>();
-  /** The changes and the calls that have not ended. The call of a killed process never ends. */
-  readonly changes = new Set<Promise<unknown>>();
+  /** The calls that have not ended. */
   readonly calls = new Map<Promise<unknown>, Machine>();
   /** The addresses at which new connections hang. */
   readonly backlogged = new Set<string>();
-  readonly slowHosts = new SlowHosts();
   /** The names whose owners the last change has hit. Rivals prefer them. */
   hotNames: readonly string[] = names;
-  /** `exact` counts the checks in which a promise allowed only one outcome. */
-  readonly counts = { checks: 0, exact: 0 };
-  /** What has happened, for people. */
-  readonly story: string[] = [];
-  /** The line of the story with the first failure of each kind. A kind is one broken promise. */
-  readonly failures = new Map<string, string>();
-  readonly #startedAt: number;
-  readonly #print: Print | undefined;
   #places = 0;
   #values = 0;
 
-  constructor(history: History, print?: Print) {
-    const { seed, replicas, hasSkew } = history;
-    this.history = history;
-    this.#print = print;
-    this.runtime = new VirtualRuntime({ seed });
-    this.network = new SimulatedNetwork(this.runtime, {
-      latencyMs: (random, ...ends) => 2 + 6 * random() + this.slowHosts.oneWayMs(...ends),
-      ...history.conditions,
-    });
+  constructor(history: OwnerHistory, print?: Print) {
+    super(history, print);
+    const { replicas, hasSkew } = history;
     this.model = new Model({ k: K, replicas, hasSkew }, [...names, ...lateNames], () => this.now);
-    this.#startedAt = this.now;
-  }
-
-  get now(): number {
-    return this.runtime.now();
   }
 
   get running(): Machine[] {
@@ -143,12 +115,12 @@ export class Scene {
   }
 
   async start(place: Place, options?: Partial<DisgoverOptions>): Promise<Machine> {
-    const { network, history } = this;
+    const { group, history } = this;
     const { address: host, key, isClientOnly } = place;
     const secret = createHash('sha256').update(`${history.seed} ${key}`).digest();
     const identity = this.hasKey(place) ? new Identity(secret) : undefined;
     const id = identity?.id ?? idOf(`node ${history.seed} ${key}`);
-    network.restart(host);
+    group.clockOffsets.set(host, history.hasSkew && this.machines.length % 4 === 1 ? SKEW_MS : 0);
     const machine = {
       slot: this.machines.length,
       address: host,
@@ -161,8 +133,7 @@ export class Scene {
       stoppedAt: Infinity,
       hasCrashed: false,
       isLeaving: false,
-      sleptMs: 0,
-      process: network.startProcess(host),
+      process: group.processOf(host),
       seeds: this.#seedsFor(place) as readonly Machine[],
       calling: new Set(),
     } as Machine;
@@ -170,7 +141,7 @@ export class Scene {
     this.model.hosts.push(machine);
     this.model.onChange();
     this.trace(machine, `starts at ${host} with the id ${id}${isClientOnly ? ', and only dials' : ''}`);
-    machine.node = await Disgover.start({
+    machine.node = await group.start(host, [], {
       ...(identity ? { identity } : { id }),
       ...this.#optionsOf(machine),
       ...options,
@@ -191,63 +162,20 @@ export class Scene {
     }
   }
 
-  /** Drops all frames between the group and the others. Returns the function that heals the cut. */
-  cut(group: readonly Machine[]): () => void {
-    const inside = group.map(({ address }) => address);
-    const outside = addresses.filter((address) => !inside.includes(address));
-    return this.network.partition(inside, outside);
-  }
-
-  /** Lets a change run beside the next steps. */
-  during(change: () => Promise<unknown>): void {
-    const running = this.#guarded(change).finally(() => this.changes.delete(running));
-    this.changes.add(running);
-  }
-
   /** Lets a call run beside the next steps. */
   call(machine: Machine, run: () => Promise<unknown>): void {
-    const running = this.#guarded(run).finally(() => this.calls.delete(running));
+    const running = this.guarded(run).finally(() => this.calls.delete(running));
     this.calls.set(running, machine);
-  }
-
-  count(isExact: boolean): void {
-    this.counts.checks++;
-    if (isExact) this.counts.exact++;
-  }
-
-  fail(kind: string, host: Host | undefined, text: string): void {
-    if (this.failures.has(kind)) return this.trace(host, `wrong again, ${kind}: ${text}`);
-    this.note(host, `WRONG, ${kind}: ${text}`);
-    this.failures.set(kind, this.story.at(-1) as string);
-  }
-
-  note(host: Host | undefined, text: string): void {
-    const line = this.#lineOf(host, text);
-    this.story.push(line);
-    this.#print?.(line);
-  }
-
-  /** Tells a detail, which is no part of the story. */
-  trace(host: Host | undefined, text: string): void {
-    this.#print?.(this.#lineOf(host, text).replace(/(?<=\d) /, '     | '));
   }
 
   describe({ name, value, host, wonAt, leaseMs, ttlMs }: Claim): string {
     const terms = `${leaseMs ? `, leaseMs ${leaseMs}` : ''}${ttlMs ? `, ttlMs ${ttlMs}` : ''}`;
     const holders = this.model.holdersOf(name).map(({ slot }) => slot);
-    return `${name} ${value} (node ${host.slot}, since ${this.#secondsOf(wonAt)}${terms}, holders now ${holders})`;
+    return `${name} ${value} (node ${host.slot}, since ${this.secondsOf(wonAt)}${terms}, holders now ${holders})`;
   }
 
-  #guarded(run: () => Promise<unknown>): Promise<unknown> {
-    return run().catch((error) => this.fail('exception', undefined, error.stack));
-  }
-
-  #secondsOf(at: number): string {
-    return ((at - this.#startedAt) / 1_000).toFixed(3);
-  }
-
-  #lineOf(host: Host | undefined, text: string): string {
-    return `${this.#secondsOf(this.now).padStart(8)} ${host ? `node ${host.slot}` : 'all'}: ${text}`;
+  protected nameOf({ slot }: Host): string {
+    return `node ${slot}`;
   }
 
   #seedsFor({ key }: Place): Machine[] {
@@ -259,31 +187,16 @@ export class Scene {
   }
 
   #optionsOf(machine: Machine): DisgoverOptions {
-    const { arbiter, replicas, hasSkew, mayBeAlone } = this.history;
-    const { address: host, isClientOnly, process, slot } = machine;
+    const { arbiter, replicas, mayBeAlone } = this.history;
+    const { address: host, isClientOnly } = machine;
     const plain = memory({ network: this.network, host, port: PORT, listen: !isClientOnly });
-    // As with TCP, a peer that accepts a link cannot tell whether its other end listens.
-    const inner = backlogged(hostAttested(plain), () => this.backlogged.has(host));
-    const aheadMs = hasSkew && slot % 4 === 1 ? SKEW_MS : 0;
-    const runtime: Runtime = {
-      now: () => process.now() - machine.sleptMs,
-      wallClock: () => process.now() + aheadMs,
-      setTimer: (ms, run) => timerOf(machine, ms, run),
-      randomBytes: (count) => process.randomBytes(count),
-    };
     const log = (_fields: object, message: string) => this.trace(machine, `logs: ${message}`);
     return {
-      transport: {
-        name: inner.name,
-        listen: (onLink) => inner.listen(onLink),
-        // A crashed process still reacts to its broken links, and must not dial when its host is back.
-        dial: (...given) => (machine.hasCrashed ? new Promise(() => {}) : inner.dial(...given)),
-        close: () => inner.close(),
-      },
+      // As with TCP, a peer that accepts a link cannot tell whether its other end listens.
+      transport: backlogged(hostAttested(plain), () => this.backlogged.has(host)),
       seeds: machine.seeds.map(urlOf),
       k: K,
       replicas,
-      runtime,
       logger: { debug() {}, info() {}, warn: log, error: log },
       ...(mayBeAlone && { expect: 1 }),
       ...(arbiter === 'signed' && signed({ identity: keyOfNames })),
@@ -292,20 +205,5 @@ export class Scene {
   }
 }
 
-/** A timer that stands still while its machine sleeps. */
-function timerOf(machine: Machine, ms: number, run: () => void): Timer {
-  let { sleptMs } = machine;
-  const onDue = () => {
-    const leftMs = machine.sleptMs - sleptMs;
-    sleptMs = machine.sleptMs;
-    const earlyMs = dueAt + leftMs - machine.process.now();
-    dueAt += leftMs;
-    if (leftMs > 0 && earlyMs > 0) timer = machine.process.setTimer(earlyMs, onDue);
-    else run();
-  };
-  let dueAt = machine.process.now() + ms;
-  let timer = machine.process.setTimer(ms, onDue);
-  return { cancel: () => timer.cancel() };
-}
-
+export const addressesOf = (places: readonly Place[]) => places.map(({ address }) => address);
 export const urlOf = ({ address }: Place) => `memory://${address}:${PORT}`;

@@ -1,12 +1,12 @@
 // Faults in which the nodes see different things: broken links, a slow node, a machine that sleeps, and a late network.
 
 import { localViewOf } from '../../../src/base/local-view.js';
-import type { Choose } from '../agents/history.js';
+import { type Choose, some } from '../../support/choose.js';
 import { claim, passivate } from './calls.js';
 import { absenteesOf, beginAbsence, listenersOf, takeOver } from './changes.js';
 import { names, type UnevenFault } from './history.js';
-import { type Action, claimAll, slotsOf, some } from './operations.js';
-import { type Machine, type Scene, urlOf } from './scene.js';
+import { type Action, claimAll, slotsOf } from './operations.js';
+import { addressesOf, type Machine, type OwnerScene, urlOf } from './scene.js';
 
 /** Longer than an unresponsive node counts. */
 const BROKEN_MS = 45_000;
@@ -20,16 +20,13 @@ const TURNS_MS = 10_000;
 const MOST_SHARE_OF_TURNS = 0.8;
 
 /** All nodes start at once, each reachable only after a while, and claim the same names. */
-export async function startTogether(scene: Scene, choose: Choose): Promise<void> {
+export async function startTogether(scene: OwnerScene, choose: Choose): Promise<void> {
   const places = Array.from({ length: scene.history.nodes }, () => scene.newPlace());
   const wanted = some(choose, names, 4);
   scene.note(undefined, `all nodes start at once, and claim ${wanted}`);
   const starts = places.map(async (place) => {
     const others = places.filter((other) => other !== place);
-    const heal = scene.network.partition(
-      [place.address],
-      others.map(({ address }) => address),
-    );
+    const heal = scene.group.cutOff(place.address, { from: addressesOf(others) });
     scene.runtime.setTimer(LATE_NETWORK_MS * scene.runtime.random(), heal);
     claimAll(
       scene,
@@ -42,13 +39,13 @@ export async function startTogether(scene: Scene, choose: Choose): Promise<void>
 }
 
 /** Up to four hosts whose calls nothing should delay. A signed name belongs to one key, so such groups have none. */
-function healthyHostsOf(scene: Scene, choose: Choose): readonly Machine[] {
+function healthyHostsOf(scene: OwnerScene, choose: Choose): readonly Machine[] {
   const isCalm = scene.model.isQuiet() && scene.history.arbiter !== 'signed';
   return isCalm ? some(choose, listenersOf(scene.undisturbed), 4) : [];
 }
 
 /** The hosts wait for one short job, again and again. The model does not follow its name. */
-async function shareJob(scene: Scene, hosts: readonly Machine[]): Promise<void> {
+async function shareJob(scene: OwnerScene, hosts: readonly Machine[]): Promise<void> {
   const until = scene.now + TURNS_MS;
   const turnsOf = async ({ node }: Machine) => {
     let turns = 0;
@@ -66,7 +63,7 @@ async function shareJob(scene: Scene, hosts: readonly Machine[]): Promise<void> 
 }
 
 /** Healthy hosts claim new names. The model does not follow these names. */
-async function claimBesideSlowNode(scene: Scene, hosts: readonly Machine[]): Promise<void> {
+async function claimBesideSlowNode(scene: OwnerScene, hosts: readonly Machine[]): Promise<void> {
   const until = scene.now + SLOW_MS - 5_000;
   for (let turn = 0; scene.now < until; turn++) {
     const [from, host] = [scene.now, hosts[turn % hosts.length] as Machine];
@@ -84,7 +81,7 @@ async function claimBesideSlowNode(scene: Scene, hosts: readonly Machine[]): Pro
 export const unevenFaults: Record<UnevenFault, Action> = {
   /** An owner loses its links to just so many nodes that a minority is half of the rest. Then that minority is cut off. */
   'broken link'(scene, choose) {
-    const { runtime, network } = scene;
+    const { runtime } = scene;
     const [owner] = absenteesOf(scene, choose, 1);
     const others = some(choose, listenersOf(scene.undisturbed), scene.history.nodes).filter(
       (one) => one !== owner,
@@ -97,10 +94,7 @@ export const unevenFaults: Record<UnevenFault, Action> = {
       `cannot reach nodes ${slotsOf(unlinked)}; later, nodes ${slotsOf(minority)} are cut off`,
     );
     const endOfLinks = beginAbsence(scene, [owner, ...unlinked], 'busy');
-    const mend = network.partition(
-      [owner.address],
-      unlinked.map(({ address }) => address),
-    );
+    const mend = scene.cutOff([owner.address], { from: addressesOf(unlinked) });
     for (const one of unlinked) owner.node.ping(one.node.contact).catch(() => {});
     // No other change may hit these nodes, since the model counts on the size of the group.
     const all = [...minority, ...others];
@@ -109,7 +103,9 @@ export const unevenFaults: Record<UnevenFault, Action> = {
       await runtime.sleep(BROKEN_MS);
       for (const one of others) one.isLeaving = false;
       const isSameGroup = listenersOf(scene.running).length === all.length;
-      const endings = isSameGroup ? [scene.cut(minority), beginAbsence(scene, minority, 'cut')] : [];
+      const endings = isSameGroup
+        ? [scene.cutOff(addressesOf(minority)), beginAbsence(scene, minority, 'cut')]
+        : [];
       takeOver(scene, choose, [owner]);
       await runtime.sleep(18_000);
       for (const one of minority) one.isLeaving = false;
@@ -123,11 +119,10 @@ export const unevenFaults: Record<UnevenFault, Action> = {
     if (machine === undefined) return;
     const forMs = choose([16_000, 40_000]);
     scene.note(machine, `sleeps for ${forMs} ms`);
-    const [end, resume] = [beginAbsence(scene, [machine], 'pause'), machine.process.pause()];
+    const [end, resume] = [beginAbsence(scene, [machine], 'pause'), machine.process.suspend()];
     takeOver(scene, choose, [machine]);
     scene.during(async () => {
       await scene.runtime.sleep(forMs);
-      machine.sleptMs += forMs;
       resume();
       await scene.runtime.sleep(0);
       for (const actor of scene.actorsAt([machine])) actor.stillOwns();
@@ -136,19 +131,19 @@ export const unevenFaults: Record<UnevenFault, Action> = {
   },
 
   /** One node has long round trips. It claims names, too. */
-  async 'slow node'(scene, choose) {
+  async slow(scene, choose) {
     const [machine] = absenteesOf(scene, choose, 1);
     if (machine === undefined) return;
     const { slowMs = 2_000 } = scene.history;
     scene.note(machine, `has round trips of ${slowMs} ms for 20 s`);
     const healthy = healthyHostsOf(scene, choose).filter((one) => one !== machine);
     const end = beginAbsence(scene, [machine], 'slow');
-    scene.slowHosts.set(machine.address, slowMs);
+    const repair = scene.slowDown(machine.address, slowMs);
     claimAll(scene, choose, machine, some(choose, names, 3));
     takeOver(scene, choose, [machine]);
     scene.during(async () => {
       await scene.runtime.sleep(SLOW_MS);
-      scene.slowHosts.clear();
+      repair();
       await scene.runtime.sleep(slowMs / 2);
       end();
     });

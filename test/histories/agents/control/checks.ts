@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ControlState } from '../../../../src/control/log/state.js';
 import type { Machine } from '../../../support/agent-machines.js';
-import type { Scene } from '../scene.js';
+import type { AgentScene } from '../scene.js';
 import type { ControlPlane } from './plane.js';
 import { isWanted } from './steps.js';
 
@@ -19,7 +19,7 @@ export function checkTerms({ fallenTerm }: ControlPlane): void {
 }
 
 /** What holds some time after the last fault. Fills `scene.outsiders`. */
-export async function checkControl(scene: Scene, plane: ControlPlane): Promise<void> {
+export async function checkControl(scene: AgentScene, plane: ControlPlane): Promise<void> {
   const { runtime } = scene.world;
   for (let waits = 0; waits < 3 && scene.now < plane.changedAt + SPREAD_MS; waits++)
     await runtime.sleep(SPREAD_MS);
@@ -39,7 +39,7 @@ export async function checkControl(scene: Scene, plane: ControlPlane): Promise<v
 }
 
 /** The decisions at the leader, which must be those in the store. */
-function logOf({ world: { controlStore } }: Scene, { controllers }: ControlPlane): ControlState {
+function logOf({ world: { controlStore } }: AgentScene, { controllers }: ControlPlane): ControlState {
   const states = controllers.map(stateOf).join(', ');
   assert(controlStore.get('cluster') !== undefined, `the store has no control plane: ${states}`);
   const leaders = controllers.filter(({ agent }) => agent.controller?.isLeader);
@@ -53,7 +53,7 @@ function logOf({ world: { controlStore } }: Scene, { controllers }: ControlPlane
 }
 
 function checkDecisions(
-  scene: Scene,
+  scene: AgentScene,
   plane: ControlPlane,
   log: ControlState,
   numbers: ReadonlyMap<string, number>,

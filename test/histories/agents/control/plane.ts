@@ -6,7 +6,7 @@ import type { Cluster } from '../../../../src/cluster/index.js';
 import type { Machine } from '../../../support/agent-machines.js';
 import type { Content } from '../../../support/simulated-control-store.js';
 import type { Control } from '../history.js';
-import type { Scene } from '../scene.js';
+import type { AgentScene } from '../scene.js';
 import { Decisions, type Verdicts } from './decisions.js';
 
 const START_MS = 60_000;
@@ -27,14 +27,14 @@ export class ControlPlane {
   changedAt = 0;
   /** The first term that has fallen at a member. */
   fallenTerm: string | undefined;
-  readonly #scene: Scene;
+  readonly #scene: AgentScene;
   readonly #places = new Map<Machine, string>();
   /** The numbers of members that a leader has ended. If it was cut off, they hear of it much later. */
   readonly #ended = new Set<number | undefined>();
   /** The slot of each id, followed by one `'` for each new key. */
   readonly #names = new Map<string, string>();
 
-  constructor(scene: Scene, options: Control) {
+  constructor(scene: AgentScene, options: Control) {
     this.#scene = scene;
     this.options = options;
     const { controllers, joins, size } = options;

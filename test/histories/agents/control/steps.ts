@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { DisgoverError } from '../../../../src/base/errors.js';
 import type { Machine } from '../../../support/agent-machines.js';
-import { start, stop } from '../faults.js';
-import type { Choose } from '../history.js';
-import type { Scene } from '../scene.js';
+import type { Choose } from '../../../support/choose.js';
+import { start, stop } from '../changes.js';
+import type { AgentScene } from '../scene.js';
 import type { Action } from '../writes.js';
 import { type ControlPlane, isAdmitted } from './plane.js';
 
@@ -20,12 +20,17 @@ const UNKNOWN = ['ERR_CONTROL_UNAVAILABLE', 'ERR_NOT_LEADER'];
 
 type Command = 'approve' | 'deny' | 'remove';
 
-const planeOf = (scene: Scene) => scene.control ?? assert.fail('the history has no control plane');
+const planeOf = (scene: AgentScene) => scene.control ?? assert.fail('the history has no control plane');
 
 /** With manual joins, the operator leaves every third new key waiting. */
 export const isWanted = ({ slot, key }: Machine) => key === 0 || (slot + key) % 3 !== 0;
 
-async function decide(scene: Scene, controller: Machine, command: Command, machine: Machine): Promise<void> {
+async function decide(
+  scene: AgentScene,
+  controller: Machine,
+  command: Command,
+  machine: Machine,
+): Promise<void> {
   const plane = planeOf(scene);
   const node = machine.identity.id;
   plane.movedAt.set(machine, scene.now);
@@ -47,7 +52,7 @@ function decision(command: Command): Action {
 }
 
 /** Stops the machines, does something while they are off, and starts them in any order. */
-async function whileOff(scene: Scene, choose: Choose, machines: readonly Machine[], act = () => {}) {
+async function whileOff(scene: AgentScene, choose: Choose, machines: readonly Machine[], act = () => {}) {
   for (const machine of machines) await stop(scene, machine, choose);
   act();
   for (let off = machines; off.length > 0; ) {
@@ -58,7 +63,7 @@ async function whileOff(scene: Scene, choose: Choose, machines: readonly Machine
   }
 }
 
-function newDisk(scene: Scene, machine: Machine): void {
+function newDisk(scene: AgentScene, machine: Machine): void {
   scene.note(machine, 'gets a new disk and key');
   machine.key++;
   machine.disk.flushed = [];
@@ -73,7 +78,7 @@ function moveToSeed(controllers: readonly Machine[], members: readonly Machine[]
 }
 
 /** Replaces the content of the store, while all run, or the controllers are off, or all are off. */
-async function replace(scene: Scene, choose: Choose, backup: ControlPlane['backup']): Promise<void> {
+async function replace(scene: AgentScene, choose: Choose, backup: ControlPlane['backup']): Promise<void> {
   const { controllers, decisions, movedAt } = planeOf(scene);
   const { controlStore } = scene.world;
   const off = choose([[], [], controllers, controllers, scene.running]);
@@ -166,7 +171,7 @@ export const controlSteps = {
  * What an operator does after the faults: starts the controllers if none can lead, starts refused machines again,
  * and approves wanted guests. Resolves to the time from which the cluster has had all that it needs.
  */
-export async function operate(scene: Scene, plane: ControlPlane): Promise<number> {
+export async function operate(scene: AgentScene, plane: ControlPlane): Promise<number> {
   const { machines, runtime } = scene.world;
   const { decisions, refused } = plane;
   const mayBeDenied = ({ identity }: Machine) => decisions.of(identity.id).includes('denied');

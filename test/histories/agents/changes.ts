@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import type { Machine } from '../../support/agent-machines.js';
-import { slowRoundTripsMs } from '../conditions.js';
-import type { Choose } from './history.js';
-import type { Scene } from './scene.js';
+import type { Choose } from '../../support/choose.js';
+import { slowRoundTripsMs } from '../faults.js';
+import type { AgentScene } from './scene.js';
 import { type Action, putLeased, renew } from './writes.js';
 
 /** An agent has stored what it has listed after this time, if its disk works. */
@@ -12,7 +12,7 @@ const STORED_MS = 100;
 
 export const linkOf = (a: Machine, b: Machine) => [a.slot, b.slot].sort().join();
 
-export async function stop(scene: Scene, machine: Machine, choose: Choose, graceMs = 0): Promise<void> {
+export async function stop(scene: AgentScene, machine: Machine, choose: Choose, graceMs = 0): Promise<void> {
   const how = graceMs > 0 ? 'close' : choose(['close', 'kill', 'power cut'] as const);
   const isStored =
     machine.disk.fault === undefined && scene.now > (scene.heardAt.get(machine) ?? 0) + STORED_MS;
@@ -24,7 +24,7 @@ export async function stop(scene: Scene, machine: Machine, choose: Choose, grace
   else if (!isStored) scene.model.forget(machine.slot);
 }
 
-export async function start(scene: Scene, machine: Machine, choose?: Choose): Promise<void> {
+export async function start(scene: AgentScene, machine: Machine, choose?: Choose): Promise<void> {
   const { model, backups, world, linkedSince } = scene;
   const same = Array<string>(5).fill('nothing else');
   const change = choose?.([...same, 'a new port', 'a new port', 'a new key', 'a new disk', 'its backup']);
@@ -56,15 +56,10 @@ export async function start(scene: Scene, machine: Machine, choose?: Choose): Pr
   }
 }
 
-function cut(scene: Scene, from: readonly Machine[], to: readonly Machine[], isOneWay = false): void {
-  const { world, repairs } = scene;
-  const hosts = (side: readonly Machine[]) => side.map(({ host }) => host);
-  repairs.push(isOneWay ? world.network.cut(hosts(from), hosts(to)) : world.partition(from, to));
-  markBroken(scene, from, to);
-}
+const hostsOf = (machines: readonly Machine[]) => machines.map(({ host }) => host);
 
 /** Tells the model that these links do not work until the next repair, and for `lagMs` after it. */
-function markBroken(scene: Scene, from: readonly Machine[], to: readonly Machine[], lagMs = 0): void {
+function markBroken(scene: AgentScene, from: readonly Machine[], to: readonly Machine[], lagMs = 0): void {
   const { repairs, linkedSince } = scene;
   scene.control?.decisions.staying.clear();
   for (const link of from.flatMap((a) => to.map((b) => linkOf(a, b)))) {
@@ -73,7 +68,7 @@ function markBroken(scene: Scene, from: readonly Machine[], to: readonly Machine
   }
 }
 
-async function heal(scene: Scene): Promise<void> {
+async function heal(scene: AgentScene): Promise<void> {
   scene.note(undefined, 'links, processes and disks work again');
   for (const repair of [...scene.repairs.splice(0), ...scene.diskRepairs.splice(0)]) repair();
   for (const machine of scene.world.machines) {
@@ -85,7 +80,7 @@ async function heal(scene: Scene): Promise<void> {
 }
 
 /** Returns the function that ends it. */
-export function beginOutage(scene: Scene, { slot }: Machine, isPause: boolean): () => void {
+export function beginOutage(scene: AgentScene, { slot }: Machine, isPause: boolean): () => void {
   const outage = { slot, isPause, from: scene.now, to: Number.POSITIVE_INFINITY };
   scene.outages.push(outage);
   return () => {
@@ -93,7 +88,7 @@ export function beginOutage(scene: Scene, { slot }: Machine, isPause: boolean): 
   };
 }
 
-export const faults = {
+export const changes = {
   async stop(scene, choose) {
     const machine = choose(scene.running);
     if (machine !== undefined) await stop(scene, machine, choose);
@@ -123,7 +118,7 @@ export const faults = {
     }
   },
 
-  partition(scene, choose) {
+  cut(scene, choose) {
     const { machines } = scene.world;
     const from = [...new Set(Array.from({ length: choose([1, 1, 3]) }, () => choose(machines)))];
     const others = machines.filter((machine) => !from.includes(machine));
@@ -131,15 +126,15 @@ export const faults = {
     const isOneWay = choose([false, false, true]);
     const slots = (side: readonly Machine[]) => side.map(({ slot }) => slot).join();
     scene.note(undefined, `cut ${slots(from)} ${isOneWay ? '→' : '↔'} ${slots(to)}`);
-    cut(scene, from, to, isOneWay);
+    scene.repairs.push(scene.cutOff(hostsOf(from), { from: hostsOf(to), way: isOneWay ? 'out' : 'both' }));
+    markBroken(scene, from, to);
   },
 
   slow(scene, choose) {
-    const { machines, slowHosts } = scene.world;
+    const { machines } = scene.world;
     const [machine, ms] = [choose(machines), choose(slowRoundTripsMs)];
     scene.note(machine, `has round trips of ${ms} ms`);
-    slowHosts.set(machine.host, ms);
-    scene.repairs.push(() => slowHosts.delete(machine.host));
+    scene.repairs.push(scene.slowDown(machine.host, ms));
     markBroken(
       scene,
       [machine],
@@ -155,12 +150,12 @@ export const faults = {
     const sent =
       machine.kind === 'agent' && choose([true, false]) && (await putLeased(scene, machine, choose, value));
     scene.note(machine, 'pauses');
-    cut(
+    markBroken(
       scene,
       [machine],
       scene.world.machines.filter((other) => other !== machine),
     );
-    scene.repairs.push(machine.pause(), beginOutage(scene, machine, true));
+    scene.repairs.push(scene.pause(machine.host), beginOutage(scene, machine, true));
     if (!sent) return;
     await scene.sleep(20_000);
     await heal(scene);

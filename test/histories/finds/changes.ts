@@ -1,11 +1,11 @@
 // The faults of a history. Each ends by itself, and runs beside the next steps until then.
 
-import type { Choose } from '../agents/history.js';
-import { slowRoundTripsMs } from '../conditions.js';
+import type { Choose } from '../../support/choose.js';
+import { slowRoundTripsMs } from '../faults.js';
 import { find } from './checks.js';
 import type { Fault } from './history.js';
 import { type Action, end, hostsOf, quietestName, registering } from './operations.js';
-import type { Scene } from './scene.js';
+import type { FindScene } from './scene.js';
 import { type Machine, type Place, SETTLE_MS } from './timeline.js';
 
 const MAX_NODES = 64;
@@ -14,15 +14,15 @@ const durations = [2_000, 5_000, 15_000, 15_000, 40_000, 70_000, 120_000];
 type Stop = 'is killed' | 'closes' | 'closes without withdrawals';
 
 /** Hosts and seeds are hit more often than their share of the nodes. */
-function victimOf({ world, registrations }: Scene, choose: Choose): Machine | undefined {
-  const { running } = world;
+function victimOf({ timeline, registrations }: FindScene, choose: Choose): Machine | undefined {
+  const { running } = timeline;
   const hosts = running.filter((one) => [...registrations].some(({ host }) => host === one));
-  const seeds = running.filter((one) => world.isSeed(one));
+  const seeds = running.filter((one) => timeline.isSeed(one));
   return choose(choose([hosts, hosts, running, running, seeds])) ?? choose(running);
 }
 
-async function stop(scene: Scene, machine: Machine, how: Stop): Promise<void> {
-  if (!scene.world.running.includes(machine)) return;
+async function stop(scene: FindScene, machine: Machine, how: Stop): Promise<void> {
+  if (!scene.timeline.running.includes(machine)) return;
   scene.note(machine, how);
   for (const one of [...scene.registrations].filter(({ host }) => host === machine)) {
     if (how !== 'closes') one.entry.leftBehind = one.isBusy ? 'perhaps' : 'surely';
@@ -31,21 +31,21 @@ async function stop(scene: Scene, machine: Machine, how: Stop): Promise<void> {
   const entries = scene.entries.filter(({ host }) => host === machine);
   for (const entry of entries) entry.endingAt = Math.min(entry.endingAt, scene.now);
   const close = () => machine.node.close({ withdraw: how === 'closes' });
-  await scene.world.stop(machine, how === 'is killed' ? undefined : close);
+  await scene.timeline.stop(machine, how === 'is killed' ? undefined : close);
   for (const entry of entries) end(scene, entry);
 }
 
-export function join(scene: Scene, place: Place = scene.world.newPlace()): Promise<Machine> {
+export function join(scene: FindScene, place: Place = scene.timeline.newPlace()): Promise<Machine> {
   scene.note(place as Machine, `starts at ${place.address} with key ${place.key}`);
   return scene.start(place);
 }
 
 /** Repairs a fault of links after a while. */
-function last(scene: Scene, choose: Choose, text: string, repair: () => void): void {
+function last(scene: FindScene, choose: Choose, text: string, repair: () => void): void {
   const ms = choose(durations);
   scene.note(undefined, `for ${ms / 1_000} s, ${text}`);
   scene.during(async () => {
-    await scene.world.runtime.sleep(ms);
+    await scene.sleep(ms);
     repair();
     scene.note(undefined, `no longer: ${text}`);
   });
@@ -60,26 +60,26 @@ const stopOne =
     if (machine !== undefined) scene.during(() => stop(scene, machine, how));
   };
 
-export const faults: Record<Fault, Action> = {
+export const changes: Record<Fault, Action> = {
   kill: stopOne('is killed'),
   close: stopOne('closes'),
 
   /** The next process may register the names of the last one, with other values. A seed keeps its address. */
   restart(scene, choose) {
-    const { world } = scene;
+    const { timeline } = scene;
     const old = victimOf(scene, choose);
     if (old === undefined) return;
     const how = choose<Stop>(['is killed', 'is killed', 'closes', 'closes without withdrawals']);
     const downMs = choose([0, 2_000, 2_000, 15_000, 45_000]);
-    const unused = world.newPlace();
+    const unused = timeline.newPlace();
     const { key } = choose([old, old, unused]);
-    const { address } = world.isSeed(old) ? old : choose([old, old, unused]);
+    const { address } = timeline.isSeed(old) ? old : choose([old, old, unused]);
     const calls = [...scene.registrations]
       .filter(({ host }) => host === old && choose([true, true, false]))
       .map(({ name }) => registering(scene, choose, name));
     scene.during(async () => {
       await stop(scene, old, how);
-      await world.runtime.sleep(downMs);
+      await scene.sleep(downMs);
       const machine = await join(scene, { ...old, key, address });
       for (const register of calls) void register(machine);
     });
@@ -87,24 +87,26 @@ export const faults: Record<Fault, Action> = {
 
   /** Hosts add to a set. Then its hosts restart in turn at their addresses, and add nothing or something new. */
   async 'restart writers'(scene, choose) {
-    const { world } = scene;
+    const { timeline } = scene;
     const name = quietestName(scene);
     // The restart of a seed is an upheaval, after which the model demands less.
-    const mayRestart = (one: Machine) => world.running.includes(one) && !world.isSeed(one);
-    const writers = Array.from({ length: choose([1, 2, 2, 3]) }, () => choose(world.up.filter(mayRestart)));
+    const mayRestart = (one: Machine) => timeline.running.includes(one) && !timeline.isSeed(one);
+    const writers = Array.from({ length: choose([1, 2, 2, 3]) }, () =>
+      choose(timeline.up.filter(mayRestart)),
+    );
     for (const host of new Set(writers)) if (host !== undefined) void registering(scene, choose, name)(host);
     const addsAgain = choose([[false], [false], [true, false], [true]]);
-    await world.runtime.sleep(5_000);
+    await scene.sleep(5_000);
     for (const old of hostsOf(scene, name)) {
       if (!mayRestart(old)) continue;
       await stop(scene, old, choose<Stop>(['is killed', 'closes without withdrawals']));
-      const machine = await join(scene, { ...old, key: choose([old, world.newPlace()]).key });
-      await world.runtime.sleep(choose([0, 0, 45_000]));
+      const machine = await join(scene, { ...old, key: choose([old, timeline.newPlace()]).key });
+      await scene.sleep(choose([0, 0, 45_000]));
       if (choose(addsAgain)) void registering(scene, choose, name)(machine);
-      await world.runtime.sleep(5_000);
+      await scene.sleep(5_000);
     }
-    await world.runtime.sleep(SETTLE_MS);
-    for (const finder of new Set([choose(world.running), choose(world.running)]))
+    await scene.sleep(SETTLE_MS);
+    for (const finder of new Set([choose(timeline.running), choose(timeline.running)]))
       if (finder) void scene.call(finder, `find ${name}`, () => find(scene, finder, name, {}));
   },
 
@@ -113,33 +115,29 @@ export const faults: Record<Fault, Action> = {
   pause(scene, choose) {
     const machine = victimOf(scene, choose);
     if (machine === undefined) return;
-    const [heal, resume] = [scene.world.cut([machine], 'both'), machine.process.pause()];
-    last(scene, choose, `node ${machine.slot} is paused`, () => {
-      heal();
-      resume();
-    });
+    last(scene, choose, `node ${machine.slot} is paused`, scene.timeline.pause(machine));
     // A miss asks more nodes than other finds do, and so meets the silent one.
-    const finder = choose(scene.world.running);
+    const finder = choose(scene.timeline.running);
     if (finder) void scene.call(finder, 'find nobody', () => find(scene, finder, 'nobody', {}));
   },
 
   cut(scene, choose) {
-    const { world } = scene;
+    const { timeline } = scene;
     const victim = victimOf(scene, choose);
     if (victim === undefined) return;
-    const some = (odds: boolean[]) => world.up.filter((one) => one !== victim && choose(odds));
+    const some = (odds: boolean[]) => timeline.up.filter((one) => one !== victim && choose(odds));
     const group = [victim, ...some(choose([[false], [false], [true, false, false, false], [true, false]]))];
     const way = choose(['both', 'both', 'out', 'in'] as const);
     const others = choose([false, false, false, true]) ? some([true, false]) : undefined;
     const verb = { both: 'are cut off from', out: 'cannot send to', in: 'hear nothing from' }[way];
     const text = `nodes ${slotsOf(group)} ${verb} ${others ? `nodes ${slotsOf(others)}` : 'all others'}`;
-    last(scene, choose, text, world.cut(group, way, others));
+    last(scene, choose, text, timeline.cut(group, way, others));
   },
 
   loss(scene, choose) {
     const share = choose([0.02, 0.1, 0.3]);
-    if (scene.world.network.loss === 0)
-      last(scene, choose, `${100 * share} % of frames are lost`, scene.world.lose(share));
+    if (scene.network.loss === 0)
+      last(scene, choose, `${100 * share} % of frames are lost`, scene.timeline.lose(share));
   },
 
   slow(scene, choose) {
@@ -149,30 +147,30 @@ export const faults: Record<Fault, Action> = {
         scene,
         choose,
         `node ${machine.slot} has round trips of ${ms} ms`,
-        scene.world.slowDown(machine, ms),
+        scene.timeline.slowDown(machine, ms),
       );
   },
 
   /** New nodes, or their own next processes, replace up to eight that host nothing, one after the other. */
   replace(scene, choose) {
-    const { world, registrations } = scene;
+    const { timeline, registrations } = scene;
     const isRestart = choose([false, true]);
     const isIdle = (one: Machine) =>
-      !world.isSeed(one) && ![...registrations].some(({ host }) => host === one);
+      !timeline.isSeed(one) && ![...registrations].some(({ host }) => host === one);
     scene.during(async () => {
-      for (const machine of world.running.filter(isIdle).slice(0, 8)) {
-        if (!world.running.includes(machine)) continue;
+      for (const machine of timeline.running.filter(isIdle).slice(0, 8)) {
+        if (!timeline.running.includes(machine)) continue;
         await stop(scene, machine, 'is killed');
         await join(scene, isRestart ? machine : undefined);
-        await world.runtime.sleep(5_000);
+        await scene.sleep(5_000);
       }
     });
   },
 
   /** Within a minute, a small network grows by eight times, or a network loses half or most of its nodes. */
   resize(scene, choose) {
-    const { world } = scene;
-    const { running } = world;
+    const { timeline } = scene;
+    const { running } = timeline;
     // With keys, 64 nodes would take as long as ten other histories.
     const canGrow = running.length <= 8 && !scene.history.hasKeys;
     const isGrowth = running.length <= 4 || (canGrow && choose([true, false, false]));
@@ -184,15 +182,17 @@ export const faults: Record<Fault, Action> = {
     const changes = isGrowth
       ? Array.from(
           { length: 7 * running.length },
-          () => async () => world.up.length < MAX_NODES && join(scene),
+          () => async () => timeline.up.length < MAX_NODES && join(scene),
         )
-      : running.filter((one) => !world.isSeed(one) && choose(odds)).map((one) => () => stop(scene, one, how));
+      : running
+          .filter((one) => !timeline.isSeed(one) && choose(odds))
+          .map((one) => () => stop(scene, one, how));
     const gapMs = choose([5_000, 20_000, 55_000]) / changes.length;
     scene.during(async () => {
       for (const change of changes) {
-        world.disturb('upheaval');
+        timeline.disturb('upheaval');
         scene.during(change);
-        await world.runtime.sleep(gapMs);
+        await scene.sleep(gapMs);
       }
     });
   },

@@ -1,0 +1,88 @@
+// Clients write to real agents through faults. `model.ts` says what readers may see.
+
+import assert from 'node:assert/strict';
+import type { Family } from '../runner.js';
+import { changes, start } from './changes.js';
+import { checkControl, checkTerms } from './control/checks.js';
+import { controlSteps, operate } from './control/steps.js';
+import { grace } from './grace.js';
+import { historyOf, type Kind } from './history.js';
+import { loss } from './losses.js';
+import { checkSettled, checkStep } from './reads.js';
+import { reboot } from './reboot.js';
+import { AgentScene } from './scene.js';
+import { type Action, writes } from './writes.js';
+
+/** The time after the last fault within which all members must agree. */
+const SETTLE_MS = 60_000;
+/** At the end of that time the members only probe and compare. An endless exchange would send more. */
+const QUIET_MS = 10_000;
+const MAX_QUIET_FRAMES = 1_000;
+
+async function settle(scene: AgentScene): Promise<void> {
+  const { world, model, control } = scene;
+  await changes.heal(scene);
+  const quietAt = (control === undefined ? scene.now : await operate(scene, control)) + SETTLE_MS - QUIET_MS;
+  await world.runtime.sleep(quietAt - scene.now);
+  const { frames } = world.network.counts;
+  await world.runtime.sleep(QUIET_MS);
+  const sent = world.network.counts.frames - frames;
+  if (control !== undefined) await checkControl(scene, control);
+  assert(sent < MAX_QUIET_FRAMES, `the members do not come to rest: ${sent} frames in ${QUIET_MS} ms`);
+  // A lease that ends just now has not reached all members.
+  const ends = model.entries.flatMap(({ renewedAt, leaseMs = 0, heartbeatMs = 0 }) => [
+    renewedAt + leaseMs,
+    renewedAt + heartbeatMs,
+  ]);
+  for (const end of ends.sort((a, b) => a - b))
+    if (Math.abs(end - scene.now) < 5_000) await world.runtime.sleep(end + 5_001 - scene.now);
+  scene.note(undefined, 'must agree');
+  await checkSettled(scene);
+  scene.outsiders.clear();
+}
+
+const actions: Record<Kind, Action> = {
+  ...writes,
+  ...changes,
+  ...controlSteps,
+  loss,
+  grace,
+  reboot,
+  settle,
+};
+
+export const agents: Family<AgentScene> = {
+  name: 'agents',
+  historyOf,
+  sceneOf: (history, print) => new AgentScene(history, print),
+
+  async begin(scene) {
+    const { members, programs } = scene.history;
+    for (let slot = 0; slot < members; slot++) {
+      const machine = await scene.world.add(slot < members - programs ? 'agent' : 'program');
+      await scene.control?.welcome(machine);
+    }
+    await scene.sleep(2_000);
+  },
+
+  async step(scene, { index, kind, waitMs = 0 }, choose) {
+    await actions[kind](scene, choose, 1_000 + index);
+    await checkStep(scene);
+    await scene.sleep(waitMs);
+    await checkStep(scene);
+    if (scene.control !== undefined) checkTerms(scene.control);
+  },
+
+  async end(scene) {
+    for (const machine of scene.world.machines) if (!machine.isUp) await start(scene, machine);
+    await settle(scene);
+    await checkStep(scene);
+  },
+};
+
+/** The same with a control plane. */
+export const control: Family<AgentScene> = {
+  ...agents,
+  name: 'control',
+  historyOf: (seed, length) => historyOf(seed, length, true),
+};

@@ -1,0 +1,11 @@
+import { actors } from './actors/family.js';
+import { agents, control } from './agents/family.js';
+import { finds } from './finds/family.js';
+import { owners } from './owners/family.js';
+import type { Family } from './runner.js';
+
+const all = { finds, owners, actors, agents, control };
+
+export type FamilyName = keyof typeof all;
+
+export const families: Record<FamilyName, Family> = all;

@@ -1,0 +1,57 @@
+// A process of `disgover/testing` with the clocks of its machine, which may be wrong or stand still.
+
+import type { Timer } from '../../src/base/contracts/runtime.js';
+import type { SimulatedProcess } from '../../src/testing/index.js';
+
+export class HostProcess implements SimulatedProcess {
+  readonly #process: SimulatedProcess;
+  readonly #clockOffsetMs: () => number;
+  /** The monotonic clock lacks the time in which the machine was suspended. */
+  #suspendedMs = 0;
+
+  constructor(process: SimulatedProcess, clockOffsetMs: () => number) {
+    this.#process = process;
+    this.#clockOffsetMs = clockOffsetMs;
+  }
+
+  get isPaused(): boolean {
+    return this.#process.isPaused;
+  }
+
+  now(): number {
+    return this.#process.now() - this.#suspendedMs;
+  }
+
+  wallClock(): number {
+    return (this.#process.wallClock?.() ?? this.#process.now()) + this.#clockOffsetMs();
+  }
+
+  randomBytes(count: number): Uint8Array {
+    return this.#process.randomBytes(count);
+  }
+
+  setTimer(ms: number, run: () => void): Timer {
+    const dueAt = this.now() + ms;
+    let suspendedMs = this.#suspendedMs;
+    const onDue = () => {
+      if (suspendedMs === this.#suspendedMs || dueAt <= this.now()) return run();
+      suspendedMs = this.#suspendedMs;
+      timer = this.#process.setTimer(dueAt - this.now(), onDue);
+    };
+    let timer = this.#process.setTimer(ms, onDue);
+    return { cancel: () => timer.cancel() };
+  }
+
+  pause(): () => void {
+    return this.#process.pause();
+  }
+
+  /** A pause that only the wall clock shows afterwards, as when a laptop sleeps. */
+  suspend(): () => void {
+    const [from, resume] = [this.#process.now(), this.pause()];
+    return () => {
+      this.#suspendedMs += this.#process.now() - from;
+      resume();
+    };
+  }
+}
