@@ -15,7 +15,7 @@ export { SystemRuntime } from '../src/base/runtime/system-runtime.js';
 export { EncodedContact } from '../src/base/wire/contact-codec.js';
 export { decode } from '../src/base/wire/decode.js';
 export { encode } from '../src/base/wire/encode.js';
-export { Kind } from '../src/base/wire/messages.js';
+export { Kind } from '../src/base/wire/layout.js';
 export { GossipTimer } from '../src/cluster/gossip/gossip-timer.js';
 export { updateBytes } from '../src/cluster/members/member-update.js';
 export { Members } from '../src/cluster/members/members.js';

@@ -8,7 +8,8 @@ import { limits } from '../base/limits.js';
 import { microtask } from '../base/microtask.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
-import { extensionTags, isAnnouncing, type Part, type Reply, type Request } from '../base/wire/messages.js';
+import { extensionTags } from '../base/wire/layout.js';
+import { isAnnouncing, type Part, type Reply, type Request } from '../base/wire/messages.js';
 import type { Session } from './session/session.js';
 
 type Carrier = Exclude<Request | Reply, { type: 'error' }>;
@@ -263,7 +264,7 @@ function roomBeside(message: Carrier): number {
       return message.confirmation === undefined ? limits.partsBytes - (message.confirmed?.length ?? 0) : 0;
     case 'findNode':
       if (isAnnouncing(message) || message.share?.ids.length) return 0;
-      return limits.partsBytes - ((message.wanted ?? message.share) ? limits.envelopeBytes : 0);
+      return limits.partsBytes - ((message.freshness ?? message.share) ? limits.envelopeBytes : 0);
     case 'nodes': {
       const { exact, contacts, conflicts, copy, declined } = message;
       let room = limits.frameBytes - 2 * limits.envelopeBytes - (exact?.contact.bytes.length ?? 0);

@@ -205,12 +205,12 @@ export class Engine extends WithOptions {
       return Promise.reject(DisgoverError.from(parsed));
     }
     return this.client.findNode(contact, query, options, (nodes) => {
-      if (nodes.unreached) this.bootstrap.onUnreached();
+      if (nodes.dialBackFailed) this.bootstrap.onUnreached();
       if ('id' in query.target) {
         this.routing.addHints(nodes.contacts, contact);
         this.outOfReach.recordResponse(nodes, contact);
       }
-      return nodes.mark === undefined
+      return nodes.lastTombstone === undefined
         ? nodes
         : reannouncePastTombstones(contact, query, nodes, this, options);
     }) as Promise<Nodes>;

@@ -2,7 +2,8 @@
 
 import { areDifferentArbiters } from '../base/arbiter/described.js';
 import type { Alarms } from '../base/runtime/alarms.js';
-import { type Hello, NONCE_BYTES } from '../base/wire/messages.js';
+import { NONCE_BYTES } from '../base/wire/layout.js';
+import type { Hello } from '../base/wire/messages.js';
 import type { Peers } from '../dht/bootstrap/peers.js';
 import type { Handoff } from '../dht/holder/handoff.js';
 import type { GroupSize } from '../dht/liveness/group-size.js';

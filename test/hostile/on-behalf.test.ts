@@ -182,7 +182,7 @@ class FalseBridge {
         this.end.send({ type: 'pong', requestId: message.requestId, contact: this.contact }, link);
       if (message.type !== 'findNode') return;
       if (message.onBehalf) this.asked++;
-      const reply = message.onBehalf ? bring(message) : { beyond: true };
+      const reply = message.onBehalf ? bring(message) : { knowsOutOfReach: true };
       if (reply !== undefined) this.end.send(nodesReply(message.requestId, reply), link);
     };
   }
@@ -197,7 +197,7 @@ describe('false bridges', () => {
     'never answer': () => undefined,
     'return nothing': () => ({}),
     'return another contact': () => ({ exact: other }),
-    'only point to further nodes': () => ({ beyond: true }),
+    'only point to further nodes': () => ({ knowsOutOfReach: true }),
   })) {
     it(`that ${how} do not stop a find from asking the next bridge @slow`, () => {
       const scene = new Scene();

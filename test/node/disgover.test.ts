@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import type { Transport, TransportInfo } from '../../src/base/contracts/transport.js';
 import { DisgoverError, type ErrorCode } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
-import { Kind } from '../../src/base/wire/messages.js';
+import { Kind } from '../../src/base/wire/layout.js';
 import type { Conflict, Contact, ContactInput, LookupStep } from '../../src/index.js';
 import { Disgover } from '../../src/node/disgover.js';
 import { memory } from '../../transports/memory/index.js';

@@ -5,15 +5,8 @@ import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
 import { encode } from '../../src/base/wire/encode.js';
-import {
-  type BadFrame,
-  type FindNode,
-  Kind,
-  type Message,
-  type Nodes,
-  type Ping,
-  type Pong,
-} from '../../src/base/wire/messages.js';
+import { Kind } from '../../src/base/wire/layout.js';
+import type { BadFrame, FindNode, Message, Nodes, Ping, Pong } from '../../src/base/wire/messages.js';
 import { message } from '../support/arbitraries.js';
 import { seed } from '../support/seed.js';
 import { sized } from '../support/size.js';
@@ -73,7 +66,7 @@ describe('decode', () => {
       const {
         question,
         confirmation,
-        wanted,
+        freshness,
         host,
         copy,
         waited,
@@ -93,7 +86,7 @@ describe('decode', () => {
       return [
         question,
         confirmation && { ...confirmation, better },
-        wanted,
+        freshness,
         host,
         copy,
         waited,

@@ -36,7 +36,7 @@ interface Joining {
 class MixedNetworks {
   readonly nodes: SimulatedNodes;
   /** Frames that speak of nodes which somebody cannot dial. */
-  readonly spoken = { beyond: 0, onBehalf: 0 };
+  readonly spoken = { knowsOutOfReach: 0, onBehalf: 0 };
   /** Contacts that were announced, of each id. */
   readonly announced = new Map<string, number>();
 
@@ -75,7 +75,7 @@ class MixedNetworks {
   #overheard(inner: Transport): Transport {
     const overhear = (frame: Uint8Array) => {
       const message = decode(frame);
-      if (message.type === 'nodes' && message.beyond) this.spoken.beyond++;
+      if (message.type === 'nodes' && message.knowsOutOfReach) this.spoken.knowsOutOfReach++;
       if (message.type === 'findNode') {
         if (message.onBehalf) this.spoken.onBehalf++;
         for (const contact of message.announced)
@@ -189,7 +189,7 @@ describe('a node of limited reach', () => {
       expect(await world.nodes.any().find(id, { fresh: true })).to.not.equal(undefined);
       await tab.find(idOf('nothing'));
       for (const node of world.nodes.all) await node.trace(idOf(`nothing at ${node.id}`));
-      expect(world.spoken).to.deep.equal({ beyond: 0, onBehalf: 0 });
+      expect(world.spoken).to.deep.equal({ knowsOutOfReach: 0, onBehalf: 0 });
     });
   });
 

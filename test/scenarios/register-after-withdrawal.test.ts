@@ -185,7 +185,7 @@ describe('a contact that its host withdraws and registers again', () => {
     }));
 
   /** Registers after a restart, at holders that ignore version 0 as an earlier release does. */
-  async function registerAtReleased(nodes: SimulatedNodes, mark?: number) {
+  async function registerAtReleased(nodes: SimulatedNodes, lastTombstone?: number) {
     const withdrawn = await nodes.get('host').register(billing);
     const marked = new Set<string>();
     const transport = rewriting(memory({ network: nodes.network, host: 'host', port: 1 }), (message) => {
@@ -194,14 +194,14 @@ describe('a contact that its host withdraws and registers again', () => {
         return message;
       // Each holder names other nodes. It takes the contact after it has sent its mark.
       const holder = String(message.contacts.map(({ id }) => id));
-      if (mark !== undefined && marked.has(holder)) return message;
+      if (lastTombstone !== undefined && marked.has(holder)) return message;
       marked.add(holder);
       return {
         type: 'nodes',
         requestId: message.requestId,
         contacts: message.contacts,
         conflicts: [contact],
-        ...(mark && { mark }),
+        ...(lastTombstone && { lastTombstone }),
       };
     });
     return (await restart(nodes, 'host', { transport })).register(billing);

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { closestOf } from '../../src/base/id/closest-list.js';
-import { Kind as Frame } from '../../src/base/wire/messages.js';
+import { Kind as Frame } from '../../src/base/wire/layout.js';
 import type { Disgover } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf, keyOfName } from '../support/ids.js';

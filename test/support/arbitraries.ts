@@ -5,14 +5,8 @@ import { type ContactId, contactIdOfBytes } from '../../src/base/id/contact-id.j
 import { type Key, keyOfBytes } from '../../src/base/id/key.js';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import {
-  ANY_AGE,
-  LEASE_UNIT_MS,
-  MAX_STAMP,
-  type Message,
-  SILENCES,
-  UNSURE,
-} from '../../src/base/wire/messages.js';
+import { ANY_AGE, LEASE_UNIT_MS, MAX_STAMP } from '../../src/base/wire/layout.js';
+import { type Message, SILENCES, UNSURE } from '../../src/base/wire/messages.js';
 import { character } from './characters.js';
 
 const forbidden = ['__proto__', 'constructor', 'prototype'];
@@ -102,7 +96,7 @@ const confirmation = fc.record(
   { ...origin, isStarting: fc.boolean(), better: fc.record({ ...origin, contact: encodedContact }) },
   { requiredKeys: ['stamp', 'host', 'isStarting'] },
 );
-const wanted = fc.record({
+const freshness = fc.record({
   maxAgeMs: fc.oneof(fc.nat(ANY_AGE - 1), fc.constant(Infinity)),
   waitMs: fc.nat(2 ** 16 - 1),
   alive: fc.boolean(),
@@ -153,7 +147,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       withdrawn: few,
       handedOver: fc.array(handedOver, { minLength: 1, maxLength: 1 }),
       host: contactId,
-      wanted,
+      freshness,
       share,
       known: fc.array(fc.nat(2 ** 32 - 1), { maxLength: 30 }),
       resumes: flag,

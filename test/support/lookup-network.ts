@@ -53,7 +53,7 @@ export class LookupNetwork {
   /** Nodes that never answer. */
   readonly silent = new Set<number>();
   /** Nodes that say they know others which we cannot dial. */
-  readonly beyond = new Set<number>();
+  readonly knowsOutOfReach = new Set<number>();
   /** The nodes that were asked to look for us, in order. */
   readonly askedOnBehalf: number[] = [];
   /** The contacts that these nodes find. */
@@ -117,7 +117,7 @@ export class LookupNetwork {
           this.network.replyOf(contact, {
             conflicts: this.conflicts.get(distance) ?? [],
             ...this.#exactOf(this.holds.get(distance)),
-            ...(this.beyond.has(distance) && { beyond: true }),
+            ...(this.knowsOutOfReach.has(distance) && { knowsOutOfReach: true }),
           }),
         );
       });

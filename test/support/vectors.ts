@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { contactIdOfBytes, parseContactId } from '../../src/base/id/contact-id.js';
 import { keyOfBytes } from '../../src/base/id/key.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import { ANY_AGE, type Digest, type Message, type Target } from '../../src/base/wire/messages.js';
+import { ANY_AGE } from '../../src/base/wire/layout.js';
+import type { Digest, Message, Target } from '../../src/base/wire/messages.js';
 import { idBytesOf } from './ids.js';
 
 type Json = Record<string, unknown>;
@@ -25,7 +26,29 @@ export function hexOf(bytes: Uint8Array): string {
 }
 
 /** The fields of a message that have another name in the vectors. */
-const VECTOR_NAMES: Readonly<Record<string, string>> = { digests: 'claims', confirmation: 'word' };
+const VECTOR_NAMES: Readonly<Record<string, string>> = {
+  digests: 'claims',
+  confirmation: 'word',
+  freshness: 'wanted',
+  notices: 'news',
+  subscription: 'lease',
+  isSubscribed: 'isLeased',
+  knowsOutOfReach: 'beyond',
+  dialBackFailed: 'unreached',
+  lastTombstone: 'mark',
+  afterTombstone: 'afterMark',
+};
+const OUR_NAMES = new Map(Object.entries(VECTOR_NAMES).map(([ours, theirs]) => [theirs, ours]));
+
+function withOurNames(fields: Json): Json {
+  const isRecord = (value: unknown): value is Json => value?.constructor === Object;
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [
+      OUR_NAMES.get(name) ?? name,
+      isRecord(value) ? withOurNames(value) : value,
+    ]),
+  );
+}
 
 export function messageOf(vector: MessageVector): Message {
   const {
@@ -49,7 +72,7 @@ export function messageOf(vector: MessageVector): Message {
     ...rest
   } = vector;
   return {
-    ...rest,
+    ...withOurNames(rest),
     ...(contact !== undefined && { contact: EncodedContact.from(contact) }),
     ...(suspect !== undefined && { suspect: EncodedContact.from(suspect) }),
     ...(announced !== undefined && { announced: announcedOf(announced, lifetimes, stamps, leases) }),

@@ -6,16 +6,14 @@ import { limits } from '../limits.js';
 import { ByteReader } from './byte-reader.js';
 import { ByteWriter } from './byte-writer.js';
 import type { EncodedContact } from './contact-codec.js';
+import { ANY_AGE, LEASE_BYTES, LEASE_UNIT_MS } from './layout.js';
 import {
-  ANY_AGE,
   type CopyFacts,
+  type Freshness,
   type HostConfirmation,
-  LEASE_BYTES,
-  LEASE_UNIT_MS,
   type Origin,
   type Question,
   SILENCES,
-  type Wanted,
 } from './messages.js';
 import { copyOf } from './slab.js';
 
@@ -74,11 +72,11 @@ export function readOrigin(reader: ByteReader): Origin {
   return { stamp: readStamp(reader), host: readHost(reader) };
 }
 
-export function writeWanted(to: ByteWriter, { maxAgeMs, waitMs, alive }: Wanted): ByteWriter {
+export function writeFreshness(to: ByteWriter, { maxAgeMs, waitMs, alive }: Freshness): ByteWriter {
   return to.u32(Math.min(maxAgeMs, ANY_AGE)).u16(waitMs).u8(Number(alive));
 }
 
-export function readWanted(reader: ByteReader): Wanted {
+export function readFreshness(reader: ByteReader): Freshness {
   const maxAgeMs = reader.u32('max age');
   return {
     maxAgeMs: maxAgeMs === ANY_AGE ? Infinity : maxAgeMs,

@@ -6,7 +6,7 @@ import { ByteReader } from './byte-reader.js';
 import type { ByteWriter } from './byte-writer.js';
 import { readAll, readHost, readStamp, writeStamp } from './copy-parts.js';
 import type { Share } from './messages.js';
-import { type News, type Poll, type Reserve, VERDICTS, type Vote } from './messages.js';
+import { type Poll, type Reserve, VERDICTS, type Vote, type WatchNotices } from './messages.js';
 
 export function writeReserved(to: ByteWriter, reserved: readonly Reserve[]): void {
   for (const { id, closer, deadStamp } of reserved)
@@ -34,22 +34,22 @@ export function readVotes(bytes: Uint8Array): readonly Vote[] {
   }));
 }
 
-export function writePoll(to: ByteWriter, { lease, number, ended }: Poll): void {
-  writeIds(to.u32(lease).u32(number), ended);
+export function writePoll(to: ByteWriter, { subscription, number, ended }: Poll): void {
+  writeIds(to.u32(subscription).u32(number), ended);
 }
 
 export function readPoll(bytes: Uint8Array): Poll {
   const reader = new ByteReader(bytes);
-  return { lease: reader.u32('lease'), number: reader.u32('number'), ended: readIds(reader) };
+  return { subscription: reader.u32('subscription'), number: reader.u32('number'), ended: readIds(reader) };
 }
 
-export function writeNews(to: ByteWriter, { isLeased, changed }: News): void {
-  writeIds(to.u8(Number(isLeased)), changed);
+export function writeNotices(to: ByteWriter, { isSubscribed, changed }: WatchNotices): void {
+  writeIds(to.u8(Number(isSubscribed)), changed);
 }
 
-export function readNews(bytes: Uint8Array): News {
+export function readNotices(bytes: Uint8Array): WatchNotices {
   const reader = new ByteReader(bytes);
-  return { isLeased: reader.u8('leased') === 1, changed: readIds(reader) };
+  return { isSubscribed: reader.u8('subscribed') === 1, changed: readIds(reader) };
 }
 
 export function writeShare(to: ByteWriter, { number, wantsSettled, ids }: Share): void {

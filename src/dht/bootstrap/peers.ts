@@ -427,8 +427,8 @@ export class Peers {
       contact,
       { target: { key: target } },
       { once: isLargeGroup },
-      ({ contacts, unreached }) => {
-        if (unreached) this.#deps.bootstrap.onUnreached();
+      ({ contacts, dialBackFailed }) => {
+        if (dialBackFailed) this.#deps.bootstrap.onUnreached();
         this.#verifyBridges(contacts);
         return contacts;
       },
@@ -482,8 +482,8 @@ export class Peers {
 
   #askForOurNeighbours(seed: DialTarget) {
     const { self, client } = this.#deps;
-    const readReply = ({ contacts, unreached }: Nodes, session: Session) => {
-      if (unreached) this.#deps.bootstrap.onUnreached();
+    const readReply = ({ contacts, dialBackFailed }: Nodes, session: Session) => {
+      if (dialBackFailed) this.#deps.bootstrap.onUnreached();
       return { listedNodes: contacts, session };
     };
     return client.findNode(seed, { target: { key: self.contact.key } }, {}, readReply);

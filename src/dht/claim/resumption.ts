@@ -111,8 +111,9 @@ export class Resumption {
     }
   }
 
-  #isConsent({ untouchedMs = 0, contacts, beyond, unsure }: Nodes): boolean {
-    const areAllAsked = !beyond && contacts.every((node) => this.#lease.witnesses.has(processOf(node)));
+  #isConsent({ untouchedMs = 0, contacts, knowsOutOfReach, unsure }: Nodes): boolean {
+    const areAllAsked =
+      !knowsOutOfReach && contacts.every((node) => this.#lease.witnesses.has(processOf(node)));
     const sinceRenewalMs = this.#deps.options.runtime.now() - this.#lease.renewedAt;
     return areAllAsked && unsure !== 'closing' && untouchedMs >= sinceRenewalMs;
   }

@@ -8,7 +8,7 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { placeOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { ANY_AGE } from '../../base/wire/messages.js';
+import { ANY_AGE } from '../../base/wire/layout.js';
 import type { Session } from '../../net/session/session.js';
 import { type Copy, isActor } from '../contacts/copy.js';
 import type { NodeDeps } from '../deps.js';

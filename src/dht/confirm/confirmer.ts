@@ -5,7 +5,7 @@
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
 import { RateLimit } from '../../base/runtime/rate-limit.js';
-import type { Wanted } from '../../base/wire/messages.js';
+import type { Freshness } from '../../base/wire/messages.js';
 import {
   type Confirmation,
   type Copy,
@@ -23,7 +23,7 @@ export interface ConfirmerDeps {
   readonly hostChecks: Pick<HostChecks, 'askWithin'>;
 }
 
-export interface ConfirmOptions extends Wanted {
+export interface ConfirmOptions extends Freshness {
   /** Whether to drop a copy if its host refuses the connection. By default, that host counts as unresponsive. */
   readonly dropsIfConnectionRefused?: boolean;
 }

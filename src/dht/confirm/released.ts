@@ -93,9 +93,9 @@ export async function reannouncePastTombstones(
     isOwnRegistration(contact, deps) || deps.relayService?.isRelayed(contact) === true;
   const announced = query.announced?.filter(isStillRegistered) ?? [];
   if (announced.length === 0) return firstResponse;
-  // `mark` is the holder's counter of unregistered contacts. Echoing it proves that this request was sent after
+  // `lastTombstone` is the holder's counter of unregistered contacts. Echoing it proves that this request was sent after
   // ours were unregistered.
-  const secondQuery = { ...query, announced, afterMark: firstResponse.mark };
+  const secondQuery = { ...query, announced, afterTombstone: firstResponse.lastTombstone };
   const secondResponse = await deps.client.findNode(holder, secondQuery, options);
   const conflicts = reconcileConflicts(announced, firstResponse, secondResponse, holder, deps);
   return { ...secondResponse, conflicts };

@@ -155,7 +155,7 @@ export class Departure {
     const { self, lookupRunner } = this.#deps;
     const { contacts } = await this.#request(neighbour, {
       target: { id: self.contact.idBytes },
-      wanted: ANY_COPY,
+      freshness: ANY_COPY,
     });
     for (const node of contacts)
       if (lookupRunner.isEligible(node)) this.#addNeighbour(node, { wasFullyJoined: false });

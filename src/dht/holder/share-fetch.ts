@@ -326,7 +326,12 @@ export class ShareFetch {
   #request(node: EncodedContact, share: Share, waitMs = this.#pollMs): Promise<Nodes> {
     if (this.#isCancelled) return Promise.reject(new DisgoverError('CLOSED', 'another attempt has begun'));
     // Asking for the receiver's own id keeps the usual list of closest nodes out of the response.
-    const query = { target: { id: node.idBytes }, exactWillDo: true, wanted: { ...ANY_COPY, waitMs }, share };
+    const query = {
+      target: { id: node.idBytes },
+      exactWillDo: true,
+      freshness: { ...ANY_COPY, waitMs },
+      share,
+    };
     return this.#deps.findNode(node, query, {});
   }
 }

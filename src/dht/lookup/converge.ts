@@ -98,7 +98,7 @@ export async function findClosestNodes(
     patienceMs,
   };
   // The callback fills `nearest`. It always returns false, because true would end the lookup early.
-  const lookup = lookupRunner.run({ target, wanted: ANY_COPY }, options, (step) => {
+  const lookup = lookupRunner.run({ target, freshness: ANY_COPY }, options, (step) => {
     if (step.type === 'failed') return false;
     onNodesListed(step.nodes.contacts);
     // Prefer the address at which the node has answered. Other replies may contain an old one.

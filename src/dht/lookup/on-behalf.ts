@@ -74,7 +74,7 @@ export class OnBehalf {
   /** Collects the bridges to ask from a step of the lookup. */
   recordStep(step: QueryStep): void {
     if (step.type !== 'answered') return;
-    const knowsNodesWeCannotDial = step.nodes.beyond;
+    const knowsNodesWeCannotDial = step.nodes.knowsOutOfReach;
     if (knowsNodesWeCannotDial) this.#reportingBridges.add(step.peer);
     this.#listedNodes.push(step.nodes.contacts);
     if (!this.#hasReachedBridge) this.#hasReachedBridge = this.#isBridge(step.peer.contact);

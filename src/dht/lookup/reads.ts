@@ -3,7 +3,7 @@
 import type { FindOptions } from '../../base/call-options.js';
 import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
-import type { Wanted } from '../../base/wire/messages.js';
+import type { Freshness } from '../../base/wire/messages.js';
 import type { QueryStep } from './run-lookup.js';
 import type { RetryKind } from './verdict.js';
 
@@ -45,7 +45,7 @@ export const reads = {
 
 /** A read with its defaults filled in. */
 export interface Read extends Pick<ReadOptions, 'onAnswer'> {
-  readonly wanted: Wanted;
+  readonly freshness: Freshness;
   /** Whether to ask other nodes even if this one is a holder. */
   readonly fresh: boolean;
   /** How many holders must answer with a contact. */
@@ -59,8 +59,8 @@ export interface Read extends Pick<ReadOptions, 'onAnswer'> {
   readonly hasRetriedForLostHolders?: boolean;
 }
 
-/** Fills in the defaults of a read. `wanted` says which copies the holders may return. */
-export function readOf(options: ReadOptions, wanted: Wanted): Read {
+/** Fills in the defaults of a read. `freshness` says which copies the holders may return. */
+export function readOf(options: ReadOptions, freshness: Freshness): Read {
   const {
     fresh = false,
     agree = 1,
@@ -70,7 +70,7 @@ export function readOf(options: ReadOptions, wanted: Wanted): Read {
     onAnswer,
   } = options;
   return {
-    wanted: onAnswer ? { ...wanted, isWatched: true } : wanted,
+    freshness: onAnswer ? { ...freshness, isWatched: true } : freshness,
     fresh,
     agree,
     paths,
@@ -96,12 +96,12 @@ export function readForRetry(read: Read, retryKind: RetryKind): Read {
 }
 
 function withFreshConfirmation(read: Read): Read {
-  return { ...read, wanted: { ...read.wanted, maxAgeMs: 0 } };
+  return { ...read, freshness: { ...read.freshness, maxAgeMs: 0 } };
 }
 
 /** A string that is the same for two reads if they can share one search. */
 export function keyOfRead({
-  wanted,
+  freshness,
   fresh,
   agree,
   paths,
@@ -109,5 +109,5 @@ export function keyOfRead({
   includesAllSilent,
   onAnswer,
 }: Read): string {
-  return `${wanted.maxAgeMs} ${wanted.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${includesAllSilent} ${!onAnswer}`;
+  return `${freshness.maxAgeMs} ${freshness.alive} ${fresh} ${agree} ${paths} ${onBehalf} ${includesAllSilent} ${!onAnswer}`;
 }

@@ -74,7 +74,7 @@ export class Sides implements BridgeNeed {
       else this.#mayCacheMiss = false;
       return;
     }
-    const knowsNodesWeCannotDial = step.type === 'answered' && step.nodes.beyond;
+    const knowsNodesWeCannotDial = step.type === 'answered' && step.nodes.knowsOutOfReach;
     if (knowsNodesWeCannotDial) this.recordOtherSide();
   }
 }

@@ -5,7 +5,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import type { Wanted } from '../../base/wire/messages.js';
+import type { Freshness } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 
 interface RunningFinds {
@@ -18,14 +18,14 @@ const REQUESTER_LEFT = new DisgoverError('LINK_LOST', 'the asker has left');
 const RATE_LIMITED = new Refusal('RATE_LIMITED', 'FIND-NODEs on behalf of others');
 
 export class FindsForOthers<Found> {
-  readonly #find: (id: ContactId, options: Wanted, signal: Abortable) => Promise<Found | undefined>;
+  readonly #find: (id: ContactId, options: Freshness, signal: Abortable) => Promise<Found | undefined>;
   // The running finds of each requester. At most limits.findsForOthers in total, and
   // limits.findsForOthersPerSession for one requester.
   readonly #findsByRequester = new LazyMap<Session, RunningFinds>();
   #totalCount = 0;
 
   /** `find` must not ask another node to search on its behalf, or two nodes could pass a search back and forth. */
-  constructor(find: (id: ContactId, options: Wanted, signal: Abortable) => Promise<Found | undefined>) {
+  constructor(find: (id: ContactId, options: Freshness, signal: Abortable) => Promise<Found | undefined>) {
     this.#find = find;
   }
 
@@ -37,7 +37,7 @@ export class FindsForOthers<Found> {
    * Finds the id for `requester`. Gives `undefined` if the id is not found, and a Refusal if too many finds are
    * running or the find fails. Rejects only on internal errors.
    */
-  run(id: ContactId, requester: Session, options: Wanted): Promise<Found | undefined | Refusal> | Refusal {
+  run(id: ContactId, requester: Session, options: Freshness): Promise<Found | undefined | Refusal> | Refusal {
     const finds = this.#findsByRequester.get(requester) ?? { count: 0, abortScope: new AbortScope() };
     if (this.#totalCount >= limits.findsForOthers || finds.count >= limits.findsForOthersPerSession)
       return RATE_LIMITED;
@@ -55,7 +55,7 @@ export class FindsForOthers<Found> {
   async #findAndFreeSlot(
     id: ContactId,
     requester: Session,
-    options: Wanted,
+    options: Freshness,
     finds: RunningFinds,
   ): Promise<Found | undefined | Refusal> {
     try {

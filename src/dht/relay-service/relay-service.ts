@@ -6,7 +6,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Exact, Wanted } from '../../base/wire/messages.js';
+import type { Exact, Freshness } from '../../base/wire/messages.js';
 import { reachOf } from '../../base/wire/reach.js';
 import { findNodeOf } from '../../net/rpc/client.js';
 import type { Session } from '../../net/session/session.js';
@@ -148,7 +148,7 @@ export class RelayService {
 /** Runs a find that another node has requested, and converts the result to its form in a response. */
 async function findForOtherNode(
   id: ContactId,
-  { maxAgeMs, alive }: Wanted,
+  { maxAgeMs, alive }: Freshness,
   signal: Abortable,
   deps: RelayServiceDeps,
 ): Promise<Exact | undefined> {

@@ -48,7 +48,7 @@ export class OutOfReach {
 
   /** Caches what a FIND-NODE response says about nodes that this node cannot dial. */
   recordResponse(response: Nodes, responder: EncodedContact): void {
-    const reportsUnreachableNodes = response.beyond;
+    const reportsUnreachableNodes = response.knowsOutOfReach;
     if (reportsUnreachableNodes) this.#cacheSomeUnreachable();
     else if (this.#wouldHaveReportedUnreachable(response, responder)) this.#cacheAllReachable();
   }
@@ -102,7 +102,7 @@ export class OutOfReach {
     // Caching "all reachable" is safe even if the bridge reported the opposite: `recordResponse` has then cached
     // that report, and it takes precedence.
     this.#cacheAllReachable();
-    return response.beyond === true;
+    return response.knowsOutOfReach === true;
   }
 
   #cacheSomeUnreachable(): void {

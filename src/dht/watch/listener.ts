@@ -63,7 +63,7 @@ export class Listener {
     while ((await doHoldersSeeAllChanges()) && this.ids.size > 0) {
       const minimumGap = alarms.sleep(MIN_POLL_GAP_MS);
       const response = await this.#sendPoll(pollNumber, deps);
-      const isStillSubscribed = response?.isLeased === true;
+      const isStillSubscribed = response?.isSubscribed === true;
       if (!isStillSubscribed) break;
       this.lastResponseAt = now();
       for (const id of response.changed) onNotice(id, this);
@@ -75,7 +75,11 @@ export class Listener {
 
   /** Sends one long poll, with as many ids to unsubscribe from as fit. Resolves to `undefined` if it fails. */
   #sendPoll(pollNumber: number, { client, signal }: ListenerDeps) {
-    const poll = { lease: this.token, number: pollNumber, ended: takeIdsThatFit(this.#idsToUnsubscribe) };
+    const poll = {
+      subscription: this.token,
+      number: pollNumber,
+      ended: takeIdsThatFit(this.#idsToUnsubscribe),
+    };
     return client.poll(this.holder, poll, times.pollMs, signal).catch(() => undefined);
   }
 }

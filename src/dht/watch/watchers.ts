@@ -10,7 +10,8 @@ import { randomFraction } from '../../base/runtime/random.js';
 import { processOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { takeIdsThatFit } from '../../base/wire/frames.js';
-import { type Exact, type News, type Poll, SUBSCRIPTION_DECLINED } from '../../base/wire/messages.js';
+import { SUBSCRIPTION_DECLINED } from '../../base/wire/layout.js';
+import type { Exact, Poll, WatchNotices } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 import type { Confirmer } from '../confirm/confirmer.js';
 import type { HostChecks } from '../confirm/host-checks.js';
@@ -90,10 +91,13 @@ export class Watchers {
   }
 
   /** Handles a watcher's long poll. Resolves when one of its ids has changed, or after times.pollMs. */
-  async poll({ lease: token, number: pollNumber, ended: endedIds }: Poll, session: Session): Promise<News> {
+  async poll(
+    { subscription: token, number: pollNumber, ended: endedIds }: Poll,
+    session: Session,
+  ): Promise<WatchNotices> {
     const watcher = this.#authenticate(session, token);
     // `isLeased: false` tells the sender that we have no subscriptions for its token, so it must subscribe again.
-    if (watcher === undefined) return { isLeased: false, changed: [] };
+    if (watcher === undefined) return { isSubscribed: false, changed: [] };
     watcher.lastRequestAt = this.#deps.options.runtime.now();
     this.#cancelSubscriptions(watcher, endedIds);
     const isRetry = watcher.lastResponse?.pollNumber === pollNumber;
@@ -103,7 +107,7 @@ export class Watchers {
       requeueUnacknowledged(watcher, pollNumber);
       if (watcher.changedIds.size === 0) await this.#waitForChangeOrTimeout(watcher);
     }
-    return { isLeased: true, changed: takeChangedIds(watcher, pollNumber) };
+    return { isSubscribed: true, changed: takeChangedIds(watcher, pollNumber) };
   }
 
   /** Whether one more subscription of the node stays within the limits. */

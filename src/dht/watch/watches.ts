@@ -29,7 +29,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { SUBSCRIPTION_DECLINED } from '../../base/wire/messages.js';
+import { SUBSCRIPTION_DECLINED } from '../../base/wire/layout.js';
 import type { NodeDeps } from '../deps.js';
 import type { WatchedValue } from '../lookup/find.js';
 import { type AnsweredStep, reads } from '../lookup/reads.js';
@@ -277,16 +277,16 @@ export class Watches {
       .slice(0, HOLDERS_PER_WATCH);
   }
 
-  /** The listener that already polls the answering node, unless that node has issued a new token (`lease`). */
+  /** The listener that already polls the answering node, unless that node has issued a new token (`subscription`). */
   #existingListenerFor({ peer, nodes: response }: AnsweredStep): Listener | undefined {
     const listener = this.#listeners.get(peer.contact.id);
-    return listener?.token === response.lease ? listener : undefined;
+    return listener?.token === response.subscription ? listener : undefined;
   }
 
   /** Starts to long-poll the holder that gave this answer. */
   #startListener({ peer, nodes: response }: AnsweredStep): Listener {
     const { options, alarms, client } = this.#deps;
-    const token = response.lease as number;
+    const token = response.subscription as number;
     const listener = new Listener(peer.contact, token, {
       now: () => options.runtime.now(),
       alarms,
@@ -327,13 +327,16 @@ export class Watches {
 
 /** Whether enough nodes have accepted the subscription. A peer too old to support watches counts as accepting. */
 function hasEnoughSubscriptions(answers: readonly AnsweredStep[]): boolean {
-  return answers.filter(({ nodes }) => nodes.lease !== SUBSCRIPTION_DECLINED).length >= HOLDERS_PER_WATCH;
+  return (
+    answers.filter(({ nodes }) => nodes.subscription !== SUBSCRIPTION_DECLINED).length >= HOLDERS_PER_WATCH
+  );
 }
 
 /** Whether the answering node can be relied on to notify us when the result of our find changes. */
 function willReportNextChange({ peer, nodes: response }: AnsweredStep, resultFingerprint: string): boolean {
   if (!peer.isHolder) return false;
-  const hasAcceptedSubscription = response.lease !== undefined && response.lease !== SUBSCRIPTION_DECLINED;
+  const hasAcceptedSubscription =
+    response.subscription !== undefined && response.subscription !== SUBSCRIPTION_DECLINED;
   if (!hasAcceptedSubscription) return false;
   const isHostSilent = response.copy?.silence === 'all';
   const holderFingerprint = isHostSilent ? NO_CONTACT : fingerprintOf(response.exact?.contact);

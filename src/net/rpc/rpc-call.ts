@@ -75,7 +75,7 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     this.expects = (request.type === 'ping' ? 'pong' : 'nodes') as Answer['type'];
     this.signal = options.signal;
     this.extraMs = options.extraMs ?? 0;
-    this.waitMs = request.type === 'findNode' && !request.onBehalf ? (request.wanted?.waitMs ?? 0) : 0;
+    this.waitMs = request.type === 'findNode' && !request.onBehalf ? (request.freshness?.waitMs ?? 0) : 0;
     this.#options = options;
     this.#pool = pool;
     this.#target = target;

@@ -5,7 +5,8 @@ import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { idBytesOfKey } from '../../base/identity/identity.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { type Hello, protocolVersions } from '../../base/wire/messages.js';
+import { protocolVersions } from '../../base/wire/layout.js';
+import type { Hello } from '../../base/wire/messages.js';
 
 export interface HelloSide {
   readonly own: EncodedContact;

@@ -18,11 +18,11 @@ import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addr
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { decode } from '../../base/wire/decode.js';
 import { encode } from '../../base/wire/encode.js';
+import { Kind } from '../../base/wire/layout.js';
 import {
   type BadFrame,
   type Hello,
   isAnnouncing,
-  Kind,
   type Message,
   type Part,
   type Proof,

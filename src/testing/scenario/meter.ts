@@ -1,6 +1,6 @@
 // Measures the cost of an operation at one node: FIND-NODE requests, dials, bytes in both directions, and time.
 
-import { Kind } from '../../base/wire/messages.js';
+import { Kind } from '../../base/wire/layout.js';
 import type { ScenarioNetwork } from './scenario-network.js';
 import type { ScenarioNode } from './scenario-node.js';
 

@@ -4,13 +4,8 @@ import { limits } from '../../../src/base/limits.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { decode } from '../../../src/base/wire/decode.js';
 import { encode } from '../../../src/base/wire/encode.js';
-import {
-  type BadFrame,
-  type Hello,
-  Kind,
-  type Message,
-  type Nodes,
-} from '../../../src/base/wire/messages.js';
+import { Kind } from '../../../src/base/wire/layout.js';
+import type { BadFrame, Hello, Message, Nodes } from '../../../src/base/wire/messages.js';
 import { encodedOf } from '../../support/contacts.js';
 import { idBytesOf, idOf, keyOfName } from '../../support/ids.js';
 import { bytesOfHex } from '../../support/vectors.js';
@@ -134,7 +129,7 @@ describe('decode', () => {
       'exactWillDo',
       '02',
     ],
-    [{ type: 'nodes', requestId: 1, contacts: [], conflicts: [] }, 'beyond', '01'],
+    [{ type: 'nodes', requestId: 1, contacts: [], conflicts: [] }, 'knowsOutOfReach', '01'],
   ] as const) {
     it(`returns ${part} of ${message.type}, and omits it when it is absent`, () => {
       const said = { ...message, [part]: true };
@@ -317,10 +312,10 @@ describe('decode', () => {
 
 describe('a mark of tombstones', () => {
   it('is refused unless it has four bytes', () => {
-    const frame = encode({ type: 'nodes', requestId: 1, contacts: [], conflicts: [], mark: 7 });
+    const frame = encode({ type: 'nodes', requestId: 1, contacts: [], conflicts: [], lastTombstone: 7 });
     const shorter = Uint8Array.of(...frame.subarray(0, -6), 0, 3, 0, 0, 7);
     const longer = Uint8Array.of(...frame.subarray(0, -6), 0, 5, 0, 0, 0, 0, 7);
-    expect(decode(frame)).to.include({ mark: 7 });
+    expect(decode(frame)).to.include({ lastTombstone: 7 });
     for (const bad of [shorter, longer]) expect(decode(bad)).to.include({ type: 'bad', code: 'BAD_FRAME' });
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
-import { ANY_COPY, type Wanted } from '../../../src/base/wire/messages.js';
+import { ANY_COPY, type Freshness } from '../../../src/base/wire/messages.js';
 import { type HostCopy, UNCONFIRMED } from '../../../src/dht/contacts/copy.js';
 import { Holder, type HolderDeps } from '../../../src/dht/holder/holder.js';
 import { AskedHosts, answerAbout, hostedAt } from '../../support/asked-hosts.js';
@@ -12,8 +12,8 @@ function holding(fields: Partial<HostCopy> = {}) {
   const world = new AskedHosts();
   world.contacts.held.set(thing.id, [world.copy(thing, 60_000, fields)]);
   const holder = new Holder({ ...world, options: { runtime: world.runtime } } as unknown as HolderDeps);
-  const serve = (wanted: Wanted = usual) =>
-    world.runtime.run(Promise.resolve(holder.contactToServe(thing.id, wanted)));
+  const serve = (freshness: Freshness = usual) =>
+    world.runtime.run(Promise.resolve(holder.contactToServe(thing.id, freshness)));
   return { world, holder, serve };
 }
 
@@ -35,8 +35,8 @@ describe('Holder.contactToServe', () => {
   });
 
   it('gives the lifetime 0 to a copy that its host has never confirmed', async () => {
-    for (const wanted of [usual, ANY_COPY])
-      expect((await holding(UNCONFIRMED).serve(wanted))?.ttlMs).to.equal(0);
+    for (const freshness of [usual, ANY_COPY])
+      expect((await holding(UNCONFIRMED).serve(freshness))?.ttlMs).to.equal(0);
   });
 
   it('gives an outranked copy an age that makes askers of every release confirm it', async () => {

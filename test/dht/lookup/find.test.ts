@@ -245,7 +245,7 @@ describe('Finder', () => {
       it('has it confirmed, and returns it if its host answers', async () => {
         const finding = reported();
         expect(await finding.find()).to.deep.equal(thing.contact);
-        expect(finding.queries[0]?.wanted?.maxAgeMs).to.equal(0);
+        expect(finding.queries[0]?.freshness?.maxAgeMs).to.equal(0);
       });
 
       it('resolves to undefined if its host is silent, and finds it again after the quarantine', async () => {

@@ -17,7 +17,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
   context('when some replies report such nodes', () => {
     it('asks those bridges to search after a miss, the closest first', async () => {
       const finding = new Finding({ start: [5, 4, 3], knows: { 5: [2, 1] } });
-      for (const distance of [5, 2, 3]) finding.beyond.add(distance);
+      for (const distance of [5, 2, 3]) finding.knowsOutOfReach.add(distance);
       finding.findsFor.set(3, finding.thing({ data: 'beyond' }));
       expect(await finding.find()).to.deep.equal(finding.thing({ data: 'beyond' }));
       expect(finding.asked.toSorted()).to.deep.equal([1, 2, 3, 4, 5]);
@@ -26,7 +26,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
 
     it('asks a bridge even if a holder has the contact, since those nodes may have a better one', async () => {
       const finding = new Finding({ start: [1, 2] });
-      finding.beyond.add(1);
+      finding.knowsOutOfReach.add(1);
       finding.holds.set(2, finding.thing());
       expect(await finding.find()).to.deep.equal(finding.thing());
       expect(finding.askedOnBehalf).to.deep.equal([1]);
@@ -34,7 +34,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
 
     it('asks at most three bridges, and caches the miss', async () => {
       const finding = new Finding({ start: [1, 2, 3, 4, 5] });
-      for (const distance of [1, 2, 3, 4, 5]) finding.beyond.add(distance);
+      for (const distance of [1, 2, 3, 4, 5]) finding.knowsOutOfReach.add(distance);
       expect(await finding.find()).to.equal(undefined);
       expect(finding.askedOnBehalf).to.deep.equal([1, 2, 3].slice(0, limits.onBehalfAsked));
       expect(finding.contacts.cache.notFoundCount).to.equal(1);
@@ -42,7 +42,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
 
     it('remembers what was found for as long as its holder does', async () => {
       const finding = new Finding({ start: [1] });
-      finding.beyond.add(1);
+      finding.knowsOutOfReach.add(1);
       finding.findsFor.set(1, finding.thing());
       finding.ttlSeconds = 20;
       await finding.find();
@@ -56,7 +56,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
 
     it("lets several holders agree, those of other nodes' finds included", async () => {
       const finding = new Finding({ start: [1, 2, 3] });
-      for (const distance of [1, 2]) finding.beyond.add(distance);
+      for (const distance of [1, 2]) finding.knowsOutOfReach.add(distance);
       finding.holds.set(3, finding.thing({ clock: 1 }));
       finding.findsFor.set(1, finding.thing({ clock: 2 })).set(2, finding.thing({ clock: 3 }));
       expect(await finding.find({ agree: 2 })).to.include({ clock: 2 });
@@ -66,7 +66,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
   context('when a bridge fails', () => {
     it('asks the next bridge after a timeout, and caches no miss', async () => {
       const finding = new Finding({ start: [1, 2] });
-      for (const distance of [1, 2]) finding.beyond.add(distance);
+      for (const distance of [1, 2]) finding.knowsOutOfReach.add(distance);
       finding.lostFor.add(1);
       expect(await finding.find()).to.equal(undefined);
       expect(finding.askedOnBehalf).to.deep.equal([1, 2]);
@@ -77,7 +77,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
 
     it('refuses another contact than was asked for, and goes on to the next', async () => {
       const finding = new Finding({ start: [1, 2] });
-      for (const distance of [1, 2]) finding.beyond.add(distance);
+      for (const distance of [1, 2]) finding.knowsOutOfReach.add(distance);
       finding.findsFor.set(1, contactOf('other')).set(2, finding.thing());
       expect(await finding.find()).to.deep.equal(finding.thing());
       expect(finding.refusals.map(({ code }) => code)).to.deep.equal(['ID_MISMATCH']);
@@ -86,7 +86,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
     it('ends at its timeout if all bridges are silent', async () => {
       const finding = new Finding({ start: [1, 2, 3] });
       for (const distance of [1, 2, 3]) {
-        finding.beyond.add(distance);
+        finding.knowsOutOfReach.add(distance);
         finding.lostFor.add(distance);
       }
       const startMs = finding.runtime.now();
@@ -127,7 +127,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       finder.findCopy(id, { onBehalf: false, timeoutMs: limits.onBehalfMs });
     const finding = () => {
       const world = new Finding({ start: [1] });
-      world.beyond.add(1);
+      world.knowsOutOfReach.add(1);
       world.findsFor.set(1, world.thing());
       return world;
     };
@@ -167,7 +167,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
   context('when it is shown step by step', () => {
     it('marks the nodes that were asked to search, at their own hop', async () => {
       const finding = new Finding({ start: [8], knows: { 8: [1] } });
-      finding.beyond.add(1);
+      finding.knowsOutOfReach.add(1);
       finding.findsFor.set(1, finding.thing());
       const steps = await finding.runtime.run(async () => {
         const shown: unknown[] = [];
@@ -184,7 +184,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
 
     it('reports which bridge timed out', async () => {
       const finding = new Finding({ start: [1] });
-      finding.beyond.add(1);
+      finding.knowsOutOfReach.add(1);
       finding.lostFor.add(1);
       const last = await finding.runtime.run(async () => {
         let step: unknown;

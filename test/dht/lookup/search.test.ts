@@ -134,7 +134,7 @@ describe('Search', () => {
 
     it('rejects if the only bridge does not answer', async () => {
       const finding = new Finding({ start: [1] });
-      finding.beyond.add(1);
+      finding.knowsOutOfReach.add(1);
       finding.lostFor.add(1);
       await expectCode(finding.find(), 'ERR_LOOKUP_TIMEOUT');
     });

@@ -4,7 +4,7 @@ import { Sides } from '../../../src/dht/lookup/sides.js';
 
 const response = { type: 'answered', nodes: {} } as QueryStep;
 const failure = { type: 'failed' } as QueryStep;
-const report = { type: 'answered', nodes: { beyond: true } } as QueryStep;
+const report = { type: 'answered', nodes: { knowsOutOfReach: true } } as QueryStep;
 const ofBridge = (step: QueryStep): QueryStep => ({ ...step, isOnBehalf: true });
 
 const oneSide = {

@@ -53,7 +53,7 @@ describe('OutOfReach', () => {
 
   it('believes a "yes" for a minute, although another bridge denies it', async () => {
     const { runtime, outOfReach, hasNodes } = setUp(nodes());
-    outOfReach.recordResponse(nodes({ beyond: true }), bridge);
+    outOfReach.recordResponse(nodes({ knowsOutOfReach: true }), bridge);
     await runtime.advance(59_000);
     outOfReach.recordResponse(nodes(), bridge);
     expect(await hasNodes()).to.equal(true);
@@ -62,7 +62,7 @@ describe('OutOfReach', () => {
   });
 
   it('ignores the answers of a plain node, and of a bridge of an earlier release that has the id', async () => {
-    const { outOfReach, hasNodes } = setUp(nodes({ beyond: true }));
+    const { outOfReach, hasNodes } = setUp(nodes({ knowsOutOfReach: true }));
     outOfReach.recordResponse(nodes(), encodedNodeOf('plain'));
     outOfReach.recordResponse(nodes({ exact: { contact: encodedOf('thing'), ttlSeconds: 1 } }), bridge);
     expect(await hasNodes()).to.equal(true);

@@ -15,7 +15,7 @@ const watcher = encodedNodeOf('watcher');
 /** A holder of `contact`, with one subscribed watcher. */
 class Holder extends AskedHosts {
   isTooFar = false;
-  readonly lease: number;
+  readonly subscription: number;
   readonly watchers: Watchers = new Watchers({
     options: { runtime: this.runtime },
     alarms: this.alarms,
@@ -28,7 +28,7 @@ class Holder extends AskedHosts {
   constructor() {
     super();
     this.store(contact);
-    this.lease = this.watchers.add(id, watcher, copyToWire(this.copy(contact, 0), this.now));
+    this.subscription = this.watchers.add(id, watcher, copyToWire(this.copy(contact, 0), this.now));
   }
 
   store(version: EncodedContact): void {
@@ -37,7 +37,7 @@ class Holder extends AskedHosts {
   }
 
   poll(fields: Partial<Poll> = {}, session = { peer: watcher, isProved: true }) {
-    const poll = { lease: this.lease, number: 1, ended: [], ...fields };
+    const poll = { subscription: this.subscription, number: 1, ended: [], ...fields };
     return this.runtime.run(() => this.watchers.poll(poll, session as never));
   }
 }
@@ -65,16 +65,16 @@ describe('Watchers', () => {
       const holder = new Holder();
       act(holder);
       await holder.runtime.advance(2 * times.pollMs);
-      expect(await holder.poll()).to.deep.equal({ isLeased: true, changed: notifies ? [id] : [] });
+      expect(await holder.poll()).to.deep.equal({ isSubscribed: true, changed: notifies ? [id] : [] });
       expect(holder.watchers.size).to.equal(notifies ? 0 : 1);
     });
 
   const refused: [when: string, poll: (holder: Holder) => Promise<unknown>][] = [
-    ['with the wrong lease', (holder) => holder.poll({ lease: holder.lease + 1 })],
+    ['with the wrong subscription', (holder) => holder.poll({ subscription: holder.subscription + 1 })],
     ['from another node', (holder) => holder.poll({}, { peer: encodedNodeOf('other'), isProved: true })],
     ['before the handshake ends', (holder) => holder.poll({}, { peer: watcher, isProved: false })],
     [
-      'after the lease has expired',
+      'after the subscription has expired',
       async (holder) => {
         await holder.runtime.advance(times.watchLeaseMs + times.pollMs);
         return holder.poll();
@@ -83,7 +83,7 @@ describe('Watchers', () => {
   ];
   for (const [when, poll] of refused)
     it(`refuses a poll ${when}`, async () => {
-      expect(await poll(new Holder())).to.deep.equal({ isLeased: false, changed: [] });
+      expect(await poll(new Holder())).to.deep.equal({ isSubscribed: false, changed: [] });
     });
 
   it('responds to an open poll as soon as the id changes', async () => {
@@ -117,9 +117,9 @@ describe('Watchers', () => {
   });
 
   it('gives no token to a new watcher when it is full', () => {
-    const { watchers, lease } = new Holder();
+    const { watchers, subscription } = new Holder();
     for (let i = 1; i < limits.watchers; i++) watchers.add(id, encodedNodeOf(`watcher-${i}`), undefined);
     expect(watchers.add(id, encodedNodeOf('extra'), undefined)).to.equal(0);
-    expect(watchers.add(id, watcher, undefined)).to.equal(lease);
+    expect(watchers.add(id, watcher, undefined)).to.equal(subscription);
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import type { News } from '../../../src/base/wire/messages.js';
+import type { WatchNotices } from '../../../src/base/wire/messages.js';
 import type { ReadOptions } from '../../../src/dht/lookup/reads.js';
 import { Watches } from '../../../src/dht/watch/watches.js';
 import { AskedHosts, hostedAt } from '../../support/asked-hosts.js';
@@ -23,7 +23,7 @@ class Watcher extends AskedHosts {
   /** The result of the next find. */
   value: EncodedContact | DisgoverError | undefined = version(1);
   finds = 0;
-  openPoll: { resolve(news: News): void; reject(error: Error): void } | undefined;
+  openPoll: { resolve(notices: WatchNotices): void; reject(error: Error): void } | undefined;
   readonly watches: Watches;
 
   constructor({ response, isHolder = true, isDivided = false }: Setup = {}) {
@@ -33,7 +33,7 @@ class Watcher extends AskedHosts {
       this.finds++;
       await this.runtime.sleep(FIND_MS);
       if (value instanceof DisgoverError) throw value;
-      const nodes = { lease: 7, exact: value && { contact: value }, ...response };
+      const nodes = { subscription: 7, exact: value && { contact: value }, ...response };
       onAnswer?.({ peer: { contact: encodedNodeOf('holder'), isHolder }, nodes } as never);
       return value;
     };
@@ -64,7 +64,7 @@ class Watcher extends AskedHosts {
   }
 
   notify(changed = id): void {
-    this.openPoll?.resolve({ isLeased: true, changed: [changed] });
+    this.openPoll?.resolve({ isSubscribed: true, changed: [changed] });
   }
 }
 
@@ -76,8 +76,8 @@ describe('Watches', () => {
     ['a notice arrives', (watcher) => watcher.notify(), true],
     ['the poll fails', ({ openPoll }) => openPoll?.reject(new Error('lost')), true],
     [
-      'the holder has lost the lease',
-      ({ openPoll }) => openPoll?.resolve({ isLeased: false, changed: [] }),
+      'the holder has lost the subscription',
+      ({ openPoll }) => openPoll?.resolve({ isSubscribed: false, changed: [] }),
       true,
     ],
     ['the link to the host breaks', ({ watches }) => watches.onLinkLost(encodedNodeOf('host')), true],
@@ -94,8 +94,8 @@ describe('Watches', () => {
     });
 
   const withoutNotices: [when: string, setup: Setup][] = [
-    ['the holder is full', { response: { lease: 0 } }],
-    ['the holder does not support watches', { response: { lease: undefined } }],
+    ['the holder is full', { response: { subscription: 0 } }],
+    ['the holder does not support watches', { response: { subscription: undefined } }],
     ['the holder lacks the value', { response: { exact: undefined } }],
     ['the responding node is not a holder', { isHolder: false }],
     ['hosts may use another transport', { isDivided: true }],

@@ -176,13 +176,13 @@ describe('answerFindNode', () => {
       asked.push(args);
       return true;
     };
-    expect(nodesOf({}, { hasNodeOutside: isBeyond }).beyond).to.equal(true);
+    expect(nodesOf({}, { hasNodeOutside: isBeyond }).knowsOutOfReach).to.equal(true);
     expect(asked).to.deep.equal([[new Set(['memory'])]]);
-    expect(nodesOf({})).not.to.have.property('beyond');
+    expect(nodesOf({})).not.to.have.property('knowsOutOfReach');
     const exact = () => confirmedExact(thing, 1);
-    expect(nodesOf({}, { hasNodeOutside: isBeyond, contactToServe: exact }).beyond).to.equal(true);
+    expect(nodesOf({}, { hasNodeOutside: isBeyond, contactToServe: exact }).knowsOutOfReach).to.equal(true);
     expect(nodesOf({ target: { key: thing.key } }, { hasNodeOutside: isBeyond })).not.to.have.property(
-      'beyond',
+      'knowsOutOfReach',
     );
   });
 
@@ -196,10 +196,10 @@ describe('answerFindNode', () => {
 
   it('waits for a host as long as the asker says: 250 ms for an earlier release, never for an announce', () => {
     const waits: unknown[] = [];
-    const wanted = { maxAgeMs: 0, waitMs: 900, alive: true };
-    for (const request of [{ wanted }, {}, { announced: [thing] }])
+    const freshness = { maxAgeMs: 0, waitMs: 900, alive: true };
+    for (const request of [{ freshness }, {}, { announced: [thing] }])
       nodesOf(request, { contactToServe: (_id, each) => void waits.push(each) });
-    expect(waits).to.deep.equal([wanted, { maxAgeMs: 30_000, waitMs: 250, alive: false }, undefined]);
+    expect(waits).to.deep.equal([freshness, { maxAgeMs: 30_000, waitMs: 250, alive: false }, undefined]);
   });
 
   it('says that it has waited, so that the asker measures no round trip', async () => {

@@ -18,7 +18,7 @@ export type AckLevel = 'enough' | 'few' | 'none';
 export type Receipt = 'stored' | 'passedOn' | 'deferred';
 
 export function receiptOf(response: Nodes): Receipt {
-  if (response.deferred || response.unreached) return 'deferred';
+  if (response.deferred || response.dialBackFailed) return 'deferred';
   return response.unsure === 'closing' ? 'passedOn' : 'stored';
 }
 

@@ -100,7 +100,7 @@ function lookUpConflict(
   lookupRunner: LookupRunner,
   signal: SendOptions['signal'],
 ): Promise<unknown> {
-  const query = { target: { id: ourContact.idBytes }, wanted: ANY_COPY };
+  const query = { target: { id: ourContact.idBytes }, freshness: ANY_COPY };
   const stopAtConflict = (step: QueryStep) =>
     step.type !== 'failed' && answers.recordReturnedContact(ourContact, step.nodes, step.peer.contact);
   return lookupRunner.run(query, { signal }, stopAtConflict).catch(() => {});

@@ -3,7 +3,7 @@
 import { Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Digest, News, Ping, Poll, Pong, Question } from '../../../base/wire/messages.js';
+import type { Digest, Ping, Poll, Pong, Question, WatchNotices } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
 /** What a host says about an id. */
@@ -32,7 +32,7 @@ export interface PingDeps {
   readonly pool: { now(): number; msSinceFrameOf(node: EncodedContact): number | undefined };
   readonly indirectProbes: { probe(suspect: EncodedContact): Promise<void> | undefined };
   readonly claims: { readonly ownerships: { onPinged(id: ContactId): void } };
-  readonly watchers: undefined | { poll(poll: Poll, watcher: Session): Promise<News> };
+  readonly watchers: undefined | { poll(poll: Poll, watcher: Session): Promise<WatchNotices> };
 }
 
 export function answerPing(
@@ -43,7 +43,7 @@ export function answerPing(
   if (digests !== undefined)
     return { type: 'pong', requestId, confirmed: digests.map((digest) => registrar.confirmsDigest(digest)) };
   if (poll !== undefined && watchers !== undefined)
-    return watchers.poll(poll, asker).then((news) => ({ type: 'pong', requestId, news }));
+    return watchers.poll(poll, asker).then((notices) => ({ type: 'pong', requestId, notices }));
   if (suspect !== undefined) {
     const report = (): Pong => ({
       type: 'pong',

@@ -3,7 +3,8 @@
 import { DisgoverError } from '../../../base/errors.js';
 import { contactIdOfBytes } from '../../../base/id/contact-id.js';
 import { decode } from '../../../base/wire/decode.js';
-import { type FindNode, Kind } from '../../../base/wire/messages.js';
+import { Kind } from '../../../base/wire/layout.js';
+import type { FindNode } from '../../../base/wire/messages.js';
 import type { LookupStep } from '../../../dht/lookup/trace.js';
 import type { SimulatedHost } from '../../host.js';
 import { type Cost, FREE, meter } from '../../scenario/meter.js';

@@ -43,9 +43,9 @@ function announced() {
 describe('Answers', () => {
   it('rejects a contact once most holders cannot reach this node', () => {
     const { a, hear, rejected } = announced();
-    for (let i = 0; i < 2; i++) hear({ unreached: true }, true);
+    for (let i = 0; i < 2; i++) hear({ dialBackFailed: true }, true);
     expect(rejected).to.deep.equal([]);
-    hear({ unreached: true }, true);
+    hear({ dialBackFailed: true }, true);
     expect(rejected).to.deep.equal([[a.id, 'DIAL_FAILED']]);
   });
 
@@ -88,7 +88,7 @@ describe('Answers', () => {
   });
 
   it('announces again to a holder that has not verified our address', () => {
-    for (const said of [{ deferred: true }, { unreached: true }]) {
+    for (const said of [{ deferred: true }, { dialBackFailed: true }]) {
       const { a, b, hear, toHolders } = announced();
       hear(said);
       expect(toHolders).to.deep.equal([a.id, b.id]);
