@@ -1,7 +1,5 @@
 // `npm test` runs the quick tests in several processes, and ends with a summary.
-// With `--all`, it also runs the slow files and the tests marked `@slow`, and all tests at their full sizes.
-// With `--small-simulations`, only the tests of sockets and processes get their full sizes.
-// With `--real-time`, it leaves out the simulations, and runs only the tests of sockets and processes.
+// With `--all`, it also runs the files and tests that are marked `@slow`, and all tests at their full sizes.
 // `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files, including their slow tests.
 // Other options are passed to mocha.
 import { spawn, spawnSync } from 'node:child_process';
@@ -15,10 +13,7 @@ import { allFiles, needsBuild, quickFiles } from './test-files.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const mocha = join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
 const runsAll = process.argv.includes('--all');
-const simulates = !process.argv.includes('--real-time');
-const keepsSimulationsSmall = process.argv.includes('--small-simulations');
-const OWN_OPTIONS = ['--all', '--real-time', '--small-simulations'];
-const options = process.argv.slice(2).filter((option) => !OWN_OPTIONS.includes(option));
+const options = process.argv.slice(2).filter((option) => option !== '--all');
 const named = options.filter((option) => option.endsWith('.ts'));
 const hasFiles = named.length > 0;
 const cores = Math.min(availableParallelism(), 4);
@@ -60,7 +55,9 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 /** Runs mocha, and resolves to its results. A higher `niceness` leaves the processors to the other lane. */
 async function run(lane, args, niceness) {
   const path = join(folder, `${lane}.json`);
-  const size = lane === 'virtual time' && keepsSimulationsSmall ? { DISGOVER_TEST_FULL: undefined } : {};
+  // With coverage, the simulations at their full sizes would take half an hour on two cores.
+  const size =
+    lane === 'virtual time' && process.env.NODE_V8_COVERAGE ? { DISGOVER_TEST_FULL: undefined } : {};
   const child = spawn(process.execPath, [mocha, ...args, ...options], {
     cwd: root,
     env: { ...process.env, ...size, DISGOVER_TEST_LANE: lane, DISGOVER_TEST_RESULTS: path },
@@ -87,9 +84,7 @@ const lanes = await Promise.all(
     ? [run('tests', [])]
     : [
         run('real time', ['--parallel', `--jobs=${cores + 1}`, ...filter, ...waiting]),
-        ...(simulates
-          ? [run('virtual time', ['--parallel', `--jobs=${Math.max(2, cores)}`, ...filter, ...computing], 4)]
-          : []),
+        run('virtual time', ['--parallel', `--jobs=${Math.max(2, cores)}`, ...filter, ...computing], 4),
       ],
 );
 const passed = lanes.reduce((sum, lane) => sum + lane.passed, 0);

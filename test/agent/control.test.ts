@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import type { Agent } from '../../src/agent/index.js';
 import { AgentClient } from '../../src/client/index.js';

@@ -1,3 +1,4 @@
+// @slow
 // An agent does not take its own trouble for a fact about its clients or its cluster.
 
 import { expect } from 'chai';

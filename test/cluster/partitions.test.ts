@@ -1,3 +1,4 @@
+// @slow
 // Returns from partitions, in virtual time. `npm run bench -- partitions` runs more and larger ones.
 
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @slow
 // Two clusters of one group stay apart, in virtual time.
 
 import { expect } from 'chai';

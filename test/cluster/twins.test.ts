@@ -1,3 +1,4 @@
+// @slow
 // Two living processes with one key, in virtual time.
 
 import { expect } from 'chai';

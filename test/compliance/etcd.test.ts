@@ -1,3 +1,5 @@
+// @slow
+
 import { etcd } from '../../src/control/backends/etcd.js';
 import { backendSuite } from '../../src/testing/backend-suite.js';
 import { EtcdServers } from '../support/etcd-servers.js';

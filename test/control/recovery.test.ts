@@ -1,3 +1,4 @@
+// @slow
 // The recoveries of docs/CONTROL.md, step by step, in virtual time.
 
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @slow
 // Attacks that take more than one bad frame: false addresses and ids, floods and misleading replies.
 
 import { type AddressInfo, createServer } from 'node:net';

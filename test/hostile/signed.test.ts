@@ -1,3 +1,4 @@
+// @slow
 // Lying members of a group with signed contacts. They pass the handshake, and then send forged announces,
 // withdrawals and replies.
 

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { frameworks } from '../support/frameworks.js';
 

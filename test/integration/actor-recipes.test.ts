@@ -1,3 +1,4 @@
+// @slow
 // The code blocks of docs/GUIDE-ACTORS.md. That of Socket.IO also runs in `actor-frameworks.test.ts`.
 
 import { spawn } from 'node:child_process';

@@ -1,3 +1,5 @@
+// @slow
+
 import { cpSync, rmSync } from 'node:fs';
 import { expect } from 'chai';
 import type { Agent } from '../../src/agent/index.js';

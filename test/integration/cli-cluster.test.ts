@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { built, Command, startNode } from '../support/command.js';
 import { endAll, runQuickly, type StartedNode, startNodeQuickly } from '../support/quick-command.js';

@@ -1,3 +1,4 @@
+// @slow
 // The control plane as its operators use it: through agents and commands.
 
 import { expect } from 'chai';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { built, Command, run } from '../support/command.js';
 import { needs, skip, suiteNeeds } from '../support/needs.js';

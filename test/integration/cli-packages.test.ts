@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { built, Command } from '../support/command.js';
 import { freePort } from '../support/free-port.js';

@@ -1,3 +1,4 @@
+// @slow
 // An operator changes the configuration of an agent that runs as a process.
 
 import { execFile } from 'node:child_process';

@@ -1,3 +1,5 @@
+// @slow
+
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

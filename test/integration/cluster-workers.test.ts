@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { inWorkers, type Outcomes, WORKERS } from '../support/cluster-workers.js';
 import { freePort } from '../support/free-port.js';

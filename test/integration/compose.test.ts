@@ -1,3 +1,5 @@
+// @slow
+
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// @slow
+
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect } from 'chai';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { eventually, withCatalog } from '../support/consul-catalog.js';
 import { condaPath, suiteNeeds } from '../support/needs.js';

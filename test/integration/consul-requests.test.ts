@@ -1,3 +1,4 @@
+// @slow
 // Clients that these tests cannot run. Each test sends the requests that the client's source builds, and reads the
 // fields that the client reads.
 

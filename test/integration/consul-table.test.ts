@@ -1,3 +1,4 @@
+// @slow
 // One table of requests goes to a real Consul and to an agent, and the answers are compared.
 
 import { once } from 'node:events';

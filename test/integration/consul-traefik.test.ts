@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { type Api, type Catalog, eventually, withCatalog, withoutConsul } from '../support/consul-catalog.js';
 import { startTraefik, type Traefik, withRunning } from '../support/consul-programs.js';

@@ -1,3 +1,4 @@
+// @slow
 // Controllers in processes of their own, while leaders and servers fail.
 // `npm run bench -- control` runs the same scenarios for longer, and times them.
 

@@ -1,3 +1,5 @@
+// @slow
+
 import { fork } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';

@@ -1,3 +1,5 @@
+// @slow
+
 import { Resolver } from 'node:dns/promises';
 import { expect } from 'chai';
 import { withAgents } from '../support/agents.js';

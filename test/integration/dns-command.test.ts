@@ -1,3 +1,5 @@
+// @slow
+
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:net';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import type { Timer } from '../../src/base/contracts/runtime.js';
 import { SystemRuntime } from '../../src/base/runtime/system-runtime.js';

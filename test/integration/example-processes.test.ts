@@ -1,3 +1,4 @@
+// @slow
 // The examples with several processes. Each test kills or stops some of the processes.
 
 import { once } from 'node:events';

@@ -1,3 +1,5 @@
+// @slow
+
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { transform } from 'esbuild';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { Disgover } from '../../src/index.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';

@@ -1,3 +1,4 @@
+// @slow
 // Real programs at the agent's HTTP interface, with their own defaults.
 
 import { fileURLToPath } from 'node:url';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { start } from '../agent/http/running-agent.js';
 import { startDaemon } from '../support/dns-programs.js';

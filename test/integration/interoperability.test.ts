@@ -1,3 +1,4 @@
+// @slow
 // A peer that is written from docs/PROTOCOL.md alone runs among real nodes. This checks that the page is
 // complete.
 

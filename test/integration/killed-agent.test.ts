@@ -1,3 +1,4 @@
+// @slow
 // An agent whose process is killed while clients write. `npm run bench -- agent --what kills` does it a hundred times.
 
 import { expect } from 'chai';

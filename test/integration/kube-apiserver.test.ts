@@ -1,3 +1,4 @@
+// @slow
 // The Kubernetes source and the manifest against a real API server.
 
 import { execFile } from 'node:child_process';

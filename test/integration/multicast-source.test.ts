@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { MulticastProcess } from '../support/multicast-process.js';
 import { Namespaces } from '../support/namespaces.js';

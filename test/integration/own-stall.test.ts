@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';

@@ -1,3 +1,4 @@
+// @slow
 // Programs in the style of the package `discover`: plain arbiters, base64 ids, and addresses without a type.
 
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @slow
 // Five nodes at two sites reach each other only through HAProxy, as in a service mesh. In a partition, the proxy still
 // accepts connections. It then hangs up on TCP, and responds to WebSocket with 503.
 

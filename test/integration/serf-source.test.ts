@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import type { Seed } from '../../src/base/contracts/bootstrap-source.js';
 import { serf } from '../../src/sources/serf/index.js';

@@ -1,3 +1,4 @@
+// @slow
 // Follows docs/TUTORIAL.md: saves its files in an empty project, runs its commands, and compares their output.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { type Contact, type FindOptions, idOf } from '../../src/index.js';
 import { amongOwners, type OwnerNodes } from '../support/owner-nodes.js';

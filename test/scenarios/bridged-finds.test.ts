@@ -1,3 +1,4 @@
+// @slow
 // Two transports with four bridges, which are cut off or busy.
 
 import { expect } from 'chai';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { withCensus } from '../support/census.js';
 import { idOf } from '../support/ids.js';

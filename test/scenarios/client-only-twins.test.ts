@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { idOf } from '../../src/index.js';
 import { amongOwners, namesOf, type OwnerNodes, withKey } from '../support/owner-nodes.js';

@@ -1,3 +1,4 @@
+// @slow
 // What the log, the counters and the warnings of one node say about faults around it.
 
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @slow
 // No call outlasts its timeout or its signal, whatever it waits for.
 
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @slow
 // What a find costs in dials and round trips, and what a node that only dials can do from its start.
 
 import { promiseHooks } from 'node:v8';

@@ -1,3 +1,4 @@
+// @slow
 // Nodes of one group that use different arbiters find each other, and warn of the mismatch.
 
 import { expect } from 'chai';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { decode } from '../../src/base/wire/decode.js';

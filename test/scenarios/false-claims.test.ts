@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import type { Transport } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { Identity, type SecretRing } from '../../src/index.js';
 import { idOf } from '../support/ids.js';

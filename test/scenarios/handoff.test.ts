@@ -1,3 +1,4 @@
+// @slow
 // Holders hand replicas over when nodes join and leave.
 
 import { expect } from 'chai';

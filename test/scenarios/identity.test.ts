@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { type Disgover, type DisgoverOptions, Identity } from '../../src/index.js';
 import { idOf } from '../support/ids.js';

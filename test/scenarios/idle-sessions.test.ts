@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import type { Link, Timer, Transport } from '../../src/index.js';
 import { type SimulatedNetworkOptions, VirtualRuntime } from '../../src/testing/index.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';

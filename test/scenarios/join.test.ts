@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import type { Disgover } from '../../src/index.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';

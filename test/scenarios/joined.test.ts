@@ -1,3 +1,4 @@
+// @slow
 // What holds when `start` says that a node has joined.
 
 import { expect } from 'chai';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { signed } from '../../arbiters/signed.js';
 import { limits } from '../../src/base/limits.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';

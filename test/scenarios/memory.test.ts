@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { collectGarbage } from '../support/garbage.js';
 import { idOf } from '../support/ids.js';

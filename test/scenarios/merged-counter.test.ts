@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { addToCounter } from '../support/merged-counter.js';
 

@@ -1,3 +1,4 @@
+// @slow
 // Sets whose arbiters change their arguments, as the first arbiter of an application often does.
 
 import { expect } from 'chai';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { memory } from '../../transports/memory/index.js';
 import {

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { vectorClock } from '../../arbiters/vector-clock.js';
 import { idOf } from '../support/ids.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { BootstrapSource } from 'disgover';

@@ -1,3 +1,4 @@
+// @slow
 // What a readiness probe sees of a node that has nothing to do.
 
 import { expect } from 'chai';

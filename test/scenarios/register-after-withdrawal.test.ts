@@ -1,3 +1,4 @@
+// @slow
 // A host withdraws a contact and registers it again, in groups whose arbiter makes no new version of it.
 
 import { expect } from 'chai';

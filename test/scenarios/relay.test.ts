@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { advance } from '../../arbiters/vector-clock.js';
 import { limits } from '../../src/base/limits.js';

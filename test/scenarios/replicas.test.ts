@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { ActorNodes } from '../support/actor-nodes.js';
 import { expectCode } from '../support/expect-code.js';

@@ -1,3 +1,4 @@
+// @slow
 // A group finds itself again: 30 seconds after a fault, every lookup reaches the closest living nodes.
 
 import { expect } from 'chai';

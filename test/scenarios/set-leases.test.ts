@@ -1,3 +1,4 @@
+// @slow
 // Sets whose members end with their hosts.
 
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @slow
 // Sets whose holders are all killed and restarted, one after the other.
 
 import { expect } from 'chai';

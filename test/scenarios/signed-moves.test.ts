@@ -1,3 +1,4 @@
+// @slow
 // An entity of one owner that moves between processes with the owner's key, and processes whose clocks are wrong.
 
 import { expect } from 'chai';

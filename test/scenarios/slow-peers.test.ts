@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { joinCluster } from '../../src/cluster/index.js';
 import type { ClaimResult, Disgover } from '../../src/index.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 

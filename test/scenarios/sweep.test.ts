@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { closestOf } from '../../src/base/id/closest-list.js';
 import { limits } from '../../src/base/limits.js';

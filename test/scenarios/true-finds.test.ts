@@ -1,3 +1,4 @@
+// @slow
 // A find returns the arbiter's result for what the hosts have registered now. With k = 4, most of the 24 nodes
 // neither host nor hold the id.
 

@@ -1,3 +1,4 @@
+// @slow
 // Plain functions that merge, without `withSets`, and sets that are full.
 // @ts-nocheck: the arbiters are written as users write them, without types.
 

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { compareDistance } from '../../src/base/id/distance.js';
 import type { LookupTrace } from '../../src/index.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { amongOwners, namesOf, type OwnerNodes } from '../support/owner-nodes.js';
 

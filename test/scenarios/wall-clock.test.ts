@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';

@@ -1,3 +1,4 @@
+// @slow
 // Agents run as separate processes, and most of them are killed.
 
 import { setTimeout } from 'node:timers/promises';

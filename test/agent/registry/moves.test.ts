@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { type Contact, Disgover, idOf } from '../../../src/index.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { parseMatrix, type Unit } from '../../../src/cli/hops/matrix.js';
 import { expectThrowsCode } from '../../support/expect-code.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { summaryOf } from '../../../src/cli/hops/csv.js';
 import { reportPage } from '../../../src/cli/hops/report/page.js';

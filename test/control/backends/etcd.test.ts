@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { etcd } from '../../../src/control/backends/etcd.js';
 import { EtcdServers } from '../../support/etcd-servers.js';

@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { memory } from '../../../transports/memory/index.js';
 import { expectCode } from '../../support/expect-code.js';

@@ -1,3 +1,4 @@
+// @slow
 // A name is registered, but its copy has not reached all holders yet.
 
 import { expect } from 'chai';

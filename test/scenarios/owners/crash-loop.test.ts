@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { amongOwners, withKey } from '../../support/owner-nodes.js';
 import { sized } from '../../support/size.js';

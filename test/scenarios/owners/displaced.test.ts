@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import type { ClaimResult, Disgover } from '../../../src/index.js';
 import { amongOwners } from '../../support/owner-nodes.js';

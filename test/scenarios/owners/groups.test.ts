@@ -1,3 +1,4 @@
+// @slow
 // Nodes that see different groups: a broken link, a group that is still forming, and the option `quorum`.
 
 import { expect } from 'chai';

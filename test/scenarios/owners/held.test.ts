@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import type { ClaimResult } from '../../../src/index.js';
 import { expectCode } from '../../support/expect-code.js';

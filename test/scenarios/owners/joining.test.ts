@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import { amongOwners, areMine, namesOf } from '../../support/owner-nodes.js';

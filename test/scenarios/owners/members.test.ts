@@ -1,3 +1,4 @@
+// @slow
 // The end of a membership is not the end of a process.
 
 import { expect } from 'chai';

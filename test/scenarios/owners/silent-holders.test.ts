@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { amongOwners, areMine, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
 

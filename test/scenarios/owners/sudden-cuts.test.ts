@@ -1,3 +1,4 @@
+// @slow
 // Behind a proxy that hangs up, requests fail within a round trip. No timeout then tells a claimant that it is cut off.
 
 import { expect } from 'chai';

@@ -1,3 +1,4 @@
+// @slow
 // Which host gets a name, and how soon, when one host is slow, asleep, restarting or greedy.
 
 import { expect } from 'chai';

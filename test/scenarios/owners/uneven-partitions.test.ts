@@ -1,3 +1,4 @@
+// @slow
 // With `quorum`, a standby waits on the smaller side, where the name's first holders are, while the larger side owns the name.
 
 import { expect } from 'chai';

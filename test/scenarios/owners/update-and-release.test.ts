@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { expectCode } from '../../support/expect-code.js';
 import { amongOwners } from '../../support/owner-nodes.js';

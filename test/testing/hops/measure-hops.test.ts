@@ -1,3 +1,5 @@
+// @slow
+
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import {
