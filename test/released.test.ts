@@ -77,10 +77,10 @@ describe('compatibility with release 0.1.0', () => {
   });
 });
 
-for (const commit of ['0232e7f', 'd9944e82', 'cda70e31'])
-  describe(`compatibility with commit ${commit}`, () => {
-    const { keys, routes, clientMethods, limits: limitNames } = readJson(`${commit}/interface.json`);
-    itKeepsInterfaceOf(commit);
+for (const release of ['0.2.0', '0.4.0', '0.5.0'])
+  describe(`compatibility with release ${release}`, () => {
+    const { keys, routes, clientMethods, limits: limitNames } = readJson(`${release}/interface.json`);
+    itKeepsInterfaceOf(release);
 
     it("keeps the keys of the agent's configuration, and the methods of its client", () => {
       expect(keyNames).to.include.members(keys);

@@ -17,7 +17,7 @@ import { until } from '../../support/until.js';
 type Entry = Pick<Contact, 'id' | 'service' | 'data'>;
 type Name = 'north' | 'south';
 
-const fixture = new URL('../../fixtures/released-0232e7f/', import.meta.url);
+const fixture = new URL('../../fixtures/released-0.2.0/', import.meta.url);
 const killed: { killedAt: number; listed: Entry[]; acknowledged: string[] } = JSON.parse(
   readFileSync(new URL('killed.json', fixture), 'utf8'),
 );

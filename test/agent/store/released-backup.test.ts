@@ -8,7 +8,7 @@ import { until } from '../../support/until.js';
 import { ask } from '../http/running-agent.js';
 
 const fixture = (name: string) =>
-  gunzipSync(readFileSync(new URL(`../../fixtures/released-28ddf97/backup/${name}.gz`, import.meta.url)));
+  gunzipSync(readFileSync(new URL(`../../fixtures/released-0.3.0/backup/${name}.gz`, import.meta.url)));
 
 const restored = (use: (options: { dataDir: string; control: string }) => Promise<unknown>) =>
   withDataFolder((dataDir) => {

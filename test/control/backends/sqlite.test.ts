@@ -106,7 +106,7 @@ describe('sqlite', () => {
   it('opens the file of a killed controller of 0232e7f, with its write-ahead log', async () => {
     for (const name of ['control.db', 'control.db-wal']) {
       const packed = readFileSync(
-        new URL(`../../fixtures/released-0232e7f/control/${name}.gz`, import.meta.url),
+        new URL(`../../fixtures/released-0.2.0/control/${name}.gz`, import.meta.url),
       );
       writeFileSync(join(folder, name), gunzipSync(packed));
     }

@@ -1,0 +1,184 @@
+// @slow
+// An entity of one owner that moves between processes with the owner's key, and processes whose clocks are wrong.
+
+import { expect } from 'chai';
+import { signed } from '../../../arbiters/signed.js';
+import { Identity } from '../../../src/base/identity/identity.js';
+import { limits } from '../../../src/base/limits.js';
+import type { Disgover } from '../../../src/index.js';
+import { idOf } from '../../support/ids.js';
+import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+
+const YEAR = 365 * 24 * 3_600_000;
+const id = idOf('actor');
+const owner = new Identity(new Uint8Array(32).fill(9));
+
+/** Signs with the owner's key; the clock of the process is wrong by `aheadMs`. */
+function ofOwner(aheadMs = 0): NodeOptions {
+  const rules = signed({ identity: owner });
+  return {
+    ...rules,
+    arbiterDefaults: (contact, context) =>
+      rules.arbiterDefaults(contact, { ...context, now: context.now + aheadMs }),
+  };
+}
+
+/** `others`: nodes that host nothing. */
+async function start(nodes: SimulatedNodes, others: number): Promise<void> {
+  for (let i = 0; i < others; i++) await startNode(nodes, `other-${i}`, signed());
+}
+
+function startNode(nodes: SimulatedNodes, name: string, options: NodeOptions): Promise<Disgover> {
+  const identity = new Identity(nodes.runtime.randomBytes(32));
+  const seeds = nodes.byName.size === 0 ? [] : ['other-0'];
+  return nodes.start(name, seeds, { id: identity.id, identity, ...options });
+}
+
+async function everybodyFinds(nodes: SimulatedNodes, data: unknown): Promise<void> {
+  for (const [name, node] of nodes.byName) {
+    if (name === 'crashed') continue;
+    expect((await node.find(id, { fresh: true }))?.data, name).to.deep.equal(data);
+  }
+}
+
+describe('a new registration of a name that belongs to another key', () => {
+  async function ownerAndLatecomer(nodes: SimulatedNodes, waitMs: number) {
+    await start(nodes, 4);
+    const host = nodes.get('other-0');
+    await host.register({ id, data: 'owner' }, { ttlMs: 60_000 });
+    await nodes.runtime.sleep(5_000);
+    const latecomer = await startNode(nodes, 'latecomer', signed());
+    await nodes.runtime.sleep(waitMs);
+    await latecomer.register({ id, data: 'latecomer' }, { ttlMs: 60_000 });
+    return host;
+  }
+
+  for (const [when, waitMs] of Object.entries({ 'before it has heard': 0, 'after it has heard': 10_000 })) {
+    it(`does not reach nodes that join later, if a node makes it ${when} of the owner`, async () => {
+      for (const seed of [1, 2, 3]) {
+        const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 2, max: 30 } });
+        await nodes.run(async () => {
+          await ownerAndLatecomer(nodes, waitMs);
+          for (let i = 0; i < 3; i++) {
+            await startNode(nodes, `newcomer-${i}`, signed());
+            await nodes.runtime.sleep(40_000);
+          }
+          await everybodyFinds(nodes, 'owner');
+        });
+      }
+    });
+
+    it(`does not take over when the owner withdraws, if a node makes it ${when} of the owner`, async () => {
+      const nodes = new SimulatedNodes(1, {}, { latencyMs: { min: 2, max: 30 } });
+      await nodes.run(async () => {
+        const host = await ownerAndLatecomer(nodes, waitMs);
+        await host.unregister(id);
+        await everybodyFinds(nodes, undefined);
+        await host.register({ id, data: 'again' });
+        await everybodyFinds(nodes, 'again');
+      });
+    });
+  }
+
+  it('takes a round trip each time that a listener of `displaced` repeats it', async () => {
+    const nodes = new SimulatedNodes(1, {}, { latencyMs: 10 });
+    await nodes.run(async () => {
+      await ownerAndLatecomer(nodes, 0);
+      const latecomer = nodes.get('latecomer');
+      let attempts = 0;
+      const register = () => void (++attempts < 100 && latecomer.register({ id }).catch(() => {}));
+      latecomer.on('displaced', register);
+      register();
+      await nodes.runtime.sleep(1_000);
+      expect(attempts).to.be.within(2, 51);
+    });
+  });
+
+  for (const [title, act, data] of [
+    ['gets the name when that has expired', () => {}, 'latecomer'],
+    ['gets it with its latest data', (node) => node.register({ id, data: 2 }, { ttlMs: 60_000 }), 2],
+    ['does not get it after `unregister`', (node) => node.unregister(id), undefined],
+  ] as [string, (node: Disgover) => unknown, unknown][])
+    it(title, async () => {
+      const nodes = new SimulatedNodes(1);
+      await nodes.run(async () => {
+        const host = await ownerAndLatecomer(nodes, 0);
+        await act(nodes.get('latecomer'));
+        await host.close({ withdraw: false, timeoutMs: 0 });
+        await nodes.runtime.sleep(120_000);
+        expect((await nodes.get('other-1').find(id, { fresh: true }))?.data).to.equal(data);
+      });
+    });
+});
+
+describe('a signed contact', () => {
+  it('moves right after a burst of updates has pushed its `seq` ahead of the clock', async () => {
+    const nodes = new SimulatedNodes(1, { replicas: 3 }, { latencyMs: 5 });
+    await nodes.run(async () => {
+      await start(nodes, 8);
+      const hosts = [await startNode(nodes, 'left', ofOwner()), await startNode(nodes, 'right', ofOwner())];
+      for (let move = 0; move < 2; move++) {
+        const [from, to] = [hosts[move], hosts[1 - move]] as [Disgover, Disgover];
+        await Promise.all(Array.from({ length: 300 }, (_, data) => from.register({ id, data })));
+        await from.unregister(id);
+        await to.register({ id, data: 'moved' });
+        await everybodyFinds(nodes, 'moved');
+      }
+    });
+  });
+
+  for (const [clocks, aheadMs] of Object.entries({ 'are right': 0, 'differ by a year': YEAR })) {
+    it(`follows its entity between live nodes of one owner whose clocks ${clocks}`, async () => {
+      const nodes = new SimulatedNodes(31);
+      await nodes.run(async () => {
+        await start(nodes, 3);
+        const hosts = [
+          await startNode(nodes, 'left', ofOwner(aheadMs)),
+          await startNode(nodes, 'right', ofOwner()),
+        ];
+        for (let move = 0; move < 10; move++) {
+          const host = hosts[move % 2] as Disgover;
+          expect(await host.register({ id, data: move })).to.include({ data: move });
+          await everybodyFinds(nodes, move);
+          await nodes.runtime.sleep(1_000);
+        }
+      });
+    });
+  }
+
+  it('follows its entity to processes of its owner that have not heard of the versions before', async () => {
+    const nodes = new SimulatedNodes(33);
+    await nodes.run(async () => {
+      await start(nodes, 3);
+      // Fewer versions from process to process, so that the clock of the last is the lowest.
+      for (const versions of [3, 2, 1]) {
+        const host = await startNode(nodes, `host-${versions}`, ofOwner());
+        for (let i = 0; i < versions; i++) await host.register({ id, data: versions });
+        const { transport } = host.contact;
+        for (const node of nodes.all)
+          expect(await node.find(id, { fresh: true })).to.deep.include({ data: versions, transport });
+      }
+    });
+  });
+
+  for (const [when, ms] of Object.entries({
+    'at once': 1_000,
+    'after its contact has expired': 2 * limits.registrationMs,
+  })) {
+    it(`is replaced by its owner ${when}, when the owner's clock was a year ahead before`, async () => {
+      const nodes = new SimulatedNodes(32);
+      await nodes.run(
+        async () => {
+          await start(nodes, 3);
+          await (await startNode(nodes, 'crashed', ofOwner(YEAR))).register({ id, data: 'before' });
+          nodes.network.crash('crashed');
+          await nodes.runtime.sleep(ms);
+          const next = await startNode(nodes, 'next', ofOwner());
+          expect(await next.register({ id, data: 'after' })).to.include({ data: 'after' });
+          await everybodyFinds(nodes, 'after');
+        },
+        { maxMs: 3 * limits.registrationMs },
+      );
+    });
+  }
+});

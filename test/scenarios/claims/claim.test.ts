@@ -1,0 +1,405 @@
+import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.js';
+import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
+import { signed } from '../../../arbiters/signed.js';
+import { joinCluster } from '../../../src/cluster/index.js';
+import { type Contact, type Disgover, Identity } from '../../../src/index.js';
+import { ActorNodes, OWNER_FAULTS } from '../../support/actor-nodes.js';
+import { expectCode } from '../../support/expect-code.js';
+import type { NodeOptions } from '../../support/simulated-nodes.js';
+import { sizeOf } from '../../support/size-of.js';
+
+const name = 'cart-42';
+const byData = {
+  arbiter: (a: Contact | undefined, b: Contact) => (a && String(a.data) >= String(b.data) ? a : b),
+};
+const owner = new Identity(new Uint8Array(32).fill(7));
+
+function world(options: NodeOptions, scenario: (nodes: ActorNodes) => Promise<void>, count = 24) {
+  const nodes = new ActorNodes(1, { replicas: 5, ...options });
+  return nodes.run(async () => {
+    await nodes.startMany(count);
+    await nodes.runtime.sleep(40_000);
+    await scenario(nodes);
+  });
+}
+
+async function race(hosts: readonly Disgover[], id = name) {
+  const results = await Promise.all(hosts.map((host, data) => host.claim({ name: id, data })));
+  const winners = results.filter(({ isMine }) => isMine);
+  expect(winners).to.have.length(1);
+  for (const { contact, isMine, lost } of results) {
+    expect(contact).to.deep.equal(winners[0]?.contact);
+    expect(lost.aborted).to.equal(!isMine);
+  }
+  return winners[0]?.contact;
+}
+
+async function found(nodes: ActorNodes) {
+  const all = await Promise.all(nodes.all.map((node) => node.find({ name })));
+  return [...new Set(all.map((contact) => contact?.data))];
+}
+
+describe('claim', () => {
+  for (const [count, replicas] of [
+    [2, 20],
+    [3, 3],
+    [24, 1],
+    [24, 3],
+    [24, 20],
+  ] as const)
+    it(`has one winner in each race among ${count} nodes with ${replicas} replicas`, () =>
+      world(
+        { replicas },
+        async (nodes) => {
+          for (let i = 0; i < 10; i++) await race(nodes.some(2 + (i % 7)), `cart-${i}`);
+          const winner = await race(nodes.some(4));
+          expect(await found(nodes)).to.deep.equal([winner?.data]);
+        },
+        count,
+      ));
+
+  it('has one winner among hosts that only dial', () =>
+    world({}, async (nodes) => {
+      const pages = await Promise.all(
+        ['a', 'b', 'c'].map((page) => nodes.start(page, ['node-0'], { listen: false })),
+      );
+      const winner = await race(pages);
+      expect(await nodes.any().ping(winner as Contact)).to.deep.equal(winner);
+    }));
+
+  it('has one winner among the members of a cluster, and is free again after an unregister @slow', () =>
+    world({}, async (nodes) => {
+      await Promise.all(nodes.all.map((node) => joinCluster(node)));
+      await nodes.runtime.sleep(5_000);
+      const hosts = nodes.some(5);
+      const winner = await race(hosts);
+      await nodes.runtime.sleep(2_000);
+      await hosts[winner?.data as number]?.unregister({ name });
+      await race(hosts);
+    }));
+
+  it('leaves no registration at a loser, and no reservation at a holder', () =>
+    world({}, async (nodes) => {
+      await race(nodes.some(8));
+      await nodes.runtime.sleep(100_000);
+      const total = (collection: string) =>
+        nodes.all.reduce((sum, node) => sum + sizeOf(node, collection), 0);
+      expect([total('registrations'), total('reservations'), total('claims')]).to.deep.equal([1, 0, 0]);
+    }));
+
+  it('gives the owner its own contact and signal again', () =>
+    world({}, async (nodes) => {
+      const host = nodes.any();
+      const first = await host.claim({ name, data: 1 });
+      const second = await host.claim({ name, data: 2 });
+      expect(second).to.include({ isMine: true, lost: first.lost });
+      expect(second.contact.data).to.equal(1);
+    }));
+
+  for (const [arbiter, options] of Object.entries({
+    'the vector clock': {},
+    'last write wins': lastWriteWins(),
+    'signed contacts': signed({ identity: owner }),
+  }))
+    for (const fault of 'arbiter' in options ? (['frozen'] as const) : OWNER_FAULTS)
+      it(`takes the id of an owner that is ${fault} after 5 to 10 s, with ${arbiter}`, () =>
+        world(
+          { ...options, replicas: 20 },
+          async (nodes) => {
+            const [old, next] = nodes.some(2) as [Disgover, Disgover];
+            const { lost } = await old.claim({ name, data: 'old' });
+            const heal = nodes.fail(old, fault);
+            const startedAt = nodes.runtime.now();
+            const result = await next.claim({ name, data: 'next' });
+            expect(nodes.runtime.now() - startedAt).to.be.within(5_000, 10_000);
+            expect([result.isMine, ...(await found(nodes))]).to.deep.equal([true, 'next']);
+            heal();
+            await nodes.runtime.sleep(30_000);
+            expect([lost.aborted, result.lost.aborted, ...(await found(nodes))]).to.deep.equal([
+              true,
+              false,
+              'next',
+            ]);
+          },
+          22,
+        ));
+
+  it('outranks a dead owner whose young copy the arbiter prefers', () =>
+    world(byData, async (nodes) => {
+      const [old, next] = nodes.some(2) as [Disgover, Disgover];
+      await old.claim({ name, data: 'z' });
+      nodes.fail(old, 'killed');
+      expect((await next.claim({ name, data: 'a' })).isMine).to.equal(true);
+      expect(await found(nodes)).to.deep.equal(['a']);
+    }));
+
+  it('loses to an owner that answers again after 4 s', () =>
+    world({}, async (nodes) => {
+      const [old, next] = nodes.some(2) as [Disgover, Disgover];
+      await old.claim({ name, data: 'old' });
+      nodes.runtime.setTimer(4_000, nodes.fail(old, 'frozen'));
+      expect((await next.claim({ name, data: 'next' })).contact.data).to.equal('old');
+    }));
+
+  it('wins at once after the owner has unregistered, whose signal aborts', () =>
+    world({}, async (nodes) => {
+      const [old, next] = nodes.some(2) as [Disgover, Disgover];
+      const { lost } = await old.claim({ name });
+      await old.unregister({ name });
+      const startedAt = nodes.runtime.now();
+      expect([(await next.claim({ name })).isMine, lost.reason.code]).to.deep.equal([true, 'ERR_CLAIM_LOST']);
+      expect(nodes.runtime.now() - startedAt).to.be.below(1_000);
+    }));
+
+  it('ends when another host registers the id', () =>
+    world({}, async (nodes) => {
+      const [old, next] = nodes.some(2) as [Disgover, Disgover];
+      const { lost } = await old.claim({ name, data: 'old' });
+      await next.register({ name, data: 'next' });
+      await nodes.runtime.sleep(1_000);
+      expect([lost.aborted, sizeOf(old, 'registrations')]).to.deep.equal([true, 0]);
+    }));
+
+  it('keeps one of the two owners of a partition within 30 s of its end', () =>
+    world({}, async (nodes) => {
+      const names = [...nodes.byName.keys()];
+      const heal = nodes.network.partition(names.slice(0, 12), names.slice(12));
+      await nodes.runtime.sleep(120_000);
+      const claim = (host: string) => nodes.get(host).claim({ name, data: host }, { timeoutMs: 90_000 });
+      const results = await Promise.all(['node-3', 'node-20'].map(claim));
+      expect(results.map(({ isMine }) => isMine)).to.deep.equal([true, true]);
+      heal();
+      await nodes.runtime.sleep(30_000);
+      const left = results.filter(({ lost }) => !lost.aborted).map(({ contact }) => contact.data);
+      expect(left)
+        .to.have.length(1)
+        .and.deep.equal(await found(nodes));
+    }));
+
+  it('rejects at a node that has just been cut off', () =>
+    world({}, async (nodes) => {
+      const host = nodes.any();
+      const heal = nodes.fail(host, 'cut off');
+      await expectCode(host.claim({ name }), 'ERR_CLAIM_UNDECIDED');
+      expect(sizeOf(host, 'registrations')).to.equal(0);
+      heal();
+    }));
+
+  it('wins at a node that is alone only with `expect: 1`', async () => {
+    await world({ expect: 1 }, async (nodes) => void (await race(nodes.all)), 1);
+    await world(
+      {},
+      async (nodes) => {
+        const { message } = await expectCode(nodes.any().claim({ name }), 'ERR_CLAIM_UNDECIDED');
+        expect(message).to.include(`"${name}"`).and.include('expect: 1');
+      },
+      1,
+    );
+  });
+
+  it('does not take the signed name of another key, even from a dead owner', () =>
+    world(signed({ identity: owner }), async (nodes) => {
+      const old = nodes.any();
+      const stranger = await nodes.start(
+        'stranger',
+        ['node-0'],
+        signed({ identity: new Identity(new Uint8Array(32)) }),
+      );
+      await old.claim({ name, data: 'old' });
+      expect((await stranger.claim({ name, data: 'stolen' })).isMine).to.equal(false);
+      nodes.fail(old, 'killed');
+      await expectCode(stranger.claim({ name, data: 'stolen' }), 'ERR_ID_KEY_MISMATCH');
+      expect(await found(nodes)).not.to.include('stolen');
+    }));
+
+  for (const count of [4, 24])
+    it(`leaves a withdrawn signed name to its key after another key has tried it, among ${count} nodes`, () =>
+      world(
+        signed({ identity: owner }),
+        async (nodes) => {
+          const host = nodes.any();
+          const key = signed({ identity: new Identity(new Uint8Array(32)) });
+          const stranger = await nodes.start('stranger', ['node-0'], key);
+          await host.claim({ name });
+          await host.unregister({ name });
+          await expectCode(stranger.claim({ name }), 'ERR_ID_KEY_MISMATCH');
+          await stranger.register({ name });
+          await stranger.unregister({ name });
+          expect((await host.claim({ name, data: 'again' })).isMine).to.equal(true);
+          expect(await found(nodes)).to.deep.equal(['again']);
+        },
+        count,
+      ));
+
+  it('loses to the owner just after new nodes have replaced all holders, and a find has it @slow', () =>
+    world(
+      { replicas: 3 },
+      async (nodes) => {
+        const [old, next, caller] = nodes.some(3) as [Disgover, Disgover, Disgover];
+        const names = Array.from({ length: 30 }, (_, i) => ({ name: `cart-${i}` }));
+        await Promise.all(names.map((given) => old.claim(given)));
+        await Promise.all(Array.from({ length: 25 }, (_, i) => nodes.start(`new-${i}`, ['node-0'])));
+        await nodes.runtime.sleep(500);
+        const isKept = async (given: { name: string }) =>
+          (await caller.find(given)) !== undefined && !(await next.claim(given)).isMine;
+        expect(await Promise.all(names.map(isKept))).not.to.include(false);
+      },
+      5,
+    ));
+
+  it('loses to an owner that only dials, while one of its relays answers', () =>
+    world({}, async (nodes) => {
+      const old = await nodes.start('old', ['node-0'], { listen: false });
+      const { contact } = await old.claim({ name });
+      const relays = [contact.transport].flat().map((address) => address?.via);
+      const next = nodes.all.find(({ id }) => !relays.includes(id)) as Disgover;
+      const hung = nodes.all.filter(({ id }) => relays.slice(0, 2).includes(id));
+      const thaws = hung.map((relay) => nodes.fail(relay, 'frozen'));
+      const { isMine } = await next.claim({ name });
+      for (const thaw of thaws) thaw();
+      expect([hung.length, isMine]).to.deep.equal([2, false]);
+    }));
+
+  it('stays with a successor that only dials, although the arbiter prefers the owner that is back', () =>
+    world(
+      byData,
+      async (nodes) => {
+        const old = await nodes.start('old', ['node-0'], { listen: false });
+        const next = await nodes.start('next', ['node-0'], { listen: false });
+        const first = await old.claim({ name, data: 'z' });
+        const heal = nodes.fail(old, 'cut off');
+        const second = await next.claim({ name, data: 'a' });
+        await nodes.runtime.sleep(20_000);
+        heal();
+        await nodes.runtime.sleep(30_000);
+        expect([second.isMine, first.lost.aborted, second.lost.aborted]).to.deep.equal([true, true, false]);
+      },
+      3,
+    ));
+
+  it('has its own contact and deadline beside an earlier call for the id', () =>
+    world({}, async (nodes) => {
+      const [host, next] = nodes.some(2) as [Disgover, Disgover];
+      const stop = new AbortController();
+      const aborted = host.claim({ name, data: 'aborted' }, { signal: stop.signal }).catch(() => {});
+      const wanted = host.claim({ name, data: 'wanted' });
+      stop.abort();
+      expect([await aborted, (await wanted).contact.data]).to.deep.equal([undefined, 'wanted']);
+      nodes.fail(host, 'killed');
+      const claimWithin = (timeoutMs: number) =>
+        next.claim({ name }, { timeoutMs }).catch(({ code }) => code);
+      const [early, late, soonest] = await Promise.all([2_000, 20_000, 1_000].map(claimWithin));
+      expect([early, late.isMine, soonest]).to.deep.equal([
+        'ERR_CLAIM_UNDECIDED',
+        true,
+        'ERR_CLAIM_UNDECIDED',
+      ]);
+    }));
+
+  it('does not share the result of a claim that an unregister has ended', () =>
+    world({}, async (nodes) => {
+      const host = nodes.any();
+      for (let ms = 0; ms < 100; ms += 5) {
+        const given = { name: `cart-${ms}` };
+        const first = host.claim(given);
+        await nodes.runtime.sleep(ms);
+        const [, , { lost }] = await Promise.all([first, host.unregister(given), host.claim(given)]);
+        expect(lost.aborted, `after ${ms} ms`).to.equal(false);
+      }
+    }));
+
+  it('wins at once after another claimant has closed', () =>
+    world({}, async (nodes) => {
+      const [closing, next] = nodes.some(2) as [Disgover, Disgover];
+      const cut = closing.claim({ name }).catch(() => {});
+      while (!nodes.all.some((node) => sizeOf(node, 'reservations') > 0)) await nodes.runtime.sleep(1);
+      await Promise.all([closing.close(), cut]);
+      expect((await next.claim({ name }, { timeoutMs: 2_000 })).isMine).to.equal(true);
+    }));
+
+  it('does not take a name whose copies full holders have evicted @slow', () =>
+    world(
+      { replicas: 3, heldBytes: 65_536 },
+      async (nodes) => {
+        const [old, next, flooder] = nodes.some(3) as [Disgover, Disgover, Disgover];
+        const named = (count: number, data: string) =>
+          Array.from({ length: count }, (_, i) => ({ name: `${data.length}-${i}`, data }));
+        const [owned, flood] = [named(30, ''), named(600, 'x'.repeat(1_000))];
+        await Promise.all(owned.map((given) => old.claim(given)));
+        await Promise.all(flood.map((given) => flooder.register(given)));
+        await Promise.all(flood.map(({ name }) => flooder.unregister({ name })));
+        const outcomes = owned.map((given) =>
+          next.claim(given).then(
+            ({ isMine }) => isMine,
+            ({ code }) => code,
+          ),
+        );
+        expect([...new Set(await Promise.all(outcomes))]).to.have.members([false, 'ERR_CLAIM_UNDECIDED']);
+      },
+      8,
+    ));
+
+  it('waits `deadAfterMs` in a cluster too, and ends at a member that returns too late', () =>
+    world(
+      { replicas: 3 },
+      async (nodes) => {
+        for (const node of nodes.all) await joinCluster(node);
+        const [old, next] = nodes.some(2) as [Disgover, Disgover];
+        const names = Array.from({ length: 20 }, (_, i) => ({ name: `cart-${i}` }));
+        const [kept, ...owned] = await Promise.all(
+          [{ name: 'kept' }, ...names].map((given) => old.claim(given)),
+        );
+        nodes.runtime.setTimer(12_000, nodes.fail(old, 'cut off'));
+        const patient = next.claim({ name: 'kept' }, { deadAfterMs: 60_000 });
+        const taken = await Promise.all(names.map((given) => next.claim(given)));
+        await nodes.runtime.sleep(35_000);
+        expect([(await patient).isMine, kept?.lost.aborted]).to.deep.equal([false, false]);
+        expect(owned.filter(({ lost }, i) => lost.aborted === taken[i]?.lost.aborted)).to.have.length(0);
+      },
+      5,
+    ));
+
+  it('refuses a name that `find` refuses', () =>
+    world(
+      {},
+      async (nodes) => {
+        for (const bad of [42, '', undefined, null, 'x'.repeat(300), '\ud800'] as string[])
+          await expectCode(nodes.any().claim({ name: bad }), 'ERR_BAD_ID');
+      },
+      3,
+    ));
+
+  it('refuses the id of a set', () =>
+    world(gSet({ path: 'of', leases: true }), async (nodes) => {
+      const [member, host] = nodes.some(2) as [Disgover, Disgover];
+      await expectCode(host.claim({ name, data: { of: ['a'] } }), 'ERR_CLAIM_OF_SET');
+      await member.register({ name, data: { of: ['b'] } });
+      await expectCode(host.claim({ name }), 'ERR_CLAIM_OF_SET');
+    }));
+
+  it("rejects with the signal's reason at each moment, and leaves the id free", () =>
+    world({}, async (nodes) => {
+      const [host, next] = nodes.some(2) as [Disgover, Disgover];
+      for (const ms of [0, 15, 30, 45, 60, 80]) {
+        const stop = new AbortController();
+        nodes.runtime.setTimer(ms, () => stop.abort('stop'));
+        const outcome = await host
+          .claim({ name: `cart-${ms}` }, { signal: stop.signal })
+          .catch((reason) => reason);
+        await nodes.runtime.sleep(1_000);
+        expect((await next.claim({ name: `cart-${ms}` })).isMine).to.equal(outcome === 'stop');
+      }
+    }));
+
+  it('lets thousands of calls share requests @slow', () =>
+    world({}, async (nodes) => {
+      const host = nodes.any();
+      const { frames } = nodes.network.counts;
+      const results = await Promise.all(
+        Array.from({ length: 3_000 }, (_, i) => host.claim({ name: `cart-${i}` })),
+      );
+      expect(results.every(({ isMine }) => isMine)).to.equal(true);
+      expect(nodes.network.counts.frames - frames).to.be.below(3_000);
+    }));
+});

@@ -1,0 +1,221 @@
+// @slow
+
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { BootstrapSource } from 'disgover';
+import { SimulatedNetwork, VirtualRuntime } from 'disgover/testing';
+import { memory } from 'disgover/transports/memory';
+import { pino } from 'pino';
+import { readConfig } from '../../../examples/production/config.js';
+import { startHost } from '../../../examples/production/host.js';
+import { suiteNeeds } from '../../support/needs.js';
+import { readInRoot, root } from '../../support/programs.js';
+import { expectRuleTestsToPass, SCRAPE_MS, Scrapes } from '../../support/scrapes.js';
+import { seed } from '../../support/seed.js';
+
+type Host = Awaited<ReturnType<typeof startHost>>;
+
+const MINUTE = 60_000;
+const seedOf = (ip: string) => `memory://${ip}:6742`;
+const ipsOf = (count: number, subnet = 0) =>
+  Array.from({ length: count }, (_, i) => `10.0.${subnet}.${i + 1}`);
+const ENV = { HOST_IP: '10.0.0.1', GROUP: 'shop', SECRET_FILE: 'unused', SEEDS: ipsOf(3).map(seedOf).join() };
+
+/** The example's hosts in virtual time, with clients and a Prometheus. */
+class Group {
+  readonly runtime = new VirtualRuntime({ seed });
+  readonly network = new SimulatedNetwork(this.runtime, { latencyMs: { min: 1, max: 5 } });
+  readonly hosts = new Map<string, Host>();
+  readonly scrapes = new Scrapes();
+  /** Warnings in the logs, and failed calls. */
+  readonly problems: string[] = [];
+  /** The machines or pods that exist. */
+  readonly targets = new Set<string>();
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #isOfPods: boolean;
+  #isOver = false;
+
+  /** Pods find each other through a list like that of DNS, and the address of a deleted pod is silent. */
+  constructor(kind: 'machines' | 'pods', env: NodeJS.ProcessEnv = {}) {
+    this.#env = { ...ENV, ...env };
+    this.#isOfPods = kind === 'pods';
+  }
+
+  /** Starts all hosts within a few seconds, and runs the story under traffic. */
+  run(story: (ips: string[]) => Promise<void>): Promise<void> {
+    const { runtime } = this;
+    const ips = ipsOf(readConfig(this.#env).hosts);
+    const whole = async () => {
+      const loops = [this.#repeat(SCRAPE_MS, () => this.#scrape()), this.#repeat(1_000, () => this.#call())];
+      try {
+        await Promise.all(ips.map((ip) => this.start(ip)));
+        await runtime.sleep(MINUTE);
+        await story(ips);
+      } finally {
+        this.#isOver = true;
+        await Promise.all(loops);
+        await Promise.all([...this.hosts.keys()].map((ip) => this.stop(ip)));
+      }
+    };
+    return runtime.run(whole, { maxMs: 120 * MINUTE });
+  }
+
+  async start(ip: string): Promise<void> {
+    const { runtime, network } = this;
+    this.targets.add(ip);
+    await runtime.sleep(runtime.integer(5_000));
+    const config = readConfig({ ...this.#env, HOST_IP: ip });
+    const options = { level: 'warn', base: { ip }, timestamp: () => `,"time":${runtime.now()}` };
+    const host = await startHost(config, pino(options, { write: (line) => this.problems.push(line) }), {
+      transport: memory({ network, host: ip, port: config.nodePort }),
+      secret: new Uint8Array(32).map((_, i) => i),
+      runtime,
+      ...(this.#isOfPods && { seeds: [this.#podList()] }),
+    });
+    this.hosts.set(ip, host);
+  }
+
+  async stop(ip: string): Promise<void> {
+    const { node, drain, isReady } = this.hosts.get(ip) as Host;
+    const drained = drain();
+    expect(isReady()).to.equal(false);
+    await Promise.all([drained, this.runtime.sleep(readConfig(this.#env).shutdownDelayMs)]);
+    this.hosts.delete(ip);
+    await node.close();
+    if (!this.#isOfPods) return;
+    await this.runtime.sleep(500);
+    this.network.crash(ip, { silent: true });
+    this.targets.delete(ip);
+  }
+
+  get ready(): Host[] {
+    return [...this.hosts.values()].filter((host) => host.isReady());
+  }
+
+  #podList(): BootstrapSource {
+    const { runtime, targets } = this;
+    return {
+      name: 'pods',
+      async *seeds(signal) {
+        for (; !signal.aborted; await runtime.sleep(30_000)) yield { seeds: [...targets].map(seedOf) };
+      },
+    };
+  }
+
+  async #repeat(ms: number, step: () => Promise<void>): Promise<void> {
+    for (; !this.#isOver; await this.runtime.sleep(ms)) await step();
+  }
+
+  async #scrape(): Promise<void> {
+    const scrape = async (ip: string) => [ip, await this.hosts.get(ip)?.registry.metrics()] as const;
+    this.scrapes.add(await Promise.all([...this.targets].map(scrape)));
+  }
+
+  async #call(): Promise<void> {
+    const { ready, runtime } = this;
+    await ready[Math.floor(runtime.random() * ready.length)]?.rooms
+      .call(`room-${runtime.integer(20)}`, (room) => room.visits++)
+      .catch((error) => this.problems.push(String(error)));
+  }
+}
+
+describe('the production example', () => {
+  describe('in its settings', () => {
+    it('names a variable that is missing or malformed', () => {
+      for (const name of Object.keys(ENV)) expect(() => readConfig({ ...ENV, [name]: '' })).to.throw(name);
+      expect(() => readConfig({ ...ENV, LEASE_MS: '10s' })).to.throw('LEASE_MS');
+      expect(() => readConfig({ ...ENV, TRUSTED_PROXIES: '10.0.1.0/' })).to.throw('TRUSTED_PROXIES');
+    });
+
+    it('trusts only the listed proxies', () => {
+      const addresses = ['10.0.1.9', 'fd00::9', '10.0.2.9', ''];
+      const { trustProxy } = readConfig({ ...ENV, TRUSTED_PROXIES: '10.0.1.0/24, fd00::/64' });
+      expect(addresses.filter(trustProxy)).to.deep.equal(['10.0.1.9', 'fd00::9']);
+      expect(addresses.filter(readConfig(ENV).trustProxy)).to.deep.equal([]);
+    });
+  });
+
+  describe('with its alert rules', () => {
+    suiteNeeds('promtool');
+
+    it('passes a unit test for each rule', () => {
+      const namesIn = (file: string) =>
+        new Set(readInRoot(`examples/production/${file}`).match(/Disgover\w+/g));
+      expect(namesIn('alerts.test.yml')).to.deep.equal(namesIn('alerts.yml'));
+      expectRuleTestsToPass(join(root, 'examples/production/alerts.test.yml'));
+    });
+
+    it('neither warns nor alerts in a start, a calm hour, and a restart of each machine @slow', async () => {
+      const group = new Group('machines');
+      await group.run(async (ips) => {
+        await group.runtime.sleep(60 * MINUTE);
+        for (const ip of ips) {
+          await group.stop(ip);
+          await group.start(ip);
+          expect(group.ready).to.have.length(ips.length);
+        }
+        await group.runtime.sleep(6 * MINUTE);
+      });
+      expect(group.problems).to.deep.equal([]);
+      group.scrapes.expectAlerts([]);
+    });
+
+    it('neither warns nor alerts in a deploy that starts a pod while another one stops @slow', async () => {
+      const group = new Group('pods');
+      await group.run(async (old) => {
+        let stopped: Promise<void> | undefined;
+        for (const [i, ip] of ipsOf(old.length, 1).entries()) {
+          await group.start(ip);
+          await Promise.all([stopped, group.runtime.sleep(30_000)]);
+          stopped = group.stop(old[i] as string);
+        }
+        await Promise.all([stopped, group.runtime.sleep(6 * MINUTE)]);
+        expect(group.ready).to.have.length(old.length);
+      });
+      expect(group.problems).to.deep.equal([]);
+      group.scrapes.expectAlerts([]);
+    });
+
+    it('alerts and is not ready below its quorum, and recovers @slow', async () => {
+      const group = new Group('machines');
+      await group.run(async (ips) => {
+        const heal = group.network.partition(ips.slice(0, 2), ips.slice(2));
+        await group.runtime.sleep(4 * MINUTE);
+        expect(group.ready).to.have.length(0);
+        heal();
+        await group.runtime.sleep(MINUTE);
+        expect(group.ready).to.have.length(ips.length);
+      });
+      group.scrapes.expectAlerts([
+        'DisgoverActorsStuck',
+        'DisgoverFailover',
+        'DisgoverHostCutOff',
+        'DisgoverJobNotRunning',
+      ]);
+    });
+  });
+
+  describe('with the sizes that the manual advises', () => {
+    const rows = [...readInRoot('docs/OPERATIONS.md').matchAll(/^\| (\d) \| (\d) \| (\d) \| (\d)/gm)];
+
+    it('has a quorum above half of the peak', () => {
+      expect(rows).not.to.have.length(0);
+      for (const [, hosts, extra, quorum] of rows)
+        expect(2 * Number(quorum)).to.be.above(Number(hosts) + Number(extra));
+    });
+
+    for (const [, HOSTS, , QUORUM, failures] of rows)
+      it(`runs each actor once after ${failures} of ${HOSTS} hosts are cut off @slow`, async () => {
+        const group = new Group('machines', { HOSTS, QUORUM });
+        await group.run(async (ips) => {
+          const [cut, rest] = [ips.slice(0, Number(failures)), ips.slice(Number(failures))];
+          const roomsAt = ([ip]: string[]) => (group.hosts.get(ip as string) as Host).rooms;
+          expect(await roomsAt(cut).locate('lobby')).to.include({ isMine: true });
+          group.network.partition(cut, rest);
+          await group.runtime.sleep(45_000);
+          expect(roomsAt(cut).counters.active).to.equal(0);
+          expect(await roomsAt(rest).locate('lobby')).to.include({ isMine: true });
+        });
+      });
+  });
+});

@@ -1,0 +1,76 @@
+// A node that closes says goodbye, and its peers remove it from their routing tables.
+
+import { expect } from 'chai';
+import { limits } from '../../../src/base/limits.js';
+import { idOf } from '../../support/ids.js';
+import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+
+/** The node makes its keys itself. */
+const WITH_KEY = { id: undefined } as unknown as NodeOptions;
+const FIRST = ['seed', 'second', 'third'];
+const SOON_MS = 100;
+
+const grown = (options: NodeOptions = {}) => new SimulatedNodes(1, options, { latencyMs: 5 });
+
+/** Which of the first nodes name the node of that id. */
+const namedBy = (nodes: SimulatedNodes, id: string) =>
+  FIRST.filter((name) =>
+    nodes
+      .get(name)
+      .snapshot()
+      .nodes.some((node) => node.id === id),
+  );
+
+describe('a node that closes', () => {
+  for (const [kind, options] of Object.entries({ 'with a key': WITH_KEY, 'without a key': {} }))
+    it(`${kind} leaves the routing tables of its connected peers`, async () => {
+      const nodes = grown(options);
+      await nodes.run(async () => {
+        for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
+        const visitor = await nodes.start('visitor', ['seed']);
+        await nodes.runtime.sleep(10_000);
+        const { id } = visitor.contact;
+        expect(namedBy(nodes, id)).to.deep.equal(FIRST);
+        await Promise.all(FIRST.map((name) => visitor.ping(nodes.get(name).contact)));
+        await visitor.close();
+        await nodes.runtime.sleep(SOON_MS);
+        expect(namedBy(nodes, id)).to.deep.equal([]);
+      });
+    });
+
+  it('leaves the routing tables also if it has only joined', async () => {
+    const nodes = grown();
+    await nodes.run(async () => {
+      for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
+      await nodes.runtime.sleep(2 * limits.idleMs);
+      const visitor = await nodes.start('visitor', ['seed']);
+      await nodes.runtime.sleep(SOON_MS);
+      const { id } = visitor.contact;
+      expect(namedBy(nodes, id)).to.deep.equal(FIRST);
+      await visitor.close();
+      await nodes.runtime.sleep(SOON_MS);
+      expect(namedBy(nodes, id)).to.deep.equal([]);
+    });
+  });
+
+  it('differs from an idle node, which stays in the routing tables when its sessions end', async () => {
+    const nodes = grown(WITH_KEY);
+    await nodes.run(async () => {
+      for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
+      await nodes.runtime.sleep(2 * limits.idleMs);
+      expect(namedBy(nodes, nodes.get('second').contact.id)).to.deep.equal(['seed', 'third']);
+    });
+  });
+
+  it('does not remove another node that has the same id', async () => {
+    const nodes = grown();
+    await nodes.run(async () => {
+      for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
+      const { contact } = nodes.get('second');
+      const liar = await nodes.start('liar', ['seed'], { id: idOf('second'), listen: false });
+      await liar.close();
+      await nodes.runtime.sleep(SOON_MS);
+      expect(nodes.get('seed').snapshot().nodes).to.deep.include(contact);
+    });
+  });
+});

@@ -1,0 +1,66 @@
+// @slow
+
+import { expect } from 'chai';
+import { amongOwners, namesOf, type OwnerNodes } from '../../support/owner-nodes.js';
+import { sizeOf } from '../../support/size-of.js';
+
+const names = namesOf(40);
+/** The slowest round trip of the simulated network. */
+const ROUND_TRIP_MS = 16;
+
+const copiesIn = (nodes: OwnerNodes) => nodes.all.reduce((sum, node) => sum + sizeOf(node, 'held'), 0);
+
+async function registerEach(nodes: OwnerNodes): Promise<void> {
+  for (const name of names) await nodes.get('node-1').register({ name });
+}
+
+describe('a host that knows its whole group', () => {
+  it('registers and unregisters in one round trip', () =>
+    amongOwners(async (nodes) => {
+      const host = nodes.get('node-1');
+      await registerEach(nodes);
+      for (const name of names) await host.unregister({ name });
+      expect(await nodes.msOf(host.register({ name: 'new' }))).to.be.at.most(ROUND_TRIP_MS);
+      expect(copiesIn(nodes)).to.equal(3);
+      expect(await nodes.msOf(host.unregister({ name: 'new' }))).to.be.at.most(ROUND_TRIP_MS);
+      expect(copiesIn(nodes)).to.equal(0);
+    }));
+
+  it('learns of a holder that its routing table lacks from the other holders', () =>
+    amongOwners(async (nodes) => {
+      const [host, holder] = [nodes.get('node-1'), nodes.get('node-5')];
+      await registerEach(nodes);
+      const held = sizeOf(holder, 'held');
+      for (const name of names) await host.unregister({ name });
+      host.unreachable(holder.contact);
+      await nodes.runtime.sleep(5_100);
+      expect(host.routing.contacts()).not.to.deep.include(holder.contact);
+      await registerEach(nodes);
+      expect(sizeOf(holder, 'held')).to.equal(held).and.be.above(0);
+    }));
+
+  it('replaces holders that have just been killed', () =>
+    amongOwners(async (nodes) => {
+      await nodes.runtime.sleep(120_000);
+      for (const host of nodes.range(6, 24)) nodes.kill(host);
+      await nodes.get('node-1').register({ name: 'new' });
+      expect(copiesIn(nodes)).to.be.at.least(3);
+    }));
+});
+
+describe('an unused session', () => {
+  for (const [sessionIdleMs, isOpen] of [
+    [60_000, false],
+    [600_000, true],
+  ] as const)
+    it(`is ${isOpen ? 'open' : 'closed'} after two minutes, with a sessionIdleMs of ${sessionIdleMs}`, () =>
+      amongOwners(
+        async (nodes) => {
+          await registerEach(nodes);
+          const sessions = sizeOf(nodes.get('node-1'), 'sessions');
+          await nodes.runtime.sleep(120_000);
+          expect(sizeOf(nodes.get('node-1'), 'sessions') >= sessions).to.equal(isOpen);
+        },
+        { sessionIdleMs },
+      ));
+});

@@ -1,0 +1,96 @@
+// @slow
+
+import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.js';
+import { type Contact, idOf } from '../../../src/index.js';
+import { amongOwners, type OwnerNodes } from '../../support/owner-nodes.js';
+import type { NodeOptions } from '../../support/simulated-nodes.js';
+
+const name = 'seen';
+const elementsOf = (contact?: Contact) => (contact?.data as { seen?: object } | undefined)?.seen;
+const arbiters: Record<string, NodeOptions> = {
+  gSet: gSet({ path: 'seen' }),
+  'a function that does not declare its sets': {
+    arbiter: (a, b) =>
+      elementsOf(a) ? { id: b.id, data: { seen: { ...elementsOf(a), ...elementsOf(b) } } } : b,
+  },
+};
+
+const add = (nodes: OwnerNodes, host: string, element = host) =>
+  nodes.get(host).register({ name, data: { seen: { [element]: true } } });
+
+async function restart(nodes: OwnerNodes, host: string, how = 'close') {
+  if (how === 'crash') nodes.kill(host);
+  else await nodes.take(host).close({ withdraw: false });
+  nodes.network.restart(host);
+  await nodes.start(host, [...nodes.byName.keys()].slice(0, 1));
+  await nodes.runtime.sleep(1_000);
+}
+
+async function expectEverywhere(nodes: OwnerNodes, elements: readonly string[]) {
+  await nodes.runtime.sleep(60_000);
+  for (const node of nodes.all)
+    expect(Object.keys(elementsOf(await node.find({ name })) ?? {})).to.have.members(elements);
+}
+
+for (const [title, options] of Object.entries(arbiters))
+  describe(`a set without leases, merged by ${title},`, () => {
+    for (const [count, writerCount, replicas] of [
+      [3, 2, 20],
+      [3, 3, 20],
+      [4, 3, 20],
+      [6, 3, 20],
+      [12, 6, 3],
+    ] as const)
+      for (const how of ['close', 'crash'])
+        it(`keeps its elements when its ${writerCount} writers among ${count} nodes ${how} and restart in turn`, () =>
+          amongOwners(
+            async (nodes) => {
+              const writers = nodes.range(count - writerCount, count);
+              for (const writer of writers) await add(nodes, writer);
+              for (const writer of writers) await restart(nodes, writer, how);
+              await expectEverywhere(nodes, writers);
+              await add(nodes, writers[0] as string, 'new');
+              await expectEverywhere(nodes, [...writers, 'new']);
+            },
+            { count, replicas, ...options },
+          ));
+
+    it('keeps the old elements of its only writer, which restarts and adds another', () =>
+      amongOwners(
+        async (nodes) => {
+          await add(nodes, 'node-1', 'old');
+          await restart(nodes, 'node-1');
+          await add(nodes, 'node-1', 'new');
+          await expectEverywhere(nodes, ['old', 'new']);
+        },
+        { count: 4, replicas: 20, ...options },
+      ));
+
+    it('stays deleted although a holder has missed the withdrawal', () =>
+      amongOwners(
+        async (nodes) => {
+          await add(nodes, 'node-1', 'old');
+          const heal = nodes.network.partition(['node-1'], ['node-3']);
+          await nodes.get('node-1').unregister(idOf(name));
+          await nodes.runtime.sleep(5_000);
+          heal();
+          await expectEverywhere(nodes, []);
+          await add(nodes, 'node-2', 'new');
+          await expectEverywhere(nodes, ['new']);
+        },
+        { count: 4, replicas: 20, ...options },
+      ));
+  });
+
+describe('a set with leases', () => {
+  it('loses the elements of a writer that restarts and does not add them again', () =>
+    amongOwners(
+      async (nodes) => {
+        for (const writer of ['node-1', 'node-2']) await add(nodes, writer);
+        await restart(nodes, 'node-1');
+        await expectEverywhere(nodes, ['node-2']);
+      },
+      { count: 4, ...gSet({ path: 'seen', leases: true }) },
+    ));
+});

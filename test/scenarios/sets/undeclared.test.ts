@@ -1,0 +1,274 @@
+// @slow
+// Plain functions that merge, without `withSets`, and sets that are full.
+// @ts-nocheck: the arbiters are written as users write them, without types.
+
+import { expect } from 'chai';
+import { compose } from '../../../arbiters/compose.js';
+import { gSet } from '../../../arbiters/g-set.js';
+import { vectorClock } from '../../../arbiters/vector-clock.js';
+import { canonicalText, neverMerges, withSets } from '../../../src/plugin.js';
+import { SimulatedNodes } from '../../support/simulated-nodes.js';
+
+const quiet = { debug() {}, info() {}, warn() {}, error() {} };
+const workersOf = (contact) => Object.keys(contact?.data?.workers ?? {}).sort();
+const codesAt = (node) => node.snapshot().warnings.map(({ code }) => code);
+const greater = (a, b) => (a !== undefined && canonicalText(a) > canonicalText(b) ? a : b);
+
+function addWorkers(a, b) {
+  if (!a?.data?.workers) return b;
+  if (!b.data?.workers) return a;
+  return { id: a.id, data: { workers: { ...a.data.workers, ...b.data.workers } } };
+}
+
+/** Keeps the higher number of each worker, and the other fields of the greater contact. So a merge can equal an input. */
+function keepHighest(a, b) {
+  if (!a?.data?.workers || !b.data?.workers) return addWorkers(a, b);
+  const workers = { ...a.data.workers };
+  for (const [name, count] of Object.entries(b.data.workers))
+    workers[name] = Math.max(workers[name] ?? 0, count);
+  return { ...greater({ ...a, data: null }, { ...b, data: null }), data: { workers } };
+}
+
+const run = (options, count, scenario) => {
+  const nodes = new SimulatedNodes(1, { logger: quiet, ...options });
+  return nodes.run(async () => {
+    await nodes.startMany(count);
+    await nodes.runtime.sleep(40_000);
+    await scenario(nodes);
+  });
+};
+
+describe('a set that its arbiter does not declare', () => {
+  const rule = { maxBytes: 512, merge: (a, b) => (a ?? b) && { ...a, ...b } };
+  const merging = {
+    'a plain function': { arbiter: addWorkers },
+    'a field rule of the application': compose({ rest: vectorClock(), fields: { 'data.workers': rule } }),
+  };
+
+  for (const [what, options] of Object.entries(merging)) {
+    it(`is found whole by its own hosts, with ${what}`, () =>
+      run(options, 50, async (nodes) => {
+        const hosts = nodes.all.slice(10, 18);
+        for (const [i, host] of hosts.entries())
+          await host.register({ name: 'pool', data: { workers: { [i]: 1 } } });
+        await nodes.runtime.sleep(60_000);
+        for (const node of nodes.all) expect(workersOf(await node.find({ name: 'pool' }))).to.have.length(8);
+      }));
+
+    it(`keeps the elements of a host that has closed, with ${what}`, () =>
+      run(options, 24, async (nodes) => {
+        const names = Array.from({ length: 10 }, (_, i) => `pool-${i}`);
+        const [leaving, staying, ...others] = nodes.all.toReversed();
+        for (const name of names) {
+          await staying.register({ name, data: { workers: { ada: 1 } } });
+          await leaving.register({ name, data: { workers: { grace: 1 } } });
+        }
+        await nodes.runtime.sleep(35_000);
+        await leaving.close();
+        await nodes.runtime.sleep(60_000);
+        for (const node of [staying, ...others])
+          for (const name of names)
+            expect(workersOf(await node.find({ name }))).to.deep.equal(['ada', 'grace']);
+      }));
+  }
+
+  it('keeps the elements of a host that has closed, if that host was the only holder', () =>
+    run({ arbiter: addWorkers, replicas: 1 }, 3, async (nodes) => {
+      const names = Array.from({ length: 12 }, (_, i) => `pool-${i}`);
+      const [leaving, staying, other] = nodes.all.toReversed();
+      for (const name of names) {
+        await staying.register({ name, data: { workers: { ada: 1 } } });
+        await leaving.register({ name, data: { workers: { grace: 1 } } });
+      }
+      await leaving.close();
+      await nodes.runtime.sleep(60_000);
+      for (const name of names) expect(workersOf(await other.find({ name }))).to.deep.equal(['ada', 'grace']);
+    }));
+
+  it('stays a set when one host has come to include all others', () =>
+    run({ arbiter: keepHighest }, 5, async (nodes) => {
+      const [second, first, ...others] = nodes.all.toReversed();
+      const displaced = [];
+      first.on('displaced', (event) => displaced.push(event));
+      await first.register({ name: 'pool', data: { workers: { ada: 1 } } });
+      await second.register({ name: 'pool', data: { workers: { grace: 1 } } });
+      await second.register({ name: 'pool', data: { workers: { ada: 2 } } });
+      await nodes.runtime.sleep(35_000);
+      await second.close();
+      await nodes.runtime.sleep(60_000);
+      for (const node of [first, ...others])
+        expect((await node.find({ name: 'pool' }))?.data).to.deep.equal({ workers: { ada: 2, grace: 1 } });
+      expect(displaced).to.deep.equal([]);
+    }));
+
+  for (const count of [3, 4])
+    it(`is found long before the timeout if one of ${count} holders is silent`, () =>
+      run({ arbiter: addWorkers, replicas: 3 }, count, async (nodes) => {
+        const [host, finder] = nodes.all;
+        await host.register({ name: 'pool', data: { workers: { ada: 1 } } });
+        nodes.network.partition(['node-0', 'node-1', 'node-3'], ['node-2']);
+        await nodes.runtime.sleep(1);
+        const from = nodes.runtime.now();
+        expect(workersOf(await finder.find({ name: 'pool' }, { fresh: true }))).to.deep.equal(['ada']);
+        expect(nodes.runtime.now() - from).to.be.below(2_500);
+      }));
+
+  const declared = withSets(
+    (a, b) => addWorkers(a, b),
+    ({ data }) => data?.workers !== undefined,
+  );
+  for (const [what, arbiter, codes] of [
+    ['causes one warning', addWorkers, ['ERR_UNDECLARED_SET']],
+    ['causes no warning once it is declared', declared, []],
+  ])
+    it(what, () =>
+      run({ arbiter }, 3, async (nodes) => {
+        for (const name of ['pool', 'spare'])
+          for (const [i, host] of nodes.all.entries())
+            await host.register({ name, data: { workers: { [i]: 1 } } });
+        for (const node of nodes.all) expect(codesAt(node)).to.deep.equal(codes);
+      }),
+    );
+});
+
+describe('an arbiter that picks a winner', () => {
+  it('needs no request at a holder if it is marked with neverMerges', async () => {
+    const frames = [];
+    for (const arbiter of [greater, neverMerges((a, b) => greater(a, b))])
+      await run({ arbiter }, 8, async (nodes) => {
+        await nodes.get('node-0').register({ name: 'db' });
+        const before = nodes.network.counts.frames;
+        await nodes.get('node-1').find({ name: 'db' });
+        frames.push(nodes.network.counts.frames - before);
+      });
+    expect(frames[0]).to.be.above(0);
+    expect(frames[1]).to.equal(0);
+  });
+});
+
+describe('a set without leases', () => {
+  const declared = {
+    arbiter: withSets(
+      (a, b) => addWorkers(a, b),
+      ({ data }) => data?.workers !== undefined,
+    ),
+  };
+
+  for (const [what, options] of Object.entries({ gSet: gSet({ path: 'workers' }), withSets: declared }))
+    it(`keeps its elements through a restart of its only host, with ${what}`, () =>
+      run(options, 3, async (nodes) => {
+        await nodes.get('node-2').register({ name: 'pool', data: { workers: { ada: 1 } } });
+        await nodes.get('node-2').close({ withdraw: false });
+        const next = await nodes.start('node-2', ['node-0']);
+        await next.register({ name: 'pool', data: { workers: { grace: 1 } } });
+        await nodes.runtime.sleep(35_000);
+        for (const node of nodes.all)
+          expect(workersOf(await node.find({ name: 'pool' }))).to.deep.equal(['ada', 'grace']);
+      }));
+
+  it('keeps the elements of a former host while new holders fetch many sets at once', () =>
+    run({ ...declared, replicas: 3 }, 6, async (nodes) => {
+      const names = Array.from({ length: 12 }, (_, i) => `pool-${i}`);
+      for (const name of names)
+        for (const host of ['node-0', 'node-5'])
+          await nodes.get(host).register({ name, data: { workers: { [host]: 1 } } });
+      await nodes.get('node-5').close();
+      nodes.byName.delete('node-5');
+      for (let i = 6; i < 26; i++)
+        await nodes.start(`node-${i}`, ['node-0']).then(() => nodes.runtime.sleep(15_000));
+      for (const name of names)
+        expect(workersOf(await nodes.get('node-1').find({ name }, { fresh: true })), name).to.have.length(2);
+    }));
+});
+
+describe('a full set', () => {
+  const large = (key) => ({ name: 'pool', data: { workers: { [key]: 'x'.repeat(1_200) } } });
+
+  it('is reported to its only host, and does not stop the arbiter for other names', () =>
+    run({ arbiter: addWorkers }, 2, async (nodes) => {
+      const [host] = nodes.all;
+      for (let key = 0; key < 120; key++) await host.register(large(key));
+      expect(codesAt(host)).to.include('ERR_SET_FULL');
+      await host.register({ name: 'other', data: { workers: { ada: 1 } } });
+      expect(
+        workersOf(await host.register({ name: 'other', data: { workers: { grace: 1 } } })),
+      ).to.have.length(2);
+    }));
+
+  for (const [accepted, refused] of [
+    [2_400, 900],
+    [1_200, 2_200],
+  ])
+    for (const key of ['a', 'z'])
+      it(`keeps the ${accepted} bytes of a closed host when nodes join, and not the refused element "${key}"`, () =>
+        run({ arbiter: addWorkers }, 4, async (nodes) => {
+          const add = (host, worker, bytes = 1) =>
+            nodes.get(host).register({ name: 'pool', data: { workers: { [worker]: 'x'.repeat(bytes) } } });
+          await add('node-0', 'b');
+          await add('node-1', 'c');
+          await add('node-3', 'gone', accepted);
+          await nodes.get('node-3').close();
+          nodes.byName.delete('node-3');
+          await add('node-0', key, refused);
+          for (const newcomer of ['new-0', 'new-1', 'new-2', 'new-3']) {
+            await nodes.start(newcomer, ['node-0']);
+            await add('node-1', 'c');
+            await nodes.runtime.sleep(5_000);
+            for (const node of nodes.all)
+              expect(workersOf(await node.find({ name: 'pool' }, { fresh: true }))).to.deep.equal([
+                'b',
+                'c',
+                'gone',
+              ]);
+          }
+        }));
+
+  it('with leases takes a small part that comes after one for which it has no room', () =>
+    run(
+      { arbiter: addWorkers, arbiterParts: ({ data }) => data?.workers !== undefined },
+      5,
+      async (nodes) => {
+        for (const key of [0, 1, 2]) await nodes.get(`node-${key}`).register(large(key));
+        await nodes.get('node-3').register({ name: 'pool', data: { workers: { small: 1 } } });
+        expect(workersOf(await nodes.get('node-4').find({ name: 'pool' }, { fresh: true }))).to.deep.equal([
+          '0',
+          '1',
+          'small',
+        ]);
+      },
+    ));
+
+  it('of a custom arbiter is reported to the hosts that its merge has no room for', () =>
+    run({ arbiter: addWorkers }, 5, async (nodes) => {
+      const told = new Set();
+      for (const [name, host] of nodes.byName) {
+        host.on('registrationRefused', ({ code }) => told.add(`${name} ${code}`));
+        await host.register(
+          { name: 'pool', data: { workers: { [name]: 'x'.repeat(900) } } },
+          { ttlMs: 30_000 },
+        );
+      }
+      await nodes.runtime.sleep(15_000);
+      const kept = workersOf(await nodes.get('node-0').find({ name: 'pool' }, { fresh: true }));
+      const dropped = [...nodes.byName.keys()].filter((name) => !kept.includes(name));
+      expect(dropped).to.have.length(2);
+      expect([...told]).to.have.members(dropped.map((name) => `${name} SET_FULL`));
+    }));
+
+  for (const leases of [false, true])
+    it(`is reported to exactly the hosts whose elements it lacks, ${leases ? 'with' : 'without'} leases`, () =>
+      run(gSet({ path: 'workers', maxEntries: 3, leases }), 6, async (nodes) => {
+        const refusals = [];
+        for (const [name, host] of nodes.byName) {
+          host.on('registrationRefused', ({ code }) => refusals.push(`${name} ${code}`));
+          await host.register({ name: 'pool', data: { workers: { [name]: 1 } } }, { ttlMs: 30_000 });
+        }
+        // A host whose element was pushed out later learns that when it renews its registration.
+        await nodes.runtime.sleep(15_000);
+        const kept = workersOf(await nodes.any().find({ name: 'pool' }, { fresh: true }));
+        const dropped = [...nodes.byName.keys()].filter((name) => !kept.includes(name));
+        expect(dropped).to.have.length(3);
+        expect(refusals).to.have.members(dropped.map((name) => `${name} SET_FULL`));
+        expect(codesAt(nodes.get(dropped[0]))).to.deep.equal(['ERR_SET_FULL']);
+      }));
+});
