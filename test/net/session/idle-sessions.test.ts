@@ -39,8 +39,8 @@ describe('an idle session', () => {
     it(`begins a read that may wait with ${atOnce}, at a round trip of ${roundTripMs} ms`, async () => {
       const { runtime, peer, contact, session, client } = await withIdleSession();
       session.roundTrip.learn(roundTripMs);
-      const wanted = { maxAgeMs: 0, waitMs: 500, alive: false };
-      client.findNode(contact, { target: { id: contact.idBytes }, wanted }).catch(() => {});
+      const freshness = { maxAgeMs: 0, waitMs: 500, alive: false };
+      client.findNode(contact, { target: { id: contact.idBytes }, freshness }).catch(() => {});
       await runtime.advance(15);
       expect(peer.types).to.deep.equal(atOnce);
       await runtime.advance(200);
