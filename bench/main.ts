@@ -1,7 +1,7 @@
 // `npm run bench -- <case> [--flag value]`. What each number means is in README.md.
 
-import { type Flags, helpOf, parametersOf } from './lib/parameters.js';
-import { UsageError } from './lib/usage-error.js';
+import { type Flags, helpOf, parametersOf } from '../test/support/runs/flags.js';
+import { UsageError } from '../test/support/runs/usage-error.js';
 
 /** What `--help` prints, and what is run with what was given. */
 interface Case {
@@ -24,26 +24,26 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   directory: () => import('./directory/main.js'),
   handshake: () => import('./handshake/main.js'),
   memory: () => import('./memory/main.js'),
-  processes: () => import('./processes/main.js'),
+  processes: () => import('../test/long-runs/node-churn/main.js'),
   simulate: () => import('./simulate/main.js'),
   churn: () => import('./churn/main.js'),
   members: () => import('./members/main.js'),
   partitions: () => import('./partitions/main.js'),
   cluster: () => import('./cluster/main.js'),
-  control: () => import('./control/main.js'),
+  control: () => import('../test/long-runs/control-log/main.js'),
   orders: () => import('./orders/main.js'),
-  histories: () => import('./histories/main.js'),
+  histories: () => import('../test/long-runs/histories/main.js'),
   agent: () => import('./agent/main.js'),
   resolve: () => import('./resolve/main.js'),
   dns: () => import('./dns/main.js'),
-  faults: () => import('./faults/main.js'),
-  finds: () => import('./finds/main.js'),
-  actors: () => import('./actors/main.js'),
+  faults: () => import('../test/long-runs/agent-faults/main.js'),
+  finds: () => import('../test/long-runs/find-faults/main.js'),
+  actors: () => import('./claims/main.js'),
   owners: () => import('./owners/main.js'),
-  rooms: () => import('./rooms/main.js'),
+  rooms: () => import('./actors/main.js'),
   steady: () => import('./steady/main.js'),
-  rolling: () => import('./rolling/main.js'),
-  upgrade: () => import('./upgrade/main.js'),
+  rolling: () => import('../test/long-runs/rolling-restart/main.js'),
+  upgrade: () => import('../test/long-runs/agent-upgrade/main.js'),
 };
 
 const [name = '', ...args] = process.argv.slice(2);

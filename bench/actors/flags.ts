@@ -1,14 +1,34 @@
-// The flags of `actors`.
+// The flags of `rooms`.
 
-import { choices, file, type Given, integer, seed } from '../lib/parameters.js';
+import { choice, choices, file, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
 
-const PARTS = ['races', 'takeovers', 'notices', 'idle', 'survival', 'cost', 'million', 'example'] as const;
+const PARTS = [
+  'deploy',
+  'faults',
+  'restart',
+  'rollback',
+  'forwarding',
+  'standbys',
+  'overload',
+  'upgrade',
+  'differential',
+  'tracing',
+  'frameworks',
+  'frames',
+] as const;
 
 export const flags = {
-  parts: choices(PARTS, 'what is measured', PARTS),
-  races: integer(1, 1_000_000, 'races in all networks together', 10_000),
-  nodes: integer(30, 10_000, 'nodes of the largest simulated network', 1_000),
-  actors: integer(1_000, 10_000_000, 'actors of the part `million`', 1_000_000),
+  parts: choices(PARTS, 'what is measured', ['deploy', 'faults', 'forwarding', 'standbys']),
+  rooms: integer(1, 100_000, 'behind nginx, and in overload: rooms', 2_000),
+  sockets: integer(0, 5_000, 'behind nginx: WebSockets', 200),
+  rate: integer(1, 5_000, 'behind nginx, and in overload: POSTs a second', 200),
+  kills: integer(0, 20, 'faults: hosts that are killed', 10),
+  overloads: choices(['pause', 'kills'], 'overload: its causes', ['pause', 'kills']),
+  baseline: choice(['redis', 'released', 'none'], 'overload: what else runs the same job', 'redis'),
+  conversations: integer(1, 1_000_000, 'differential and tracing: conversations', 20_000),
+  released: text(
+    'a built clone of an earlier release, for upgrade, rollback, overload, forwarding, differential and tracing',
+  ),
   seed: seed(1),
   json: file('where the results are written'),
 };

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { AgentClient } from '../../src/client/index.js';
-import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/figures.js';
-import type { AgentProcess } from './agent-process.js';
+import type { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { gate } from '../../test/support/runs/figures.js';
 import { msUntil, withTrio } from './trio.js';
 
 const HALF = 500;

@@ -1,7 +1,7 @@
 // An agent with an empty data directory starts with 1,000 services in its file.
 
-import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/figures.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { gate } from '../../test/support/runs/figures.js';
 import { msUntil, withTrio } from './trio.js';
 
 const SERVICES = 1_000;

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { AgentClient } from '../../src/client/index.js';
-import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/figures.js';
-import { AgentProcess } from './agent-process.js';
+import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { gate } from '../../test/support/runs/figures.js';
 
 const AGENTS = 3;
 const READ_MS = 20;

@@ -1,8 +1,8 @@
 // What an agent with nothing to do takes: one of a cluster, so that it is asked and asks.
 
-import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/figures.js';
-import { AgentProcess } from './agent-process.js';
+import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { gate } from '../../test/support/runs/figures.js';
 
 export async function measureIdle(given: { members: number; seconds: number }): Promise<readonly Figure[]> {
   const { members, seconds } = given;

@@ -3,9 +3,9 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentClient } from '../../src/client/index.js';
-import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/figures.js';
-import type { AgentProcess } from './agent-process.js';
+import type { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { gate } from '../../test/support/runs/figures.js';
 import { msUntil, withTrio } from './trio.js';
 
 const [INSTANCES, DRAINED] = [100, 10];

@@ -4,12 +4,12 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/figures.js';
-import { digits } from '../lib/report.js';
-import { summarize } from '../lib/stats.js';
-import { AgentProcess } from './agent-process.js';
-import { Client } from './client.js';
+import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import { Client } from '../../test/support/processes/http-client.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { gate } from '../../test/support/runs/figures.js';
+import { digits } from '../../test/support/runs/report.js';
+import { summarize } from '../../test/support/runs/stats.js';
 
 const CLIENTS = 64;
 const PAGES = 100;

@@ -3,8 +3,8 @@
 import type { AddressInfo } from 'node:net';
 import { serve as serveHono } from '@hono/node-server';
 import { Hono } from 'hono';
-import { serve } from '../lib/child.js';
-import { startAgent, tcp } from '../lib/disgover.js';
+import { startAgent, tcp } from '../../test/support/built/disgover.js';
+import { serve } from '../../test/support/processes/child.js';
 
 type HttpLimits = NonNullable<Parameters<typeof startAgent>[0]['http']['limits']>;
 

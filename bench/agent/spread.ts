@@ -1,9 +1,9 @@
 // How soon a list of servers is the same everywhere: after one is registered at an agent, and after that agent is killed.
 
-import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/figures.js';
-import { AgentProcess } from './agent-process.js';
-import { Client } from './client.js';
+import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import { Client } from '../../test/support/processes/http-client.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { gate } from '../../test/support/runs/figures.js';
 
 const PATIENCE_MS = 30_000;
 

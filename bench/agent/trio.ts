@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { AgentProcess } from './agent-process.js';
+import { AgentProcess } from '../../test/support/processes/agent-process.js';
 
 export type Trio = readonly [AgentProcess, AgentProcess, AgentProcess];
 

@@ -1,8 +1,8 @@
 // How soon many watchers hear of each change, and whether one that comes back has missed any.
 
-import { Child } from '../lib/child.js';
-import { digits, printTable } from '../lib/report.js';
-import { type Summary, summarize } from '../lib/stats.js';
+import { Child } from '../../test/support/processes/child.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { type Summary, summarize } from '../../test/support/runs/stats.js';
 import type { Heard } from './watchers.js';
 
 const PATIENCE_MS = 120_000;

@@ -4,10 +4,10 @@ import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AgentClient, resolver } from '../lib/disgover.js';
-import type { Figure } from '../lib/figures.js';
-import { gate } from '../lib/figures.js';
-import { freePort } from '../lib/free-port.js';
+import { AgentClient, resolver } from '../../test/support/built/disgover.js';
+import { freePort } from '../../test/support/free-port.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { gate } from '../../test/support/runs/figures.js';
 import { msUntil, withTrio } from './trio.js';
 
 const CALLERS = 8;

@@ -2,14 +2,20 @@
 // than can be run, the engine's own sweep in front of a model that answers by ideal tables. Exact under its seed.
 
 import { createHash } from 'node:crypto';
+import {
+  type Contact,
+  Disgover,
+  memory,
+  SimulatedNetwork,
+  VirtualRuntime,
+} from '../../test/support/built/disgover.js';
+import { IdealTables } from '../../test/support/ideal-tables.js';
+import { flag, type Given, integer, refuseGiven, seed } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
 import { ENGINE_NODES } from '../hops/options.js';
 import { type CountingTransport, counted } from '../lib/counting-transport.js';
-import { type Contact, Disgover, memory, SimulatedNetwork, VirtualRuntime } from '../lib/disgover.js';
-import { IdealTables } from '../lib/ideal-tables.js';
-import { flag, type Given, integer, refuseGiven, seed } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
 import { runSwept } from '../lib/swept-model.js';
-import { UsageError } from '../lib/usage-error.js';
 
 /** One way, milliseconds. */
 const LATENCY = { min: 5, max: 50 };

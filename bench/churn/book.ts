@@ -1,6 +1,6 @@
 // What is written down while a scenario runs: each find with its verdict, and the traffic of each minute.
 
-import type { ScenarioNetwork, ScenarioNode } from '../lib/disgover.js';
+import type { ScenarioNetwork, ScenarioNode } from '../../test/support/built/disgover.js';
 import { type Judged, Truth, type Verdict, verdicts } from './truth.js';
 
 /** docs/PROTOCOL.md: the first byte of a frame. */

@@ -1,6 +1,6 @@
 // What a scenario of `npm run bench -- churn` is made of.
 
-import type { Scenario } from '../lib/disgover.js';
+import type { Scenario } from '../../test/support/built/disgover.js';
 import type { Book, Minute } from './book.js';
 
 export interface Sizes {

@@ -1,5 +1,5 @@
-import { type Contact, gSet, type ScenarioNode } from '../lib/disgover.js';
-import { meanOf } from '../lib/stats.js';
+import { type Contact, gSet, type ScenarioNode } from '../../test/support/built/disgover.js';
+import { meanOf } from '../../test/support/runs/stats.js';
 import type { Book } from './book.js';
 import type { ChurnCase } from './churn-case.js';
 import { rightFinds } from './figures.js';

@@ -2,9 +2,9 @@
 // its seed.
 
 import { writeFileSync } from 'node:fs';
-import { file, type Given, integer, seed, word } from '../lib/parameters.js';
-import { provenance, record } from '../lib/results.js';
-import { UsageError } from '../lib/usage-error.js';
+import { file, type Given, integer, seed, word } from '../../test/support/runs/flags.js';
+import { provenance, record } from '../../test/support/runs/results.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
 import { type CaseName, caseNames, cases } from './cases.js';
 import type { ChurnCase, Sizes } from './churn-case.js';
 import { isMissed, printOutcome } from './print.js';

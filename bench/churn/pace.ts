@@ -1,6 +1,6 @@
 // What happens again and again for as long as a scenario lasts.
 
-import type { ScenarioNetwork } from '../lib/disgover.js';
+import type { ScenarioNetwork } from '../../test/support/built/disgover.js';
 import { MINUTE_MS } from './book.js';
 
 /** Starts a fixed number of runs in each minute, evenly spread, without waiting for earlier ones. Resolves when all are done. */

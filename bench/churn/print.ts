@@ -1,6 +1,6 @@
 // Outcomes in the terminal.
 
-import { digits, printTable } from '../lib/report.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
 import type { Figure } from './churn-case.js';
 import type { Outcome } from './run-case.js';
 

@@ -2,7 +2,7 @@
 
 import { element, figure, framed, row, table } from '../../src/cli/hops/report/frame.js';
 import { axisOver } from '../../src/cli/hops/report/svg.js';
-import type { Provenance } from '../lib/results.js';
+import type { Provenance } from '../../test/support/runs/results.js';
 import { boundOf, isMissed, textOf, titleOf } from './print.js';
 import type { Outcome, OutcomeMinute } from './run-case.js';
 import type { Verdict } from './truth.js';

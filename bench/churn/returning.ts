@@ -1,4 +1,4 @@
-import type { ScenarioNode } from '../lib/disgover.js';
+import type { ScenarioNode } from '../../test/support/built/disgover.js';
 import { type Book, MINUTE_MS } from './book.js';
 import type { ChurnCase } from './churn-case.js';
 import { rightFinds } from './figures.js';

@@ -1,9 +1,9 @@
 // Runs one scenario, and sums up what its book says.
 
-import { runScenario, type ScenarioResult } from '../lib/disgover.js';
+import { runScenario, type ScenarioResult } from '../../test/support/built/disgover.js';
+import { digits } from '../../test/support/runs/report.js';
+import { type Summary, summarize } from '../../test/support/runs/stats.js';
 import { progress } from '../lib/progress.js';
-import { digits } from '../lib/report.js';
-import { type Summary, summarize } from '../lib/stats.js';
 import { Book, countVerdicts, type Find, MINUTE_MS, type Minute, type Verdicts } from './book.js';
 import { type CaseName, cases } from './cases.js';
 import type { ChurnCase, Figure, Sizes } from './churn-case.js';

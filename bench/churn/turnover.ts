@@ -1,4 +1,4 @@
-import type { ScenarioNode, SeededRandom } from '../lib/disgover.js';
+import type { ScenarioNode, SeededRandom } from '../../test/support/built/disgover.js';
 import { type Book, countVerdicts, MINUTE_MS } from './book.js';
 import type { ChurnCase } from './churn-case.js';
 import { perNodeMinute, rightFinds, shareOf } from './figures.js';

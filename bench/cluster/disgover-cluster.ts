@@ -1,6 +1,6 @@
 // Members of disgover, each in a process.
 
-import { Child } from '../lib/child.js';
+import { Child } from '../../test/support/processes/child.js';
 import type { MeasuredCluster, MemberProcess } from './measure.js';
 import type { Calls } from './member.js';
 

@@ -1,8 +1,8 @@
 // How soon all members of a cluster hear of one that joins, leaves, is killed or is frozen, beside Serf on the same machine.
 
-import { file, type Given, integer } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
+import { file, type Given, integer } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
 import { disgoverCluster } from './disgover-cluster.js';
 import { type Figures, measure } from './measure.js';
 import { hasSerf, serfCluster } from './serf-cluster.js';

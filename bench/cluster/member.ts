@@ -1,7 +1,7 @@
 // The program of a member: a node in a process of its own.
 
-import { serve } from '../lib/child.js';
-import { Disgover, joinCluster, tcp } from '../lib/disgover.js';
+import { Disgover, joinCluster, tcp } from '../../test/support/built/disgover.js';
+import { serve } from '../../test/support/processes/child.js';
 
 const LOOK_MS = 2;
 

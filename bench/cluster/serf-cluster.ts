@@ -1,7 +1,7 @@
 // Agents of Serf, as `serf agent` runs them by default. What an agent sees is read in its log.
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { freePort } from '../lib/free-port.js';
+import { freePort } from '../../test/support/free-port.js';
 import type { MeasuredCluster, MemberProcess } from './measure.js';
 
 const EVENTS = { alive: 'EventMemberJoin', dead: 'EventMemberFailed', left: 'EventMemberLeave' } as const;

@@ -1,12 +1,12 @@
 // Processor time and memory of disgover's main operations, beside those of other libraries in the same run.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Child } from '../lib/child.js';
-import { choices, file, type Given, integer, text } from '../lib/parameters.js';
-import { packagesOf } from '../lib/released.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
-import { median } from '../lib/stats.js';
+import { packagesOf } from '../../test/support/built/released.js';
+import { Child } from '../../test/support/processes/child.js';
+import { choices, file, type Given, integer, text } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
+import { median } from '../../test/support/runs/stats.js';
 import type { Command, Cost, Step } from './network.js';
 
 const PEERS = ['dht-rpc', 'dht-rpc-tuned', 'libp2p', 'libp2p-tuned', 'disgover-tls'] as const;

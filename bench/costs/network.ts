@@ -1,10 +1,10 @@
 // The process of one network in `costs`. It runs the step that it is asked for, and answers with its cost.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serve } from '../lib/child.js';
+import { serve } from '../../test/support/processes/child.js';
+import { chooser, shuffle } from '../../test/support/runs/random.js';
+import { meanOf } from '../../test/support/runs/stats.js';
 import { closest } from '../lib/closest.js';
-import { chooser, shuffle } from '../lib/random.js';
-import { meanOf } from '../lib/stats.js';
 import { loadLibrary } from '../peers/libraries.js';
 import { used } from '../peers/measure-memory.js';
 import { settled, startNetwork } from '../peers/network.js';

@@ -1,9 +1,9 @@
 // What finds cost just after a share of the nodes was killed or stopped, by each library.
 
-import { choices, file, type Given, integer, number, seed } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
-import { UsageError } from '../lib/usage-error.js';
+import { choices, file, type Given, integer, number, seed } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
 import { libraryNames } from '../peers/libraries.js';
 import type { Measured } from '../peers/measure-each.js';
 import { type DeadResult, measure } from './measure.js';

@@ -1,10 +1,10 @@
 // Finds of ids whose hosts are alive, just after other nodes were killed or stopped. Each node is a process: on a shared
 // event loop, a find would wait while all survivors handle their lost connections.
 
-import { Child } from '../lib/child.js';
-import { cpuMsOf } from '../lib/processor-time.js';
-import { chooser, shuffle } from '../lib/random.js';
-import { meanOf, type Summary, share, summarize } from '../lib/stats.js';
+import { Child } from '../../test/support/processes/child.js';
+import { cpuMsOf } from '../../test/support/processes/processor-time.js';
+import { chooser, shuffle } from '../../test/support/runs/random.js';
+import { meanOf, type Summary, share, summarize } from '../../test/support/runs/stats.js';
 import { settled } from '../peers/network.js';
 import type { Address } from '../peers/peer.js';
 import type { Calls } from './program.js';

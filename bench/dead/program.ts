@@ -1,6 +1,6 @@
 // The process of one node in `dead`.
 
-import { serve } from '../lib/child.js';
+import { serve } from '../../test/support/processes/child.js';
 import { loadLibrary } from '../peers/libraries.js';
 import type { Address, PeerNode } from '../peers/peer.js';
 

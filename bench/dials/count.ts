@@ -1,6 +1,6 @@
 // Counts what each main operation costs in a simulated network whose nodes have keys.
 
-import { Disgover, memory, SimulatedNetwork, VirtualRuntime } from '../lib/disgover.js';
+import { Disgover, memory, SimulatedNetwork, VirtualRuntime } from '../../test/support/built/disgover.js';
 import { type Counts, metered } from './metered.js';
 
 export interface CountOptions {

@@ -1,9 +1,9 @@
 // The process of one build in `dials --idle`: a simulated network whose nodes have keys, and do nothing.
 
-import { serve } from '../lib/child.js';
-import * as current from '../lib/disgover.js';
-import { exportsOf } from '../lib/released.js';
-import { meanOf } from '../lib/stats.js';
+import * as current from '../../test/support/built/disgover.js';
+import { exportsOf } from '../../test/support/built/released.js';
+import { serve } from '../../test/support/processes/child.js';
+import { meanOf } from '../../test/support/runs/stats.js';
 import { used } from '../peers/measure-memory.js';
 import type { CountOptions } from './count.js';
 import { provingHost } from './metered.js';

@@ -1,11 +1,11 @@
 // Dials, signatures, requests and round trips of joins, registrations and finds, counted in virtual time.
 
-import { Child } from '../lib/child.js';
-import { file, flag, type Given, integer, seed, text } from '../lib/parameters.js';
-import { packagesOf } from '../lib/released.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
-import { meanOf } from '../lib/stats.js';
+import { packagesOf } from '../../test/support/built/released.js';
+import { Child } from '../../test/support/processes/child.js';
+import { file, flag, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
+import { meanOf } from '../../test/support/runs/stats.js';
 import { countDials } from './count.js';
 import type { IdleCost } from './idle-program.js';
 

@@ -2,8 +2,8 @@
 // the host of the other end but not its port, so peers dial back.
 
 import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
-import type { Link, Transport } from '../lib/disgover.js';
-import { Kind } from '../lib/internals.js';
+import type { Link, Transport } from '../../test/support/built/disgover.js';
+import { Kind } from '../../test/support/built/internals.js';
 
 export interface Counts {
   dials: number;

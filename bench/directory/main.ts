@@ -1,8 +1,8 @@
 // The list of a cluster: how fast and for how many bytes it reaches others, and how its readers keep up with changes.
 
 import { rowsFromLeader } from '../../test/support/newcomers.js';
-import { type Given, integer } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
+import { type Given, integer } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
 import { newcomer } from './newcomer.js';
 import { readers } from './readers.js';
 import { equalLists, route } from './virtual.js';

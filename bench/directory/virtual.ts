@@ -1,6 +1,5 @@
 // What takes as long on every machine: members on the simulated network, 5 to 50 ms apart.
 
-import { type CountingTransport, counted } from '../lib/counting-transport.js';
 import {
   type Cluster,
   Disgover,
@@ -8,7 +7,8 @@ import {
   memory,
   SimulatedNetwork,
   VirtualRuntime,
-} from '../lib/disgover.js';
+} from '../../test/support/built/disgover.js';
+import { type CountingTransport, counted } from '../lib/counting-transport.js';
 
 const LATENCY = { min: 5, max: 50 };
 const MAX_MS = 600_000;

@@ -1,10 +1,10 @@
 // The time from a write at one agent until another agent answers it by DNS.
 
 import { Resolver } from 'node:dns/promises';
+import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { Run } from '../../test/support/runs/figures.js';
+import { median } from '../../test/support/runs/stats.js';
 import { until } from '../../test/support/until.js';
-import { AgentProcess } from '../agent/agent-process.js';
-import type { Run } from '../lib/figures.js';
-import { median } from '../lib/stats.js';
 import { startDnsAgent } from './servers.js';
 
 const PATH = '/v1/names/web-1';

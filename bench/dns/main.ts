@@ -1,8 +1,8 @@
 // What the agent's DNS server does in a second, and how soon it answers a change.
 
-import { printFigures, type Run } from '../lib/figures.js';
-import { choices, file, type Given, integer } from '../lib/parameters.js';
-import { record } from '../lib/results.js';
+import { printFigures, type Run } from '../../test/support/runs/figures.js';
+import { choices, file, type Given, integer } from '../../test/support/runs/flags.js';
+import { record } from '../../test/support/runs/results.js';
 import { measureChanges } from './changes.js';
 import { measureRandomNames } from './random-names.js';
 import { measureRate } from './rate.js';

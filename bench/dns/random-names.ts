@@ -1,8 +1,8 @@
 // A flood of unknown names, each of which could cost a lookup in the network.
 
 import { randomUUID } from 'node:crypto';
-import { AgentProcess } from '../agent/agent-process.js';
-import type { Run } from '../lib/figures.js';
+import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import type { Run } from '../../test/support/runs/figures.js';
 import { dnsperf } from './dnsperf.js';
 import { instancesOf, registerAtAgent, type Server, startDnsAgent } from './servers.js';
 

@@ -1,9 +1,9 @@
 // Answers a second of an agent, beside a bare UDP echo and beside Consul.
 
 import { Resolver } from 'node:dns/promises';
-import type { Figure, Run } from '../lib/figures.js';
-import { digits, printTable } from '../lib/report.js';
-import { median } from '../lib/stats.js';
+import type { Figure, Run } from '../../test/support/runs/figures.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { median } from '../../test/support/runs/stats.js';
 import { dnsperf } from './dnsperf.js';
 import {
   instancesOf,

@@ -1,10 +1,10 @@
 // The servers that are measured, each in its own process on the loopback.
 
 import { once } from 'node:events';
-import { AgentProcess } from '../agent/agent-process.js';
-import { Client } from '../agent/client.js';
+import { freePort } from '../../test/support/free-port.js';
+import { AgentProcess } from '../../test/support/processes/agent-process.js';
+import { Client } from '../../test/support/processes/http-client.js';
 import { startConsul } from '../lib/consul.js';
-import { freePort } from '../lib/free-port.js';
 import { launch, type Program } from '../lib/program.js';
 
 const WRITERS = 16;

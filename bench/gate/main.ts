@@ -3,15 +3,15 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { HopsFigure, HopsOptions, HopsResult } from '../../src/testing/index.js';
+import { measureHops } from '../../test/support/built/disgover.js';
+import { intervalOf } from '../../test/support/built/internals.js';
+import { flag, type Given, parametersOf } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { writeJson } from '../../test/support/runs/results.js';
+import { meanOf } from '../../test/support/runs/stats.js';
 import { countDials } from '../dials/count.js';
 import { flags as dialsFlags } from '../dials/main.js';
 import { flags as hopsFlags, hopsOf } from '../hops/options.js';
-import { measureHops } from '../lib/disgover.js';
-import { intervalOf } from '../lib/internals.js';
-import { flag, type Given, parametersOf } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
-import { writeJson } from '../lib/results.js';
-import { meanOf } from '../lib/stats.js';
 import { compare, type Figure, type Standing } from './compare.js';
 
 /** Command lines of `hops` and `dials`. Together they take about a minute. */

@@ -3,10 +3,10 @@
 import { strictEqual } from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
-import { BarePeer } from '../lib/bare-peer.js';
-import { type Given, integer } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
-import { summarize } from '../lib/stats.js';
+import { BarePeer } from '../../test/support/built/bare-peer.js';
+import { type Given, integer } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { summarize } from '../../test/support/runs/stats.js';
 
 /** Turns of the event loop. */
 const PATIENCE = 100_000;

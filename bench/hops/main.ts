@@ -4,11 +4,11 @@ import { writeFileSync } from 'node:fs';
 import { reportPage } from '../../src/cli/hops/report/page.js';
 import { terminalLines } from '../../src/cli/hops/terminal.js';
 import type { HopsOptions, HopsResult } from '../../src/testing/index.js';
-import { measureHops } from '../lib/disgover.js';
-import type { Given } from '../lib/parameters.js';
+import { measureHops } from '../../test/support/built/disgover.js';
+import type { Given } from '../../test/support/runs/flags.js';
+import { provenance, record } from '../../test/support/runs/results.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
 import { progress } from '../lib/progress.js';
-import { provenance, record } from '../lib/results.js';
-import { UsageError } from '../lib/usage-error.js';
 import { passesGate } from './gates.js';
 import { flags, hopsOf } from './options.js';
 

@@ -2,8 +2,8 @@
 
 import { flagOf, parameterFlags, parseList } from '../../src/cli/hops/flags.js';
 import { cellsOf, type HopsOptions } from '../../src/testing/hops/cells.js';
-import { type Flags, file, flag, type Given, integer, refuseGiven } from '../lib/parameters.js';
-import { UsageError } from '../lib/usage-error.js';
+import { type Flags, file, flag, type Given, integer, refuseGiven } from '../../test/support/runs/flags.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
 
 /** Above this, the real engine takes too long. */
 export const ENGINE_NODES = 10_000;

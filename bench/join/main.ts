@@ -1,8 +1,8 @@
 // Processor time to join, for a node, by each library, beside that of a bare connection in the same process.
 
-import { choices, file, flag, type Given, integer } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
+import { choices, file, flag, type Given, integer } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
 import { libraryNames } from '../peers/libraries.js';
 import { measureEach } from '../peers/measure-each.js';
 import type { JoinResult } from '../peers/measure-join.js';

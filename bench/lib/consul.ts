@@ -1,7 +1,7 @@
 // One Consul server on the loopback.
 
+import { freePort } from '../../test/support/free-port.js';
 import { until } from '../../test/support/until.js';
-import { freePort } from './free-port.js';
 import { launch, type Program } from './program.js';
 
 export interface Consul extends Program {

@@ -1,6 +1,6 @@
 // Something done again and again for a while, so many at a time: how often, how long each took, and what the process spent on it.
 
-import { summarize } from './stats.js';
+import { summarize } from '../../test/support/runs/stats.js';
 
 export interface Phase<Answer> {
   readonly perSecond: number;

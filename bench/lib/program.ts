@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
-import { cpuMsOf } from './processor-time.js';
+import { cpuMsOf } from '../../test/support/processes/processor-time.js';
 
 export interface Program {
   /** Processor time that it has used, in milliseconds. */

@@ -1,7 +1,14 @@
 // Nodes that share a process share its open files. Beyond a number of links, those of all nodes that were unused for longest are
 // closed. The engine itself gives up only those that are unused for a minute.
 
-import type { IdleLink, Link, LinkCloseReason, LinkHandlers, Transport, TransportInfo } from './disgover.js';
+import type {
+  IdleLink,
+  Link,
+  LinkCloseReason,
+  LinkHandlers,
+  Transport,
+  TransportInfo,
+} from '../../test/support/built/disgover.js';
 
 /** Ends of links: each is an open file. A process of its own would have as many for one node. */
 const MOST = 17_000;

@@ -1,9 +1,17 @@
 // The engine's own sweep and walks, in front of nodes that are nothing but keys and ideal tables.
 
-import { VirtualRuntime } from './disgover.js';
-import { IdealTables } from './ideal-tables.js';
-import { AbortScope, Alarms, converge, EncodedContact, keyOf, LookupRunner, Sweep } from './internals.js';
-import { partsOf } from './played-node.js';
+import { VirtualRuntime } from '../../test/support/built/disgover.js';
+import {
+  AbortScope,
+  Alarms,
+  converge,
+  EncodedContact,
+  keyOf,
+  LookupRunner,
+  Sweep,
+} from '../../test/support/built/internals.js';
+import { IdealTables } from '../../test/support/ideal-tables.js';
+import { partsOf } from '../../test/support/played-node.js';
 
 export interface SweptModelOptions {
   readonly nodes: number;

@@ -1,8 +1,8 @@
 // Finds a second among nodes of one process, of ids that exist and of ids that do not, by each library.
 
-import { choices, file, type Given, integer, seed } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
+import { choices, file, type Given, integer, seed } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
 import { libraryNames } from '../peers/libraries.js';
 import { type Measured, measureEach } from '../peers/measure-each.js';
 import type { LookupPhase, LookupResult } from '../peers/measure-lookup.js';

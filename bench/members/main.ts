@@ -10,13 +10,8 @@ import {
   SeededRandom,
   TimerHeap,
   updateBytes,
-} from '../lib/internals.js';
-import { choices, file, type Given, integer, number, seed } from '../lib/parameters.js';
-import { progress } from '../lib/progress.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
-import { summarize } from '../lib/stats.js';
-import type { MembersParts } from './parts.js';
+} from '../../test/support/built/internals.js';
+import type { MembersParts } from '../../test/support/member-simulation/parts.js';
 import {
   measureDeath,
   measureLoad,
@@ -24,7 +19,12 @@ import {
   measurePartition,
   measureUpdate,
   type Size,
-} from './scenarios.js';
+} from '../../test/support/member-simulation/scenarios.js';
+import { choices, file, type Given, integer, number, seed } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
+import { summarize } from '../../test/support/runs/stats.js';
+import { progress } from '../lib/progress.js';
 
 const kinds = ['killed', 'silent', 'update', 'loss', 'partition', 'load'] as const;
 type Kind = (typeof kinds)[number];

@@ -1,8 +1,8 @@
 // For how long the event loop stands still while an application registers very many entities in one loop, and what follows.
 
-import { Child } from '../lib/child.js';
-import type { Contact } from '../lib/disgover.js';
-import { digits, printTable } from '../lib/report.js';
+import type { Contact } from '../../test/support/built/disgover.js';
+import { Child } from '../../test/support/processes/child.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
 import type { LoopRun, Measured } from './loop-host.js';
 
 const RUNS: readonly LoopRun[] = ['promises', 'register', 'unregister', 'abort', 'close'];

@@ -10,9 +10,9 @@ import {
   type Disgover as Node,
   SimulatedNetwork,
   VirtualRuntime,
-} from '../lib/disgover.js';
-import { choices, file, flag, type Given, integer, refuseGiven } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
+} from '../../test/support/built/disgover.js';
+import { choices, file, flag, type Given, integer, refuseGiven } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
 import { libraryNames } from '../peers/libraries.js';
 
 /** Bytes an entity, by the acceptance criteria. */

@@ -1,7 +1,7 @@
 // Resident memory of a node, by each library.
 
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
 import { measureEach } from '../peers/measure-each.js';
 import type { MemoryResult } from '../peers/measure-memory.js';
 

@@ -1,6 +1,6 @@
 // Deadlines: nearly all are cancelled before they ring.
 
-import { Alarms } from '../lib/internals.js';
+import { Alarms } from '../../test/support/built/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 
 /** Timers that are set and never ring: what is timed is what is ours. */

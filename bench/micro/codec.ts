@@ -1,6 +1,6 @@
 // Messages and contacts ⇄ bytes.
 
-import { decode, EncodedContact, encode } from '../lib/internals.js';
+import { decode, EncodedContact, encode } from '../../test/support/built/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact, fresh } from './contacts.js';
 

@@ -1,6 +1,6 @@
 // Contacts and keys to time with, the same in each run.
 
-import { EncodedContact, type Key, keyOfBytes, SeededRandom } from '../lib/internals.js';
+import { EncodedContact, type Key, keyOfBytes, SeededRandom } from '../../test/support/built/internals.js';
 
 const random = new SeededRandom(1);
 

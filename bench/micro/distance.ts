@@ -1,6 +1,12 @@
 // Which of two keys is closer, and lists in that order.
 
-import { bucketIndex, ClosestList, closestOf, compareDistance, type Key } from '../lib/internals.js';
+import {
+  bucketIndex,
+  ClosestList,
+  closestOf,
+  compareDistance,
+  type Key,
+} from '../../test/support/built/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyKey } from './contacts.js';
 

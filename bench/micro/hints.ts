@@ -1,6 +1,6 @@
 // Hints as a walk reads them, and as replies write them, with all places of the default budget taken.
 
-import { closestOf, Hints } from '../lib/internals.js';
+import { closestOf, Hints } from '../../test/support/built/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact, anyKey } from './contacts.js';
 

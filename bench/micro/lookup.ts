@@ -1,6 +1,12 @@
 // The lookup's state machine alone: whole walks whose answers are there at once.
 
-import { closestOf, type EncodedContact, Lookup, limits, SeededRandom } from '../lib/internals.js';
+import {
+  closestOf,
+  type EncodedContact,
+  Lookup,
+  limits,
+  SeededRandom,
+} from '../../test/support/built/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact } from './contacts.js';
 

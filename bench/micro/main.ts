@@ -1,9 +1,9 @@
 // `npm run bench -- micro [filter]`: single operations, each proved before it is timed. Nothing gates on these.
 
-import { type Given, word } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
+import { type Given, word } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
 import { type MicroCase, timeCase } from '../lib/time-case.js';
-import { UsageError } from '../lib/usage-error.js';
 
 const groups: readonly (() => Promise<{ readonly cases: readonly MicroCase[] }>)[] = [
   () => import('./codec.js'),

@@ -7,8 +7,8 @@ import {
   gSet,
   lastWriteWins,
   vectorClock,
-} from '../lib/internals.js';
-import { partsOfHolder } from '../lib/played-node.js';
+} from '../../test/support/built/internals.js';
+import { partsOfHolder } from '../../test/support/played-node.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact, fresh } from './contacts.js';
 

@@ -1,6 +1,6 @@
 // The table as lookups and replies use it.
 
-import { closestOf, RoutingTable } from '../lib/internals.js';
+import { closestOf, RoutingTable } from '../../test/support/built/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact, anyKey } from './contacts.js';
 

@@ -1,7 +1,7 @@
 // A node with actors, in real or virtual time. An actor runs from its won claim until `lost` aborts.
 
 import type { ClaimResult, Disgover } from '../../src/index.js';
-import { chooser } from '../lib/random.js';
+import { chooser } from '../../test/support/runs/random.js';
 import { claimOptions, forEach, release } from './claims.js';
 import type { Entry } from './journal.js';
 

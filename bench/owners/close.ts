@@ -1,8 +1,8 @@
 // A host with many claims closes among 20 nodes. Each node is a process, and they talk over TCP.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Figure } from '../lib/figures.js';
-import { chooser, shuffle } from '../lib/random.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { chooser, shuffle } from '../../test/support/runs/random.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
 import { HostProcess } from './host-process.js';

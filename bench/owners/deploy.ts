@@ -2,9 +2,9 @@
 
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Figure } from '../lib/figures.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { printTable } from '../../test/support/runs/report.js';
 import { machineTime } from '../lib/machine-time.js';
-import { printTable } from '../lib/report.js';
 import type { Parameters } from './flags.js';
 import { Fleet, type Member } from './fleet.js';
 import { type Fault, judge, type Verdict } from './journal.js';

@@ -1,6 +1,15 @@
 // The flags of `owners`.
 
-import { choices, file, type Given, integer, integers, number, seed, text } from '../lib/parameters.js';
+import {
+  choices,
+  file,
+  type Given,
+  integer,
+  integers,
+  number,
+  seed,
+  text,
+} from '../../test/support/runs/flags.js';
 
 export const PARTS = ['deploy', 'quorum', 'close', 'takeover', 'idle', 'young', 'repair', 'upgrade'] as const;
 

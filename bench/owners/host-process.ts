@@ -3,8 +3,8 @@
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Contact } from '../../src/index.js';
 import { bundled } from '../../test/support/bundled.js';
-import { Child, CROWDED } from '../lib/child.js';
-import type { Side } from '../lib/firewall.js';
+import { Child, CROWDED } from '../../test/support/processes/child.js';
+import type { Side } from '../../test/support/processes/firewall.js';
 import type { Calls } from './program.js';
 
 const CALL_MS = 300_000;

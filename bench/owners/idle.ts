@@ -1,6 +1,6 @@
 // The requests that an idle owner sends and answers. It runs in virtual time.
 
-import type { Figure } from '../lib/figures.js';
+import type { Figure } from '../../test/support/runs/figures.js';
 import { namesOf, own } from './claims.js';
 import type { Parameters } from './flags.js';
 import { type Build, current, NodesOfBuilds, releasedBuild } from './simulated.js';

@@ -1,10 +1,10 @@
 // One owner for each name through deploys, crashes and upgrades, and what that costs.
 
-import { printFigures, type Run } from '../lib/figures.js';
-import { enterNamespace } from '../lib/namespace.js';
-import { packagesOf } from '../lib/released.js';
-import { record } from '../lib/results.js';
-import { UsageError } from '../lib/usage-error.js';
+import { packagesOf } from '../../test/support/built/released.js';
+import { enterNamespace } from '../../test/support/processes/namespace.js';
+import { printFigures, type Run } from '../../test/support/runs/figures.js';
+import { record } from '../../test/support/runs/results.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
 import { close } from './close.js';
 import { deploy } from './deploy.js';
 import { PARTS, type Parameters } from './flags.js';

@@ -3,9 +3,9 @@
 import { openSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact, Disgover } from '../../src/index.js';
-import { serve } from '../lib/child.js';
+import { exportsOf } from '../../test/support/built/released.js';
+import { serve } from '../../test/support/processes/child.js';
 import { machineTime } from '../lib/machine-time.js';
-import { exportsOf } from '../lib/released.js';
 import { ActorHost } from './actor-host.js';
 import { forEach, namesOf, own, REPLICAS } from './claims.js';
 

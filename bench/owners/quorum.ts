@@ -1,7 +1,7 @@
 // Five processes with `quorum: 3`. A firewall cuts two off: first it drops their packets, then it rejects them.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Figure } from '../lib/figures.js';
+import type { Figure } from '../../test/support/runs/figures.js';
 import type { Parameters } from './flags.js';
 import { Fleet, journalOf, type Member } from './fleet.js';
 import { judge, runningIn } from './journal.js';

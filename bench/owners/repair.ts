@@ -1,6 +1,6 @@
 // The bytes with which a group repairs its replicas after a join, a close and a crash. It runs in virtual time.
 
-import type { Figure } from '../lib/figures.js';
+import type { Figure } from '../../test/support/runs/figures.js';
 import { forEach, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
 import { type Build, current, NodesOfBuilds, releasedBuild } from './simulated.js';

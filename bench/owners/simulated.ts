@@ -1,9 +1,9 @@
 // Simulated nodes of this clone and of an earlier release.
 
 import { Disgover, idOf } from '../../src/index.js';
+import { exportsOf, packagesOf } from '../../test/support/built/released.js';
 import { addressOf, SimulatedNodes } from '../../test/support/simulated-nodes.js';
 import { memory } from '../../transports/memory/index.js';
-import { exportsOf, packagesOf } from '../lib/released.js';
 import { REPLICAS } from './claims.js';
 
 export const current = { Disgover, memory };

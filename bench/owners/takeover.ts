@@ -4,7 +4,7 @@ import { compareDistance } from '../../src/base/id/distance.js';
 import { keyOfId } from '../../src/base/id/key.js';
 import { type Disgover, idOf } from '../../src/index.js';
 import { ActorNodes } from '../../test/support/actor-nodes.js';
-import type { Figure } from '../lib/figures.js';
+import type { Figure } from '../../test/support/runs/figures.js';
 import { namesOf, own, REPLICAS } from './claims.js';
 import type { Parameters } from './flags.js';
 import { latencyMs } from './simulated.js';

@@ -1,8 +1,8 @@
 // Actors among nodes of two releases, beside the same story with the earlier release alone. It runs in
 // virtual time.
 
-import type { Figure } from '../lib/figures.js';
-import { chooser, shuffle } from '../lib/random.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { chooser, shuffle } from '../../test/support/runs/random.js';
 import { ActorHost } from './actor-host.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';

@@ -1,8 +1,8 @@
 // The frames of a claim in a group that has just started, and in a settled one. It runs in virtual time.
 
 import type { Disgover } from '../../src/index.js';
-import type { Figure } from '../lib/figures.js';
-import { meanOf } from '../lib/stats.js';
+import type { Figure } from '../../test/support/runs/figures.js';
+import { meanOf } from '../../test/support/runs/stats.js';
 import { namesOf, own } from './claims.js';
 import type { Parameters } from './flags.js';
 import { current, NodesOfBuilds } from './simulated.js';

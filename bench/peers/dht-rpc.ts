@@ -2,7 +2,7 @@
 // It has no entities. `dhtRpcStore` adds them with two commands, in the way that its manual describes.
 
 import { randomBytes } from 'node:crypto';
-import { freePort } from '../lib/free-port.js';
+import { freePort } from '../../test/support/free-port.js';
 import { installed } from '../lib/installed.js';
 import type { Address, Library, PeerNode, StartOptions } from './peer.js';
 

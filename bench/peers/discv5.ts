@@ -1,7 +1,7 @@
 // discv5 finds nodes, by the hash of the key that signs their records; every packet is of an encrypted session.
 
 import { randomBytes } from 'node:crypto';
-import { freePort } from '../lib/free-port.js';
+import { freePort } from '../../test/support/free-port.js';
 import { installed } from '../lib/installed.js';
 import type { Library, PeerNode, StartOptions } from './peer.js';
 

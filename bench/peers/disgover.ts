@@ -2,10 +2,18 @@
 // the cache would have known. `closest` follows absent ids to all of the k closest nodes, where a find ends sooner.
 
 import { createHash, randomBytes } from 'node:crypto';
+import {
+  type Contact,
+  Disgover,
+  Hub,
+  memory,
+  type Transport,
+  tcp,
+  ws,
+} from '../../test/support/built/disgover.js';
+import { exportsOf } from '../../test/support/built/released.js';
 import { mutualTls } from '../../test/support/certificates.js';
 import { watchRequests } from '../lib/counting-transport.js';
-import { type Contact, Disgover, Hub, memory, type Transport, tcp, ws } from '../lib/disgover.js';
-import { exportsOf } from '../lib/released.js';
 import { SparingTransport } from '../lib/sparing-transport.js';
 import type { Address, Library, PeerNode, Pingable, StartOptions } from './peer.js';
 

@@ -1,6 +1,6 @@
 // Measures one library after the other, each in a process of its own that ends with it.
 
-import { Child } from '../lib/child.js';
+import { Child } from '../../test/support/processes/child.js';
 import type { MeasureCommand } from './measure.js';
 
 export type Measured<Result> = { readonly name: string } & (

@@ -1,9 +1,9 @@
 // Finds among nodes in this process: of ids that somebody has, and of ids that nobody has.
 
+import { chooser, shuffle } from '../../test/support/runs/random.js';
+import { meanOf, share } from '../../test/support/runs/stats.js';
 import { closest } from '../lib/closest.js';
 import { type Phase, timed } from '../lib/phase.js';
-import { chooser, shuffle } from '../lib/random.js';
-import { meanOf, share } from '../lib/stats.js';
 import { startEcho } from './echo.js';
 import { settled, startNetwork } from './network.js';
 import type { Library, PeerNode } from './peer.js';

@@ -1,6 +1,6 @@
 // The process of one library in the benches that keep all nodes in one: measures what it is asked to, once.
 
-import { serve } from '../lib/child.js';
+import { serve } from '../../test/support/processes/child.js';
 import { loadLibrary } from './libraries.js';
 import type { Library } from './peer.js';
 

@@ -7,8 +7,8 @@ import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as grpc from '@grpc/grpc-js';
-import { serve } from '../lib/child.js';
-import { Disgover, joinCluster, tcp } from '../lib/disgover.js';
+import { Disgover, joinCluster, tcp } from '../../test/support/built/disgover.js';
+import { serve } from '../../test/support/processes/child.js';
 import { encode, fixture, GRPC_PATH, SECURE_NAME } from './shared.js';
 
 export interface Start {

@@ -1,7 +1,7 @@
 // Three instance processes, and their restarts.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Child } from '../lib/child.js';
+import { Child } from '../../test/support/processes/child.js';
 import type { Start } from './instance.js';
 
 export const LABELS = ['a', 'b', 'c'];

@@ -3,12 +3,12 @@
 import { readFileSync } from 'node:fs';
 import { Agent } from 'undici';
 import type { Resolver } from '../../src/resolve/index.js';
-import { AgentClient, resolver, startAgent, tcp } from '../lib/disgover.js';
-import { gate } from '../lib/figures.js';
-import { choices, file, type Given, integer } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
-import { median } from '../lib/stats.js';
+import { AgentClient, resolver, startAgent, tcp } from '../../test/support/built/disgover.js';
+import { gate } from '../../test/support/runs/figures.js';
+import { choices, file, type Given, integer } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
+import { median } from '../../test/support/runs/stats.js';
 import { waysOf } from './calls.js';
 import { Instances, LABELS } from './instances.js';
 import { load, rateOf } from './load.js';

@@ -1,10 +1,10 @@
 // PINGs a second between two processes over each library's own transport, beside a bare exchange of messages in the same rounds.
 
-import { Child } from '../lib/child.js';
-import { choices, file, type Given, integer } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
-import { median } from '../lib/stats.js';
+import { Child } from '../../test/support/processes/child.js';
+import { choices, file, type Given, integer } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
+import { median } from '../../test/support/runs/stats.js';
 import { BY_HAND, ECHO, JOINED_ECHO, pingers } from '../peers/ends.js';
 import type { Address } from '../peers/peer.js';
 import type { Pinged, RpcCommand } from './peer.js';

@@ -1,8 +1,8 @@
 // One of the two processes of a case of `rpc`. Either end can be asked; only one is.
 
 import { strictEqual } from 'node:assert/strict';
-import { serve } from '../lib/child.js';
-import { summarize } from '../lib/stats.js';
+import { serve } from '../../test/support/processes/child.js';
+import { summarize } from '../../test/support/runs/stats.js';
 import { startEnd } from '../peers/ends.js';
 import type { Address, Ping, Pingable } from '../peers/peer.js';
 

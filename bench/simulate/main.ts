@@ -3,11 +3,16 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { runScenario, type Scenario, type ScenarioResult, type Summary } from '../lib/disgover.js';
-import { flag, type Given, integer, seed, text } from '../lib/parameters.js';
+import {
+  runScenario,
+  type Scenario,
+  type ScenarioResult,
+  type Summary,
+} from '../../test/support/built/disgover.js';
+import { flag, type Given, integer, seed, text } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
 import { progress } from '../lib/progress.js';
-import { digits, printTable } from '../lib/report.js';
-import { UsageError } from '../lib/usage-error.js';
 
 export const flags = {
   scenario: text('a file of JSON, or a module that exports scenario; none: 100 entities are found 500 times'),

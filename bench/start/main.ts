@@ -5,12 +5,12 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Child } from '../lib/child.js';
-import { file, type Given, integer, text } from '../lib/parameters.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
-import { median } from '../lib/stats.js';
-import { UsageError } from '../lib/usage-error.js';
+import { Child } from '../../test/support/processes/child.js';
+import { file, type Given, integer, text } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
+import { median } from '../../test/support/runs/stats.js';
+import { UsageError } from '../../test/support/runs/usage-error.js';
 import type { NetworkCommand, Task } from './network.js';
 
 export const flags = {

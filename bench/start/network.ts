@@ -1,6 +1,6 @@
 // The process of a network that short-lived clients ask.
 
-import { serve } from '../lib/child.js';
+import { serve } from '../../test/support/processes/child.js';
 import { loadLibrary } from '../peers/libraries.js';
 import { settled, startNetwork } from '../peers/network.js';
 import type { PeerNode } from '../peers/peer.js';

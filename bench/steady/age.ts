@@ -1,8 +1,8 @@
 // Costs that could grow with the age or the size of a group, in virtual time. This runs in the process of program.ts.
 
 import type { Disgover, DisgoverOptions } from '../../src/index.js';
-import { inFlight } from '../actors/nodes.js';
-import { exportsOf } from '../lib/released.js';
+import { exportsOf } from '../../test/support/built/released.js';
+import { inFlight } from '../claims/nodes.js';
 import { costOf, DATA, heapBytes } from './cost.js';
 
 type Package = typeof import('../../src/index.js') &

@@ -1,7 +1,7 @@
 // The cost of one call, in all processes that take part.
 
-import { inFlight } from '../actors/nodes.js';
-import { cpuMsOf } from '../lib/processor-time.js';
+import { cpuMsOf } from '../../test/support/processes/processor-time.js';
+import { inFlight } from '../claims/nodes.js';
 
 /** In this order, each call meets the names that the one before has left. */
 export const CALLS = ['register', 'find', 'unregister', 'claim'] as const;

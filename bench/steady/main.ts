@@ -1,12 +1,12 @@
 // What the calls of a settled group cost, beside an earlier release, etcd, Redis and a bare echo.
 
 import { fileURLToPath } from 'node:url';
-import { Child } from '../lib/child.js';
-import { choices, file, type Given, integer, text } from '../lib/parameters.js';
-import { packagesOf } from '../lib/released.js';
-import { digits, printTable } from '../lib/report.js';
-import { record } from '../lib/results.js';
-import { median } from '../lib/stats.js';
+import { packagesOf } from '../../test/support/built/released.js';
+import { Child } from '../../test/support/processes/child.js';
+import { choices, file, type Given, integer, text } from '../../test/support/runs/flags.js';
+import { digits, printTable } from '../../test/support/runs/report.js';
+import { record } from '../../test/support/runs/results.js';
+import { median } from '../../test/support/runs/stats.js';
 import { CALLS, type Cost } from './cost.js';
 import { startOthers } from './others.js';
 import type { Commands } from './program.js';

@@ -3,10 +3,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Disgover, DisgoverOptions } from '../../src/index.js';
 import { tapped } from '../../src/testing/hops/engine/tapped-transport.js';
-import { inFlight } from '../actors/nodes.js';
-import { serve } from '../lib/child.js';
-import { exportsOf } from '../lib/released.js';
-import { median } from '../lib/stats.js';
+import { exportsOf } from '../../test/support/built/released.js';
+import { serve } from '../../test/support/processes/child.js';
+import { median } from '../../test/support/runs/stats.js';
+import { inFlight } from '../claims/nodes.js';
 import { crash, ended, former } from './age.js';
 import { CALLS, type Call, costOf, DATA, heapBytes, sent } from './cost.js';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { chooser, shuffle } from '../../bench/lib/random.js';
+import { chooser, shuffle } from '../support/runs/random.js';
 
 const items = Array.from({ length: 50 }, (_, i) => i);
 

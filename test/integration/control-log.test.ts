@@ -3,7 +3,7 @@
 // `npm run bench -- control` runs the same scenarios for longer, and times them.
 
 import { expect } from 'chai';
-import { history, leaders, majority } from '../../bench/control/scenarios.js';
+import { history, leaders, majority } from '../long-runs/control-log/scenarios.js';
 import { suiteNeeds } from '../support/needs.js';
 import { sized } from '../support/size.js';
 

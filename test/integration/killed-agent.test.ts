@@ -2,8 +2,8 @@
 // An agent whose process is killed while clients write. `npm run bench -- agent --what kills` does it a hundred times.
 
 import { expect } from 'chai';
-import { killWhileWriting } from '../../bench/agent/kills.js';
 import { built } from '../support/command.js';
+import { killWhileWriting } from '../support/processes/agent-kills.js';
 import { sized } from '../support/size.js';
 
 describe('an agent that is killed', () => {

@@ -1,6 +1,5 @@
 // A node that confirms copies, in front of played hosts, in virtual time.
 
-import { partsOfHolder } from '../../bench/lib/played-node.js';
 import { neverMerges } from '../../src/base/arbiter/sets.js';
 import type { ArbiterFunction, ArbiterParts } from '../../src/base/contracts/arbiter.js';
 import type { TransportInfo } from '../../src/base/contracts/transport.js';
@@ -19,6 +18,7 @@ import type { HostAnswer } from '../../src/net/rpc/handlers/ping.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from './contacts.js';
 import { idOf } from './ids.js';
+import { partsOfHolder } from './played-node.js';
 
 type Asked = Pick<Ping, 'id' | 'digests' | 'question'>;
 type Answer = Pick<Pong, 'contact' | 'confirmation' | 'confirmed'> | Error;

@@ -1,7 +1,5 @@
 // Nodes that know each other as well as can be, and a walker in front of them, in virtual time: for sweeps.
 
-import { IdealTables } from '../../bench/lib/ideal-tables.js';
-import { partsOf } from '../../bench/lib/played-node.js';
 import { DisgoverError, type FaultCode, RequestRefused } from '../../src/base/errors.js';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import { keyOf } from '../../src/base/id/key.js';
@@ -14,7 +12,9 @@ import type { SweepDeps } from '../../src/dht/registrar/sweep/sweep.js';
 import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { BusyRuntime } from './busy-runtime.js';
 import { encodedNodeOf } from './contacts.js';
+import { IdealTables } from './ideal-tables.js';
 import { keyOfName } from './ids.js';
+import { partsOf } from './played-node.js';
 
 export interface Request {
   readonly to: EncodedContact;

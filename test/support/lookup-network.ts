@@ -1,6 +1,5 @@
 // A network of nodes that answer FIND-NODE in virtual time, and a walker in front of it.
 
-import { type PlayedNode, partsOf } from '../../bench/lib/played-node.js';
 import type { Contact } from '../../src/base/contracts/contact.js';
 import type { Timer } from '../../src/base/contracts/runtime.js';
 import { DisgoverError, type FaultCode, RequestRefused } from '../../src/base/errors.js';
@@ -13,6 +12,7 @@ import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { contactOf } from './contacts.js';
 import { idOf, keyOfName } from './ids.js';
+import { type PlayedNode, partsOf } from './played-node.js';
 import { type Network, type Topology, topology } from './topology.js';
 
 export interface LookupNetworkOptions

@@ -1,6 +1,5 @@
 // Updates on members, and the parts that their simulation takes of the source.
 
-import type { MembersParts } from '../../bench/members/parts.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { GossipTimer } from '../../src/cluster/gossip/gossip-timer.js';
@@ -11,6 +10,7 @@ import type { MemberState } from '../../src/cluster/members/state.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { TimerHeap } from '../../src/testing/timer-heap.js';
 import { idOf } from './ids.js';
+import type { MembersParts } from './member-simulation/parts.js';
 
 export const membersParts: MembersParts = {
   ...{ Members, GossipTimer, Alarms, EncodedContact, SeededRandom, TimerHeap },

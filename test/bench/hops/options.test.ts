@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { flags, hopsOf } from '../../../bench/hops/options.js';
-import { parametersOf } from '../../../bench/lib/parameters.js';
-import { UsageError } from '../../../bench/lib/usage-error.js';
+import { parametersOf } from '../../support/runs/flags.js';
+import { UsageError } from '../../support/runs/usage-error.js';
 
 const parsed = (line: string) => hopsOf(parametersOf(line.split(' '), flags));
 

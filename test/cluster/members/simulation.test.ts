@@ -9,7 +9,7 @@ import {
   measurePartition,
   measureReturn,
   measureUpdate,
-} from '../../../bench/members/scenarios.js';
+} from '../../support/member-simulation/scenarios.js';
 import { membersParts as deps } from '../../support/members.js';
 import { sized } from '../../support/size.js';
 

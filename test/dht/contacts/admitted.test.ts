@@ -3,7 +3,6 @@
 import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
-import { partsOfHolder } from '../../../bench/lib/played-node.js';
 import type { AdmissionContext, ArbiterAdmission, Verdict } from '../../../src/base/contracts/arbiter.js';
 import type { Contact } from '../../../src/base/contracts/contact.js';
 import { Refusal } from '../../../src/base/errors.js';
@@ -18,6 +17,7 @@ import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
 import { type Observation, observe, served } from '../../support/observe.js';
+import { partsOfHolder } from '../../support/played-node.js';
 
 const START = 1_000_000;
 const ttlMs = limits.registrationMs;

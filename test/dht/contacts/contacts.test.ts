@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import { vectorClock } from '../../../arbiters/vector-clock.js';
-import { partsOfHolder } from '../../../bench/lib/played-node.js';
 import type { ArbiterFunction } from '../../../src/base/contracts/arbiter.js';
 import { Refusal } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
@@ -13,6 +12,7 @@ import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
 import { type Observation, observe, served } from '../../support/observe.js';
+import { partsOfHolder } from '../../support/played-node.js';
 
 const HOUR = limits.registrationMs;
 const START = 1_000_000;

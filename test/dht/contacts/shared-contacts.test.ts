@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { gSet } from '../../../arbiters/g-set.js';
-import { partsOfHolder } from '../../../bench/lib/played-node.js';
 import { Refusal } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
@@ -10,6 +9,7 @@ import { Contacts } from '../../../src/dht/contacts/contacts.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
 import { type Observation, observe, served } from '../../support/observe.js';
+import { partsOfHolder } from '../../support/played-node.js';
 
 const HOUR = limits.registrationMs;
 const id = idOf('printing');

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { partsOfHolder } from '../../../../bench/lib/played-node.js';
 import { vectorClock } from '../../../../src/base/arbiter/vector-clock.js';
 import type { Refusal } from '../../../../src/base/errors.js';
 import { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
@@ -10,6 +9,7 @@ import { type AnnounceDeps, announce, withdraw } from '../../../../src/dht/regis
 import { encodedNodeOf } from '../../../support/contacts.js';
 import { expectCode } from '../../../support/expect-code.js';
 import { LookupNetwork, type LookupNetworkOptions } from '../../../support/lookup-network.js';
+import { partsOfHolder } from '../../../support/played-node.js';
 import { addressOf } from '../../../support/sessions.js';
 
 class Announced extends LookupNetwork {

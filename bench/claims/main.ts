@@ -1,0 +1,22 @@
+// Claims and watches: races, take-overs and notices in virtual time; cost and size over TCP.
+
+import { printFigures, type Run } from '../../test/support/runs/figures.js';
+import { record } from '../../test/support/runs/results.js';
+import { cost } from './cost.js';
+import { example } from './example.js';
+import type { Parameters } from './flags.js';
+import { million } from './million.js';
+import { races, takeOvers } from './races.js';
+import { survival } from './survival.js';
+import { idle, notices } from './watches.js';
+
+const parts = { races, takeovers: takeOvers, notices, idle, survival, cost, million, example };
+
+export { flags } from './flags.js';
+
+export async function run(parameters: Parameters): Promise<void> {
+  const runs: Record<string, Run> = {};
+  for (const name of parameters.parts) runs[name] = { figures: await parts[name](parameters) };
+  printFigures(runs);
+  record(parameters.json, { bench: 'actors', parameters, runs });
+}

@@ -1,0 +1,136 @@
+// The scene of the random histories, with real processes and real time instead of simulated ones.
+
+import { closeSync, openSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cluster } from '../../../src/cluster/index.js';
+import { historyOf } from '../../histories/agents/history.js';
+import { AgentScene } from '../../histories/agents/scene.js';
+import { checksOf } from '../../histories/agents/writes.js';
+import { Machine } from '../../support/agent-machines.js';
+import { AgentProcess } from '../../support/processes/agent-process.js';
+import { CheckTargets } from '../../support/processes/check-targets.js';
+
+const FIRST_GID = 20_000;
+
+export class RealScene extends AgentScene {
+  readonly machines: readonly RealMachine[];
+  readonly targets = new CheckTargets();
+  /** Has the data directories and the notices of the agents. */
+  readonly folder: string;
+  /** If set, the agent that gets the next write is killed so many milliseconds after the request. */
+  killAfterMs: number | undefined;
+  readonly tally = { acknowledged: 0, unknown: 0, kills: 0 };
+
+  constructor(members: number, folder: string) {
+    super({ ...historyOf(0, 0), arbiter: 'vector-clock' });
+    this.folder = folder;
+    this.machines = Array.from({ length: members }, (_, slot) => new RealMachine(this, slot));
+    this.world.machines.push(...this.machines);
+  }
+
+  override get now(): number {
+    return performance.now();
+  }
+
+  override sleep(ms: number): Promise<void> {
+    return sleep(ms);
+  }
+
+  override get running(): RealMachine[] {
+    return this.machines.filter(({ isUp, isPaused }) => isUp && !isPaused);
+  }
+}
+
+export class RealMachine extends Machine {
+  readonly gid: number;
+  // The steps cannot read the list of another process at once. The model then allows both outcomes for a standby.
+  override cluster = { get: () => undefined } as unknown as Cluster;
+  readonly #scene: RealScene;
+  #process: AgentProcess | undefined;
+  #started: Promise<void> | undefined;
+  #isPaused = false;
+
+  constructor(scene: RealScene, slot: number) {
+    super(scene.world, slot, 'agent');
+    this.#scene = scene;
+    this.gid = FIRST_GID + slot;
+    // Below the ports of the checks.
+    this.port = 900;
+  }
+
+  override get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  get address(): string {
+    return `tcp://${this.host}:${this.port}`;
+  }
+
+  /** Does nothing while the agent runs or starts. */
+  override start(): Promise<void> {
+    this.#started ??= this.#launch();
+    return this.#started;
+  }
+
+  async #launch(): Promise<void> {
+    const { machines, folder } = this.#scene;
+    const seeds = machines.flatMap((other) => (other === this ? [] : ['--seed', other.address]));
+    const data = join(folder, String(this.slot));
+    const stderr = openSync(`${data}.log`, 'a');
+    const args = ['--data', data, '--log-level', 'info', ...seeds];
+    this.#process = await AgentProcess.launch({ listen: this.address, gid: this.gid, stderr }, args).finally(
+      () => closeSync(stderr),
+    );
+    this.disk.fault = undefined;
+    this.isUp = true;
+    this.#scene.note(this, 'has started');
+  }
+
+  override async stop(how: 'close' | 'kill' | 'power cut' = 'kill'): Promise<void> {
+    await this.#started?.catch(() => {});
+    this.isUp = false;
+    this.#scene.note(this, how);
+    if (how !== 'close') this.#scene.tally.kills++;
+    await this.#process?.end(how === 'close' ? 'SIGTERM' : 'SIGKILL');
+    this.#started = undefined;
+    if (how !== 'close') this.#scene.model.forget(this.slot);
+  }
+
+  override pause(): () => void {
+    const set = (isPaused: boolean) => {
+      this.#isPaused = isPaused;
+      this.#process?.signal(isPaused ? 'SIGSTOP' : 'SIGCONT');
+      this.#scene.note(this, isPaused ? 'pauses' : 'continues');
+    };
+    set(true);
+    return () => set(false);
+  }
+
+  override async ask(...request: Parameters<Machine['ask']>): ReturnType<Machine['ask']> {
+    const [method, , body] = request;
+    const process = this.#process as AgentProcess;
+    if (method === 'GET') return process.ask(...request);
+    const { targets, world, tally, killAfterMs } = this.#scene;
+    for (const { tcp: target } of checksOf(body ?? {}))
+      if (target !== undefined) await targets.set(target, !world.failing.has(target));
+    let killed: Promise<void> | undefined;
+    const kill = () => {
+      killed = this.stop();
+    };
+    const timer = killAfterMs === undefined ? undefined : setTimeout(kill, killAfterMs);
+    const answer = await process.ask(...request).catch((error) => {
+      if (killed === undefined) throw error;
+    });
+    clearTimeout(timer);
+    if (answer !== undefined && killed === undefined) {
+      if (answer.status < 300) tally.acknowledged++;
+      return answer;
+    }
+    await killed;
+    tally.unknown++;
+    // The steps know an open outcome as that of a failed flush.
+    this.disk.fault = 'flush';
+    return { status: 503, headers: new Headers(), json: { code: 'ERR_OUTCOME_UNKNOWN' } };
+  }
+}

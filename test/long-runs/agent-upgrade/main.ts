@@ -1,0 +1,96 @@
+// The upgrade from the agents of an earlier release: their data directories, a rolling upgrade, and the clients.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { mainOf, type Packages, packagesOf } from '../../support/built/released.js';
+import { type KillFigures, killWhileWriting } from '../../support/processes/agent-kills.js';
+import { gate } from '../../support/runs/figures.js';
+import { choices, file, type Given, integer, seed, text } from '../../support/runs/flags.js';
+import { chooser } from '../../support/runs/random.js';
+import { record } from '../../support/runs/results.js';
+import { runClients } from './clients.js';
+import { runMixed } from './mixed.js';
+import { populate, type Replacement, replace } from './rolling.js';
+import { type Member, Trio } from './trio.js';
+
+const names = ['folders', 'rolling'] as const;
+
+export const flags = {
+  what: choices(names, 'what is tried', names),
+  released: text(`a built clone of a release, or a project that has it installed; default: 0.2.0`),
+  folders: integer(1, 1_000, 'of folders: old agents that are killed while clients write', 20),
+  seed: seed(1),
+  json: file('where the figures are written'),
+};
+
+export async function run(given: Given<typeof flags>): Promise<void> {
+  const scratch = mkdtempSync(join(tmpdir(), 'disgover-upgrade-'));
+  try {
+    const packages = packagesOf(given.released, scratch);
+    const results = {
+      ...(given.what.includes('folders') && { folders: await openFolders(packages, given) }),
+      ...(given.what.includes('rolling') && { rolling: await roll(packages, scratch) }),
+    };
+    record(given.json, { bench: 'upgrade', parameters: given, results });
+  } finally {
+    rmSync(scratch, { recursive: true });
+  }
+}
+
+async function openFolders({ old }: Packages, { folders, seed }: Given<typeof flags>) {
+  const choose = chooser(seed);
+  const runs: KillFigures[] = [];
+  while (runs.length < folders)
+    runs.push(await killWhileWriting(1, () => choose(2 ** 30) / 2 ** 30, { main: mainOf(old) }));
+  const sum = (count: (run: KillFigures) => number) => runs.reduce((all, run) => all + count(run), 0);
+  return gate(`folders / ${folders} of the earlier release, killed while writing`, [
+    { name: 'acknowledged writes', value: sum((run) => run.acknowledged), unit: '', least: 1 },
+    { name: 'of them lost', value: sum((run) => run.lost.length), unit: '', most: 0 },
+    { name: 'damaged files', value: sum((run) => run.damaged), unit: '', most: 0 },
+  ]);
+}
+
+async function roll(packages: Packages, scratch: string) {
+  const trio = new Trio(packages, scratch);
+  const wrong = { reads: new Set<string>(), cases: new Set<string>(), clients: new Set<string>() };
+  const reportTo = (texts: Set<string>) => (text: string) => {
+    if (!texts.has(text)) console.error(`WRONG: ${text}`);
+    texts.add(text);
+  };
+  const replacements: Replacement[] = [];
+  let [cases, pairs] = [0, 0];
+  try {
+    await trio.startAll();
+    await populate(trio);
+    const [first, second, third] = trio.members as [Member, Member, Member];
+    const upgrade = async (member: Member, signal: 'SIGKILL' | 'SIGTERM') =>
+      replacements.push(await replace(trio, member, signal, reportTo(wrong.reads)));
+    await upgrade(first, 'SIGTERM');
+    pairs += await runClients(packages, [first, third], reportTo(wrong.clients));
+    cases += await runMixed(trio, reportTo(wrong.cases));
+    await upgrade(second, 'SIGKILL');
+    cases += await runMixed(trio, reportTo(wrong.cases));
+    await upgrade(third, 'SIGKILL');
+    // The first agent has met old members only, and now starts from its migrated folder.
+    await upgrade(first, 'SIGKILL');
+  } finally {
+    await Promise.all(trio.members.map((member) => trio.stop(member)));
+    trio.targets.close();
+  }
+  const awayMs = Math.max(...replacements.map(({ awayMs }) => awayMs));
+  return gate('rolling / three agents of the earlier release', [
+    {
+      name: 'lists read',
+      value: replacements.reduce((all, { reads }) => all + reads, 0),
+      unit: '',
+      least: 1,
+    },
+    { name: 'entries missing or back', value: wrong.reads.size, unit: '', most: 0 },
+    { name: 'from a stop until all is listed, the longest', value: awayMs / 1_000, unit: 's' },
+    { name: 'cases between old and new agents', value: cases, unit: '' },
+    { name: 'of them wrong', value: wrong.cases.size, unit: '', most: 0 },
+    { name: 'pairs of client and agent', value: pairs, unit: '' },
+    { name: 'of them failed', value: wrong.clients.size, unit: '', most: 0 },
+  ]);
+}

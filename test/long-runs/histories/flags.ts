@@ -1,0 +1,49 @@
+// The flags of `histories`.
+
+import { type FamilyName, families } from '../../histories/families.js';
+import { effects, faults } from '../../histories/faults.js';
+import type { History } from '../../histories/history.js';
+import { choices, file, flag, type Given, integer, integers, seed, text } from '../../support/runs/flags.js';
+
+export const flags = {
+  seed: seed(1),
+  from: integer(0, 2 ** 32 - 1, 'another name for --seed'),
+  seeds: integer(1, 1_000_000, 'histories, with the seeds from --seed on', 2_000),
+  steps: integer(1, 1_000, 'in each history of agents; by default 40'),
+  family: choices(Object.keys(families) as FamilyName[], 'the models to test; by default that of agents'),
+  plain: flag('short for --family finds,owners,actors'),
+  fault: choices(
+    effects.flatMap((effect) => Object.keys(faults[effect])),
+    'the kinds of fault, instead of those that the seed chooses',
+  ),
+  released: text('for histories of finds: a built clone of an earlier release, which half of the nodes run'),
+  control: flag('short for --family control'),
+  only: integers(0, 1_000, 'run only the steps with these numbers', []),
+  shrink: integer(0, 1_000, 'wrong histories that are shrunk and told, one of each kind', 3),
+  trace: flag('print each step, and between them the logs, and the checks or the control state'),
+  save: file('where the history of --seed is saved; only this history runs'),
+  replay: text('a file of --save, which runs instead of random histories'),
+  json: file('where the figures are written'),
+};
+
+export type Parameters = Given<typeof flags>;
+
+export function familiesOf({ family, plain, control }: Parameters): readonly FamilyName[] {
+  return family ?? (plain ? ['finds', 'owners', 'actors'] : [control ? 'control' : 'agents']);
+}
+
+/** Applies `--only` and `--fault`. */
+export function adjusted<Whole extends History>(history: Whole, { only, fault = [] }: Parameters): Whole {
+  const conditions = { ...history.conditions };
+  for (const effect of effects)
+    for (const name of fault) if (name in faults[effect]) conditions[effect] = name;
+  const steps = history.steps.filter(({ index }) => only.length === 0 || only.includes(index));
+  return { ...history, conditions, steps };
+}
+
+/** The flags that the command of a replay must repeat. */
+export function repeatedFlags({ steps, fault, released }: Parameters): string {
+  return Object.entries({ steps, fault, released })
+    .map(([name, value]) => (value === undefined ? '' : ` --${name} ${value}`))
+    .join('');
+}

@@ -1,0 +1,50 @@
+// Two nodes whose file of seeds is emptied, as by a tool that writes it anew. Then one of them restarts, and knows nobody.
+
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Run } from '../../support/runs/figures.js';
+import { Homes } from './homes.js';
+import { Host } from './host.js';
+import type { Entity } from './program.js';
+
+/** The file is read again by then. */
+const READ_MS = 3_000;
+/** The other node is away for so long. */
+const AWAY_MS = 5_000;
+
+export async function seeds(): Promise<Run> {
+  const folder = await mkdtemp(join(tmpdir(), 'disgover-bench-'));
+  const file = join(folder, 'seeds');
+  const [node, peer] = [await Host.at(1), await Host.at(1)];
+  try {
+    await writeFile(file, `${node.seed}\n${peer.seed}\n`);
+    await peer.start([], file);
+    await node.start([], file);
+    const homes = new Homes(1);
+    const entities = homes.next(homes.ids);
+    await node.call('register', { entities });
+    await writeFile(file, '');
+    await sleep(READ_MS);
+    peer.kill();
+    await sleep(AWAY_MS);
+    await peer.start([], file);
+    const startedAt = Date.now();
+    // Nothing is asked of the node that knows the other: it has to notice by itself.
+    const foundAt = await peer.call('awaitVersion', { node: 0, ...(entities[0] as Entity) });
+    return {
+      figures: [
+        {
+          name: 'until the two find each other again',
+          value: ((foundAt ?? Number.POSITIVE_INFINITY) - startedAt) / 1_000,
+          unit: 's',
+          most: 60,
+        },
+      ],
+    };
+  } finally {
+    for (const host of [node, peer]) host.kill();
+    await rm(folder, { recursive: true });
+  }
+}

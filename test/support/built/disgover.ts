@@ -1,0 +1,44 @@
+// What is measured is the package, by its name, as it is shipped. Its types are those of the sources, so that the compiler needs
+// neither a build nor what bench/ installs.
+
+const load = (subPath: string): Promise<unknown> => import(`disgover${subPath}`);
+
+export const { Disgover } = (await load('')) as typeof import('../../../src/index.js');
+export const { joinCluster } = (await load('/cluster')) as typeof import('../../../src/cluster/index.js');
+export const { startAgent } = (await load('/agent')) as typeof import('../../../src/agent/index.js');
+export const { AgentClient } = (await load('/client')) as typeof import('../../../src/client/index.js');
+export const { resolver } = (await load('/resolve')) as typeof import('../../../src/resolve/index.js');
+export const { measureHops, runScenario, SimulatedNetwork, VirtualRuntime } = (await load(
+  '/testing',
+)) as typeof import('../../../src/testing/index.js');
+export const { seedFile } = (await load(
+  '/bootstrap/file',
+)) as typeof import('../../../src/sources/file/index.js');
+export const { Hub, memory } = (await load(
+  '/transports/memory',
+)) as typeof import('../../../transports/memory/index.js');
+export const { tcp } = (await load('/transports/tcp')) as typeof import('../../../transports/tcp/index.js');
+export const { ws } = (await load('/transports/ws')) as typeof import('../../../transports/ws/index.js');
+
+export const { gSet } = (await load('/arbiters/g-set')) as typeof import('../../../arbiters/g-set.js');
+
+export type Cluster = import('../../../src/cluster/index.js').Cluster;
+export type Disgover = import('../../../src/index.js').Disgover;
+export type {
+  Contact,
+  DisgoverError,
+  IdleLink,
+  Link,
+  LinkCloseReason,
+  LinkHandlers,
+  Transport,
+  TransportInfo,
+} from '../../../src/plugin.js';
+export type {
+  Scenario,
+  ScenarioNetwork,
+  ScenarioNode,
+  ScenarioResult,
+  SeededRandom,
+  Summary,
+} from '../../../src/testing/index.js';
