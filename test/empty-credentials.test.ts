@@ -6,7 +6,6 @@ import { expect } from 'chai';
 import { configure, type Sources } from '../src/agent/config/configure.js';
 import { flagOf, keyNames, variableOf } from '../src/agent/config/keys.js';
 import { agentOf } from '../src/cli/input/agent-flags.js';
-import type { GroupFlags } from '../src/cli/input/group-flags.js';
 import { optionsOfFlags } from '../src/cli/input/group-options.js';
 import { Output } from '../src/cli/output/output.js';
 import { AgentClient } from '../src/client/index.js';
@@ -38,7 +37,7 @@ async function withVariable(name: string, value: string, run: () => Promise<unkn
 
 const ofAgent = (sources: Partial<Sources>) =>
   configure({ file: undefined, environment: {}, flags: {}, ...sources }, { isRunning: true });
-const ofCommand = (flags: GroupFlags) => optionsOfFlags(flags, new Output({ isJson: false }));
+const ofCommand = (flags: object) => optionsOfFlags(flags, new Output({ isJson: false }));
 
 const withFile = (toml: string, use: (file: Sources['file']) => Promise<unknown>) =>
   withDataFolder(async (folder) => {

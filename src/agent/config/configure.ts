@@ -13,7 +13,7 @@ import { type ConfigPaths, readConfigFiles } from './config-file.js';
 import { checkDataFolder, defaultDataFolder } from './data-folder.js';
 import { Findings } from './findings.js';
 import { httpOptions } from './http-options.js';
-import { flagOf, keyNames, type Settings } from './keys.js';
+import { declaredOptions, flagOf, keyNames, type Settings } from './keys.js';
 import { nodeOptions } from './node-options.js';
 import { checkNodeVersion } from './node-version.js';
 import { ConfigurationError, type Place, textOfPlace } from './problem.js';
@@ -82,41 +82,23 @@ async function optionsOf(
   checkSeeds(settings, findings);
   const dataDir = settings.data_dir ?? defaultDataFolder(environment, http.port);
   if (dataDir !== undefined) await findings.try('data_dir', () => checkDataFolder(dataDir));
-  const { control, joins, permissions } = settings;
+  const { control } = settings;
   if (control === 'sqlite' && dataDir === undefined)
     findings.refuse('control', 'BAD_OPTION', 'sqlite needs a data directory, --data, or a path: sqlite:PATH');
   if (control === undefined)
     for (const name of ofControllers)
       if (settings[name] !== undefined && settings[name] !== false)
         findings.refuse(name, 'BAD_OPTION', 'only a controller takes this setting: add --control');
-  const orders = defined({
-    size: settings['orders.size'],
-    most: settings['orders.most'],
-    shards: settings['orders.shards'],
-  });
   return defined({
+    ...declaredOptions('agent', settings),
     control: control === 'sqlite' ? `sqlite:${join(dataDir ?? '', 'control.db')}` : control,
-    joins,
-    readers: settings.readers,
-    requireControl: settings.require_control,
-    permissions,
-    orders,
+    orders: declaredOptions('orders', settings),
     node: await nodeOptions(settings, environment, findings),
     http,
     dns: await dnsOptions(settings, findings),
-    name: settings.name,
-    roles: settings.roles,
-    requires: settings.requires,
-    needs: settings.needs,
-    tags: settings.tags,
     prefer: await findings.try('prefer', async () => preferIn(settings)),
     services: servicesOf(read, findings),
     dataDir,
-    graceMs: settings.grace,
-    checkNetworks: settings['checks.networks'],
-    probeMs: settings['intervals.heartbeat'],
-    compareMs: settings['intervals.gossip'],
-    beaconMs: settings['intervals.beacon'],
   });
 }
 
@@ -157,17 +139,7 @@ async function dnsOptions(settings: Settings, findings: Findings): Promise<DnsOp
       );
     return undefined;
   }
-  const options = defined({
-    ...first,
-    alsoAt,
-    zones: settings['dns.zones'],
-    entityZones: settings['dns.entity_zones'],
-    datacenter: settings['dns.datacenter'],
-    ttl: settings['dns.ttl'],
-    txt: settings['dns.txt'],
-    resolvers: settings['dns.resolvers'],
-    lookupsPerSecond: settings['dns.lookups_per_second'],
-  });
+  const options = { ...declaredOptions('dns', settings), ...first, alsoAt };
   await findings.try('dns.zones', async () => settingsOf(options));
   return options;
 }

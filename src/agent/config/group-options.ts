@@ -1,31 +1,25 @@
-// Makes the options that a node shares with its group, for the agent and for all commands. Reads the files
-// of the key, the secrets, the certificates and the arbiter.
+// Makes the options of a node apart from its transports and seeds, for the agent and for all commands. Reads
+// the files of the key, the secrets, the certificates and the arbiter.
 
 import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { checkNotEmpty, type DisgoverError } from '../../base/errors.js';
-import type { DisgoverOptions, SharedArbiter } from '../../index.js';
+import type { DisgoverOptions } from '../../index.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import { loadSecretRing, openIdentity } from '../../io/key-file.js';
 import { bytesOfSecret } from '../../net/session/group-secrets.js';
 import { defined } from '../defined.js';
 import { arbiterNamed } from './arbiter-choice.js';
 import type { Findings } from './findings.js';
-import type { KeyName, Settings } from './keys.js';
+import { declaredOptions, type KeyName, type Settings } from './keys.js';
 import type { Environment } from './settings.js';
 
-export interface GroupOptions
-  extends Pick<
-    DisgoverOptions,
-    'dial' | 'group' | 'identity' | 'secret' | 'requireIdentity' | 'replicas' | 'quorum' | keyof SharedArbiter
-  > {
+export interface GroupOptions extends Omit<DisgoverOptions, 'transport' | 'seeds'> {
   /** For the transports. */
   readonly tls: TlsOptions | undefined;
 }
 
-type Given = { readonly [Name in KeyName]?: Settings[Name] | undefined };
-
 export async function groupOptions(
-  settings: Given,
+  settings: Settings,
   { DISGOVER_SECRET: variable }: Environment,
   findings: Findings,
 ): Promise<GroupOptions> {
@@ -39,7 +33,7 @@ export async function groupOptions(
     return findings.try(key, () => read(checkNotEmpty('BAD_OPTION', findings.placeOf(key).name, path)));
   };
   const readPem = (path: string) => readFileBytes(path, 'KEY_FILE_UNREADABLE');
-  const { group, require_identity, replicas, quorum, arbiter } = settings;
+  const { arbiter } = settings;
 
   // The variable overrides `secret_file` from the file, but not from a flag or variable.
   const name = 'DISGOVER_SECRET';
@@ -65,7 +59,8 @@ export async function groupOptions(
     // Members may advertise host names, as their certificates need.
     dial: { names: true },
     tls: Object.keys(tls).length > 0 ? tls : undefined,
-    ...defined({ group, identity, secret, replicas, quorum, requireIdentity: require_identity || undefined }),
+    ...declaredOptions('node', settings),
+    ...defined({ identity, secret }),
     ...(arbiter && (await findings.try('arbiter', () => arbiterNamed(arbiter)))),
   };
 }

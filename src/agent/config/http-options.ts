@@ -10,7 +10,7 @@ import { serverTls } from '../http/encryption.js';
 import { parseTokens, type Token } from '../http/guards/tokens.js';
 import type { HttpLimits, HttpOptions } from '../http/options.js';
 import type { Findings } from './findings.js';
-import { type KeyName, type Settings, snakeCase } from './keys.js';
+import { declaredOptions, type KeyName, type Settings, snakeCase } from './keys.js';
 
 export const DEFAULT_HTTP = { host: '127.0.0.1', port: 8_642 };
 
@@ -18,8 +18,6 @@ export async function httpOptions(settings: Settings, findings: Findings): Promi
   const {
     'http.listen': listen = DEFAULT_HTTP,
     'http.token_file': tokenFile,
-    'http.allowed_hosts': allowedHosts,
-    'http.allowed_origins': allowedOrigins,
     'http.insecure': insecure = false,
   } = settings;
   if (!isLoopback(listen.host) && !findings.isGiven('http.token_file') && !insecure) {
@@ -29,15 +27,11 @@ export async function httpOptions(settings: Settings, findings: Findings): Promi
   }
   const tokens = tokenFile && (await findings.try('http.token_file', () => readTokens(tokenFile)));
   return {
+    ...declaredOptions('http', settings),
     ...listen,
     insecure,
     limits: limitsOf(settings, findings),
-    ...defined({
-      tokens: tokens || undefined,
-      tls: await tlsOf(settings, findings),
-      allowedHosts,
-      allowedOrigins,
-    }),
+    ...defined({ tokens: tokens || undefined, tls: await tlsOf(settings, findings) }),
   };
 }
 

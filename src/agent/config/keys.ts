@@ -1,8 +1,9 @@
-// All configuration keys. Flags, environment variables, the TOML file, its example and the table in
-// docs/AGENT.md derive from this table.
+// All configuration keys. Flags, environment variables, the TOML file, its example, the table in
+// docs/AGENT.md and most options of the agent derive from this table.
 
 import { limits } from '../../base/limits.js';
 import { defaultSizes, orderRanges } from '../../control/orders/order-sizes.js';
+import type { AgentOptions } from '../agent.js';
 import type { HttpLimits } from '../http/options.js';
 import {
   advertised,
@@ -28,7 +29,22 @@ import {
 } from './kinds.js';
 import { LOG_LEVELS } from './log-levels.js';
 
-interface About {
+/** The objects that keys set options in: the argument of `startAgent`, and the objects in it. */
+interface Targets extends Required<Pick<AgentOptions, 'node' | 'http' | 'dns'>> {
+  readonly agent: AgentOptions;
+  readonly orders: NonNullable<AgentOptions['orders']>;
+}
+
+type FieldFor<Value, Options> = {
+  [Name in keyof Options & string]: [Value] extends [Options[Name]] ? Name : never;
+}[keyof Options & string];
+
+/** The options that accept a `Value`, such as `node.heldBytes` for a number. */
+type OptionFor<Value> = {
+  [Target in keyof Targets]: `${Target}.${FieldFor<Value, Targets[Target]>}`;
+}[keyof Targets];
+
+interface About<Option = string> {
   /** One sentence. */
   readonly about: string;
   /** Text for the documentation; absent for "none". The value itself is set where it is used. */
@@ -37,6 +53,13 @@ interface About {
   readonly example: string;
   /** `--listen <address>`. Flags of booleans take no value. */
   readonly flag: string;
+  /** The option that gets the value unchanged. A key without one needs code that reads it from `Settings`. */
+  readonly option?: Option;
+  /**
+   * Gives the flag of a node's option to further commands. `all`: each command that starts a node. `node`:
+   * `disgover node`, which declares the flags for its addresses, roles and tags itself.
+   */
+  readonly commands?: 'all' | 'node';
   /** A reload applies a change of this key to the running agent. */
   readonly isLive?: true;
 }
@@ -49,19 +72,29 @@ export interface Key<Value> extends About {
   readonly value?: Value;
 }
 
-const one = <Value>(kind: Kind<Value>, about: About): Key<Value> => ({ form: 'one', kind, ...about });
-const list = <Value>(kind: Kind<Value>, about: About): Key<readonly Value[]> => ({
+const one = <Value>(kind: Kind<Value>, about: About<OptionFor<Value>>): Key<Value> => ({
+  form: 'one',
+  kind,
+  ...about,
+});
+const list = <Value>(
+  kind: Kind<Value>,
+  about: About<OptionFor<readonly Value[]>>,
+): Key<readonly Value[]> => ({
   form: 'list',
   kind,
   ...about,
 });
-const table = <Value>(kind: Kind<Value>, about: About): Key<Readonly<Record<string, Value>>> => ({
+const table = <Value>(
+  kind: Kind<Value>,
+  about: About<OptionFor<Record<string, Value>>>,
+): Key<Readonly<Record<string, Value>>> => ({
   form: 'table',
   kind,
   ...about,
 });
 
-const toggle = (about: Omit<About, 'example'>) =>
+const toggle = (about: Omit<About<OptionFor<boolean>>, 'example'>) =>
   one(boolean, { default: '`false`', example: 'true', ...about });
 
 /** `bodyBytes` → `body_bytes`. */
@@ -100,28 +133,33 @@ export const keys = {
   }),
   name: one(text, {
     flag: '--name <name>',
+    option: 'agent.name',
     about: 'A readable name of this agent. Others see it as its tag `name`.',
     default: 'the host name, followed by the HTTP port if it is not 8642',
     example: '"north-1"',
   }),
   roles: list(text, {
     flag: '--role <name>',
+    option: 'agent.roles',
     about: 'A label of your choice for what this member does. Other members see it.',
     example: '["printer"]',
   }),
   requires: list(text, {
     flag: '--requires <role>',
+    option: 'agent.requires',
     about:
       'A role that this member depends on. While no other member has it, this member is listed as waiting for it.',
     example: '["dns"]',
   }),
   needs: list(text, {
     flag: '--needs <role>',
+    option: 'agent.needs',
     about: 'A role that the agent needs to start. It waits until another member has the role.',
     example: '["dns"]',
   }),
   tags: table(text, {
     flag: '--tag <key=value>',
+    option: 'agent.tags',
     about: 'Further information about this member, for others to see.',
     example: '{ zone = "north" }',
   }),
@@ -140,6 +178,8 @@ export const keys = {
   }),
   expect: one(integer(1, limits.expectedNodes), {
     flag: '--expect <count>',
+    option: 'node.expect',
+    commands: 'node',
     about: 'How many nodes start the group together; 1 lets this node begin alone.',
     default: 'not known',
     example: '3',
@@ -152,6 +192,7 @@ export const keys = {
   }),
   grace: one(durationOrZero('1h'), {
     flag: '--grace <duration>',
+    option: 'agent.graceMs',
     about:
       'How long the other members keep the registrations of this agent after it has stopped, so that a restart causes no outage.',
     default: '`0s`',
@@ -165,12 +206,15 @@ export const keys = {
   }),
   held_bytes: one(integer(limits.frameBytes, limits.heldBytesMost), {
     flag: '--held-bytes <number>',
+    option: 'node.heldBytes',
+    commands: 'node',
     about: 'Memory for the replicas that this node holds, in bytes. Each 16 MiB holds up to 50,000 replicas.',
     default: `\`${limits.heldBytes}\``,
     example: String(limits.heldBytes * 4),
   }),
   arbiter: one(arbiter, {
     flag: '--arbiter <arbiter>',
+    commands: 'all',
     about:
       'Decides which of two versions of a contact is kept: `vector-clock`, `last-write-wins`, `g-set:PATH[,leases]`, or your own module, `./FILE`.',
     default: '`vector-clock`',
@@ -184,6 +228,7 @@ export const keys = {
   }),
   joins: one(choice(['rule', 'manual'] as const), {
     flag: '--joins <how>',
+    option: 'agent.joins',
     about:
       'For a controller. With `rule`, all nodes may join that were not denied; with `manual`, only nodes that an operator has approved.',
     default: '`rule`',
@@ -191,15 +236,18 @@ export const keys = {
   }),
   readers: toggle({
     flag: '--readers',
+    option: 'agent.readers',
     about: 'For a controller: nodes that are not members, and commands with `--seed`, may read the cluster.',
   }),
   require_control: toggle({
     flag: '--require-control',
+    option: 'agent.requireControl',
     about:
       'The cluster has a control plane. Until its decisions arrive, this agent is a guest and lets no node in.',
   }),
   permissions: table(nodeIds, {
     flag: '--permit <role=ids>',
+    option: 'agent.permissions',
     about:
       'For a controller: the ids of the nodes that may have a role. Any node may have a role that is not listed.',
     default: 'every node may have every role',
@@ -208,12 +256,15 @@ export const keys = {
 
   group: one(text, {
     flag: '--group <name>',
+    option: 'node.group',
+    commands: 'all',
     about: 'The group that this node belongs to. Nodes of different groups never connect.',
     default: '`default`',
     example: '"production"',
   }),
   secret_file: one(credentialPath, {
     flag: '--secret-file <path>',
+    commands: 'all',
     about:
       'The secrets of the group, one per line: 32 bytes in base64. Without a secret, every node may join.',
     example: '"/etc/disgover/secret"',
@@ -221,6 +272,7 @@ export const keys = {
   }),
   key_file: one(credentialPath, {
     flag: '--key-file <path>',
+    commands: 'all',
     about:
       'The private key of the node in PEM. The id of the node derives from it. A missing file is created.',
     default: 'in the data directory',
@@ -228,16 +280,22 @@ export const keys = {
   }),
   require_identity: toggle({
     flag: '--require-identity',
+    option: 'node.requireIdentity',
+    commands: 'all',
     about: 'Refuse nodes without a key.',
   }),
   replicas: one(integer(1, limits.contactsInReply), {
     flag: '--replicas <number>',
+    option: 'node.replicas',
+    commands: 'all',
     about: 'How many nodes hold each entity. Give all nodes of the group the same number.',
     default: `\`${limits.contactsInReply}\``,
     example: '5',
   }),
   quorum: one(integer(1, 2 * limits.contactsInReply), {
     flag: '--quorum <number>',
+    option: 'node.quorum',
+    commands: 'all',
     about:
       'Claims win and last only while so many nodes respond. Give all nodes the same number, more than half of the largest size of the group.',
     example: '3',
@@ -245,18 +303,21 @@ export const keys = {
 
   'tls.cert_file': one(credentialPath, {
     flag: '--tls-cert <path>',
+    commands: 'all',
     about: 'The certificate of this node in PEM. It turns encryption on for all connections between nodes.',
     example: '"/etc/disgover/cert.pem"',
     isLive: true,
   }),
   'tls.key_file': one(credentialPath, {
     flag: '--tls-key <path>',
+    commands: 'all',
     about: 'The private key of the certificate, in PEM.',
     example: '"/etc/disgover/cert-key.pem"',
     isLive: true,
   }),
   'tls.ca_file': one(credentialPath, {
     flag: '--tls-ca <path>',
+    commands: 'all',
     about:
       'The certificate authorities to trust, in PEM. They turn encryption on for all connections between nodes.',
     default: 'those of Node.js',
@@ -265,11 +326,13 @@ export const keys = {
   }),
   'tls.request_cert': toggle({
     flag: '--tls-request-cert',
+    commands: 'all',
     about: 'Ask connecting nodes for a certificate.',
     isLive: true,
   }),
   'tls.name': one(text, {
     flag: '--tls-name <name>',
+    commands: 'all',
     about: 'The name in the certificates of all nodes, if the certificates do not name their hosts.',
     default: 'the host being connected to',
     example: '"nodes.example.net"',
@@ -278,6 +341,7 @@ export const keys = {
 
   'orders.size': one(integer(...orderRanges.size), {
     flag: '--order-size <number>',
+    option: 'orders.size',
     about:
       'For a controller: members of a replica group. Another group begins when there are enough members to give each group this many.',
     default: `\`${defaultSizes.size}\``,
@@ -285,12 +349,14 @@ export const keys = {
   }),
   'orders.most': one(integer(...orderRanges.most), {
     flag: '--orders <number>',
+    option: 'orders.most',
     about: 'For a controller: the largest number of replica groups. Further members enlarge the groups.',
     default: `\`${defaultSizes.most}\``,
     example: '8',
   }),
   'orders.shards': one(integer(...orderRanges.shards), {
     flag: '--shards <number>',
+    option: 'orders.shards',
     about: 'For a controller: the number of parts of the key space. It is fixed when the first group begins.',
     default: `\`${defaultSizes.shards}\``,
     example: '256',
@@ -298,6 +364,7 @@ export const keys = {
 
   'intervals.heartbeat': one(duration('100ms', '1m'), {
     flag: '--heartbeat <duration>',
+    option: 'agent.probeMs',
     about:
       'Time between two probes of other members. A shorter time finds dead members sooner, costs more traffic, and may take slow members for dead.',
     default: '`1s`',
@@ -305,12 +372,14 @@ export const keys = {
   }),
   'intervals.gossip': one(duration('1s', '1h'), {
     flag: '--gossip <duration>',
+    option: 'agent.compareMs',
     about: 'Time between two comparisons of the lists with those of another member.',
     default: '`30s`',
     example: '"10s"',
   }),
   'intervals.beacon': one(duration('1s', '1h'), {
     flag: '--beacon <duration>',
+    option: 'agent.beaconMs',
     about: 'Time after which all seeds are asked again, even those that have responded.',
     default: 'only seeds that fail, after 1 to 60 seconds',
     example: '"5m"',
@@ -350,12 +419,14 @@ export const keys = {
   }),
   'http.allowed_hosts': list(text, {
     flag: '--allowed-host <name>',
+    option: 'http.allowedHosts',
     about: 'Host names that clients may use for the agent, in addition to `localhost` and IP addresses.',
     example: '["agent.example.net"]',
     isLive: true,
   }),
   'http.allowed_origins': list(text, {
     flag: '--allowed-origin <origin>',
+    option: 'http.allowedOrigins',
     about: 'Origins of web pages on other servers that may use the agent.',
     example: '["https://ops.example.net"]',
     isLive: true,
@@ -374,39 +445,46 @@ export const keys = {
   }),
   'dns.zones': list(zone, {
     flag: '--dns-zone <zone>',
+    option: 'dns.zones',
     about: 'The zones of services, members and entities.',
     default: '`disgover`',
     example: '["disgover", "consul"]',
   }),
   'dns.entity_zones': list(zone, {
     flag: '--dns-entity-zone <zone>',
+    option: 'dns.entityZones',
     about:
       'Further zones, in which a name is looked up whole: `db.corp.example` finds the entity `db.corp.example`.',
     example: '["corp.example"]',
   }),
   'dns.datacenter': one(label, {
     flag: '--dns-datacenter <name>',
+    option: 'dns.datacenter',
     about: 'The optional label after `service` and `node`, as in `web.service.dc1.consul`.',
     default: '`dc1`',
     example: '"north"',
   }),
   'dns.ttl': one(integer(0, limits.dns.maxTtl), {
     flag: '--dns-ttl <seconds>',
+    option: 'dns.ttl',
     about: 'Seconds for which resolvers may keep an answer.',
     default: `\`${limits.dns.ttl}\``,
     example: '1',
   }),
   'dns.txt': toggle({
     flag: '--dns-txt',
+    option: 'dns.txt',
     about: 'Show `data` in TXT records. Every client of the DNS server can read them.',
   }),
   'dns.resolvers': list(network, {
     flag: '--dns-resolver <network>',
+    option: 'dns.resolvers',
     about: 'Addresses and networks whose queries have no rate limit. Loopback never has one.',
     example: '["10.0.0.2", "10.1.0.0/16"]',
   }),
   'dns.lookups_per_second': one(integer(1, 10_000), {
     flag: '--dns-lookups-per-second <number>',
+    option: 'dns.lookupsPerSecond',
     about: 'Maximum number of lookups in the network per second, for names that the cluster does not list.',
     default: `\`${limits.dns.lookupsPerSecond}\``,
     example: '100',
@@ -414,6 +492,7 @@ export const keys = {
 
   'checks.networks': list(network, {
     flag: '--check-network <network>',
+    option: 'agent.checkNetworks',
     about: "Addresses and networks that health checks may connect to, besides the client's own machine.",
     example: '["172.17.0.0/16"]',
   }),
@@ -466,6 +545,19 @@ export const keyNames = Object.keys(keys) as readonly KeyName[];
 export type Settings = {
   readonly [Name in KeyName]?: (typeof keys)[Name] extends Key<infer Value> ? Value : never;
 };
+
+/** The options of `target` that the given keys name in their `option`. */
+export function declaredOptions<Target extends keyof Targets>(
+  target: Target,
+  settings: Settings,
+): Partial<Targets[Target]> {
+  const options: Record<string, unknown> = {};
+  for (const name of keyNames) {
+    const [keyTarget, field = ''] = keys[name].option?.split('.') ?? [];
+    if (keyTarget === target && settings[name] !== undefined) options[field] = settings[name];
+  }
+  return options as Partial<Targets[Target]>;
+}
 
 /** `http.token_file` → `--token-file`. */
 export function flagOf(name: KeyName): string {

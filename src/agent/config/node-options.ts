@@ -21,7 +21,7 @@ export async function nodeOptions(
   environment: Environment,
   findings: Findings,
 ): Promise<DisgoverOptions> {
-  const { listen, advertise, origins, seeds = [], expect, held_bytes: heldBytes } = settings;
+  const { listen, advertise, origins, seeds = [] } = settings;
   const { tls, ...options } = await groupOptions(settings, environment, findings);
   const nameOf = (name: KeyName) => findings.placeOf(name).name;
   const names = { listen: nameOf('listen'), advertise: nameOf('advertise'), origins: nameOf('origins') };
@@ -39,7 +39,7 @@ export async function nodeOptions(
   });
   if (transport.length > 0) findings.notes.push(...certificateNotes({ listen, advertise, tls }, nameOf));
   const dial = { ...options.dial, ...defined({ allow: ownNetworks(settings) }) };
-  return { transport, seeds, ...defined({ expect, heldBytes }), ...options, dial };
+  return { transport, seeds, ...options, dial };
 }
 
 /** A node dials private addresses only in the ranges of its own ones and its seeds. A host name shows no range. */

@@ -10,13 +10,13 @@ import {
   needsRoot,
   RUNNING_AS_ROOT,
 } from '../../agent/config/transports.js';
-import { defined } from '../../agent/defined.js';
 import { type Contact, Disgover, DisgoverError, type Logger } from '../../index.js';
 import { isSourceUrl } from '../../sources/source-of-url.js';
 import type { Context } from '../context.js';
 import { choiceFlag } from '../input/flags.js';
+import { groupKeys } from '../input/group-flags.js';
 import { optionsOfFlags } from '../input/group-options.js';
-import { addNodeFlags, type NodeFlags } from '../input/node-flags.js';
+import { addNodeFlags, type NodeFlags, nodeKeys } from '../input/node-flags.js';
 import { seedsOption, seedTexts } from '../input/seeds.js';
 import { aborted, throwIfInterrupted } from '../interruption.js';
 import { idText, transportText } from '../output/contact-text.js';
@@ -77,20 +77,17 @@ export function define(command: Command, context: Context): void {
 }
 
 async function start(
-  { listen = DEFAULT_LISTEN, advertise = [], origin, seed, expect, heldBytes, ...flags }: NodeFlags,
+  { listen = DEFAULT_LISTEN, advertise = [], origin, seed, ...flags }: NodeFlags,
   { output, interruption: signal }: Context,
   logger: Logger,
 ): Promise<Disgover> {
-  const { tls, ...options } = await optionsOfFlags(flags, output);
+  const { tls, ...options } = await optionsOfFlags(flags, output, [...nodeKeys, ...groupKeys]);
   const transport = await makeTransports(
     { listen, advertise, origins: origin, tls },
     { listen: '--listen', advertise: '--advertise', origins: '--origin' },
   );
   const seeds = seedsOption(seed);
-  return Disgover.start(
-    { transport, seeds, ...defined({ expect, heldBytes }), logger, ...options },
-    { signal },
-  );
+  return Disgover.start({ transport, seeds, logger, ...options }, { signal });
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_DUPLICATE_FLAG`. */

@@ -1,8 +1,8 @@
 // Flags that several commands share, and the parsers of their values.
 
 import { Option } from 'commander';
-import { type Key, type KeyName, keys, plain } from '../../agent/config/keys.js';
-import { parsePair } from '../../agent/config/kinds.js';
+import { flagOf, type Key, type KeyName, keys, plain } from '../../agent/config/keys.js';
+import { parsePair, type Where } from '../../agent/config/kinds.js';
 import { parseDuration } from '../../base/duration.js';
 import { DisgoverError, quote, Refusal } from '../../base/errors.js';
 import { type ContactId, checkContactId, idOf } from '../../base/id/contact-id.js';
@@ -59,6 +59,14 @@ export function keyFlag(name: KeyName, parse: (text: string) => unknown = String
   const option = (key.form === 'one' ? flag : listFlag)(key.flag, help, parse);
   if (key.kind.choices !== undefined) option.argChoices = [...key.kind.choices];
   return option;
+}
+
+/** Reads the flag of a key with an `option` as the agent does. Other keys keep their text. */
+export function parseKey(name: KeyName): (text: string) => unknown {
+  const { kind, option } = keys[name];
+  if (option === undefined) return String;
+  // Only seeds and stores need `urlReaders`, and their keys have no `option`.
+  return (text) => kind.read(kind.ofText?.(text) ?? text, { name: flagOf(name), folder: '.' } as Where);
 }
 
 /** The values of the parsed flags, by the names of their configuration keys. */

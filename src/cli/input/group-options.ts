@@ -6,12 +6,16 @@ import { flagOf } from '../../agent/config/keys.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { Output } from '../output/output.js';
 import { valuesOfKeys } from './flags.js';
-import { type GroupFlags, groupKeys } from './group-flags.js';
+import { groupKeys } from './group-flags.js';
 
-/** @throws DisgoverError if a flag is invalid, or a file that it names. */
-export async function optionsOfFlags(flags: GroupFlags, output: Output): Promise<GroupOptions> {
+/** `names`: the keys to apply. @throws DisgoverError if a flag is invalid, or a file that it names. */
+export async function optionsOfFlags(
+  flags: object,
+  output: Output,
+  names = groupKeys,
+): Promise<GroupOptions> {
   const findings = new Findings(new Map(), flagOf);
-  const options = await groupOptions(valuesOfKeys(flags, groupKeys), process.env, findings);
+  const options = await groupOptions(valuesOfKeys(flags, names), process.env, findings);
   for (const note of findings.notes) output.notice(note);
   if (findings.problems[0] !== undefined) throw findings.problems[0].fault;
   const { tls } = options;

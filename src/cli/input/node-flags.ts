@@ -2,21 +2,23 @@
 
 import type { Command } from 'commander';
 import { type Endpoint, parseEndpoint } from '../../agent/config/endpoint.js';
+import { keyNames, keys } from '../../agent/config/keys.js';
 import { parsePairs } from '../../agent/config/kinds.js';
 import { DisgoverError, quote } from '../../base/errors.js';
-import { limits } from '../../base/limits.js';
 import type { ContactInput } from '../../index.js';
-import { keyFlag, listFlag, parseInteger, seedFlag } from './flags.js';
-import { addGroupFlags, type GroupFlags } from './group-flags.js';
+import { keyFlag, listFlag, parseKey, seedFlag } from './flags.js';
+import { addGroupFlags } from './group-flags.js';
 import { parseRegistration } from './registration.js';
 
-export interface NodeFlags extends GroupFlags {
+export const nodeKeys = keyNames.filter((name) => keys[name].commands === 'node');
+
+/** The object also has the flags of configuration keys, which `optionsOfFlags` reads. */
+export interface NodeFlags {
   readonly listen?: readonly Endpoint[];
   readonly advertise?: readonly Endpoint[];
   readonly origin?: readonly string[];
   readonly seed?: readonly string[];
   readonly expect?: number;
-  readonly heldBytes?: number;
   readonly register?: readonly ContactInput[];
   /** False with `--no-cluster`. */
   readonly cluster?: boolean;
@@ -37,16 +39,16 @@ function parseTag(text: string): string {
 }
 
 export function addNodeFlags(command: Command): Command {
-  const withOwn = command
+  command
     .addOption(keyFlag('listen', parseEndpoint('--listen')))
     .addOption(keyFlag('advertise', parseEndpoint('--advertise')))
     .addOption(keyFlag('origins'))
-    .addOption(seedFlag())
-    .addOption(keyFlag('expect', parseInteger('--expect', 1, limits.expectedNodes)))
-    .addOption(keyFlag('held_bytes', parseInteger('--held-bytes', limits.frameBytes, limits.heldBytesMost)))
+    .addOption(seedFlag());
+  for (const name of nodeKeys) command.addOption(keyFlag(name, parseKey(name)));
+  command
     .addOption(keyFlag('roles', parseRole))
     .addOption(keyFlag('tags', parseTag))
     .addOption(listFlag('--register <json>', 'host an entity, see below (repeatable)', parseRegistration))
     .option('--no-cluster', 'do not join the cluster that disgover members lists');
-  return addGroupFlags(withOwn);
+  return addGroupFlags(command);
 }

@@ -7,7 +7,6 @@ import { limits } from '../../base/limits.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { Disgover, DisgoverError } from '../../index.js';
 import type { Context } from '../context.js';
-import type { GroupFlags } from '../input/group-flags.js';
 import { optionsOfFlags } from '../input/group-options.js';
 import { seedsOption, seedTexts } from '../input/seeds.js';
 import { bounded } from '../interruption.js';
@@ -16,7 +15,8 @@ import { SeedsRefused } from '../output/failure.js';
 import { inFlags } from '../output/flag-names.js';
 import { seedErrorLogger } from '../output/seed-errors.js';
 
-export interface ClientFlags extends GroupFlags {
+/** The object also has the flags of configuration keys, which `optionsOfFlags` reads. */
+export interface ClientFlags {
   readonly seed?: readonly string[];
   readonly timeout?: number;
 }
