@@ -3,7 +3,7 @@
 import { request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
-import { chooser } from '../../test/support/runs/random.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { machineTime } from '../lib/machine-time.js';
 import type { Parameters } from './flags.js';
 
@@ -61,10 +61,10 @@ export class Clients {
   }
 
   async run({ rooms, sockets, rate, seed }: Parameters): Promise<void> {
-    const choose = chooser(seed);
-    for (let i = 0; i < sockets; i++) this.#connect(String(choose(rooms)));
+    const random = new SeededRandom(seed);
+    for (let i = 0; i < sockets; i++) this.#connect(String(random.integer(rooms)));
     for (let dueAt = machineTime(); !this.#isStopped; await sleep(10))
-      for (; dueAt < machineTime(); dueAt += 1_000 / rate) void this.post(String(choose(rooms)));
+      for (; dueAt < machineTime(); dueAt += 1_000 / rate) void this.post(String(random.integer(rooms)));
   }
 
   async stop(): Promise<void> {

@@ -6,9 +6,9 @@ import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../../src/index.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { freePort } from '../../test/support/free-port.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { chooser } from '../../test/support/runs/random.js';
 import { inFlight } from '../claims/nodes.js';
 import type { Parameters } from './flags.js';
 import { pauseAll, type RoomProcess, releasedFolder, root, withProcesses } from './processes.js';
@@ -75,10 +75,10 @@ class Traffic {
   }
 
   async run({ rooms, rate, seed }: Parameters): Promise<void> {
-    const choose = chooser(seed);
+    const random = new SeededRandom(seed);
     const postAndCount = async () => {
       const sentAt = performance.now();
-      const status = await this.post(choose(rooms));
+      const status = await this.post(random.integer(rooms));
       if (status !== '200') this.failures.set(status, (this.failures.get(status) ?? 0) + 1);
       else if (performance.now() - sentAt < 1_000) this.#quick++;
     };

@@ -6,8 +6,8 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { chooser } from '../../test/support/runs/random.js';
 import { judge } from '../owners/journal.js';
 import type { Parameters } from './flags.js';
 import { type RoomProcess, releasedFolder, root, withProcesses } from './processes.js';
@@ -52,12 +52,18 @@ export function upgrade({ released, seed }: Parameters): Promise<Figure[]> {
       const host = { process, contact, journal, url: await process.call('host', journal) };
       for (const list of [all, serving]) list.push(host);
     };
-    const choose = chooser(seed);
+    const random = new SeededRandom(seed);
     const counts = KINDS.map((kind) => ({ kind, sent: 0, failed: 0 }));
     let [number, isOver] = [0, false];
     const keepPosting = async (count: (typeof counts)[number]) => {
       for (; !isOver; count.sent++, await sleep(20))
-        if (!(await post(`${serving[choose(serving.length)]?.url}/${choose(ROOMS)}`, number++, count.kind)))
+        if (
+          !(await post(
+            `${serving[random.integer(serving.length)]?.url}/${random.integer(ROOMS)}`,
+            number++,
+            count.kind,
+          ))
+        )
           count.failed++;
     };
     try {

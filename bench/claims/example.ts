@@ -1,9 +1,9 @@
 // The example of virtual actors as its users run it: hosts in processes of their own, killed in turn under load.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { type ExampleNode, ExampleProcesses } from '../../test/support/example-processes.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { chooser } from '../../test/support/runs/random.js';
 import type { Parameters } from './flags.js';
 import { inFlight } from './nodes.js';
 
@@ -17,11 +17,11 @@ const GIVE_UP_MS = 60_000;
 const READ_MS = 50;
 
 export async function example({ seed }: Parameters): Promise<Figure[]> {
-  const choose = chooser(seed);
+  const random = new SeededRandom(seed);
   const processes = new ExampleProcesses();
   // The living hosts, each with its running actors.
   const hosts = new Map<ExampleNode, Set<string>>();
-  const anyHost = () => [...hosts.keys()][choose(hosts.size)] as ExampleNode;
+  const anyHost = () => [...hosts.keys()][random.integer(hosts.size)] as ExampleNode;
   const counts = { doubled: 0, failed: 0, calls: 0, slowestMs: 0, withRetriesMs: 0 };
   const startHost = async () => {
     const host = await processes.startNode(
@@ -59,7 +59,7 @@ export async function example({ seed }: Parameters): Promise<Figure[]> {
     let activated = 0;
     await inFlight(64, ACTORS, () => call(activated++));
     const calls: Promise<void>[] = [];
-    const load = setInterval(() => calls.push(call(choose(ACTORS))), 1_000 / CALLS_A_SECOND).unref();
+    const load = setInterval(() => calls.push(call(random.integer(ACTORS))), 1_000 / CALLS_A_SECOND).unref();
     for (let kills = 0; kills < KILLS; kills++) {
       const victim = anyHost();
       hosts.delete(victim);

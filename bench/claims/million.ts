@@ -2,10 +2,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Contact } from '../../src/index.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { Child } from '../../test/support/processes/child.js';
 import { cpuMsOf } from '../../test/support/processes/processor-time.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { chooser } from '../../test/support/runs/random.js';
 import type { Parameters } from './flags.js';
 import type { Command } from './million-node.js';
 
@@ -16,7 +16,7 @@ const ask = <Result>(child: Child, command: Command) => child.ask<Result>(comman
 const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
 
 async function measure(actors: number, seed: number) {
-  const choose = chooser(seed);
+  const random = new SeededRandom(seed);
   const count = Math.ceil(actors / NODES);
   const children: Child[] = [];
   const contacts: Contact[] = [];
@@ -38,7 +38,8 @@ async function measure(actors: number, seed: number) {
       before = cpuMs();
       await sleep(3_000);
     }
-    const drawn = () => Array.from({ length: DRAWN / NODES }, () => [choose(NODES), choose(count)] as const);
+    const drawn = () =>
+      Array.from({ length: DRAWN / NODES }, () => [random.integer(NODES), random.integer(count)] as const);
     const finds = children.map((child) => ask<string[]>(child, { type: 'find', actors: drawn() }));
     return (await Promise.all(finds)).flat();
   };

@@ -1,8 +1,9 @@
 // The process of one network in `costs`. It runs the step that it is asked for, and answers with its cost.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { shuffle } from '../../test/support/choose.js';
 import { serve } from '../../test/support/processes/child.js';
-import { chooser, shuffle } from '../../test/support/runs/random.js';
 import { meanOf } from '../../test/support/runs/stats.js';
 import { closest } from '../lib/closest.js';
 import { loadLibrary } from '../peers/libraries.js';
@@ -138,14 +139,14 @@ async function load({ library: name, folder }: Command): Promise<Library> {
  */
 function planFinds(ids: readonly string[]): void {
   const nodeIds = nodes.map(({ address }) => address.id);
-  const choose = chooser(1);
+  const random = new SeededRandom(1);
   for (const node of nodes) finds.set(node, []);
   const plannedAt = (node: PeerNode) => finds.get(node) as Find[];
-  for (const [i, id] of shuffle([...ids.entries()], choose)) {
+  for (const [i, id] of shuffle([...ids.entries()], random)) {
     const host = nodes[i % nodes.length] as PeerNode;
     const holders = new Set(closest(id, nodeIds, library.k + 1, library.keyOf));
     const foreign = nodes.filter((node) => node !== host && !holders.has(node.address.id));
-    const asker = shuffle(foreign, choose).reduce((a, b) =>
+    const asker = shuffle(foreign, random).reduce((a, b) =>
       plannedAt(b).length < plannedAt(a).length ? b : a,
     );
     plannedAt(asker).push({ asker, id, where: host.address.where });
@@ -156,7 +157,7 @@ function planFinds(ids: readonly string[]): void {
 function some(from = 0, to?: number): readonly Find[] {
   return shuffle(
     [...finds.values()].flatMap((planned) => planned.slice(from, to)),
-    chooser(1),
+    new SeededRandom(1),
   );
 }
 

@@ -1,9 +1,10 @@
 // Finds of ids whose hosts are alive, just after other nodes were killed or stopped. Each node is a process: on a shared
 // event loop, a find would wait while all survivors handle their lost connections.
 
+import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { shuffle } from '../../test/support/choose.js';
 import { Child } from '../../test/support/processes/child.js';
 import { cpuMsOf } from '../../test/support/processes/processor-time.js';
-import { chooser, shuffle } from '../../test/support/runs/random.js';
 import { meanOf, type Summary, share, summarize } from '../../test/support/runs/stats.js';
 import { settled } from '../peers/network.js';
 import type { Address } from '../peers/peer.js';
@@ -72,17 +73,17 @@ async function findAroundFault(
   addresses: ReadonlyMap<NodeProcess, Address>,
   { share: failed, dead, finds, seed, timeout }: DeadParameters,
 ): Promise<DeadResult> {
-  const choose = chooser(seed);
+  const random = new SeededRandom(seed);
   const nodes = [...addresses.keys()];
   // The first stays: nodes have joined through it, and some libraries fall back on it.
-  const failing = new Set(shuffle(nodes.slice(1), choose).slice(0, Math.round(failed * nodes.length)));
+  const failing = new Set(shuffle(nodes.slice(1), random).slice(0, Math.round(failed * nodes.length)));
   const alive = nodes.filter((node) => !failing.has(node));
   const pairs: Task[] = [];
   for (const host of alive) {
     const [id, { where }] = [await host.call('register'), addresses.get(host) as Address];
     for (const asker of alive) if (asker !== host) pairs.push({ asker, id, where });
   }
-  const tasks = shuffle(pairs, choose);
+  const tasks = shuffle(pairs, random);
   const count = Math.min(finds, tasks.length / 2);
 
   const before = await findAll(tasks.splice(0, count), timeout);

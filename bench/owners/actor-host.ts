@@ -1,7 +1,7 @@
 // A node with actors, in real or virtual time. An actor runs from its won claim until `lost` aborts.
 
 import type { ClaimResult, Disgover } from '../../src/index.js';
-import { chooser } from '../../test/support/runs/random.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { claimOptions, forEach, release } from './claims.js';
 import type { Entry } from './journal.js';
 
@@ -47,11 +47,11 @@ export class ActorHost {
 
   /** Makes calls until the host closes. Of ten calls, six are finds, three are claims and one is a release. */
   async work({ names, rate, seed }: Load): Promise<void> {
-    const choose = chooser(seed);
-    const draw = (among: readonly string[]) => among[choose(among.length)] as string;
+    const random = new SeededRandom(seed);
+    const draw = (among: readonly string[]) => among[random.integer(among.length)] as string;
     for (let i = 0; i < FIRST_CLAIMS; i++) void this.#claim(draw(names));
     while (!this.#isClosing) {
-      const kind = choose(10);
+      const kind = random.integer(10);
       if (kind < 6) void this.#find(draw(names));
       else if (kind < 9) void this.#claim(draw(names));
       else void this.#release(draw([...this.#running.keys()]));

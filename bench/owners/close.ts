@@ -1,8 +1,9 @@
 // A host with many claims closes among 20 nodes. Each node is a process, and they talk over TCP.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { shuffle } from '../../test/support/choose.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { chooser, shuffle } from '../../test/support/runs/random.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
 import { HostProcess } from './host-process.js';
@@ -27,7 +28,7 @@ export async function close({ claims, drawn, seed }: Parameters): Promise<Figure
     await sleep(SETTLE_MS);
 
     // Other names for the claims than for the finds, so that neither clears a copy for the other.
-    const names = shuffle(namesOf(claims), chooser(seed)).slice(0, 2 * drawn);
+    const names = shuffle(namesOf(claims), new SeededRandom(seed)).slice(0, 2 * drawn);
     const [toFind, toClaim] = deal(names, 2) as [string[], string[]];
     const timed = async (call: 'timeFinds' | 'timeClaims', all: readonly string[]) => {
       const hands = deal(all, others.length);

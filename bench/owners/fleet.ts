@@ -4,8 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { shuffle } from '../../test/support/choose.js';
 import { type Cut, Firewall, type Side } from '../../test/support/processes/firewall.js';
-import { chooser, shuffle } from '../../test/support/runs/random.js';
 import { machineTime } from '../lib/machine-time.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
@@ -38,7 +39,7 @@ export class Fleet {
   slowestCloseMs = 0;
   readonly #options: FleetOptions;
   readonly #names: readonly string[];
-  readonly #choose: (count: number) => number;
+  readonly #random: SeededRandom;
   readonly #sides: readonly Side[];
   readonly #firewall: Firewall | undefined;
   readonly #members: Member[] = [];
@@ -49,7 +50,7 @@ export class Fleet {
     const { actors, processes, hasFirewall, seed } = options;
     this.#options = options;
     this.#names = namesOf(actors);
-    this.#choose = chooser(seed);
+    this.#random = new SeededRandom(seed);
     this.#sides = Array.from({ length: processes }, (_, i) => ({
       gid: 50_000 + i,
       host: `127.0.1.${i + 1}`,
@@ -69,7 +70,7 @@ export class Fleet {
 
   /** Distinct hosts, in a random order. */
   some(count: number): Member[] {
-    return shuffle([...this.serving], this.#choose).slice(0, count);
+    return shuffle([...this.serving], this.#random).slice(0, count);
   }
 
   /** Starts all processes of the story. Beside busy nodes, each would need many seconds to load. */
@@ -88,7 +89,7 @@ export class Fleet {
     const added = this.#members.slice(this.#added, this.#added + count);
     this.#added += count;
     const start = async ({ process, journal }: Member) => {
-      const seed = this.#choose(2 ** 32);
+      const seed = this.#random.integer(2 ** 32);
       await process.start(
         this.some(SEEDS).map((member) => member.process),
         quorum,
@@ -147,7 +148,7 @@ export class Fleet {
 
   /** Finds and claims drawn names. Nearly all of them have a living owner. */
   async probe(): Promise<void> {
-    const drawn = shuffle([...this.#names], this.#choose).slice(0, 2 * DRAWN);
+    const drawn = shuffle([...this.#names], this.#random).slice(0, 2 * DRAWN);
     const [toFind, toClaim] = deal(drawn, 2) as [string[], string[]];
     await Promise.all([spread(this.serving, 'findAll', toFind), spread(this.serving, 'claimAll', toClaim)]);
   }

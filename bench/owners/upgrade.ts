@@ -1,8 +1,9 @@
 // Actors among nodes of two releases, beside the same story with the earlier release alone. It runs in
 // virtual time.
 
+import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { shuffle } from '../../test/support/choose.js';
 import type { Figure } from '../../test/support/runs/figures.js';
-import { chooser, shuffle } from '../../test/support/runs/random.js';
 import { ActorHost } from './actor-host.js';
 import { deal, namesOf } from './claims.js';
 import type { Parameters } from './flags.js';
@@ -30,22 +31,22 @@ class Group {
   readonly members: Member[] = [];
   /** The hosts that serve, the oldest first. */
   serving: Member[] = [];
-  readonly #choose: (count: number) => number;
+  readonly #random: SeededRandom;
   #started = 0;
 
   constructor(seed: number) {
     this.nodes = new NodesOfBuilds(seed);
-    this.#choose = chooser(seed);
+    this.#random = new SeededRandom(seed);
   }
 
   some(count: number): Member[] {
-    return shuffle([...this.serving], this.#choose).slice(0, count);
+    return shuffle([...this.serving], this.#random).slice(0, count);
   }
 
   /** The hosts join at once. */
   async add(builds: readonly Build[]): Promise<void> {
     const start = async (build: Build): Promise<Member> => {
-      const [name, seed] = [`node-${this.#started++}`, this.#choose(2 ** 32)];
+      const [name, seed] = [`node-${this.#started++}`, this.#random.integer(2 ** 32)];
       const seeds = this.some(SEEDS).map((member) => member.name);
       const node = await this.nodes.startOf(build, name, seeds);
       const entries: Entry[] = [];

@@ -1,6 +1,7 @@
 // Finds among nodes in this process: of ids that somebody has, and of ids that nobody has.
 
-import { chooser, shuffle } from '../../test/support/runs/random.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { shuffle } from '../../test/support/choose.js';
 import { meanOf, share } from '../../test/support/runs/stats.js';
 import { closest } from '../lib/closest.js';
 import { type Phase, timed } from '../lib/phase.js';
@@ -52,11 +53,11 @@ interface Task {
 
 export async function measure(library: Library, parameters: LookupParameters): Promise<LookupResult> {
   const { nodes: count, ms, seed } = parameters;
-  const choose = chooser(seed);
+  const random = new SeededRandom(seed);
   const nodes = await startNetwork(library, count, { counts: true });
   await settled(nodes);
-  const existing = shuffle(await pairs(nodes), choose);
-  const absent = () => ({ asker: nodes[choose(count)] as PeerNode, id: library.unusedId() });
+  const existing = shuffle(await pairs(nodes), random);
+  const absent = () => ({ asker: nodes[random.integer(count)] as PeerNode, id: library.unusedId() });
 
   const tasks = existing.splice(0, REHEARSED * existing.length);
   const rehearsal = { tasks, act: isFound, inFlight: 4, ms, patienceMs: PATIENCE_MS };

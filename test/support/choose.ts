@@ -24,5 +24,14 @@ export function some<Item>(choose: Choose, items: readonly Item[], count: number
   });
 }
 
+/** Shuffles in place, and returns the list. */
+export function shuffle<Item>(items: Item[], random: SeededRandom): Item[] {
+  for (let i = items.length - 1; i > 0; i--) {
+    const other = random.integer(i + 1);
+    [items[i], items[other]] = [items[other] as Item, items[i] as Item];
+  }
+  return items;
+}
+
 export const oneIn = (choose: Choose, count: number) =>
   choose(Array.from({ length: count }, (_, i) => i === 0));

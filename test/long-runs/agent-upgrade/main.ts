@@ -3,11 +3,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { mainOf, type Packages, packagesOf } from '../../support/built/released.js';
 import { type KillFigures, killWhileWriting } from '../../support/processes/agent-kills.js';
 import { gate } from '../../support/runs/figures.js';
 import { choices, file, type Given, integer, seed, text } from '../../support/runs/flags.js';
-import { chooser } from '../../support/runs/random.js';
 import { record } from '../../support/runs/results.js';
 import { runClients } from './clients.js';
 import { runMixed } from './mixed.js';
@@ -39,10 +39,9 @@ export async function run(given: Given<typeof flags>): Promise<void> {
 }
 
 async function openFolders({ old }: Packages, { folders, seed }: Given<typeof flags>) {
-  const choose = chooser(seed);
+  const random = new SeededRandom(seed);
   const runs: KillFigures[] = [];
-  while (runs.length < folders)
-    runs.push(await killWhileWriting(1, () => choose(2 ** 30) / 2 ** 30, { main: mainOf(old) }));
+  while (runs.length < folders) runs.push(await killWhileWriting(1, random, { main: mainOf(old) }));
   const sum = (count: (run: KillFigures) => number) => runs.reduce((all, run) => all + count(run), 0);
   return gate(`folders / ${folders} of the earlier release, killed while writing`, [
     { name: 'acknowledged writes', value: sum((run) => run.acknowledged), unit: '', least: 1 },

@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { bundled } from '../../support/bundled.js';
 import { Child } from '../../support/processes/child.js';
-import { chooser } from '../../support/runs/random.js';
 import type { Operation } from './operations.js';
 import type { Calls, Store } from './program.js';
 
@@ -84,7 +84,7 @@ export class Controllers {
   /** Each asks one controller after the other, until `settle`. A third of what they ask is reads. */
   addClients(count: number, seed: number, pauseMs = 0): void {
     for (let client = 0; client < count; client++)
-      this.#clients.push(this.#run(client, chooser(seed + client), pauseMs));
+      this.#clients.push(this.#run(client, new SeededRandom(seed + client), pauseMs));
   }
 
   /** The clients end, and the log is read. */
@@ -104,14 +104,14 @@ export class Controllers {
     for (const child of this.#children) child.end();
   }
 
-  async #run(client: number, choose: (count: number) => number, pauseMs: number): Promise<void> {
+  async #run(client: number, random: SeededRandom, pauseMs: number): Promise<void> {
     let known = 0;
     let at = client % COUNT;
     for (let count = 0; !this.#end.signal.aborted; count++) {
-      if (pauseMs > 0) await sleep(choose(2 * pauseMs));
+      if (pauseMs > 0) await sleep(random.integer(2 * pauseMs));
       while (this.#gone.has(at)) at = (at + 1) % COUNT;
       const from = performance.now();
-      const value = choose(3) === 0 ? undefined : `${client}-${count}`;
+      const value = random.integer(3) === 0 ? undefined : `${client}-${count}`;
       try {
         const number =
           value === undefined
@@ -120,7 +120,7 @@ export class Controllers {
         this.operations.push({ from, to: performance.now(), number, ...(value !== undefined && { value }) });
         known = number ?? known;
         // Readers go around, so that they meet controllers that are behind.
-        if (value === undefined) at = choose(COUNT);
+        if (value === undefined) at = random.integer(COUNT);
       } catch (fault) {
         const wasRefused = /NOT_LEADER/.test((fault as Error).message);
         if (value !== undefined && !wasRefused) this.operations.push({ from, to: performance.now(), value });

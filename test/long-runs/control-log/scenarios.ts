@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { EtcdServers } from '../../support/etcd-servers.js';
 import type { Figure, Run } from '../../support/runs/figures.js';
-import { chooser } from '../../support/runs/random.js';
 import { summarize } from '../../support/runs/stats.js';
 import { Controllers } from './controllers.js';
 import { faultsIn, unexplained } from './operations.js';
@@ -92,27 +92,27 @@ export function majority({ kills, clients, seed, pauseMs }: Size): Promise<Contr
 /** Servers of etcd are killed, stopped and cut off, and controllers killed, by chance. */
 export function history({ kills, clients, seed, pauseMs }: Size): Promise<ControlRun> {
   return onEtcd(async (servers, controllers) => {
-    const choose = chooser(seed);
+    const random = new SeededRandom(seed);
     const harm = [
       async () => {
-        const server = choose(3);
+        const server = random.integer(3);
         await servers.kill(server);
-        await sleep(choose(2_000));
+        await sleep(random.integer(2_000));
         servers.restart(server);
       },
       async () => {
-        const server = choose(3);
+        const server = random.integer(3);
         servers.stop(server);
-        await sleep(choose(4_000));
+        await sleep(random.integer(4_000));
         servers.goOn(server);
       },
       async () => {
         await servers.isolate(await servers.leader());
-        await sleep(choose(4_000));
+        await sleep(random.integer(4_000));
         servers.heal();
       },
       async () => {
-        const controller = choose(3);
+        const controller = random.integer(3);
         controllers.kill(controller);
         await controllers.startOne(controller);
       },
@@ -121,7 +121,7 @@ export function history({ kills, clients, seed, pauseMs }: Size): Promise<Contro
     for (let i = 0; i < kills; i++) {
       await harm[i % harm.length]?.();
       await servers.ready();
-      await sleep(choose(1_500));
+      await sleep(random.integer(1_500));
     }
     return await settled(controllers, [{ name: 'kills, stops and cuts', value: kills, unit: '' }]);
   });

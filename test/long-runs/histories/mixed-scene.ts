@@ -1,13 +1,13 @@
 // A history in which half of the nodes, or all, run an earlier release.
 
 import { DisgoverError } from '../../../src/index.js';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { type Build, current } from '../../histories/finds/build.js';
 import { type Asked, find } from '../../histories/finds/checks.js';
 import type { FindHistory } from '../../histories/finds/history.js';
 import { FindScene } from '../../histories/finds/scene.js';
 import type { Machine, Place } from '../../histories/finds/timeline.js';
 import type { Print } from '../../histories/scene.js';
-import { chooser } from '../../support/runs/random.js';
 
 export type Network = 'released' | 'mixed';
 /** The nodes that run the release in both networks, and those that are new in the mixed one. */
@@ -51,7 +51,7 @@ export class MixedScene extends FindScene {
 
   /** One of each two slots. The choice is random, because odd slots have another transport. */
   #halfOf({ slot }: Place): Half {
-    const kept = chooser(1_000 * this.history.seed + (slot >> 1))(2);
+    const kept = new SeededRandom(1_000 * this.history.seed + (slot >> 1)).integer(2);
     return slot % 2 === kept ? 'kept' : 'upgraded';
   }
 

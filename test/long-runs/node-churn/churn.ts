@@ -1,9 +1,9 @@
 // Hosts that are killed one after the other, while finds go on: whether these are right, how soon, and what it does to the others.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import type { Contact } from '../../support/built/disgover.js';
 import type { Figure, Run } from '../../support/runs/figures.js';
-import { chooser } from '../../support/runs/random.js';
 import { median } from '../../support/runs/stats.js';
 import { type FindsResult, findAll } from './finds.js';
 import { Homes } from './homes.js';
@@ -60,7 +60,7 @@ class Churn {
   readonly #options: ChurnOptions;
   readonly #homes: Homes;
   readonly #lasting: number;
-  readonly #choose: (count: number) => number;
+  readonly #random: SeededRandom;
   readonly #noticedMs: number[] = [];
   readonly #foundAnewMs: number[] = [];
   readonly #usage: Usage[] = [];
@@ -70,7 +70,7 @@ class Churn {
     this.#options = options;
     this.#homes = new Homes(options.entities);
     this.#lasting = Math.ceil(LASTING * hosts.length);
-    this.#choose = chooser(options.seed);
+    this.#random = new SeededRandom(options.seed);
   }
 
   async run(): Promise<ChurnRun> {
@@ -79,7 +79,7 @@ class Churn {
     console.error('all entities are registered');
     const { finds: perSecond, seconds } = this.#options;
     const signal = AbortSignal.timeout(1_000 * seconds);
-    const finding = findAll(this.#hosts, this.#homes, { perSecond, choose: this.#choose, signal });
+    const finding = findAll(this.#hosts, this.#homes, { perSecond, random: this.#random, signal });
     const [found] = await Promise.all([finding, this.#killAll(signal), this.#watchUsage(signal)]);
     const measured = { noticedMs: this.#noticedMs, foundAnewMs: this.#foundAnewMs, usage: this.#usage };
     return { figures: figuresOf({ ...found, ...measured }), ...found, ...measured };
@@ -116,7 +116,7 @@ class Churn {
     const entities = this.#homes.next(this.#homes.at(victim));
     const [watched] = killed.contacts as [Contact];
     const noticing = standIn.call('standIn', { watched, watchMs: WATCH_MS, entities });
-    await sleep(this.#choose(WATCH_MS));
+    await sleep(this.#random.integer(WATCH_MS));
     const killedAt = Date.now();
     killed.kill();
     this.#homes.lost(victim);

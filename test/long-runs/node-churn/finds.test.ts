@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { findAll } from './finds.js';
 import { Homes } from './homes.js';
 import type { Host } from './host.js';
@@ -19,7 +20,7 @@ async function found(answer: (homes: Homes) => unknown) {
       return answer(homes);
     },
   };
-  const options = { perSecond: 1_000, choose: () => 0, signal: end.signal };
+  const options = { perSecond: 1_000, random: new SeededRandom(1), signal: end.signal };
   return findAll([host as unknown as Host], homes, options);
 }
 

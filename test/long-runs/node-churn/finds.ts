@@ -1,6 +1,7 @@
 // Finds at an even pace, from any node that is up, each held against where the entity is.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { SeededRandom } from '../../../src/testing/seeded-random.js';
 import type { Contact } from '../../support/built/disgover.js';
 import { summarize } from '../../support/runs/stats.js';
 import type { Homes } from './homes.js';
@@ -29,7 +30,7 @@ export interface FindsResult {
 
 export interface FindsOptions {
   readonly perSecond: number;
-  readonly choose: (count: number) => number;
+  readonly random: SeededRandom;
   readonly signal: AbortSignal;
 }
 
@@ -37,19 +38,19 @@ export interface FindsOptions {
 export async function findAll(
   hosts: readonly Host[],
   homes: Homes,
-  { perSecond, choose, signal }: FindsOptions,
+  { perSecond, random, signal }: FindsOptions,
 ): Promise<FindsResult> {
   const startedAt = performance.now();
   const took: number[] = []; // as many as finds
   const wrong: Wrong[] = [];
-  const pick = <Item>(items: readonly Item[]) => items[choose(items.length)] as Item;
+  const pick = <Item>(items: readonly Item[]) => items[random.integer(items.length)] as Item;
 
   const find = async (fresh: boolean) => {
     const id = pick(homes.ids);
     const home = homes.of(id);
     const host = pick(hosts.filter(({ isUp }) => isUp));
     const { contacts } = host;
-    const node = choose(contacts.length);
+    const node = random.integer(contacts.length);
     const at = performance.now();
     const answer = await host.call('find', { node, id, fresh }).catch((fault: Error) => fault.message);
     if (home === undefined || homes.of(id) !== home || host.contacts !== contacts) return;

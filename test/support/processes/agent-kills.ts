@@ -3,9 +3,9 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import type { Figure } from '../runs/figures.js';
 import { gate } from '../runs/figures.js';
-import { chooser } from '../runs/random.js';
 import { AgentProcess, type Launch } from './agent-process.js';
 import { Client } from './http-client.js';
 
@@ -16,8 +16,8 @@ const MAX_WRITES = 100;
 const MAX_MS = 10;
 
 export async function measureKills(given: { kills: number; seed: number }): Promise<readonly Figure[]> {
-  const choose = chooser(given.seed);
-  const figures = await killWhileWriting(given.kills, () => choose(2 ** 30) / 2 ** 30);
+  const random = new SeededRandom(given.seed);
+  const figures = await killWhileWriting(given.kills, random);
   const { acknowledged, lost, damaged, slowestStartMs, mostStartCpuMs } = figures;
   return gate(`kills / ${given.kills}, while ${WRITERS} clients write`, [
     { name: 'acknowledged writes', value: acknowledged, unit: '', least: 1 },
@@ -44,10 +44,10 @@ export interface KillFigures {
 /** What was registered, or `undefined` for nothing. */
 type Value = number | undefined;
 
-/** `random`: from 0 to below 1. `first`: how the first process is started. */
+/** `first`: how the first process is started. */
 export async function killWhileWriting(
   kills: number,
-  random: () => number,
+  random: SeededRandom,
   first: Launch = {},
 ): Promise<KillFigures> {
   const folder = mkdtempSync(join(tmpdir(), 'disgover-kills-'));
@@ -64,10 +64,10 @@ export async function killWhileWriting(
 
   const write = async (client: Client, writer: number) => {
     for (;;) {
-      const name = `${writer}-${Math.floor(random() * IDS_A_WRITER)}`;
+      const name = `${writer}-${random.integer(IDS_A_WRITER)}`;
       const id = Buffer.from(name).toString('base64');
       const path = `/v1/contacts/${encodeURIComponent(id)}`;
-      const value = acknowledged.get(id) !== undefined && random() < 0.3 ? undefined : ++count;
+      const value = acknowledged.get(id) !== undefined && random.fraction() < 0.3 ? undefined : ++count;
       asked.set(id, value);
       const { status } =
         value === undefined
@@ -95,14 +95,14 @@ export async function killWhileWriting(
       }
       asked.clear();
       const isWritten = new Promise<void>((resolve) => {
-        killAt = written + 1 + Math.floor(random() * MAX_WRITES);
+        killAt = written + 1 + random.integer(MAX_WRITES);
         onKillAt = resolve;
       });
       // Each write ends with the agent.
       const writing = Array.from({ length: WRITERS }, (_, i) => write(client, i).catch(endOf));
       if (kill < kills) {
         await Promise.race([isWritten, Promise.all(writing)]);
-        await new Promise((resolve) => setTimeout(resolve, random() * MAX_MS));
+        await new Promise((resolve) => setTimeout(resolve, random.fraction() * MAX_MS));
       }
       await agent.end();
       const faults = (await Promise.all(writing)).filter((fault) => fault !== undefined);
