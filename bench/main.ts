@@ -1,6 +1,6 @@
 // `npm run bench -- <case> [--flag value]`. What each number means is in README.md.
 
-import { type Flags, helpOf, parametersOf } from '../test/support/runs/flags.js';
+import { commandOf, type Flags, parametersOf } from '../test/support/runs/flags.js';
 import { UsageError } from '../test/support/runs/usage-error.js';
 
 /** What `--help` prints, and what is run with what was given. */
@@ -57,7 +57,7 @@ if (name === '--help') {
 } else {
   const { flags, run } = await load();
   try {
-    if (args.includes('--help')) console.log(`npm run bench -- ${name}, with any of\n${helpOf(flags)}`);
+    if (args.includes('--help')) commandOf(flags).name(`npm run bench -- ${name}`).outputHelp();
     else await run(parametersOf(args, flags) as never);
   } catch (fault) {
     if (!(fault instanceof UsageError)) throw fault;

@@ -5,9 +5,9 @@ import { expect } from 'chai';
 import {
   choice,
   choices,
+  commandOf,
   file,
   flag,
-  helpOf,
   integer,
   integers,
   number,
@@ -53,14 +53,14 @@ describe('parametersOf', () => {
     [['--nodes', '1'], '--nodes: an integer 2..10,000'],
     [['--nodes', '10001'], '--nodes: an integer 2..10,000'],
     [['--nodes', ''], '--nodes: an integer 2..10,000'],
-    [['--nodes', '-1'], "Option '--nodes' argument is ambiguous"],
+    [['--nodes', '-1'], '--nodes: an integer 2..10,000'],
     [['--share', 'half'], '--share: a number 0..0.99'],
     [['--share', 'NaN'], '--share: a number 0..0.99'],
     [['--sizes', '1,'], '--sizes: integers 1..9 with commas between them'],
     [['--target', 'both'], '--target: one of entity, node'],
     [['--peers', 'one,four'], '--peers: all, or some of one, two, three with commas between them'],
-    [['--noeds', '3'], "Unknown option '--noeds'"],
-    [['word'], "Unexpected argument 'word'"],
+    [['--noeds', '3'], "unknown option '--noeds'\n(Did you mean --nodes?)"],
+    [['word'], 'too many arguments. Expected 0 arguments but got 1.'],
   ] as const) {
     context(`when ${args.join(' ')} is given`, () => {
       it('throws, names the flag, and says what it takes', () => {
@@ -117,12 +117,12 @@ describe('refuseGiven', () => {
   });
 });
 
-describe('helpOf', () => {
-  it('has a line for each, with what it takes and its default', () => {
+describe('the help', () => {
+  it('has a line for each flag, with what it takes and its default', () => {
     const { nodes, identity } = flags;
-    expect(helpOf({ nodes, identity }).split('\n')).to.deep.equal([
-      '  --nodes     nodes: an integer 2..10,000 (128)',
-      '  --identity  proved',
+    expect(commandOf({ nodes, identity }).helpInformation().split('\n')).to.include.members([
+      '  --nodes <value>  nodes: an integer 2..10,000 (default: 128)',
+      '  --identity       proved (default: false)',
     ]);
   });
 });

@@ -1,17 +1,17 @@
-// `--name value`: each flag is declared once, with what it takes, what it is without being given, and what help says of it.
+// The flags of benchmarks and long runs. Each declaration gives a value its type and range; commander parses them.
 
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
-import { parseArgs } from 'node:util';
+import { Command, Option } from 'commander';
 import { digits } from './report.js';
 import { UsageError } from './usage-error.js';
 
 export interface Flag<Value> {
   readonly about: string;
-  /** What is told of its value. Absent: it takes none. */
+  /** Describes the valid values. Absent for a flag without a value. */
   readonly takes?: string;
-  /** `undefined` for a text that will not do. */
+  /** Returns `undefined` for an invalid value. */
   readonly read?: (text: string) => Value | undefined;
-  /** What it is when it is not given. */
+  /** The default. */
   readonly usual: Value;
   /** Whether its value comes without its name. */
   readonly isWord?: boolean;
@@ -56,7 +56,6 @@ export function integers(
   return { about, takes, read, usual };
 }
 
-/** Where chance starts. */
 export function seed<Usual extends number | undefined>(usual: Usual): Flag<number | Usual> {
   return integer(0, 2 ** 32 - 1, 'the same seed gives the same choices', usual);
 }
@@ -80,7 +79,7 @@ export function choices<Name extends string, Usual extends readonly Name[] | und
   return { about, takes, read, usual: usual as Usual };
 }
 
-/** Whether it is there. */
+/** A flag without a value. */
 export function flag(about: string): Flag<boolean> {
   return { about, usual: false };
 }
@@ -91,10 +90,10 @@ export function text(about: string): Flag<string | undefined> {
 
 /** A positional argument. */
 export function word(about: string): Flag<string> {
-  return { about, takes: 'a word', read: (text) => text, usual: '', isWord: true };
+  return { about, usual: '', isWord: true };
 }
 
-/** One to write to: what it takes long to find out is not lost for a name that is wrong. */
+/** An output file. It is checked first, so that a wrong name does not lose the results of a long run. */
 export function file(about: string): Flag<string | undefined> {
   return {
     about,
@@ -104,19 +103,16 @@ export function file(about: string): Flag<string | undefined> {
   };
 }
 
-/** @throws UsageError that names the flag, for one that is not known and for a value that will not do. */
+/** @throws UsageError for an unknown flag or an invalid value. */
 export function parametersOf<Declared extends Flags>(
   args: readonly string[],
   flags: Declared,
 ): Given<Declared> {
-  const values = valuesOf(args, flags);
-  const given = Object.entries(flags).map(([name, { takes, read, usual }]) => {
-    const value = values[name];
-    if (value === undefined) return [name, usual];
-    const wanted = typeof value === 'string' ? read?.(value) : value;
-    if (wanted === undefined) throw new UsageError(`--${name}: ${takes}`);
-    return [name, wanted];
-  });
+  const command = commandOf(flags).parse(args, { from: 'user' });
+  const given = Object.entries(flags).map(([name, { isWord }]) => [
+    name,
+    isWord ? command.args.join(' ') : command.getOptionValue(new Option(`--${name}`).attributeName()),
+  ]);
   return Object.fromEntries(given) as Given<Declared>;
 }
 
@@ -130,32 +126,19 @@ export function refuseGiven<Parameters extends object>(
   if (given !== undefined) throw new UsageError(`--${given}: ${why}`);
 }
 
-/** A line for each flag. */
-export function helpOf(flags: Flags): string {
-  const names = Object.entries(flags).map(([name, { isWord }]) => (isWord ? name : `--${name}`));
-  const width = Math.max(0, ...names.map((name) => name.length));
-  const lines = Object.values(flags).map(({ about, takes, usual }, i) => {
-    const value = takes === undefined ? '' : `: ${takes}`;
-    const isNone = usual === undefined || usual === false || usual === '';
-    return `  ${(names[i] as string).padEnd(width)}  ${about}${value}${isNone ? '' : ` (${(usual as number).toLocaleString('en-US')})`}`;
+export function commandOf(flags: Flags): Command {
+  const command = new Command().configureOutput({
+    outputError(message) {
+      throw new UsageError(message.replace('error: ', '').trim());
+    },
   });
-  return lines.join('\n');
-}
-
-function valuesOf(args: readonly string[], flags: Flags): Record<string, string | boolean | undefined> {
-  const entries = Object.entries(flags);
-  const word = entries.find(([, { isWord }]) => isWord)?.[0];
-  const named = entries.filter(([name]) => name !== word);
-  const typeOf = ({ read }: Flag<unknown>) => (read === undefined ? 'boolean' : 'string');
-  const options = Object.fromEntries(named.map(([name, flag]) => [name, { type: typeOf(flag) } as const]));
-  try {
-    const allowPositionals = word !== undefined;
-    const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals });
-    return word === undefined ? values : { ...values, [word]: positionals.join(' ') };
-  } catch (fault) {
-    // After its first sentence it tells how to write what nobody wants here.
-    throw new UsageError((fault as Error).message.split(/\.\s/)[0]);
+  for (const [name, { about, takes, read, usual, isWord }] of Object.entries(flags)) {
+    const parse = (text: string) => read?.(text) ?? command.error(`--${name}: ${takes}`);
+    if (isWord) command.argument(`[${name}...]`, about);
+    else if (read === undefined) command.option(`--${name}`, about, false);
+    else command.option(`--${name} <value>`, `${about}: ${takes}`, parse, usual);
   }
+  return command;
 }
 
 function numberOf(text: string, least: number, most: number): number | undefined {
