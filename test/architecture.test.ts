@@ -170,16 +170,25 @@ describe('the import graph', () => {
     expect(shown(cyclic(arrows.filter(({ to }) => isOurs(to))))).to.deep.equal([]);
   });
 
-  it('has no cycle among the files of the benchmarks, or among their folders', () => {
+  it('has no cycle among the files of the benchmarks and long runs, or among their folders', () => {
     const ofFiles = readdirSync(join(root, 'bench'), { withFileTypes: true })
       .filter((entry) => entry.isDirectory() && entry.name !== 'node_modules')
       .flatMap(({ name }) => sourcesIn(`bench/${name}`))
+      .concat(sourcesIn('test/long-runs'))
       .flatMap(arrowsOf);
     const ofFolders = ofFiles
       .map((arrow) => ({ ...arrow, from: posix.dirname(arrow.from), to: posix.dirname(arrow.to) }))
       .filter(({ from, to }) => from !== to);
     expect(ofFolders).to.have.length.above(0);
     expect(shown([...cyclic(ofFiles), ...cyclic(ofFolders)])).to.deep.equal([]);
+  });
+
+  it('leads from no test to the benchmarks, except from their own tests', () => {
+    const toBench = sourcesIn('test')
+      .flatMap(arrowsOf)
+      .filter(({ to }) => isIn(to, 'bench/'));
+    expect(toBench).to.have.length.above(0);
+    expect(shown(toBench.filter(({ from }) => !isIn(from, 'test/bench/')))).to.deep.equal([]);
   });
 
   it('is read from every form of import, and from no comment', () => {
