@@ -156,6 +156,7 @@ export class Machine {
         throw error;
       });
     }
+    this.#world.group.byName.set(host, this.node);
     this.isUp = true;
   }
 
@@ -164,7 +165,7 @@ export class Machine {
     if (how === 'close') await (this.agent?.close(options) ?? this.node.close());
     if (how === 'kill') this.disk.sync();
     this.#world.group.kill(this.host);
-    // The ended process would dial again if its host returned before its links have broken.
+    // The peers see the links break before the next process starts.
     await this.#world.runtime.sleep(50);
   }
 

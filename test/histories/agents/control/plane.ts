@@ -31,7 +31,7 @@ export class ControlPlane {
   readonly #places = new Map<Machine, string>();
   /** The numbers of members that a leader has ended. If it was cut off, they hear of it much later. */
   readonly #ended = new Set<number | undefined>();
-  /** The slot of each id, followed by one `'` for each new key. */
+  /** The slot of each id, followed by the number of its key if that has changed. */
   readonly #names = new Map<string, string>();
 
   constructor(scene: AgentScene, options: Control) {
@@ -112,7 +112,7 @@ export class ControlPlane {
     const scene = this.#scene;
     const { id } = machine.identity;
     if (!this.#names.has(id)) this.decisions.arrive(id);
-    this.#names.set(id, `#${machine.slot}${"'".repeat(machine.key)}`);
+    this.#names.set(id, `#${machine.slot}${machine.key > 0 ? `.${machine.key}` : ''}`);
     this.refused.delete(machine);
     const isLate = scene.sleep(START_MS).then(() => true);
     try {
