@@ -15,10 +15,12 @@ export function withLicenceTexts(notices) {
   );
 }
 
-/** Writes NOTICES.txt into `directory`. `inputs`: the paths of all bundled files, with forward slashes. */
+/** Writes NOTICES.txt into `directory`. `inputs`: the paths of all bundled files. */
 export function writeNotices(directory, inputs) {
   const packages = new Set(
-    inputs.flatMap((path) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []),
+    inputs.flatMap(
+      (path) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path.replaceAll('\\', '/'))?.[1] ?? [],
+    ),
   );
   const notices = [...packages].sort().map((name) => {
     const folder = join(modules, name);

@@ -1,7 +1,7 @@
 // `node --import ./tools/typescript.mjs` runs the TypeScript of this repository. The tests use it in place of
 // tsx, which names each closure when it is created, and so slows simulations down.
 import { createHash, randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { register } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
@@ -35,16 +35,34 @@ export async function load(url, context, next) {
   const text = readFileSync(sourcefile, 'utf8');
   const entry = fileURLToPath(new URL(hashOf(url), cache));
   const stamp = `// ${hashOf(compiler, text)}\n`;
-  let source = existsSync(entry) ? readFileSync(entry, 'utf8') : '';
+  let source = readEntry(entry);
   if (!source.startsWith(stamp)) {
     source = stamp + (await compile(text, loader, sourcefile));
-    mkdirSync(cache, { recursive: true });
-    // Another process may be reading the entry.
-    const draft = `${entry}.${randomUUID()}`;
-    writeFileSync(draft, source);
-    renameSync(draft, entry);
+    writeEntry(entry, source);
   }
   return { format: 'module', source: source.slice(stamp.length), shortCircuit: true };
+}
+
+/** An entry may be missing. On Windows, it also cannot be opened while another process replaces it. */
+function readEntry(entry) {
+  try {
+    return readFileSync(entry, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+/** Renames a draft, because another process may be reading the entry. */
+function writeEntry(entry, source) {
+  mkdirSync(cache, { recursive: true });
+  const draft = `${entry}.${randomUUID()}`;
+  writeFileSync(draft, source);
+  try {
+    renameSync(draft, entry);
+  } catch {
+    // Windows does not replace a file that is open. Losing the entry only costs another compilation.
+    rmSync(draft, { force: true });
+  }
 }
 
 async function compile(text, loader, sourcefile) {
