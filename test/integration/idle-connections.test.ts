@@ -3,8 +3,10 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:https';
+import { Socket } from 'node:net';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
+import sinon from 'sinon';
 import { startAgent } from '../../src/agent/index.js';
 import { Disgover, type Link, type Transport, type TransportInfo } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
@@ -108,6 +110,19 @@ describe('idle connections over real sockets', function () {
           ms,
         );
       expect([await closesFor(3_600_000), await closesFor(Infinity)]).to.deep.equal([false, true]);
+    });
+
+  for (const transport of [tcp, ws])
+    it(`have TCP keep-alive at both ends before they become idle, over ${transport.name}`, async () => {
+      const setKeepAlive = sinon.spy(Socket.prototype, 'setKeepAlive');
+      const first = await Disgover.start({ transport: transport(loopback) });
+      const second = await Disgover.start({
+        transport: transport({ listen: false }),
+        seeds: [first.contact],
+      });
+      setKeepAlive.restore();
+      await Promise.all([first.close(), second.close()]);
+      expect(new Set(setKeepAlive.withArgs(true, 25_000).thisValues).size).to.be.at.least(2);
     });
 
   for (const requestCert of [true, false])

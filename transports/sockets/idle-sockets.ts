@@ -8,8 +8,6 @@ import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import type { IdleLink } from '../../src/plugin.js';
 import { msUntil } from './certificates.js';
 
-/** The kernel probes an idle connection this often, so that a NAT or a firewall never sees an unused minute. */
-const KEEP_ALIVE_MS = 50_000;
 const BUDGET_SHARE = 2 / 3;
 /** Where the limit cannot be read. macOS allows at least 10,240. */
 const ASSUMED_LIMIT = 8_192;
@@ -27,7 +25,6 @@ export function setIdle(socket: Socket, idle: IdleLink | undefined): void {
   if (idle === undefined) return void idleLinks.delete(socket);
   if (isOverBudget(socket) || expiresWithin(socket, idle.maxMs)) return idle.close();
   idleLinks.set(socket, idle);
-  socket.setKeepAlive(true, KEEP_ALIVE_MS);
 }
 
 /** Closes the longest idle connection if a new socket exceeds the budget. */

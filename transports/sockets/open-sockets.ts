@@ -4,6 +4,9 @@ import type { Socket } from 'node:net';
 import { DisgoverError, type Link } from '../../src/plugin.js';
 import { makeRoomFor } from './idle-sockets.js';
 
+/** The kernel probes an unused connection this often. Some NATs and firewalls forget one after only 30 s. */
+const KEEP_ALIVE_MS = 25_000;
+
 export class OpenSockets {
   /** Each socket with its link, once it has one. Bounded by the engine's dials and sessions. */
   readonly #links = new Map<Socket, Link | undefined>();
@@ -23,12 +26,14 @@ export class OpenSockets {
     socket.on('close', this.#onClose);
     // An error without a listener would end the process.
     socket.on('error', ignore);
-    if (link !== undefined) makeRoomFor(socket);
+    if (link !== undefined) this.carries(socket, link);
   }
 
   /** From now on, `end` closes the link instead of destroying the socket. */
   carries(socket: Socket, link: Link): void {
     this.#links.set(socket, link);
+    // An application's server may upgrade any duplex stream.
+    socket.setKeepAlive?.(true, KEEP_ALIVE_MS);
     makeRoomFor(socket);
   }
 
