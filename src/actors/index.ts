@@ -9,6 +9,7 @@ import type { Duplex } from 'node:stream';
 import { type CallOptions, checkCall, NO_OPTIONS } from '../base/call-options.js';
 import { DisgoverError, detailOf, quote } from '../base/errors.js';
 import { localViewOf } from '../base/local-view.js';
+import { badValue } from '../base/option-checks.js';
 import type { Disgover } from '../node/disgover.js';
 import { Activations, causeOf } from './activations.js';
 import { Deactivations } from './deactivations.js';
@@ -22,7 +23,7 @@ import { IncomingUpgrade } from './http/incoming-upgrade.js';
 import { rememberUrls } from './http/original-url.js';
 import { Router } from './http/router.js';
 import { Locator, normalName } from './locator.js';
-import { badOption, type Settings, settingsOf } from './options.js';
+import { type Settings, settingsOf } from './options.js';
 import { OtherHosts } from './other-hosts.js';
 import { Reports } from './reports.js';
 import type { Actors, ActorsOptions, Elsewhere } from './types.js';
@@ -40,7 +41,7 @@ export function actors<Actor, Data extends object = object>(
   node: Disgover,
   options: ActorsOptions<Actor, Data>,
 ): Actors<Actor, Data> {
-  if (typeof node?.claim !== 'function') throw badOption('the first argument', 'a started node', node);
+  if (typeof node?.claim !== 'function') throw badValue('actors: the first argument', 'a started node', node);
   const settings = settingsOf(options, newHostKey(node.runtime));
   const inUse = prefixes.get(node) ?? new Set();
   checkPrefix(settings, inUse);

@@ -1,9 +1,10 @@
 // Validates the options of `actors`, and fills in their defaults.
 
-import { checkDuration, checkInteger, checkLease, checkType } from '../base/call-options.js';
-import { DisgoverError, shown, typeName } from '../base/errors.js';
+import { checkDuration, checkLease, checkType } from '../base/call-options.js';
+import { typeName } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { HOST_KEY } from '../base/local-view.js';
+import { badValue, checkInteger } from '../base/option-checks.js';
 import { checkOptionNames } from '../base/option-names.js';
 import type { ActorsOptions } from './types.js';
 
@@ -27,13 +28,14 @@ export function settingsOf<Actor>(options: ActorsOptions<Actor>, key: string) {
   const { idleMs = 60_000, leaseMs = limits.claimDeadMs, graceMs = 10_000 } = options;
   const { timeoutMs = leaseMs + TIMEOUT_BEYOND_LEASE_MS, maxWaiting = 10_000, maxActors = 100_000 } = options;
   if (typeof prefix !== 'string' || prefix === '')
-    throw badOption('prefix', 'a string such as "room/"', prefix);
-  if (typeof activate !== 'function') throw badOption('activate', 'a function', activate);
+    throw badValue('actors: prefix', 'a string such as "room/"', prefix);
+  if (typeof activate !== 'function') throw badValue('actors: activate', 'a function', activate);
   checkType('deactivate', deactivate, 'function');
-  if (typeName(data) !== 'object' || 'url' in data) throw badOption('data', 'an object without "url"', data);
-  if (typeName(tls) !== 'object') throw badOption('tls', 'an object', tls);
+  if (typeName(data) !== 'object' || 'url' in data)
+    throw badValue('actors: data', 'an object without "url"', data);
+  if (typeName(tls) !== 'object') throw badValue('actors: tls', 'an object', tls);
   if (typeof trustProxy !== 'boolean' && typeof trustProxy !== 'function')
-    throw badOption('trustProxy', 'a boolean or a function', trustProxy);
+    throw badValue('actors: trustProxy', 'a boolean or a function', trustProxy);
   if (idleMs !== Number.POSITIVE_INFINITY) checkDuration('idleMs', idleMs);
   checkLease(leaseMs);
   checkDuration('timeoutMs', timeoutMs);
@@ -56,8 +58,4 @@ export function settingsOf<Actor>(options: ActorsOptions<Actor>, key: string) {
     maxWaiting,
     maxActors,
   };
-}
-
-export function badOption(name: string, expected: string, value: unknown): DisgoverError {
-  return new DisgoverError('BAD_OPTION', `actors: ${name} must be ${expected}, got ${shown(value)}`);
 }

@@ -3,8 +3,8 @@
 import type { Condition, Reporter } from '../base/conditions.js';
 import { Emitter } from '../base/emitter.js';
 import { DisgoverError, detailOf, quote, quoteThrown } from '../base/errors.js';
+import { badValue } from '../base/option-checks.js';
 import { unknownName } from '../base/option-names.js';
-import { badOption } from './options.js';
 import type { ActorEvents, StopReason } from './types.js';
 
 type EventName = keyof ActorEvents;
@@ -26,7 +26,7 @@ export class Reports {
   on<Name extends EventName>(name: Name, listener: (event: ActorEvents[Name]) => void): () => void {
     if (!EVENT_NAMES.includes(name))
       throw new DisgoverError('BAD_OPTION', unknownName('event', String(name), EVENT_NAMES));
-    if (typeof listener !== 'function') throw badOption('a listener', 'a function', listener);
+    if (typeof listener !== 'function') throw badValue('actors: a listener', 'a function', listener);
     return this.#events.on(name, listener);
   }
 

@@ -4,9 +4,10 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { hideCertificates, renewTls, tlsOf } from '../../transports/sockets/renew-tls.js';
 import type { CertificateEnd } from '../base/contracts/transport.js';
-import { DisgoverError, detailOf, shown } from '../base/errors.js';
+import { detailOf } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
+import { checkInteger } from '../base/option-checks.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import type { Reloaded } from '../client/operations.js';
 import type { AgentRows } from '../cluster/hosting/agent-rows.js';
@@ -308,11 +309,7 @@ function tellOfStore(store: Store, cluster: Cluster, rows: AgentRows): void {
 
 /** @throws DisgoverError `ERR_BAD_OPTION`. */
 function graceIn({ graceMs: ms }: Pick<AgentOptions, 'graceMs'>): number | undefined {
-  if (ms === undefined || (Number.isInteger(ms) && ms >= 0 && ms <= limits.graceMs)) return ms;
-  throw new DisgoverError(
-    'BAD_OPTION',
-    `graceMs must be an integer from 0 to ${limits.graceMs}, got ${shown(ms)}`,
-  );
+  return ms === undefined ? ms : checkInteger('graceMs', ms, 0, limits.graceMs);
 }
 
 function controllerOf(

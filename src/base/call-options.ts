@@ -2,6 +2,7 @@
 
 import { DisgoverError, shown, typeName } from './errors.js';
 import { limits } from './limits.js';
+import { checkInteger } from './option-checks.js';
 import { checkOptionNames } from './option-names.js';
 
 export interface CallOptions {
@@ -131,7 +132,7 @@ export function checkLookup(
   known: readonly string[] = LOOKUP,
 ): LookupOptions {
   checkSignal(call, options, known);
-  checkInteger('paths', options.paths, 1, limits.contactsInReply);
+  if (options.paths !== undefined) checkInteger('paths', options.paths, 1, limits.contactsInReply);
   checkDuration('timeoutMs', options.timeoutMs);
   return options;
 }
@@ -143,7 +144,7 @@ export function checkFind(call: string, options: FindOptions): FindOptions {
   checkType('fresh', fresh, 'boolean');
   checkType('alive', alive, 'boolean');
   if (maxAgeMs !== Infinity) checkDuration('maxAgeMs', maxAgeMs, 0);
-  checkInteger('agree', agree, 1, limits.contactsInReply);
+  if (agree !== undefined) checkInteger('agree', agree, 1, limits.contactsInReply);
   return options;
 }
 
@@ -165,12 +166,6 @@ export function checkSignal<Options extends CallOptions>(
 export function checkType(name: string, value: unknown, type: 'boolean' | 'function'): void {
   if (value !== undefined && typeof value !== type)
     throw new DisgoverError('BAD_OPTION', `${name} must be a ${type}, got ${typeName(value)}`);
-}
-
-/** Throws unless the value is an integer in the range or is `undefined`. */
-export function checkInteger(name: string, value: number | undefined, min: number, max: number): void {
-  if (value === undefined || (Number.isInteger(value) && value >= min && value <= max)) return;
-  throw new DisgoverError('BAD_OPTION', `${name} must be an integer ${min}..${max}, got ${shown(value)}`);
 }
 
 /** @throws DisgoverError `ERR_BAD_DURATION`. */

@@ -2,6 +2,7 @@
 
 import { checkSignal } from '../base/call-options.js';
 import { DisgoverError, shown, typeName } from '../base/errors.js';
+import { checkInteger } from '../base/option-checks.js';
 import type { Authority } from './control/authority.js';
 import type { DirectoryStore } from './directory/store.js';
 
@@ -80,19 +81,14 @@ export function checkJoin(options: JoinOptions<never>): void {
   }
   for (const [name, value] of Object.entries({ automatic, requireControl }))
     if (typeof value !== 'boolean') refuse(`${name} must be true or false`, value);
-  checkMs('probeMs', probeMs, 100, 60_000);
-  checkMs('compareMs', compareMs, 1_000, 3_600_000);
+  if (probeMs !== undefined) checkInteger('joinCluster: probeMs', probeMs, 100, 60_000);
+  if (compareMs !== undefined) checkInteger('joinCluster: compareMs', compareMs, 1_000, 3_600_000);
   if (store !== undefined && !STORE.every((name) => typeof Object(store)[name] === 'function'))
     refuse(`store must have the functions ${STORE.join(', ')}`, store);
   if (restore !== undefined && typeof restore !== 'function') refuse('restore must be a function', restore);
   if (typeName(tags) !== 'object') refuse('tags must be an object', tags);
   for (const [name, value] of Object.entries(tags))
     if (typeof value !== 'string') refuse(`tags.${name} must be a string`, value);
-}
-
-function checkMs(name: string, ms: unknown, min: number, max: number): void {
-  if (ms === undefined || (Number.isInteger(ms) && (ms as number) >= min && (ms as number) <= max)) return;
-  refuse(`${name} must be an integer from ${min} to ${max}`, ms);
 }
 
 function refuse(rule: string, value: unknown): never {

@@ -5,7 +5,7 @@ import { type Cidr, parseCidr } from '../base/address/cidr.js';
 import { isPort } from '../base/address/host.js';
 import { arbiterText } from '../base/arbiter/described.js';
 import { vectorClock } from '../base/arbiter/vector-clock.js';
-import { checkDuration, checkInteger, checkType } from '../base/call-options.js';
+import { checkDuration, checkType } from '../base/call-options.js';
 import type {
   ArbiterAdmission,
   ArbiterDefaults,
@@ -23,6 +23,7 @@ import { utf8 } from '../base/id/bytes.js';
 import { type ContactId, parseContactId } from '../base/id/contact-id.js';
 import { Identity } from '../base/identity/identity.js';
 import { limits } from '../base/limits.js';
+import { badOption, checkInteger } from '../base/option-checks.js';
 import { checkOptionNames, unknownName } from '../base/option-names.js';
 import { catchRejection } from '../base/runtime/catch-rejection.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
@@ -312,9 +313,9 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
   checkType('withdrawOnClose', withdrawOnClose, 'boolean');
   checkType('admit', options.admit, 'function');
   checkGroupName(group);
-  checkInteger('expect', options.expect, 1, limits.expectedNodes);
+  if (options.expect !== undefined) checkInteger('expect', options.expect, 1, limits.expectedNodes);
   // Half of any side of a partition falls into one bucket of the routing table, which has room for k nodes.
-  checkInteger('quorum', options.quorum, 1, 2 * tuning.k);
+  if (options.quorum !== undefined) checkInteger('quorum', options.quorum, 1, 2 * tuning.k);
   return {
     transports,
     runtime,
@@ -541,8 +542,4 @@ function checkMethods<Value extends object>(
   for (const method of methods)
     if (typeof value[method] !== 'function') throw badOption(`${name} lacks ${method}()`);
   return value;
-}
-
-function badOption(detail: string): DisgoverError {
-  return new DisgoverError('BAD_OPTION', detail);
 }

@@ -2,9 +2,9 @@
 
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { isPort } from '../base/address/host.js';
 import { checkDuration, checkSignal } from '../base/call-options.js';
-import { DisgoverError, quote, shown } from '../base/errors.js';
+import { DisgoverError, quote } from '../base/errors.js';
+import { checkInteger } from '../base/option-checks.js';
 import { Attempts } from './attempts.js';
 import { connected } from './connected.js';
 import type { Endpoint } from './endpoint.js';
@@ -38,8 +38,7 @@ const OPTIONS = ['key', 'port', 'tls', 'timeoutMs', 'signal'] satisfies (keyof C
 export async function connect(pools: Pools, name: string, options: ConnectOptions): Promise<NodeSocket> {
   const { key, port, timeoutMs, signal } = checkSignal('connect', options, OPTIONS);
   checkDuration('timeoutMs', timeoutMs);
-  if (port !== undefined && !isPort(port))
-    throw new DisgoverError('BAD_OPTION', `port must be an integer from 1 to 65535, got ${shown(port)}`);
+  if (port !== undefined) checkInteger('port', port, 1, 65_535);
   const attempts = new Attempts(pools, name, key);
   const socket = await attempts.trace(() =>
     attempts.connect((endpoint) => open(pools, name, endpoint, options), signal),

@@ -1,6 +1,7 @@
 // Helpers for source URLs, which carry their options in the query.
 
-import { DisgoverError, quote, typeName } from '../base/errors.js';
+import { DisgoverError, quote } from '../base/errors.js';
+import { checkInteger } from '../base/option-checks.js';
 import { unknownName } from '../base/option-names.js';
 
 /** Rejects another scheme, a fragment and unknown options. `form` shows a valid URL in the message. */
@@ -38,10 +39,8 @@ export function textsOf<Name extends string>(
 }
 
 /** `where` names the option in the message: `dnsSrv: timeoutMs`. */
-export function checkInteger(where: string, value: unknown, min: number, max: number): number {
-  if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) return value as number;
-  const shown = typeof value === 'number' ? value : typeName(value);
-  throw new DisgoverError('BAD_SOURCE', `${where} must be an integer ${min}..${max}, got ${shown}`);
+export function checkSourceInteger(where: string, value: unknown, min: number, max: number): number {
+  return checkInteger(where, value, min, max, 'BAD_SOURCE');
 }
 
 /** Checks the option `scheme`, if it is given. `where` names the source in the message: `dnsSrv`. */

@@ -1,14 +1,11 @@
 // Checks of options. Each throws `ERR_BAD_OPTION` with the path of the field and the expected value.
 
-import { DisgoverError, shown, typeName } from '../base/errors.js';
+import { shown, typeName } from '../base/errors.js';
+import { badOption } from '../base/option-checks.js';
 import { checkOptionNames, unknownName } from '../base/option-names.js';
 
 /** A year: the limit on every time in a scenario. */
 export const MAX_RUN_MS = 366 * 86_400_000;
-
-export function badOption(detail: string, cause?: unknown): DisgoverError {
-  return new DisgoverError('BAD_OPTION', detail, cause === undefined ? undefined : { cause });
-}
 
 /** Requires a plain object with only known fields. */
 export function checkFields(
@@ -33,11 +30,6 @@ export function checkType<Type extends string>(where: string, value: unknown, kn
 export function checkNumber(where: string, value: unknown, min: number, max: number): number {
   if (typeof value === 'number' && value >= min && value <= max) return value;
   throw badOption(`${where} must be a number ${min}..${max}, got ${shown(value)}`);
-}
-
-export function checkInteger(where: string, value: unknown, min: number, max: number): number {
-  if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) return value as number;
-  throw badOption(`${where} must be an integer ${min}..${max}, got ${shown(value)}`);
 }
 
 export function checkShare(where: string, value: unknown): number {

@@ -2,7 +2,8 @@
 
 import type { Runtime } from '../base/contracts/runtime.js';
 import { shown } from '../base/errors.js';
-import { badOption, checkFields, checkNumber, checkType } from './check.js';
+import { badOption } from '../base/option-checks.js';
+import { checkFields, checkNumber, checkType } from './check.js';
 import {
   checkDistribution,
   type Distribution,

@@ -3,7 +3,7 @@
 import type { MemoryAddress as Address, Attach, MemoryNetwork } from '../base/contracts/memory-network.js';
 import type { Timer } from '../base/contracts/runtime.js';
 import { shown } from '../base/errors.js';
-import { badOption } from './check.js';
+import { badOption } from '../base/option-checks.js';
 import { type HostTraffic, SimulatedHost } from './host.js';
 import { type DrawLatency, type Latency, latencyOf } from './latency.js';
 import { PausableProcess, type SimulatedProcess } from './process.js';

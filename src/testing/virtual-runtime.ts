@@ -1,7 +1,7 @@
 // The runtime of simulations: a virtual clock and seeded randomness. Node only: it needs setImmediate.
 
 import type { Runtime, Timer } from '../base/contracts/runtime.js';
-import { DisgoverError } from '../base/errors.js';
+import { checkInteger } from '../base/option-checks.js';
 import { SeededRandom } from './seeded-random.js';
 import { TimerHeap } from './timer-heap.js';
 
@@ -45,8 +45,7 @@ export class VirtualRuntime implements Runtime {
 
   /** @throws DisgoverError `ERR_BAD_OPTION` */
   constructor({ seed = 1, epochMs = 1_767_225_600_000 }: VirtualRuntimeOptions = {}) {
-    if (!Number.isSafeInteger(seed) || seed < 0)
-      throw new DisgoverError('BAD_OPTION', `seed must be an integer from 0 to 2^53 - 1, got ${seed}`);
+    checkInteger('seed', seed, 0, Number.MAX_SAFE_INTEGER);
     this.seed = seed;
     this.#random = new SeededRandom(seed);
     this.#now = epochMs;

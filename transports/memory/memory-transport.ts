@@ -125,7 +125,7 @@ function addressOf(
   }
   if (typeof port !== 'number' || !Number.isInteger(port) || port < lowest || port > LAST_PORT) {
     const got = typeof port === 'number' ? port : typeName(port);
-    throw new DisgoverError('BAD_PORT', `expected an integer from ${lowest} to ${LAST_PORT}, got ${got}`);
+    throw new DisgoverError('BAD_PORT', `expected an integer ${lowest}..${LAST_PORT}, got ${got}`);
   }
   return { host, port };
 }

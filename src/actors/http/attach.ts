@@ -13,8 +13,9 @@ import {
 import type { Duplex } from 'node:stream';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, shown } from '../../base/errors.js';
+import { badValue } from '../../base/option-checks.js';
 import { type Emit, ServerEvents } from '../../io/sockets/server-events.js';
-import { badOption, type Settings } from '../options.js';
+import type { Settings } from '../options.js';
 import type { Reports } from '../reports.js';
 import { failActiveSpan } from '../spans.js';
 import type { Destination } from '../types.js';
@@ -53,12 +54,12 @@ const seen = new WeakSet<IncomingMessage>();
 export function attach(server: Server, attachment: Attachment): () => void {
   const { settings, nameOf } = attachment;
   if (typeof server?.closeAllConnections !== 'function')
-    throw badOption(
-      'the server',
+    throw badValue(
+      'actors: the server',
       'a server of node:http or node:https, such as `app.server` of Fastify',
       server,
     );
-  if (typeof nameOf !== 'function') throw badOption('nameOf', 'a function', nameOf);
+  if (typeof nameOf !== 'function') throw badValue('actors: nameOf', 'a function', nameOf);
   if (settings.url === undefined)
     throw new DisgoverError('BAD_OPTION', 'actors: attach needs the option url');
   if (!attachmentsOf.has(server)) ServerEvents.of(server).intercept((emit) => interceptorOf(server, emit));

@@ -5,12 +5,13 @@ import { Readable } from 'node:stream';
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { microtask } from '../../base/microtask.js';
+import { badValue } from '../../base/option-checks.js';
 import { withOptions } from '../../base/request-init.js';
 import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
 import { type Activations, causeOf } from '../activations.js';
 import { type Deactivations, isCalledFromDeactivate } from '../deactivations.js';
 import { hostKeyOf } from '../host-key.js';
-import { badOption, type Settings } from '../options.js';
+import type { Settings } from '../options.js';
 import { ActorSpan } from '../spans.js';
 import { Body } from './body.js';
 import { actorHeader } from './called-actor.js';
@@ -38,7 +39,7 @@ export async function fetchActor(
   const { settings, activations, deactivations, delivery } = deps;
   if (settings.url === undefined) throw new DisgoverError('BAD_OPTION', 'actors: fetch needs the option url');
   if (typeof path !== 'string' || !path.startsWith('/'))
-    throw badOption('a path', 'a string that begins with "/"', path);
+    throw badValue('actors: a path', 'a string that begins with "/"', path);
   const isFromDeactivate = isCalledFromDeactivate();
   const signal = init?.signal ?? undefined;
   const request = new Request(new URL(settings.url).origin + path, withOptions(init ?? {}, { signal: null }));

@@ -3,6 +3,7 @@
 import { type Cidr, parseCidr } from '../../base/address/cidr.js';
 import { DisgoverError, shown } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { badValue, checkInteger } from '../../base/option-checks.js';
 import { checkOptionNames } from '../../base/option-names.js';
 
 export interface DnsAddress {
@@ -51,8 +52,8 @@ export function settingsOf(options: DnsOptions) {
   check(Array.isArray(entityZones), 'entityZones', 'a list of zones');
   check(Array.isArray(resolvers), 'resolvers', 'a list of networks');
   check(typeof txt === 'boolean', 'txt', 'true or false');
-  check(Number.isInteger(ttl) && ttl >= 0 && ttl <= limits.dns.maxTtl, 'ttl', `0..${limits.dns.maxTtl}`);
-  check(Number.isInteger(lookupsPerSecond) && lookupsPerSecond > 0, 'lookupsPerSecond', 'an integer from 1');
+  checkInteger('dns.ttl', ttl, 0, limits.dns.maxTtl);
+  checkInteger('dns.lookupsPerSecond', lookupsPerSecond, 1);
   const settings = {
     zones: zones.map((zone) => parseZone(zone, 'dns.zones')),
     entityZones: entityZones.map((zone) => parseZone(zone, 'dns.entityZones')),
@@ -85,5 +86,5 @@ export function parseNetwork(text: string, name: string): Cidr {
 const isLabel = (text: string) => /^[a-z0-9_-]{1,63}$/.test(text);
 
 function refuse(name: string, expected: string, value: unknown): never {
-  throw new DisgoverError('BAD_OPTION', `${name} must be ${expected}, got ${shown(value)}`);
+  throw badValue(name, expected, value);
 }

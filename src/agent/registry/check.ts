@@ -20,7 +20,7 @@ interface Field {
 
 const integer = (maximum: number, unit = ''): Field => ({
   schema: { type: 'integer', minimum: 1, maximum },
-  expected: `an integer of 1..${maximum}${unit}`,
+  expected: `an integer 1..${maximum}${unit}`,
   accepts: (value) => Number.isInteger(value) && (value as number) >= 1 && (value as number) <= maximum,
 });
 const text = (maxLength: number): Field => ({

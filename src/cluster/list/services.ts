@@ -11,6 +11,7 @@ import type { Contact, ContactInput } from '../../base/contracts/contact.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, shown } from '../../base/errors.js';
 import { contactIdOf, type IdInput, idOf } from '../../base/id/contact-id.js';
+import { checkInteger } from '../../base/option-checks.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { type Abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
 import { firstEvent } from '../../base/runtime/first-event.js';
@@ -171,8 +172,7 @@ export class Services {
         `services.waitFor expects an array of names, got ${shown(names)}`,
       );
     for (const name of names) checkName(name);
-    if (!Number.isInteger(min) || min < 1)
-      throw new DisgoverError('BAD_OPTION', `min must be an integer from 1, got ${shown(min)}`);
+    checkInteger('min', min, 1);
     checkDuration('timeoutMs', timeoutMs);
     const { list, runtime } = this.#deps;
     const reason = () => new DisgoverError('SERVICE_MISSING', this.#missing(names, min));

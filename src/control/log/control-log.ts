@@ -1,10 +1,11 @@
 // The log of decisions at one controller. It follows the log, runs for leader, and appends while it leads.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { asDisgoverError, DisgoverError, detailOf, shown } from '../../base/errors.js';
+import { asDisgoverError, DisgoverError, detailOf } from '../../base/errors.js';
 import { base64Of } from '../../base/id/base64.js';
 import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import { checkInteger } from '../../base/option-checks.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { AbortScope } from '../../base/runtime/abort.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
@@ -270,8 +271,7 @@ export class ControlLog {
    * automatically. @throws DisgoverError `ERR_NOT_LEADER`.
    */
   async compact(keep: number = controlLimits.entries): Promise<void> {
-    if (!Number.isInteger(keep) || keep < 0)
-      throw new DisgoverError('BAD_OPTION', `compact: keep must be an integer from 0 up, got ${shown(keep)}`);
+    checkInteger('compact: keep', keep, 0);
     await this.#inTurn(async () => {
       const state = this.decided;
       const first = Math.max(this.first, state.last - keep + 1);

@@ -1,6 +1,6 @@
 // The options for the size and number of orders.
 
-import { DisgoverError, shown } from '../../base/errors.js';
+import { checkInteger } from '../../base/option-checks.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { ROWS_OF_ONE } from '../../cluster/control/decisions.js';
 
@@ -24,10 +24,6 @@ export function checkSizes(sizes: Partial<OrderSizes> = {}): void {
   checkOptionNames('controller: orders', sizes, Object.keys(orderRanges));
   for (const [name, [least, most]] of Object.entries(orderRanges)) {
     const value = sizes[name as keyof OrderSizes];
-    if (value === undefined || (Number.isInteger(value) && value >= least && value <= most)) continue;
-    throw new DisgoverError(
-      'BAD_OPTION',
-      `controller: orders.${name} must be an integer of ${least}..${most}, got ${shown(value)}`,
-    );
+    if (value !== undefined) checkInteger(`controller: orders.${name}`, value, least, most);
   }
 }

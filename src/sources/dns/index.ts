@@ -6,7 +6,7 @@ import { asDisgoverError, DisgoverError, quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { shuffled } from '../../base/runtime/random.js';
-import { badSource, checkInteger, parseSourceUrl } from '../source-url.js';
+import { badSource, checkSourceInteger, parseSourceUrl } from '../source-url.js';
 import { addressesIn, addressesOf, LastAddresses } from './addresses.js';
 import { following, type Reading } from './follow.js';
 import {
@@ -86,7 +86,7 @@ export function dnsNames(source: string | DnsNamesOptions): BootstrapSource {
   const given = typeof source === 'string' ? namesOptionsOf(source) : source;
   checkOptionNames('dnsNames', given, ['name', 'port', ...dnsOptionNames]);
   const name = checkName('dnsNames', given.name);
-  const port = checkInteger('dnsNames: port', given.port, 1, 65_535);
+  const port = checkSourceInteger('dnsNames: port', given.port, 1, 65_535);
   const options = resolveDnsOptions('dnsNames', given);
   const last = new LastAddresses();
   return following(`dns ${name}:${port}`, options, async (servers, context, { transport }) => {

@@ -1,7 +1,7 @@
 import dns from 'node:dns';
 import { checkHost, isLiteral } from '../../base/address/host.js';
 import { DisgoverError, quote } from '../../base/errors.js';
-import { checkInteger, checkScheme, numbersOf, textsOf } from '../source-url.js';
+import { checkScheme, checkSourceInteger, numbersOf, textsOf } from '../source-url.js';
 
 export interface DnsOptions {
   /** Resolvers to ask, in order: `127.0.0.1`, `127.0.0.1:5353`, `[::1]:5353`. Default: the system's. */
@@ -46,9 +46,9 @@ export function dnsOptionsOf(url: URL): DnsOptions {
 export function resolveDnsOptions(where: string, options: DnsOptions): ResolvedDnsOptions {
   const { servers = [], minTtlMs = 5_000, maxTtlMs = 300_000, timeoutMs = 2_000, scheme } = options;
   if (!Array.isArray(servers)) throw new DisgoverError('BAD_SOURCE', `${where}: servers must be an array`);
-  checkInteger(`${where}: minTtlMs`, minTtlMs, 500, MAX_MS);
-  checkInteger(`${where}: maxTtlMs`, maxTtlMs, minTtlMs, MAX_MS);
-  checkInteger(`${where}: timeoutMs`, timeoutMs, 10, 60_000);
+  checkSourceInteger(`${where}: minTtlMs`, minTtlMs, 500, MAX_MS);
+  checkSourceInteger(`${where}: maxTtlMs`, maxTtlMs, minTtlMs, MAX_MS);
+  checkSourceInteger(`${where}: timeoutMs`, timeoutMs, 10, 60_000);
   checkScheme(where, scheme);
   return { servers: servers.map(parseServer), minTtlMs, maxTtlMs, timeoutMs, scheme };
 }
@@ -83,7 +83,7 @@ function parseServer(text: unknown): Server {
   const [address = ''] = host.split('%');
   try {
     if (isLiteral(checkHost(address))) {
-      return { host, port: checkInteger('port', Number(port), 1, 65_535) };
+      return { host, port: checkSourceInteger('port', Number(port), 1, 65_535) };
     }
   } catch {
     // Reported below.

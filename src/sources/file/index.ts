@@ -8,7 +8,7 @@ import { asDisgoverError, quote } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { readFileBytes } from '../../io/files/read-file.js';
-import { badSource, checkInteger, numbersOf, parseSourceUrl } from '../source-url.js';
+import { badSource, checkSourceInteger, numbersOf, parseSourceUrl } from '../source-url.js';
 import { type ReadSeeds, readSeeds } from './read-seeds.js';
 
 export interface SeedFileOptions {
@@ -29,7 +29,7 @@ const FORM = 'file:///path/of/seeds[?pollMs=1000]';
  */
 export function seedFile(source: string | SeedFileOptions): BootstrapSource {
   const { path, pollMs = 1_000 } = optionsOf(source);
-  checkInteger('seedFile: pollMs', pollMs, 100, 60_000);
+  checkSourceInteger('seedFile: pollMs', pollMs, 100, 60_000);
   return {
     name: `file ${path}`,
     async *seeds(signal, { runtime, transport }) {

@@ -1,6 +1,13 @@
 import { DisgoverError, quote } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { badSource, checkInteger, checkScheme, numbersOf, parseSourceUrl, textsOf } from '../source-url.js';
+import {
+  badSource,
+  checkScheme,
+  checkSourceInteger,
+  numbersOf,
+  parseSourceUrl,
+  textsOf,
+} from '../source-url.js';
 
 export interface KubernetesOptions {
   readonly namespace: string;
@@ -52,7 +59,7 @@ export function resolveKubernetesOptions(source: string | KubernetesOptions): Re
   if (service !== undefined) checkLabel('service', service);
   if (selector !== undefined && (typeof selector !== 'string' || selector.trim() === ''))
     throw bad('selector must be a label selector, such as app=x');
-  if (typeof port === 'number') checkInteger('kubernetes: port', port, 1, 65_535);
+  if (typeof port === 'number') checkSourceInteger('kubernetes: port', port, 1, 65_535);
   else if (port !== undefined) checkLabel('port', port);
   if (typeof notReady !== 'boolean') throw bad('notReady must be true or false');
   if (server !== undefined && !(URL.canParse(server) && /^https?:$/.test(new URL(server).protocol)))
@@ -60,7 +67,7 @@ export function resolveKubernetesOptions(source: string | KubernetesOptions): Re
   if (server !== undefined && kubeconfig !== undefined)
     throw bad('give a server or a kubeconfig, and not both');
   if (context !== undefined && kubeconfig === undefined) throw bad('a context needs a kubeconfig');
-  checkInteger('kubernetes: silenceMs', silenceMs, 100, 3_600_000);
+  checkSourceInteger('kubernetes: silenceMs', silenceMs, 100, 3_600_000);
   checkScheme('kubernetes', scheme);
   const labelSelector = selector ?? `kubernetes.io/service-name=${service}`;
   const title =

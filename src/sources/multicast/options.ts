@@ -2,7 +2,7 @@ import { parseIp } from '../../base/address/ip.js';
 import { rangeOf } from '../../base/address/ranges.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { badSource, checkInteger, numbersOf, parseSourceUrl, textsOf } from '../source-url.js';
+import { badSource, checkSourceInteger, numbersOf, parseSourceUrl, textsOf } from '../source-url.js';
 import type { Family } from './interfaces.js';
 
 export interface MulticastOptions {
@@ -51,11 +51,11 @@ export function resolveTarget(source: string | MulticastOptions): MulticastTarge
     throw new DisgoverError('BAD_SOURCE', 'multicast: interface must be the name or address of an interface');
   return {
     address,
-    port: checkInteger('multicast: port', given.port, 1, 65_535),
+    port: checkSourceInteger('multicast: port', given.port, 1, 65_535),
     family: bytes.length === 4 ? 'IPv4' : 'IPv6',
     isBroadcast,
     interface: wanted,
-    intervalMs: checkInteger('multicast: intervalMs', intervalMs, 100, 100_000),
+    intervalMs: checkSourceInteger('multicast: intervalMs', intervalMs, 100, 100_000),
   };
 }
 

@@ -12,7 +12,7 @@ import { readSecretFile } from '../../io/files/read-secret-file.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
 import { sourceOfChanges } from '../seed-changes.js';
-import { badSource, checkInteger } from '../source-url.js';
+import { badSource, checkSourceInteger } from '../source-url.js';
 
 export interface RegistryOptions {
   /** The URL of the list: `http://127.0.0.1:8642/v1/contacts`. Its query is passed on unchanged. */
@@ -45,8 +45,8 @@ export function registry(source: string | RegistryOptions): BootstrapSource {
   const { intervalMs = 10_000, timeoutMs = 5_000 } = given;
   const url = checkUrl(given.url);
   checkNotEmpty('BAD_SOURCE', 'registry: tokenFile', given.tokenFile);
-  checkInteger('registry: intervalMs', intervalMs, 500, 86_400_000);
-  checkInteger('registry: timeoutMs', timeoutMs, 10, 60_000);
+  checkSourceInteger('registry: intervalMs', intervalMs, 500, 86_400_000);
+  checkSourceInteger('registry: timeoutMs', timeoutMs, 10, 60_000);
   return sourceOfChanges(`registry ${url.origin}${url.pathname}`, async function* (signal, { runtime }) {
     const context = { runtime, signal, timeoutMs };
     const agent = agentFor(url, { hasCredentials: given.tokenFile !== undefined });

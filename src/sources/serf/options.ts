@@ -1,7 +1,7 @@
 import { checkHost } from '../../base/address/host.js';
 import { checkNotEmpty, DisgoverError } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { badSource, checkInteger, checkScheme, parseSourceUrl, textsOf } from '../source-url.js';
+import { badSource, checkScheme, checkSourceInteger, parseSourceUrl, textsOf } from '../source-url.js';
 
 export interface SerfOptions {
   /** The RPC host of any Serf agent. Default `127.0.0.1`. */
@@ -43,13 +43,13 @@ export function resolveSerfOptions(source: string | SerfOptions): ResolvedSerfOp
   }
   if (typeof portTag !== 'string' || portTag === '')
     throw new DisgoverError('BAD_SOURCE', 'serf: portTag must be the name of a tag');
-  if (nodePort !== undefined) checkInteger('serf: nodePort', nodePort, 1, 65_535);
+  if (nodePort !== undefined) checkSourceInteger('serf: nodePort', nodePort, 1, 65_535);
   if (authKey !== undefined && typeof authKey !== 'string')
     throw new DisgoverError('BAD_SOURCE', 'serf: authKey must be a string');
   checkNotEmpty('BAD_SOURCE', 'serf: authKey', authKey);
   if (typeof tags !== 'object' || tags === null || Object.values(tags).some((tag) => typeof tag !== 'string'))
     throw new DisgoverError('BAD_SOURCE', 'serf: tags must be an object of strings');
-  checkInteger('serf: port', port, 1, 65_535);
+  checkSourceInteger('serf: port', port, 1, 65_535);
   checkScheme('serf', scheme);
   return { host, port, portTag, tags, authKey, nodePort, scheme } as ResolvedSerfOptions;
 }

@@ -3,8 +3,9 @@
 import type { ArbiterFunction, SharedArbiter } from '../../base/contracts/arbiter.js';
 import type { ContactArgument } from '../../base/contracts/contact.js';
 import { DisgoverError, shown } from '../../base/errors.js';
+import { badOption, checkInteger } from '../../base/option-checks.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
-import { badOption, checkBoolean, checkFields, checkInteger } from '../check.js';
+import { checkBoolean, checkFields } from '../check.js';
 import type { Fields } from './fields.js';
 import { lawsOfOrder } from './laws.js';
 import { type ArbiterReport, reportOf } from './report.js';

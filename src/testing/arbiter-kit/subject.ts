@@ -15,9 +15,9 @@ import { DisgoverError, quote, quoteThrown, Refusal } from '../../base/errors.js
 import { type ContactId, idOf } from '../../base/id/contact-id.js';
 import { nameOf } from '../../base/id/name.js';
 import { Identity } from '../../base/identity/identity.js';
+import { badOption } from '../../base/option-checks.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { copyOfJson } from '../../base/wire/json.js';
-import { badOption } from '../check.js';
 import type { Fields } from './fields.js';
 import { withFieldsRead } from './guess-fields.js';
 import { orRefusal } from './laws.js';

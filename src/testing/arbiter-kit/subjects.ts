@@ -7,8 +7,9 @@ import type { ContactArgument } from '../../base/contracts/contact.js';
 import { typeName } from '../../base/errors.js';
 import { type ContactId, idOf, parseContactId } from '../../base/id/contact-id.js';
 import { idOfName } from '../../base/id/name.js';
+import { badOption } from '../../base/option-checks.js';
 import { withAddressType } from '../../dht/contact-input.js';
-import { badOption, checkArray, checkFunction } from '../check.js';
+import { checkArray, checkFunction } from '../check.js';
 import { type Sample, Subject } from './subject.js';
 
 const USUAL_ID = idOf('thing');

@@ -1,8 +1,9 @@
 // Checks the options of a sweep, and expands their lists into cells.
 
 import { shown } from '../../base/errors.js';
+import { badOption, checkInteger } from '../../base/option-checks.js';
 import type { DisgoverOptions } from '../../dht/options.js';
-import { badOption, checkArray, checkBoolean, checkFields, checkInteger, checkNumber } from '../check.js';
+import { checkArray, checkBoolean, checkFields, checkNumber } from '../check.js';
 import {
   type HopsCell,
   type HopsParameters,

@@ -1,11 +1,10 @@
 // Validates the faults of a scenario and their node sets.
 
+import { badOption, checkInteger } from '../../base/option-checks.js';
 import {
-  badOption,
   checkArray,
   checkBoolean,
   checkFields,
-  checkInteger,
   checkNumber,
   checkShare,
   checkType,

@@ -1,6 +1,6 @@
 // Resolves the node sets of a scenario to nodes.
 
-import { badOption } from '../check.js';
+import { badOption } from '../../base/option-checks.js';
 import type { SeededRandom } from '../seeded-random.js';
 import type { NodeSet } from './fault-types.js';
 

@@ -2,13 +2,12 @@
 
 import { quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { badOption, checkInteger } from '../../base/option-checks.js';
 import {
-  badOption,
   checkArray,
   checkBoolean,
   checkFields,
   checkFunction,
-  checkInteger,
   checkNumber,
   checkShare,
   MAX_RUN_MS,

@@ -13,8 +13,8 @@ import {
 } from '../../base/id/contact-id.js';
 import { type Key, keyOf } from '../../base/id/key.js';
 import { Identity } from '../../base/identity/identity.js';
+import { badOption } from '../../base/option-checks.js';
 import { Disgover } from '../../node/disgover.js';
-import { badOption } from '../check.js';
 import { guardLatency, type Latency } from '../latency.js';
 import { SimulatedNetwork } from '../network.js';
 import type { SeededRandom } from '../seeded-random.js';
