@@ -2,6 +2,7 @@
 
 import { DisgoverError } from '../base/errors.js';
 import { onAbort } from '../base/runtime/abort.js';
+import { backoffMs } from '../base/runtime/backoff.js';
 import { AgentError, isTransient } from './agent-error.js';
 import type { CallOptions, Connection, Query } from './connection.js';
 import type { AgentChange } from './entry.js';
@@ -64,7 +65,7 @@ async function* changesOf(
 ): AsyncGenerator<AgentChange, undefined> {
   let last = after;
   let isKnown = false;
-  let pauseMs = FIRST_PAUSE_MS;
+  let failures = 0;
   while (!signal.aborted) {
     const deadline = new Deadline(signal);
     deadline.set(timeoutMs ?? connection.timeoutMs, `no response from ${connection.address}`);
@@ -87,7 +88,7 @@ async function* changesOf(
         for (const data of events.read(value)) {
           const change: AgentChange = JSON.parse(data);
           last = change.number;
-          pauseMs = FIRST_PAUSE_MS;
+          failures = 0;
           yield change;
           if (signal.aborted) return undefined;
         }
@@ -103,8 +104,7 @@ async function* changesOf(
     if (error instanceof AgentError && error.status === GONE) last = undefined;
     else if (!isKnown || (error instanceof DisgoverError && !isTransient(error))) throw error;
     onRetry?.(error);
-    await sleep(pauseMs, signal);
-    pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
+    await sleep(backoffMs(FIRST_PAUSE_MS, failures++, MAX_PAUSE_MS), signal);
   }
   return undefined;
 }

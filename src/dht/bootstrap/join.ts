@@ -21,7 +21,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 import type { JoinState } from '../join-report.js';
 import { times } from '../times.js';
-import { backoffMs, MAX_BACKOFF_MS, MIN_BACKOFF_MS } from './backoff.js';
+import { MAX_BACKOFF_MS, MIN_BACKOFF_MS, seedBackoffMs } from './backoff.js';
 import { type JoinFacts, joinStatus, type Round } from './join-status.js';
 import {
   fallbackOf,
@@ -489,7 +489,7 @@ export class Join {
     const maxMs = canWait ? MAX_BACKOFF_MS : MAX_RETRY_DELAY_MS;
     // In a large group, many nodes retry the same seed, so retries slow down by the same factor as polls.
     const slowdownFactor = hasNodes() ? this.#pollIntervalMs / MIN_POLL_INTERVAL_MS : 1;
-    seed.nextTryAt = this.#now + slowdownFactor * backoffMs(runtime, seed.failures, maxMs);
+    seed.nextTryAt = this.#now + slowdownFactor * seedBackoffMs(runtime, seed.failures, maxMs);
   }
 
   /** Gives each seed that was never asked a random due time within the next SPREAD_MS. */

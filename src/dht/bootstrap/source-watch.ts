@@ -7,7 +7,7 @@ import { onAbort, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 import { resolveSeed } from '../seed.js';
-import { backoffMs, MAX_BACKOFF_MS } from './backoff.js';
+import { MAX_BACKOFF_MS, seedBackoffMs } from './backoff.js';
 
 /** After each update of a source, we wait this long before reading the next. */
 const MIN_UPDATE_GAP_MS = 100;
@@ -122,7 +122,7 @@ export class SourceWatch {
 
   async #reportAndBackOff(fault: DisgoverError): Promise<void> {
     const { context, onFault } = this.#deps;
-    const ms = backoffMs(context.runtime, ++this.#failures);
+    const ms = seedBackoffMs(context.runtime, ++this.#failures);
     this.fault = fault;
     this.nextTryAt = context.runtime.now() + ms;
     onFault(this, fault);

@@ -10,6 +10,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { quoteId } from '../../base/id/name.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, onAbort, withTimeout } from '../../base/runtime/abort.js';
+import { backoffMs } from '../../base/runtime/backoff.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -65,7 +66,7 @@ async function claimUntilWon(
   const waitersTurnMs = RETRY_JITTER_MS + deps.roundTrip.fewMs(ROUND_TRIPS_OF_WAITER);
   const yieldMs = deps.claims.ownerships.yieldedAt(contact.id) + waitersTurnMs - runtime.now();
   if (yieldMs > 0) await sleep(runtime, yieldMs, signal);
-  let backoffMs = 0;
+  let failures = 0;
   for (;;) {
     signal.throwIfAborted();
     // `result` is `undefined` if this attempt has timed out. We then have no owner to watch, and just retry.
@@ -74,14 +75,12 @@ async function claimUntilWon(
     });
     if (result?.isMine && !result.lost.aborted) return result;
     const sawOwnerLeave = result !== undefined && (await waitUntilFree(deps, contact.id, signal));
-    backoffMs = sawOwnerLeave ? 0 : nextBackoffMs(backoffMs);
-    const pauseMs = sawOwnerLeave ? RETRY_JITTER_MS * randomFraction(runtime) : backoffMs;
+    if (sawOwnerLeave) failures = 0;
+    const pauseMs = sawOwnerLeave
+      ? RETRY_JITTER_MS * randomFraction(runtime)
+      : backoffMs(MIN_BACKOFF_MS, failures++, MAX_BACKOFF_MS);
     await sleep(runtime, pauseMs, signal);
   }
-}
-
-function nextBackoffMs(backoffMs: number): number {
-  return Math.min(Math.max(2 * backoffMs, MIN_BACKOFF_MS), MAX_BACKOFF_MS);
 }
 
 /** Waits until no other running host has the id. Resolves to whether the watch saw such a host. */

@@ -4,6 +4,7 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { backoffMs } from '../../base/runtime/backoff.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { RateLimit } from '../../base/runtime/rate-limit.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -57,6 +58,7 @@ interface Host {
 /** An unresponsive host is asked at least this many times. The pauses double, and add up to 155 seconds. */
 const MIN_ATTEMPTS = 6;
 const FIRST_BACKOFF_MS = 5_000;
+const MAX_BACKOFF_MS = 160_000;
 const MAX_HOSTS_AT_ONCE = limits.claimsAtOnce;
 /**
  * Asking a host is made to last at least this long. That limits how many connections per second a peer can make
@@ -303,8 +305,8 @@ export class HandoffReceiver {
       this.#forgetHost(host);
       return;
     }
-    const backoffMs = FIRST_BACKOFF_MS * 2 ** (Math.min(host.failedAttempts, MIN_ATTEMPTS) - 1);
-    this.#deps.alarms.after(backoffMs, () => {
+    const pauseMs = backoffMs(FIRST_BACKOFF_MS, host.failedAttempts - 1, MAX_BACKOFF_MS);
+    this.#deps.alarms.after(pauseMs, () => {
       this.#hostsToAsk.add(host);
       this.#askQueuedHosts();
     });

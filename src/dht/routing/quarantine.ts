@@ -2,6 +2,7 @@
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import { backoffMs } from '../../base/runtime/backoff.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -40,11 +41,9 @@ export class Quarantine {
     const previous = this.#entries.get(id);
     if (previous !== undefined && isAlreadyCounted(previous, now, contact)) return;
     const earlierFailures = this.#countEarlierFailures(previous, now, contact);
-    const backoffMs = Math.min(
-      firstBackoffMs * 2 ** earlierFailures,
-      Math.max(firstBackoffMs, this.#maxBackoffMs),
-    );
-    this.#entries.set(id, { failureCount: earlierFailures + 1, since: now, until: now + backoffMs, contact });
+    const maxMs = Math.max(firstBackoffMs, this.#maxBackoffMs);
+    const until = now + backoffMs(firstBackoffMs, earlierFailures, maxMs);
+    this.#entries.set(id, { failureCount: earlierFailures + 1, since: now, until, contact });
   }
 
   /** How many of a node's earlier failures still lengthen its next quarantine. */

@@ -2,6 +2,7 @@
 
 import type { SourceContext } from '../../base/contracts/bootstrap-source.js';
 import { DisgoverError } from '../../base/errors.js';
+import { backoffMs } from '../../base/runtime/backoff.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { type ApiClient, Gone } from './api-client.js';
@@ -62,7 +63,7 @@ export async function* followSlices(
       resourceVersion = undefined;
     }
     failures = runtime.now() - startedAt < GOOD_WATCH_MS ? failures + 1 : 0;
-    const maxMs = Math.min(FIRST_RETRY_MS * 2 ** failures, LAST_RETRY_MS);
+    const maxMs = backoffMs(FIRST_RETRY_MS, failures, LAST_RETRY_MS);
     await sleep(runtime, (maxMs / 2) * (1 + randomFraction(runtime)), signal);
   }
 }

@@ -3,6 +3,7 @@
 import type { Seed, SourceContext } from '../../base/contracts/bootstrap-source.js';
 import type { ContactInput } from '../../base/contracts/contact.js';
 import type { Timer } from '../../base/contracts/runtime.js';
+import { backoffMs } from '../../base/runtime/backoff.js';
 import { jittered, randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { Wakeup } from '../wakeup.js';
@@ -36,7 +37,7 @@ export class Beacon {
   #sockets: GroupSockets | undefined;
   #timer: Timer | undefined;
   #interfacesTimer: Timer | undefined;
-  #aloneWaitMs = FIRST_WAIT_MS;
+  #queriesAlone = 0;
   #isSoon = false;
   #isClosed = false;
   #lastTime = 0;
@@ -80,8 +81,7 @@ export class Beacon {
     const { intervalMs } = this.#target;
     const isAlone = this.seeds().length === 0;
     this.#sendToGroup(isAlone);
-    const waitMs = isAlone ? Math.min(this.#aloneWaitMs, intervalMs) : intervalMs;
-    if (isAlone) this.#aloneWaitMs = 2 * waitMs;
+    const waitMs = isAlone ? backoffMs(FIRST_WAIT_MS, this.#queriesAlone++, intervalMs) : intervalMs;
     this.#isSoon = false;
     this.#announceAfter(jittered(this.#node.runtime, waitMs, JITTER_SHARE));
   }
